@@ -13,9 +13,10 @@ import type { FlowJobOptions } from "../flow/flow-literal.ts";
 import { DEFINITION, type Definition, definitionOf, type StoreOptions } from "../job/definition.ts";
 import { Drafter } from "../job/job-draft.ts";
 import { overridingOptions, SHARED_OPTIONS, type SharedJobOptions } from "../job/job-options.ts";
-import { checkedLaneOf, KnownNames } from "../job/job-rules.ts";
+import { checkedLaneOf, isMatchedBy, KnownNames } from "../job/job-rules.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import { isStandardSchema, type StandardSchema } from "../payload/schema.ts";
+import { withStoredDefaults } from "../payload/stored-defaults.ts";
 import type { QueueOptions } from "../queue/queue-options.ts";
 import { RUN_OPTIONS, type WorkerOptions } from "../worker/worker-options.ts";
 import { definedHandlers } from "./defined-handlers.ts";
@@ -130,7 +131,7 @@ type NamedJob = readonly [name: string, job: WorkflowDefinition];
 
 function checkedJobs(jobs: Readonly<Record<string, WorkflowDefinition>> = {}, group: "jobs" | "workflows"): NamedJob[] {
   assertKnownOptions(jobs, { owner: group, known: Object.keys(jobs ?? {}), example: "{ name: { data: schema } }" });
-  const known = ["data", "result", "opts", ...(group === "workflows" ? ["messages"] : [])];
+  const known = ["data", "result", "progress", "opts", ...(group === "workflows" ? ["messages"] : [])];
   return Object.entries(jobs).map(([name, job]) => {
     const owner = `${group}.${name}`;
     if (job === undefined || isStandardSchema(job)) throw invalidOption(owner, "{ data: schema }, or {}", job);
@@ -138,7 +139,7 @@ function checkedJobs(jobs: Readonly<Record<string, WorkflowDefinition>> = {}, gr
     const { messages = {} } = job;
     assertKnownOptions(messages, { owner: `${owner}.messages`, known: Object.keys(messages ?? {}) });
     // A member that is present but `undefined` is usually a schema from a circular import.
-    for (const key of ["data", "result"] as const) if (key in job) assertSchema(job[key], `${owner}.${key}`);
+    for (const key of ["data", "result", "progress"] as const) if (key in job) assertSchema(job[key], `${owner}.${key}`);
     for (const [message, schema] of Object.entries(messages)) assertSchema(schema, `${owner}.messages.${message}`);
     return [name, job];
   });
@@ -161,7 +162,7 @@ function storeOptions(config: QueueConfig, jobs: readonly NamedJob[]): StoreOpti
     jobNames,
     defaultJobOptions,
     jobOptions: Object.fromEntries(jobs.map(([name, job]) => [name, optionsOf(job)])),
-    schemas: Object.fromEntries(jobs.flatMap(([name, { data }]) => (data === undefined ? [] : [[name, data]]))),
+    schemas: Object.fromEntries(jobs.flatMap(([name, { data }]) => (data === undefined ? [] : [[name, withStoredDefaults(data)]]))),
     ...(laneOf !== undefined && { laneOf }),
     ...(codec !== undefined && { codec }),
   };
@@ -178,6 +179,10 @@ function messageOptions(workflows: readonly NamedJob[]): QueueOptions {
       const message = `Two workflows have different schemas for the message ${quote(name)}. Share one, or rename it.`;
       throw new EchoMQError("invalid_option", message);
     }
+    // The compiler cannot tell which of them types a name that both match.
+    const other = [...schemas.keys()].find((each) => each !== name && (isMatchedBy(each, name) || isMatchedBy(name, each)));
+    if (other !== undefined)
+      throw new EchoMQError("invalid_option", `The messages ${quote(other)} and ${quote(name)} overlap. Rename one.`);
     schemas.set(name, schema);
   }
   return { messageNames: [...schemas.keys()], messageSchemas: Object.fromEntries(schemas) };

@@ -9,7 +9,8 @@
 import type { DefinedJob, FlowJobOptions } from "../flow/flow-literal.ts";
 import type { DefinedQueue } from "../job/definition.ts";
 import type { SharedJobOptions } from "../job/job-options.ts";
-import type { ResultTag, Tagged, WithResult } from "../job/result-types.ts";
+import type { ProgressTag } from "../job/progress-types.ts";
+import type { ResultTag, Tagged } from "../job/result-types.ts";
 import type { CodecOption } from "../payload/payload-codec.ts";
 import type { StandardSchema } from "../payload/schema.ts";
 import type { NotJson, Storable } from "../payload/storable.ts";
@@ -21,17 +22,19 @@ import type { AddedBy, Middleware, PlainContext } from "./middleware.ts";
 
 /** A job in `defineQueue`. Every member is optional. */
 export interface JobDefinition {
-  /** Validates the data. Producers pass the schema's input, and handlers receive its output. */
+  /** Validates the data. Producers pass the schema's input, and handlers receive its output. Its defaults are stored. */
   readonly data?: StandardSchema;
   /** The type of the result, which can then be read for a minute after the job ends. It is not validated. */
   readonly result?: StandardSchema;
+  /** The type of what the handler passes to `progress`, and of a stored job's `progress`. It is not validated. */
+  readonly progress?: StandardSchema;
   /** Default options for this job. They override `defaultJobOptions`. */
   readonly opts?: SharedJobOptions;
 }
 
 /** A workflow in `defineQueue`: a job whose handler gets `step`. */
 export interface WorkflowDefinition extends JobDefinition {
-  /** The messages that it waits for, with their schemas. */
+  /** The messages that it waits for, with their schemas. `approve-*` stands for every name that starts with `approve-`. */
   readonly messages?: Readonly<Record<string, StandardSchema>>;
 }
 
@@ -61,8 +64,11 @@ type DataIn<Jobs> = { [Name in keyof Jobs]: Output<Member<Jobs[Name], "data">> }
 
 /** `never` without messages, so that the compiler's error for `step.wait` says that none are declared. */
 type MessagesIn<Job, Messages = Member<Job, "messages">> = Messages extends object
-  ? { -readonly [Name in keyof Messages]: Input<Messages[Name]> }
+  ? { -readonly [Name in keyof Messages as MessageName<Name>]: Input<Messages[Name]> }
   : never;
+
+/** The names that a key of `messages` stands for. */
+type MessageName<Key> = Key extends `${infer Prefix}*` ? `${Prefix}${string}` : Key;
 
 /** Makes the compiler reject unknown members, and values that would not come back from storage as they went in. */
 type Faults<Jobs, Known, Kept> = {
@@ -75,8 +81,12 @@ type Faults<Jobs, Known, Kept> = {
               keyof SharedJobOptions
             >]: Misplaced<"this is not a default job option">;
           }
-        : IfStorable<Key extends "messages" ? MessagesIn<Jobs[Name]> : Input<Jobs[Name][Key]>, Kept>
-      : Misplaced<"a job takes data, result and opts; a workflow also messages">;
+        : IfStorable<
+            Key extends "messages" ? MessagesIn<Jobs[Name]> : Input<Jobs[Name][Key]>,
+            // Progress is always JSON.
+            Key extends "progress" ? never : Kept
+          >
+      : Misplaced<"a job takes data, result, progress and opts; a workflow also messages">;
   };
 };
 
@@ -96,6 +106,7 @@ export interface JobTypes {
   /** The data that the handler receives. */
   readonly data: unknown;
   readonly result: unknown;
+  readonly progress: unknown;
   /** `undefined` for a plain job. */
   readonly workflow: object | undefined;
 }
@@ -109,20 +120,24 @@ type TypesOfJob<Job, Workflow> = {
   input: Input<Member<Job, "data">>;
   data: Output<Member<Job, "data">>;
   result: Output<Member<Job, "result">>;
+  progress: Output<Member<Job, "progress">>;
   workflow: Workflow;
 } & {};
 
 type AnyJobs<Jobs> = { [Name in keyof Jobs]: JobTypes };
 
-/** One entry of a job map. Both tags go on at once, because a second `Tagged` drops the first from `unknown` data. */
+/** One entry of a job map. All tags go on at once, because a second `Tagged` drops the first from `unknown` data. */
 type Entry<Job extends JobTypes, Data> = Job["workflow"] extends undefined
-  ? WithDeclaredResult<Unabsorbing<Data>, Job["result"]>
-  : Tagged<Data, WorkflowTag<Job["workflow"]> & (unknown extends Job["result"] ? unknown : ResultTag<Job["result"]>)>;
+  ? WithTags<Unabsorbing<Data>, DeclaredTags<Job>>
+  : Tagged<Data, WorkflowTag<Job["workflow"]> & DeclaredTags<Job>>;
+
+type DeclaredTags<Job extends JobTypes> = (unknown extends Job["result"] ? unknown : ResultTag<Job["result"]>) &
+  (unknown extends Job["progress"] ? unknown : ProgressTag<Job["progress"]>);
 
 /** `unknown` would absorb the other jobs' tags in a union, and with them the names of their messages. */
 type Unabsorbing<Data> = unknown extends Data ? NonNullable<unknown> | null | undefined : Data;
 
-type WithDeclaredResult<Data, Result> = unknown extends Result ? Data : WithResult<Data, Result>;
+type WithTags<Data, Tags> = unknown extends Tags ? Data : Tagged<Data, Tags>;
 
 type InputMap<Jobs extends AnyJobs<Jobs>> = { [Name in keyof Jobs]: Entry<Jobs[Name], Jobs[Name]["input"]> } & {};
 type OutputMap<Jobs extends AnyJobs<Jobs>> = { [Name in keyof Jobs]: Entry<Jobs[Name], Jobs[Name]["data"]> } & {};
@@ -140,12 +155,12 @@ export type HandlerMap<Jobs extends AnyJobs<Jobs>, Added = unknown> = {
   readonly [Name in keyof Jobs & string]: Jobs[Name]["workflow"] extends undefined
     ? (
         job: WorkerJob<Jobs[Name]["data"], Name>,
-        context: PlainContext & Added,
+        context: PlainContext<Jobs[Name]["progress"]> & Added,
       ) => Jobs[Name]["result"] | Promise<Jobs[Name]["result"]>
     : // With a union as the result, the compiler would widen the "paid" of `async () => "paid"` to a string.
       (
         job: WorkerJob<Jobs[Name]["data"], Name>,
-        context: PlainContext & { readonly step: WorkflowStep<Entry<Jobs[Name], Jobs[Name]["input"]>> } & Added,
+        context: PlainContext<Jobs[Name]["progress"]> & { readonly step: WorkflowStep<Entry<Jobs[Name], Jobs[Name]["input"]>> } & Added,
       ) => Promise<Jobs[Name]["result"]>;
 };
 

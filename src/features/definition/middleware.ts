@@ -13,7 +13,10 @@ import type { WorkerJob } from "../worker/handler/worker-job.ts";
 declare const FROM_NEXT: unique symbol;
 
 /** A handler's context without `step`, which only workflows get. */
-export interface PlainContext extends Omit<Context, "step"> {}
+export interface PlainContext<Progress = unknown> extends Omit<Context, "step" | "progress"> {
+  /** See {@link Context.progress}. */
+  progress(this: void, value: Progress): Promise<"ok" | "gone">;
+}
 
 /** What `next` resolves to. A middleware must return it, so one that forgets to call `next` does not compile. */
 export interface RunEnd {

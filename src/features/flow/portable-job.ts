@@ -8,7 +8,7 @@
 import { type Definition, definitionOf } from "../job/definition.ts";
 import { overridingOptions, type SharedJobOptions } from "../job/job-options.ts";
 import { impliedLane } from "../job/job-rules.ts";
-import { whenValid } from "../payload/schema.ts";
+import { whenStorable } from "../payload/stored-defaults.ts";
 import type { FlowJob } from "./flow-literal.ts";
 
 /** The member of a job that holds its {@link AppliedDefinition}. */
@@ -37,9 +37,11 @@ export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] =
   if (store !== undefined) {
     const { schemas = {}, laneOf, defaultJobOptions = {}, jobOptions = {}, codec } = store;
     const schema = Object.hasOwn(schemas, name) ? schemas[name] : undefined;
+    const valid = await whenStorable(schema, { data }, (result) => result);
+    if (valid.data !== data) copy["data"] = valid.data;
     copy[APPLIED] = {
       defaultJobOptions: overridingOptions(defaultJobOptions, jobOptions[name] ?? {}),
-      lane: await whenValid(schema, data, (valid) => laneOf && impliedLane(laneOf, valid)),
+      lane: laneOf && impliedLane(laneOf, valid.output),
       hasCodec: codec !== undefined,
     } satisfies AppliedDefinition;
   }

@@ -28,6 +28,8 @@ import {
   Bulk,
   BulkAdd,
   type Draft,
+  type DraftUse,
+  readyDraft,
   DraftAdd,
   Drafter,
   isReady,
@@ -37,7 +39,7 @@ import {
 } from "./job-draft.ts";
 import type { JobOptions } from "./job-options.ts";
 import type { JobRules } from "./job-rules.ts";
-import { assertValidUpdate } from "./job-schema.ts";
+import { validUpdate } from "./job-schema.ts";
 import { ResultMarks } from "./result-marks.ts";
 import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
 import { withReceipt } from "./with-receipt.ts";
@@ -140,12 +142,11 @@ export class JobAdder {
       const checked = this.#check(draft);
       // Generate the ID now, so that async codecs and validators do not reorder jobs.
       const id = draft.plan.id ?? this.#idSource.tryGenerateId("JOB");
-      const { payload } = draft;
       const retryUntil = draft.plan.retryMs === 0 ? 0 : retryUntilOf(draft, this.#options.engine.ports.clock.now());
-      if (id === undefined || checked instanceof Promise || typeof payload !== "string" || !this.#sequence.isEmpty) {
-        return this.#addLater(checked, { id, payload, retryUntil });
+      if (id === undefined || checked instanceof Promise || !isReady(checked) || !this.#sequence.isEmpty) {
+        return this.#addLater(checked, { id, retryUntil });
       }
-      return this.#admit(checked, { id, payload, retryUntil });
+      return this.#admit(checked, { id, payload: checked.payload, retryUntil });
     } catch (error) {
       return Promise.reject(error instanceof Error ? error : new EchoMQError("internal", causeText(error)));
     }
@@ -203,14 +204,14 @@ export class JobAdder {
   /** The slow path: waits for the ID, codec, validator and earlier adds. */
   async #addLater(
     checked: Draft | Promise<Draft>,
-    own: Pick<Draft, "payload"> & { readonly id: string | undefined; readonly retryUntil: number },
+    own: { readonly id: string | undefined; readonly retryUntil: number },
   ): Promise<AddedJob> {
     const { id, retryUntil } = own;
-    const [payload, itsId, draft] = await this.#sequence.inTurn(
-      Promise.all([own.payload, id ?? this.#generateLater(retryUntil), checked]),
+    const [draft, itsId] = await this.#sequence.inTurn(
+      Promise.all([readyDraft(checked), id ?? this.#generateLater(retryUntil)]),
     );
     this.#batcher.assertRoom(1);
-    return await this.#admit(draft, { id: itsId, payload, retryUntil });
+    return await this.#admit(draft, { id: itsId, payload: draft.payload, retryUntil });
   }
 
   /** Validates and encodes all items, then generates IDs. Synchronous steps allocate no promise. */
@@ -239,14 +240,13 @@ export class JobAdder {
     }
   }
 
-  #check(draft: Draft, hasOwnLane = false): Draft | Promise<Draft> {
-    return this.#drafter.check(draft, this.#schemas?.[draft.name], hasOwnLane);
+  #check(draft: Draft, use?: DraftUse): Draft | Promise<Draft> {
+    return this.#drafter.check(draft, this.#schemas?.[draft.name], use);
   }
 
   async #draftLater(checked: Draft | Promise<Draft>, index: number): Promise<ReadyDraft> {
     try {
-      const draft = await checked;
-      return { ...draft, payload: await draft.payload };
+      return await readyDraft(checked);
     } catch (cause) {
       throw badItem(cause, index);
     }
@@ -292,18 +292,18 @@ export class JobAdder {
     name: string,
     data: unknown,
     options: JobOptions | undefined,
-    { hasOwnLane = false }: { readonly hasOwnLane?: boolean } = {},
+    use?: DraftUse,
   ): Promise<{ readonly draft: Draft; readonly payload: Bytes }> {
-    const draft = await this.#check(this.#drafter.draft(name, data, options), hasOwnLane);
+    const draft = await this.#check(this.#drafter.draft(name, data, options), use);
     const payload = await draft.payload;
     this.#names.note(this.#options.queue);
     return { draft, payload };
   }
 
-  /** Validates new data for a stored job. Throws `invalid_payload`. */
-  assertValidUpdate(id: string, data: unknown): Promise<void> {
+  /** Validates new data for a stored job, and returns the data to store. Throws `invalid_payload`. */
+  validUpdate(id: string, data: unknown): Promise<unknown> {
     const { engine, queue } = this.#options;
-    return assertValidUpdate({ engine, queue, schemas: this.#schemas }, id, data);
+    return validUpdate({ engine, queue, schemas: this.#schemas }, id, data);
   }
 
   /** Generates an ID for a job that a scheduler or `send` stores. `collisions` counts its IDs that were taken. */

@@ -9,7 +9,8 @@ import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { ADMIT_LETTER_RESULT_WAIT } from "../../transition/spec-names.generated.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import { type StandardSchema, whenValid } from "../payload/schema.ts";
+import type { StandardSchema } from "../payload/schema.ts";
+import { whenStorable } from "../payload/stored-defaults.ts";
 import type { WaitingAdd } from "./add-batcher.ts";
 import { AddedJob, type JobActions } from "./job.ts";
 import {
@@ -45,6 +46,14 @@ export interface Draft {
 /** What a {@link Drafter} takes besides the rules of its queue. */
 interface DrafterContext extends PlannerContext {
   readonly retryOnDisconnect?: boolean | Duration | undefined;
+}
+
+/** How a draft will be used. */
+export interface DraftUse {
+  /** Whether the caller puts the job in a lane that EchoMQ manages. */
+  readonly hasOwnLane?: boolean;
+  /** Whether a scheduler makes many jobs from it. */
+  readonly isTemplate?: boolean;
 }
 
 /** Checks and encodes the jobs of one queue. Writes nothing. */
@@ -99,20 +108,23 @@ export class Drafter {
   }
 
   /**
-   * Validates a draft's data, and gives it the lane that the validated data implies. It is synchronous if the schema
-   * is.
+   * Validates a draft's data, and gives it the lane that the validated data implies. If the schema stores its defaults,
+   * the result can also have other data and another payload. It is synchronous if the schema is.
    *
-   * @param hasOwnLane whether the caller puts the job in a lane that EchoMQ manages.
-   * @throws EchoMQError `invalid_payload`, `invalid_lane`.
+   * @throws EchoMQError `invalid_payload`, `invalid_lane`, `payload_too_large`.
    */
-  check(draft: Draft, schema: StandardSchema | undefined, hasOwnLane = false): Draft | Promise<Draft> {
-    const laneOf = hasOwnLane ? undefined : this.#laneOf;
+  check(draft: Draft, schema: StandardSchema | undefined, use?: DraftUse): Draft | Promise<Draft> {
+    const laneOf = use?.hasOwnLane === true ? undefined : this.#laneOf;
     if (schema === undefined && laneOf === undefined) return draft;
     // If the validation fails first, nothing else handles a failure of the codec.
     if (typeof draft.payload !== "string") draft.payload.catch(ignore);
-    return whenValid(schema, draft.data, (data) =>
-      laneOf === undefined ? draft : { ...draft, plan: withImpliedLane(draft.plan, laneOf, data) },
-    );
+    return whenStorable(schema, { data: draft.data, isTemplate: use?.isTemplate === true }, ({ data, output }) => {
+      const placed = laneOf === undefined ? draft : { ...draft, plan: withImpliedLane(draft.plan, laneOf, output) };
+      if (Object.is(data, draft.data)) return placed;
+      const payload = this.#codec.encode(data, draft.plan.payloadBytesMax);
+      if (typeof payload !== "string") payload.catch(ignore);
+      return { ...placed, data, payload };
+    });
   }
 
   #awaitedPlan(plain: JobPlan, waitMs: number): JobPlan {
@@ -137,6 +149,12 @@ export interface ReadyDraft extends Draft {
 /** Whether a draft is ready to send. */
 export function isReady(draft: Draft): draft is ReadyDraft {
   return typeof draft.payload === "string";
+}
+
+/** Waits for a draft's validator and codec. */
+export async function readyDraft(checked: Draft | Promise<Draft>): Promise<ReadyDraft> {
+  const draft = await checked;
+  return { ...draft, payload: await draft.payload };
 }
 
 /**

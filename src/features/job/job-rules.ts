@@ -36,7 +36,12 @@ export const JOB_RULE_NAMES = ["defaultJobOptions", "jobOptions", "jobNames", "l
 /** How many known names an error lists. */
 const NAMES_SHOWN = 10;
 
-/** The job names or message names that a queue accepts. */
+/** Whether a message name is a pattern such as `approve-*`, and this name or pattern starts with its prefix. */
+export function isMatchedBy(pattern: string, name: string): boolean {
+  return pattern.endsWith("*") && name.startsWith(pattern.slice(0, -1));
+}
+
+/** The job names or message names that a queue accepts. Only message names can be patterns. */
 export class KnownNames {
   readonly #kind: "job" | "message";
   readonly #names: ReadonlySet<string> | undefined;
@@ -49,9 +54,15 @@ export class KnownNames {
     this.#names = names && new Set(names);
   }
 
+  /** Returns the entry that accepts a name: the name itself, or else the first pattern that matches it. */
+  entryFor(name: string): string | undefined {
+    if (this.#names === undefined || this.#names.has(name)) return name;
+    return this.#kind === "message" ? [...this.#names].find((entry) => isMatchedBy(entry, name)) : undefined;
+  }
+
   /** Says why a name is not accepted, or returns `undefined` if it is. */
   problemOf(name: string): string | undefined {
-    if (this.#names === undefined || this.#names.has(name)) return undefined;
+    if (this.#names === undefined || this.entryFor(name) !== undefined) return undefined;
     const names = [...this.#names];
     const nearest = nearestName(name, names);
     const list = names.slice(0, NAMES_SHOWN).map(quote).join(", ") + (names.length > NAMES_SHOWN ? " and more" : "");

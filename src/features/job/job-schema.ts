@@ -6,7 +6,8 @@ import { textOf } from "../../protocol/bytes.ts";
 import { listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } from "../payload/schema.ts";
+import { type CheckedSchemas, checkedSchemas, type StandardSchema } from "../payload/schema.ts";
+import { storingLike, whenStorable } from "../payload/stored-defaults.ts";
 
 /** A queue and its validators. */
 export interface SchemaSource {
@@ -17,16 +18,17 @@ export interface SchemaSource {
 
 /**
  * Validates new data against the schema of a stored job's name. A missing job passes, so that the write reports it.
+ * Returns the data to store, which is `data` itself unless it has gained defaults.
  *
  * @throws EchoMQError `invalid_payload`.
  */
-export async function assertValidUpdate(source: SchemaSource, id: string, data: unknown): Promise<void> {
+export async function validUpdate(source: SchemaSource, id: string, data: unknown): Promise<unknown> {
   const { engine, queue, schemas } = source;
-  if (schemas === undefined) return;
+  if (schemas === undefined) return data;
   const [state, name] = listOf(await engine.command(["HMGET", new QueueKeys(queue).row(id), "state", "name"]));
-  if (state === null) return;
+  if (state === null) return data;
   const schema = schemas[typeof name === "string" && name !== "" ? textOf(name) : NAME_DEFAULT];
-  if (schema !== undefined) await validated(schema, data);
+  return await whenStorable(schema, { data }, (valid) => valid.data);
 }
 
 /**
@@ -44,7 +46,7 @@ export function schemasForWrites(
     if (schema === undefined) continue;
     const validate = async (data: unknown) =>
       await schema["~standard"].validate(await codec.decode(await codec.encode(data, bytesMax), bytesMax));
-    adapted.push([name, { "~standard": { version: 1, vendor: "echomq", validate } }]);
+    adapted.push([name, storingLike<StandardSchema>(schema, { "~standard": { version: 1, vendor: "echomq", validate } })]);
   }
   return checkedSchemas(Object.fromEntries(adapted));
 }

@@ -2,6 +2,7 @@
 
 import type { AddedJob, StoredJob } from "../job/job.ts";
 import type { JobOptions } from "../job/job-options.ts";
+import type { StoredProgress } from "../job/progress-types.ts";
 import type { IfDeclared, ResultOf } from "../job/result-types.ts";
 import type { PayloadMap } from "./queue-options.ts";
 
@@ -38,5 +39,6 @@ export type AddedJobOf<Payloads> = {
 /** A stored job. Checking `job.name` narrows the data type. */
 export type StoredJobOf<Payloads> = {
   [Name in keyof Payloads & string]: StoredJob<Payloads[Name], Name> &
-    IfDeclared<Payloads[Name], { readonly returnValue: ResultOf<Payloads[Name]> | undefined }, unknown>;
+    IfDeclared<Payloads[Name], { readonly returnValue: ResultOf<Payloads[Name]> | undefined }, unknown> &
+    StoredProgress<Payloads[Name]>;
 }[keyof Payloads & string];

@@ -434,9 +434,11 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async updateData(id: string, data: unknown): Promise<"ok" | "gone"> {
     const context = this.#context.requireOpen();
-    const payload = arrayOf(await context.codec.encode(data, context.payloadBytesMax));
+    const encode = async (value: unknown) => arrayOf(await context.codec.encode(value, context.payloadBytesMax));
+    const given = await encode(data);
     const own = await context.idOf(id);
-    await context.adder.assertValidUpdate(own, data);
+    const valid = await context.adder.validUpdate(own, data);
+    const payload = valid === data ? given : await encode(valid);
     return unfenced(await context.jobs.updateData(context.queue, own, payload));
   }
 

@@ -181,8 +181,8 @@ export class JobSchedulers implements SchedulerActions {
     warnOfSeconds(repeat, this.#options.logger);
     assertKnownOptions(template, TEMPLATE_TABLE);
     const { name = id, data = {}, opts } = template;
-    const hasOwnLane = plan.overlap === "queue";
-    const { draft, payload } = await this.#options.adder.template(name, data, jobOptions(opts), { hasOwnLane });
+    const use = { hasOwnLane: plan.overlap === "queue", isTemplate: true };
+    const { draft, payload } = await this.#options.adder.template(name, data, jobOptions(opts), use);
     if (draft.plan.shape.includes(ADMIT_LETTER_DUE_AT)) {
       const message = "The delay of a scheduler's jobs must be a duration. To start at a Date, use startDate.";
       throw new EchoMQError("invalid_option", message, { details: { option: "delay" } });

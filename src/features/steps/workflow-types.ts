@@ -85,7 +85,10 @@ type MapsOf<Data, Key extends string> = [Member<TypesOf<Data>, Key>] extends [ne
   ? Record<`(the workflow declares no ${Key})`, never>
   : Member<TypesOf<Data>, Key>;
 
-type Merged<Maps> = { [Name in Maps extends unknown ? keyof Maps : never]: Member<Maps, Name> };
+type Merged<Maps> = { [Name in Maps extends unknown ? keyof Maps : never]: DataOf<Maps, Name> };
+
+/** {@link Member} would intersect a name such as `approve-${string}` with every other such name, and mix their data. */
+type DataOf<Maps, Name> = Maps extends unknown ? (Name extends keyof Maps ? Maps[Name] : never) : never;
 
 type Intersected<Union> = (Union extends unknown ? (each: Union) => void : never) extends (all: infer All) => void
   ? All

@@ -22,7 +22,7 @@ import {
   type RetryState,
   removesChildren,
 } from "../job/job-arguments.ts";
-import { assertValidUpdate } from "../job/job-schema.ts";
+import { validUpdate } from "../job/job-schema.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
@@ -98,8 +98,10 @@ export class WorkerCommands implements JobActions {
   }
 
   async updateData(id: string, data: unknown, token?: number): Promise<"ok" | "gone"> {
-    const payload = arrayOf(await this.#codec.encode(data, this.#payloadBytesMax));
-    await assertValidUpdate({ engine: this.#engine, queue: this.#queue, schemas: this.#schemas }, id, data);
+    const encode = async (value: unknown) => arrayOf(await this.#codec.encode(value, this.#payloadBytesMax));
+    const given = await encode(data);
+    const valid = await validUpdate({ engine: this.#engine, queue: this.#queue, schemas: this.#schemas }, id, data);
+    const payload = valid === data ? given : await encode(valid);
     return unlessStale(await this.#jobs.updateData(this.#queue, id, payload, token));
   }
 

@@ -9,14 +9,13 @@ import {
   STORE_OPTION_NAMES,
   withDefinition,
 } from "../../features/job/definition.ts";
-import { type Draft, Drafter } from "../../features/job/job-draft.ts";
+import { Drafter, isReady, type ReadyDraft, readyDraft } from "../../features/job/job-draft.ts";
 import type { JobOptions } from "../../features/job/job-options.ts";
 import type { JobRules } from "../../features/job/job-rules.ts";
 import { beginAdd, checkedTelemetry, type Telemetry, tracedDraft, unlessThrown } from "../../features/job/telemetry.ts";
 import { PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas } from "../../features/payload/schema.ts";
 import type { PayloadMap, QueueOptions } from "../../features/queue/queue-options.ts";
-import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
@@ -133,16 +132,15 @@ export class Outbox<Payloads extends PayloadMap<Payloads> = Record<string, unkno
       });
     }
     const draft = this.#drafter.draft(name, data, options);
-    const { payload } = draft;
     const checked = this.#drafter.check(draft, this.#schemas?.[draft.name]);
-    if (typeof payload === "string" && !(checked instanceof Promise)) return this.#columns(checked, payload);
-    return Promise.all([checked, payload]).then(([valid, bytes]) => this.#columns(valid, bytes));
+    if (!(checked instanceof Promise) && isReady(checked)) return this.#columns(checked);
+    return readyDraft(checked).then((ready) => this.#columns(ready));
   }
 
   /** The span only links the handler to the caller's trace: the job has no ID or outcome yet. */
-  #columns(draft: Draft, payload: Bytes): Columns {
+  #columns(draft: ReadyDraft): Columns {
     const span = beginAdd(this.#telemetry, this.name, [draft]);
     unlessThrown(() => span?.end({ jobs: [], error: undefined }));
-    return encodeRow(tracedDraft(draft, span?.carrier), payload);
+    return encodeRow(tracedDraft(draft, span?.carrier), draft.payload);
   }
 }

@@ -69,7 +69,10 @@ export type DefaultSendOutcome<Payloads> = SendOutcome | IfKeepsMessages<Payload
 export interface MessageRules {
   /** Standard Schema validators by message name, which `send` applies. They do not transform the stored data. */
   readonly messageSchemas?: Readonly<Record<string, StandardSchema>>;
-  /** The only message names that can be sent. Others throw `invalid_name`. Default: any name. */
+  /**
+   * The only message names that can be sent. Others throw `invalid_name`. One that ends in `*`, such as `approve-*`,
+   * stands for every name with its prefix, also in `messageSchemas`. Default: any name.
+   */
   readonly messageNames?: readonly string[];
   /**
    * Defaults for `send`. This `keyTtl` applies only to a message with both `key` and `add`, whose late repeat would
@@ -122,8 +125,12 @@ export class MessageSender {
   /** Checks a message against the queue's names and schemas. Throws `invalid_name` and `invalid_payload`. */
   async validate(name: string, value: unknown): Promise<void> {
     this.#names.assert(name);
-    const schema = this.#schemas?.[name];
+    const schema = this.#schemaOf(name);
     if (schema !== undefined) await validated(schema, value);
+  }
+
+  #schemaOf(name: string): StandardSchema | undefined {
+    return this.#schemas?.[name] ?? this.#schemas?.[this.#names.entryFor(name) ?? name];
   }
 
   /** Validates and sends a message. */
@@ -140,7 +147,7 @@ export class MessageSender {
     const { keyTtl = key === undefined || add === undefined ? undefined : this.#defaults.keyTtl } = options;
     assertIfDead(ifDead);
     const receipt = receiptOf(target.id, { key, keyTtl });
-    const schema = this.#schemas?.[name];
+    const schema = this.#schemaOf(name);
     const encoding = Promise.all([value === undefined ? "" : encode(value), schema && validated(schema, value)]);
     // Its failure is reported when the message has its turn.
     encoding.catch(() => {});

@@ -46,8 +46,9 @@ export interface Context {
   readonly step: Step;
   /** Appends a log line, best effort. Resolves to the number of lines kept, or 0. Throws `lease_lost`. */
   readonly log: (line: string) => Promise<number | "gone">;
+  // It is declared as a method, so that a context whose definition narrows the progress still fits this type.
   /** Stores and publishes progress (any JSON value) on a best-effort basis. Throws `lease_lost`. */
-  readonly progress: (value: unknown) => Promise<"ok" | "gone">;
+  progress(this: void, value: unknown): Promise<"ok" | "gone">;
   /**
    * Appends a chunk to the job's output, for `queue.watch`. Chunks keep the order of their calls, and are stored before
    * their step or job ends, even if you do not await them. `undefined` is skipped. Throws `lease_lost`,

@@ -1,8 +1,8 @@
 /**
  * Reports schemas that generate data, such as a default of `randomUUID()` or `Date.now()`.
  *
- * A job stores the schema's input, and every run validates it again. A generated idempotency key would therefore differ
- * on a retry, and a generated order number would change between two steps of one workflow.
+ * Every run validates the stored data again. Unless the producer has stored it (payload/stored-defaults.ts), a generated
+ * idempotency key differs on a retry, and a generated order number changes between two steps of one workflow.
  */
 
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";

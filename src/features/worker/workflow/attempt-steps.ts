@@ -17,7 +17,7 @@ import type { FlowJob } from "../../flow/flow-literal.ts";
 import { readEach } from "../../flow/job-place.ts";
 import type { Mismatch } from "../../job/blocked-state.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
-import { assertValidUpdate } from "../../job/job-schema.ts";
+import { validUpdate } from "../../job/job-schema.ts";
 import { warnOfDistantStep } from "../../job/timestamp-warning.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import type { AttemptFailure } from "../../retry/attempt-failure.ts";
@@ -197,9 +197,11 @@ export class AttemptSteps implements StepHost {
   async restart(data: unknown): Promise<boolean> {
     const { codec, resultBytesMax } = this.#source.settings;
     const { id, claimed } = this.#attempt;
-    const encode = () => codec.encode(data, resultBytesMax);
-    const payload = data === undefined ? undefined : await withCodecRetries(this.#source.engine.ports.clock, encode);
-    if (data !== undefined) await assertValidUpdate(this.#source, id, data);
+    const encode = (value: unknown) =>
+      withCodecRetries(this.#source.engine.ports.clock, () => codec.encode(value, resultBytesMax));
+    const given = data === undefined ? undefined : await encode(data);
+    const valid = data === undefined ? undefined : await validUpdate(this.#source, id, data);
+    const payload = valid === data ? given : await encode(valid);
     return await releaseLease(this.#source, this.#attempt, () =>
       this.#journal.commands.restart(claimed.token, payload),
     );

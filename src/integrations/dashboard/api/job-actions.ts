@@ -12,7 +12,8 @@ import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { readEntries } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
-import { arrayOf } from "../../../protocol/bytes.ts";
+import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
+import { arrayOf, type Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { definedQueue } from "../options.ts";
 import { encodeText, parseExactly } from "../payload-text.ts";
@@ -65,8 +66,7 @@ export const editJob = queueEndpoint(
   },
   async (queue, { id, payload, retry, fromStep, keepResults = false }, services) => {
     assertUnredacted(services, "Editing");
-    const stored = await encodeText(payload, codecOf(services, queue.name));
-    await queue[CONTEXT].adder.assertValidUpdate(id, JSON.parse(payload));
+    const stored = await editedPayload(queue, { id, text: payload }, codecOf(services, queue.name));
     const state = await queue.getState(id);
     if (state === "active") assertApplied("locked");
     if (retry && state !== "dead") assertApplied("not_dead");
@@ -77,6 +77,21 @@ export const editJob = queueEndpoint(
     if (retry) assertApplied(await queue.retry(id, { fromStep }));
   },
 );
+
+/** Validates and encodes a job's new JSON. The text is stored as it is, unless the job's schema adds defaults. */
+async function editedPayload(
+  queue: QueueCore,
+  { id, text }: { readonly id: string; readonly text: string },
+  codec: PayloadCodec,
+): Promise<Bytes> {
+  const stored = await encodeText(text, codec);
+  const data: unknown = JSON.parse(text);
+  const valid = await queue[CONTEXT].adder.validUpdate(id, data);
+  if (valid === data) return stored;
+  // Writing the parsed data would round a large integer, for which this throws.
+  parseExactly(text);
+  return await encodeText(JSON.stringify(valid), codec);
+}
 
 /** @throws EchoMQError `state` before the payload changes, if the edit or the retry could not go ahead. */
 async function assertStepsChosen(

@@ -1,0 +1,185 @@
+/**
+ * Stores the defaults of a schema with a job's data.
+ *
+ * Every run validates the stored data again, so a default such as `randomUUID()` would differ on each retry and replay.
+ * Storing the schema's output is no cure, because its transformations would then apply twice. Instead, the members that
+ * the schema has added join the input, if the schema gives the same output for the result.
+ *
+ * Constant defaults are stored too, because a clock cannot be told from a constant within one millisecond.
+ */
+
+import { invalidOption } from "../../core/support/option-check.ts";
+import { isThenable } from "../../core/support/thenable.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import {
+  type AddedMember,
+  addedMembers,
+  differences,
+  leavesOf,
+  memberAt,
+  type Path,
+  withMembers,
+} from "./added-members.ts";
+import { isStandardSchema, type SchemaResult, type StandardSchema, whenValid } from "./schema.ts";
+
+/** Holds the schema whose defaults are stored. It is registered, so that another copy of the package sees it. */
+const SOURCE: unique symbol = Symbol.for("echomq.storedDefaults");
+
+/** How often the defaults are tried, each time without those that the schema has rejected or changed. */
+const TRIES_MAX = 3;
+
+const TIMESTAMP = /^\d{4}-\d\d-\d\dT/;
+
+/** Stands for the result of a validator that has thrown for data that the caller never passed. */
+const THREW: SchemaResult<unknown> = { issues: [{ message: "" }] };
+
+/** Yields data, and receives the schema's result for it. The same code then serves synchronous and other schemas. */
+type Validations<Result> = Generator<unknown, Result, SchemaResult<unknown>>;
+
+/** Valid data, as it is to be stored, and the schema's output for it. */
+export interface ValidData {
+  /** The very object that was validated, unless it has gained defaults. */
+  readonly data: unknown;
+  readonly output: unknown;
+}
+
+/**
+ * Makes producers store a schema's defaults with the job, so that one such as `randomUUID()` is the same in every run.
+ * `defineQueue` does this for all its jobs.
+ *
+ * @throws EchoMQError `invalid_option`.
+ * @example
+ * new Queue("orders", { schemas: { order: withStoredDefaults(z.object({ key: z.uuid().default(randomUUID) })) } });
+ */
+export function withStoredDefaults<Input, Output>(
+  schema: StandardSchema<Input, Output>,
+): StandardSchema<Input, Output> {
+  if (!isStandardSchema(schema)) throw invalidOption("The argument of withStoredDefaults", "a Standard Schema", schema);
+  return storingLike({ [SOURCE]: sourceOf(schema) ?? schema }, { "~standard": schema["~standard"] });
+}
+
+/** Returns `adapted`, which then stores the defaults that `original` stores, if any. */
+export function storingLike<Schema extends object>(original: object, adapted: Schema): Schema {
+  return Object.assign(adapted, { [SOURCE]: sourceOf(original) });
+}
+
+/**
+ * Validates data that is about to be stored, and passes the result to `use`, synchronously if the schema is.
+ *
+ * @param isTemplate whether many jobs are made from the data. It gets no defaults, or they would all share one ID.
+ * @throws EchoMQError `invalid_payload`, also if the schema generates text that cannot be stored.
+ */
+export function whenStorable<Result>(
+  schema: StandardSchema | undefined,
+  { data, isTemplate = false }: { readonly data: unknown; readonly isTemplate?: boolean },
+  use: (valid: ValidData) => Result,
+): Result | Promise<Result> {
+  return whenValid(schema, data, (output) => {
+    const source = schema && sourceOf(schema);
+    const added = source === undefined ? [] : addedMembers(data, output);
+    if (source === undefined || added.length === 0) return use({ data, output });
+    return runValidations(source, completed({ data, output }, added, isTemplate), use);
+  }) as Result | Promise<Result>;
+}
+
+function sourceOf(schema: object): StandardSchema | undefined {
+  return (schema as { readonly [SOURCE]?: StandardSchema })[SOURCE];
+}
+
+function runValidations<Result>(
+  schema: StandardSchema,
+  validations: Validations<ValidData>,
+  use: (valid: ValidData) => Result,
+): Result | Promise<Result> {
+  const resume = (result: SchemaResult<unknown>): Result | Promise<Result> => {
+    const next = validations.next(result);
+    if (next.done === true) return use(next.value);
+    let later: ReturnType<StandardSchema["~standard"]["validate"]>;
+    try {
+      later = schema["~standard"].validate(next.value);
+    } catch {
+      later = THREW;
+    }
+    return isThenable(later) ? Promise.resolve(later).then(resume, () => resume(THREW)) : resume(later);
+  };
+  // A generator ignores the first value.
+  return resume(THREW);
+}
+
+function* completed(valid: ValidData, added: readonly AddedMember[], isTemplate: boolean): Validations<ValidData> {
+  const stored = new Set(isTemplate ? [] : yield* storableAmong(valid, added));
+  const data = stored.size === 0 ? valid.data : withValues(valid.data, [...stored]);
+  yield* refuseGenerated(
+    data,
+    added.filter((member) => !stored.has(member)),
+  );
+  return { data, output: valid.output };
+}
+
+/** Returns the added members that can join the data without changing the schema's output. */
+function* storableAmong({ data, output }: ValidData, added: readonly AddedMember[]): Validations<AddedMember[]> {
+  // A schema looks for a member that has a default. One that a transformation derives, such as a secret that it loads,
+  // is never read from the input, and must stay out of the queue.
+  const read = new Set<AddedMember>();
+  yield withMembers(data, added, (member) => ({ enumerable: false, get: () => void read.add(member) }));
+  let members = added.filter((member) => read.has(member) && leavesOf(member.value).every(isStorableLeaf));
+  const byPath = new Map(added.map((member) => [member.path.join("\0"), member]));
+  const ownerOf = (path: Path) => path.map((_, at) => byPath.get(path.slice(0, at + 1).join("\0"))).find(Boolean);
+  for (let tries = 0; tries < TRIES_MAX && members.length > 0; tries++) {
+    const result = yield withValues(data, members);
+    const faulty = new Set(faultsOf(result, output).map(ownerOf));
+    const rest = members.filter((member) => !faulty.has(member));
+    // If none of them is to blame, only other added members may differ. A schema that sorts an array, for example,
+    // shows each default at the index of another item.
+    if (rest.length === members.length) return result.issues !== undefined || faulty.has(undefined) ? [] : members;
+    members = rest;
+  }
+  return [];
+}
+
+function faultsOf(result: SchemaResult<unknown>, expected: unknown): Path[] {
+  if (result.issues === undefined) return differences(expected, result.value);
+  return result.issues.map(({ path = [] }) => path.map((part) => String(typeof part === "object" ? part.key : part)));
+}
+
+/** The values go through JSON, so that every codec returns them as they were tried. */
+function withValues(data: unknown, members: readonly AddedMember[]): unknown {
+  return withMembers(data, members, ({ value }) => ({
+    value: JSON.parse(JSON.stringify(value)) as unknown,
+    enumerable: true,
+    writable: true,
+  }));
+}
+
+function isStorableLeaf(leaf: unknown): boolean {
+  return leaf === null || leaf instanceof Date || ["string", "number", "boolean", "undefined"].includes(typeof leaf);
+}
+
+/**
+ * Throws if the text in a member differs in three validations in a row. Times are left to the worker's warning: they
+ * differ only now and then, and an add must not fail by chance.
+ */
+function* refuseGenerated(data: unknown, members: readonly AddedMember[]): Validations<void> {
+  let changing = members.filter(({ value }) => textIn(value) !== "");
+  for (let again = 0; again < 2 && changing.length > 0; again++) {
+    const result = yield data;
+    if (result.issues !== undefined) return;
+    changing = changing.flatMap(({ path, value: before }) => {
+      const value = memberAt(result.value, path);
+      return textIn(value) === textIn(before) ? [] : [{ path, value }];
+    });
+  }
+  const path = changing[0]?.path.join(".");
+  if (path === undefined) return;
+  const message =
+    `The schema generates ${quote(path)}, which cannot be stored with the job, so each retry or replay would get ` +
+    "another value. Use job.id instead, or generate the value in a step.";
+  throw new EchoMQError("invalid_payload", message, { details: { path } });
+}
+
+function textIn(value: unknown): string {
+  return leavesOf(value)
+    .filter((leaf) => typeof leaf === "string" && !TIMESTAMP.test(leaf))
+    .join("\0");
+}
