@@ -1,5 +1,6 @@
 /** The public exports of `echomq`. */
 
+export { type CheckReplayOptions, checkReplay } from "./api/check-replay.ts";
 export type { Connected } from "./api/connected.ts";
 export {
   type CountWord,
@@ -123,6 +124,7 @@ export type { LimiterKeyOptions, LimiterRunOptions } from "./features/limiter/li
 export type { WatchEvent, WatchOptions } from "./features/output/watch-event.ts";
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
+export { withStoredDefaults } from "./features/payload/stored-defaults.ts";
 export type { LimiterStatus } from "./features/permits/limiter-status.ts";
 export type { AwaitedLimiter, QueueLimiter } from "./features/permits/queue-limiters.ts";
 export type { ReportedLimits } from "./features/permits/reported-limits.ts";
@@ -133,12 +135,7 @@ export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue-types.ts";
 export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";
 export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
-export {
-  type CheckReplayOptions,
-  checkReplay,
-  type ReplayMismatch,
-  type ReplayReport,
-} from "./features/replay-check/check-replay.ts";
+export type { ReplayMismatch, ReplayReport } from "./features/replay-check/check-replay.ts";
 export type { QueueRetention, RetentionChange } from "./features/retention/queue-retention.ts";
 export type { AttemptFailure } from "./features/retry/attempt-failure.ts";
 export type { Backoff, BackoffFunction, BackoffPolicy, JobBackoff } from "./features/retry/backoff.ts";

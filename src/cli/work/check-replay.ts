@@ -5,7 +5,7 @@ import { borrowed } from "../../core/support/engine-lease.ts";
 import { importChunks } from "../../features/admin/transfer/import-queues.ts";
 import type { UntypedQueue } from "../../features/job/definition.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
-import { checkReplay, type ReplayReport } from "../../features/replay-check/check-replay.ts";
+import { type ReplayReport, replayWorkflows } from "../../features/replay-check/check-replay.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -58,7 +58,7 @@ export function checkReplayCommand(context: CommandContext): Command {
       const queues = await loadDefinitions(options, context);
       const source = queueIn(queues, queue);
       const handler = await loadHandler(module);
-      const check = (core: QueueCore) => checkReplay(core, handler, { queues: queues ?? [] });
+      const check = (core: QueueCore) => replayWorkflows(core, handler, { queues: queues ?? [] });
       const report =
         options.export === undefined
           ? await withQueue({ context, spec: CHECK_REPLAY, options, queue, source }, check)

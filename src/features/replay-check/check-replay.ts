@@ -25,11 +25,20 @@ const JOBS_AT_ONCE = 50;
 
 const TIMEOUT_MS_DEFAULT = 30_000;
 
-/**
- * Options of {@link checkReplay}. Pass the worker's `schemas` and `queues` if it has any. The codec and the definition
- * are the queue's.
- */
-export interface CheckReplayOptions extends Pick<WorkerOptions, "schemas" | "queues"> {
+const OPTIONS_TABLE = {
+  owner: "checkReplay",
+  known: ["schemas", "queues", "timeout"],
+  foreign: { connection: "a Queue has its own" },
+};
+
+/** The code to check. */
+export type CheckedHandler<Payloads> =
+  | Handler<Payloads, unknown>
+  | Handlers<Payloads, unknown>
+  | { readonly "~defined": true };
+
+/** The options of a check. The codec and the definition are the queue's. */
+export interface ReplayOptions extends Pick<WorkerOptions, "schemas" | "queues"> {
   /** How long a replay may take from one step to the next. Default: 30 seconds. */
   readonly timeout?: Duration | undefined;
 }
@@ -41,7 +50,7 @@ export interface ReplayMismatch extends Mismatch {
   readonly version: number;
 }
 
-/** The result of {@link checkReplay}. */
+/** The result of `checkReplay`. */
 export interface ReplayReport {
   /** How many workflows were replayed. */
   readonly checked: number;
@@ -54,23 +63,15 @@ export interface ReplayReport {
   readonly unhandledNames: readonly string[];
 }
 
-/**
- * Lists the unfinished workflows that would be blocked if `handler` were deployed. It runs the code between steps, but
- * no step's function, and writes nothing.
- *
- * @throws EchoMQError `invalid_handler`, `invalid_option`, `unknown_option`.
- * @example
- * const report = await checkReplay(queue, handler);
- * if (report.blockedCount > 0) process.exitCode = 1;
- */
-export async function checkReplay<Payloads extends PayloadMap<Payloads>>(
+/** Implements `checkReplay` for an open queue. Throws `invalid_handler`, `invalid_option` and `unknown_option`. */
+export async function replayWorkflows<Payloads extends PayloadMap<Payloads>>(
   queue: QueueCore<Payloads>,
-  handler: Handler<Payloads, unknown> | Handlers<Payloads, unknown> | { readonly "~defined": true },
-  options: CheckReplayOptions = {},
+  handler: CheckedHandler<Payloads>,
+  options: ReplayOptions = {},
 ): Promise<ReplayReport> {
   const context = queue?.[CONTEXT]?.requireOpen();
-  if (context === undefined) throw new EchoMQError("invalid_option", "checkReplay takes a Queue and a handler");
-  assertKnownOptions(options, { owner: "checkReplay", known: ["schemas", "queues", "timeout"] });
+  if (context === undefined) throw new EchoMQError("invalid_option", "checkReplay takes a Queue or a definition, and a handler");
+  assertKnownOptions(options, OPTIONS_TABLE);
   const { engine, codecOption: codec } = context;
   const ofHandlers = definitionFor(context.queue, handler);
   const definition = context.definition ?? ofHandlers;

@@ -1,6 +1,8 @@
 /** The `echomq/http` entry point: lets any HTTP client add and follow jobs. */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { Queue } from "../../api/queue.ts";
+import { definitionOf, type UntypedQueue } from "../../features/job/definition.ts";
 import { fastifyPlugin, nodeListener, type RequestHandler, responseOf } from "../hosting/node-listener.ts";
 import { checkOptions, type HttpApiOptions } from "./options.ts";
 import { Router } from "./router.ts";
@@ -18,20 +20,30 @@ export interface HttpApi {
   readonly node: (request: IncomingMessage, response: ServerResponse) => void;
   /** A Fastify plugin. Register it with a `prefix`. */
   readonly fastify: (instance: object) => Promise<void>;
+  /** Closes the queues that it has opened for definitions. */
+  readonly close: () => Promise<void>;
 }
 
 /**
- * Creates an HTTP API that adds, reads, watches and cancels jobs and sends messages. It calls your `Queue` objects, so
- * their schemas, codecs and defaults apply.
+ * Creates an HTTP API that adds, reads, watches and cancels jobs and sends messages. The schemas, codecs and defaults of
+ * your definitions or `Queue` objects apply.
  *
  * @example
  * app.use("/api", createHttpApi({ queues: [mail], token: process.env.JOBS_TOKEN }).node);
- * @throws EchoMQError `invalid_option`, `unknown_option`.
+ * @throws EchoMQError `invalid_option`, `unknown_option`, `invalid_connection`.
  */
 export function createHttpApi<Native = unknown>(options: HttpApiOptions<Native>): HttpApi {
   const settings = options as HttpApiOptions;
   checkOptions(settings);
-  const router = new Router(settings);
+  const { connection, logger } = settings;
+  const own: Queue[] = [];
+  const queues = settings.queues.map((given) => {
+    if (definitionOf(given) === undefined) return given as Queue;
+    const queue = new Queue(given as UntypedQueue, { ...(connection !== undefined && { connection }), ...(logger !== undefined && { logger }) });
+    own.push(queue);
+    return queue;
+  });
+  const router = new Router(settings, queues);
   const handle: RequestHandler = (request, source) => router.answer(request, source);
   const fetchWith = async (request: Request, native: unknown): Promise<Response> => {
     const response = responseOf(await handle(request, { native }));
@@ -42,5 +54,6 @@ export function createHttpApi<Native = unknown>(options: HttpApiOptions<Native>)
     fetchWith,
     node: nodeListener(handle),
     fastify: fastifyPlugin(handle),
+    close: async () => void (await Promise.all(own.map((queue) => queue.close()))),
   };
 }

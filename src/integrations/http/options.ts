@@ -1,8 +1,10 @@
 /** The options of the HTTP API, and their validation. */
 
+import type { Connected } from "../../api/connected.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole, invalidOption } from "../../core/support/option-check.ts";
+import { type DefinedQueue, definitionOf } from "../../features/job/definition.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 
 /** What a request asks for. */
@@ -18,9 +20,9 @@ export interface HttpAccess {
 }
 
 /** Options of `createHttpApi`. Set `token`, `authorize` or both. */
-export interface HttpApiOptions<Native = unknown> {
-  /** The `Queue` objects to serve. You close them yourself. */
-  readonly queues: readonly { readonly name: string; readonly addBulk: unknown }[];
+export interface HttpApiOptions<Native = unknown> extends Connected {
+  /** The queues to serve: definitions, which the API opens on `connection`, or `Queue` objects that you close. */
+  readonly queues: readonly (DefinedQueue | { readonly name: string; readonly addBulk: unknown })[];
   /** Clients must send it as `Authorization: Bearer`. At least 16 ASCII characters, without spaces. */
   readonly token?: string | undefined;
   /**
@@ -40,7 +42,7 @@ export interface HttpApiOptions<Native = unknown> {
 
 export const BODY_BYTES_DEFAULT: number = 1024 * 1024;
 
-const TABLE = { owner: "createHttpApi", known: ["queues", "token", "authorize", "basePath", "bodyLimit", "logger"] };
+const TABLE = { owner: "createHttpApi", known: ["queues", "connection", "token", "authorize", "basePath", "bodyLimit", "logger"] };
 
 /** @throws EchoMQError `invalid_option`, `unknown_option`. */
 export function checkOptions(options: HttpApiOptions | undefined): void {
@@ -56,9 +58,14 @@ export function checkOptions(options: HttpApiOptions | undefined): void {
   if (authorize !== undefined && typeof authorize !== "function")
     throw invalidOption("authorize", "a function", authorize);
   const given: HttpApiOptions["queues"] = Array.isArray(queues) ? queues : [];
-  const names = new Set(given.filter((queue) => typeof queue?.addBulk === "function").map(({ name }) => name));
+  const isQueue = (queue: object) => typeof (queue as { readonly addBulk?: unknown })?.addBulk === "function";
+  const names = new Set(given.filter((queue) => isQueue(queue) || definitionOf(queue)).map(({ name }) => name));
   if (names.size === 0 || names.size < given.length) {
-    throw invalidOption("queues", "an array of Queue objects with different names", queues);
+    throw invalidOption("queues", "an array of definitions or Queue objects with different names", queues);
+  }
+  if (options.connection !== undefined && given.every(isQueue)) {
+    const message = "connection applies only to definitions in queues. A Queue has its own.";
+    throw new EchoMQError("invalid_option", message, { details: { option: "connection" } });
   }
   if (typeof basePath !== "string" || !/^(?:\/[^/?#]+)*$/.test(basePath)) {
     throw invalidOption("basePath", 'a path such as "/api", without a slash at its end', basePath);

@@ -29,10 +29,10 @@ export class Router {
   readonly #log: ThrottledLog<ErrorCode>;
   readonly #budget: BodyBudget;
 
-  constructor(options: HttpApiOptions) {
+  constructor(options: HttpApiOptions, queues: readonly Queue[]) {
     const { clock, logger } = nodePorts();
     this.#options = options;
-    this.#queues = new Map(options.queues.map((queue) => [queue.name, queue as Queue]));
+    this.#queues = new Map(queues.map((queue) => [queue.name, queue]));
     this.#log = new ThrottledLog(clock, checkedLogger(options.logger, logger), "HTTP API");
     this.#budget = new BodyBudget(clock);
   }

@@ -1,11 +1,12 @@
-/** The HTTP API, the dashboard, the outbox and the test world apply a definition. */
+/** The HTTP API, the dashboard, the outbox, `checkReplay` and the test world apply a definition. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { defineQueue, typed } from "../../../../src/index.ts";
+import { checkReplay, defineQueue, typed } from "../../../../src/index.ts";
 import { json, withEncryption } from "../../../../src/integrations/codec/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
 import { createHttpApi } from "../../../../src/integrations/http/index.ts";
 import { Outbox } from "../../../../src/integrations/outbox/index.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { ACME, billing, mail, openWorld } from "./defined-world.ts";
 
 const vault = defineQueue("vault", {
@@ -14,8 +15,9 @@ const vault = defineQueue("vault", {
 });
 
 it("the HTTP API derives the lane, and answers 422 for another lane or an unknown name", async () => {
-  const queue = openWorld().queue(mail);
-  const api = createHttpApi({ queues: [queue], authorize: () => true });
+  const world = openWorld();
+  const queue = world.queue(mail);
+  const api = createHttpApi({ queues: [mail], connection: world.connection, logger: world.logger, authorize: () => true });
   const post = async (query: string, name: string) => {
     const init = {
       method: "POST",
@@ -28,6 +30,37 @@ it("the HTTP API derives the lane, and answers 422 for another lane or an unknow
   expect(await post("?lane=globex", "send")).toMatchObject({ status: 422, code: "invalid_lane" });
   expect(await post("", "sned")).toMatchObject({ status: 422, code: "invalid_name" });
   expect(await queue.getJob((await post("", "send")).id)).toMatchObject({ lane: "acme" });
+  await api.close();
+  expect(await post("", "send")).toMatchObject({ code: "closed" });
+});
+
+it("the HTTP API neither connects nor closes a Queue that it is given", async () => {
+  const world = openWorld();
+  const options = { queues: [world.queue(mail)], authorize: () => true } as const;
+  expect(() => createHttpApi({ ...options, connection: world.connection })).toThrow("A Queue has its own");
+  expect(() => createHttpApi({ ...options, queues: [mail, ...options.queues] })).toThrow("different names");
+  await createHttpApi(options).close();
+  expect(await options.queues[0].count()).toBe(0);
+});
+
+it("checkReplay opens a definition on its connection", async () => {
+  const world = openWorld();
+  const { connection } = world;
+  const sleeping = (name: string) => billing.handlers({ trial: (_job, { step }) => step.sleep(name, "1d") });
+  world.worker(billing, sleeping("rest"));
+  const queue = world.queue(billing);
+  await queue.add("trial");
+  await world.drain();
+  expect(await checkReplay(billing, sleeping("nap"), { connection })).toMatchObject({ checked: 1, blockedCount: 1 });
+  await expect(checkReplay(queue, sleeping("nap"), { connection })).rejects.toThrow("a Queue has its own");
+});
+
+it("a test calls a handler through the world, and gets its result or its error", async () => {
+  const world = createTestWorld({ inline: true });
+  onTestFinished(() => world.close());
+  world.worker(mail, mail.handlers({ send: () => Promise.reject(new Error("Bounced")), count: () => 7 }));
+  expect(await world.queue(mail).addAndWait("count", ACME)).toBe(7);
+  await expect(world.queue(mail).addAndWait("send", ACME)).rejects.toThrow("Bounced");
 });
 
 it("the dashboard validates what it adds, edits and sends, and uses the codec", async () => {
