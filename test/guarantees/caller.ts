@@ -98,12 +98,24 @@ export class Caller {
     return this.#session.derivesLanes && opts.deduplication?.policy === undefined ? others : opts;
   }
 
+  /** A program is JSON, so it holds the duration of a delay even if the call gets a `Date`. A parent takes none. */
+  #withDates(job: Api.FlowJob): Api.FlowJob {
+    const { program, stage } = this.#session;
+    if (program.hasDateDelays !== true) return job;
+    const { delay } = (job.data as JobData).isParent ? {} : (job.opts ?? {});
+    return {
+      ...job,
+      ...(typeof delay === "number" && { opts: { ...job.opts, delay: new Date(stage.engine.ports.clock.now() + delay) } }),
+      ...(job.children && { children: job.children.map((child) => this.#withDates(child)) }),
+    };
+  }
+
   async #add(step: AddStep, call: number): Promise<unknown> {
     const { queues, stage, report } = this.#session;
     const [first] = step.jobs as [JobSpec];
     const queue = queues[first.queue];
     const items = step.jobs
-      .map((job) => flowJobOf(job, stage.prefix))
+      .map((job) => this.#withDates(flowJobOf(job, stage.prefix)))
       .map(({ name, data, opts = {} }) => ({ name, data, opts: this.#withoutDerivedLane(opts) }));
     const { name, data, opts } = items[0]!;
     if (step.do === "addAndWait") return await queue.addAndWait(name, data, { opts, timeout: RESULT_WAIT_MS });
@@ -140,7 +152,7 @@ export class Caller {
   /** A partly stored flow waits forever, so this resumes it as the guide says. */
   async #addFlow({ do: shape, jobs }: AddStep): Promise<unknown> {
     const { flows, stage, program } = this.#session;
-    const node = (job: JobSpec, isParent: boolean) => flowJobOf(job, stage.prefix, { isParent });
+    const node = (job: JobSpec, isParent: boolean) => this.#withDates(flowJobOf(job, stage.prefix, { isParent }));
     const method = shape === "graph" ? "addDAG" : shape === "batch" ? "addBatch" : "add";
     const send = (flow: unknown) => Reflect.apply(Reflect.get(flows, method), flows, [flow]) as Promise<unknown>;
     const needsOf = ({ needs = [] }: JobSpec) => needs.filter((label) => jobs.some((job) => job.label === label));
@@ -153,7 +165,7 @@ export class Caller {
       const callbacks = jobs.flatMap((job) => (job.callback === undefined ? [] : [[job.callback, node(job, true)]]));
       const members = jobs.filter((job) => job.callback === undefined).map((job) => node(job, false));
       sent = send({ jobs: members, ...Object.fromEntries(callbacks) });
-    } else sent = send(flowJobOf(jobs[0]!, stage.prefix));
+    } else sent = send(this.#withDates(flowJobOf(jobs[0]!, stage.prefix)));
     for (let resumes = 0; ; resumes++) {
       try {
         return await sent;

@@ -36,7 +36,7 @@ export interface Feature {
   readonly needs?: readonly string[];
   readonly needsRealTime?: boolean;
   /** Changes the whole program. */
-  readonly program?: (tools: Tools) => Pick<Program, "isDefined" | "queueOptions" | "latencyMs" | "limiter" | "pool">;
+  readonly program?: (tools: Tools) => Pick<Program, "isDefined" | "hasDateDelays" | "queueOptions" | "latencyMs" | "limiter" | "pool">;
   /** Runs for each queue before the first step. */
   readonly setup?: (tools: Tools) => Action[];
   /** Changes some of the jobs with one of these `roles` (default: all). */
@@ -105,6 +105,10 @@ const tenants = (covers: string, limits: (tools: Tools) => Options): Feature =>
 
 const JOB_OPTIONS: Record<string, Feature> = {
   delay: option("JobOptions.delay", ({ ms }) => ({ delay: ms(1, 25) })),
+  "delay until a date": option("JobOptions.delay", ({ ms }) => ({ delay: ms(1, 25) }), {
+    since: "0.6.0",
+    program: () => ({ hasDateDelays: true }),
+  }),
   priority: option("JobOptions.priority", ({ int }) => ({ priority: int(1, 2) })),
   lifo: option("JobOptions.lifo", () => ({ lifo: true })),
   attempts: option("JobOptions.attempts", ({ int }) => ({ attempts: int(1, 2) }), { weight: 2 }),

@@ -17,6 +17,17 @@ const SCHEMA: Api.StandardSchema = {
   },
 };
 
+/** Its default makes a definition store other data than the caller has passed. */
+const SCHEMA_WITH_DEFAULT: Api.StandardSchema = {
+  "~standard": {
+    ...SCHEMA["~standard"],
+    validate(value) {
+      const { filled = true } = value as { readonly filled?: boolean };
+      return SCHEMA["~standard"].validate({ ...(value as object), filled });
+    },
+  },
+};
+
 export class Session {
   readonly program: Program;
   readonly target: Target;
@@ -100,7 +111,7 @@ export class Session {
 
   /** The definition for workers. It has no workflow, so that batch workers can use it too. */
   definitionOf(queue: QueueName, more: Options = {}): Api.QueueDefinition {
-    const job = this.program.queueOptions?.["schemas"] ? { data: SCHEMA } : {};
+    const job = this.program.queueOptions?.["schemas"] ? { data: SCHEMA_WITH_DEFAULT } : {};
     const jobs = Object.fromEntries(JOB_NAMES.map((name) => [name, job]));
     const lane = (data: unknown) => (data as JobData).opts?.["lane"] as string | undefined;
     const lanes = this.derivesLanes ? { lane } : {};
