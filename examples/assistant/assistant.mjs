@@ -25,7 +25,6 @@ const actions = {
 /** Returns the turn's messages, which are the history of later turns. */
 export async function assistant(job, context) {
   const { step, output } = context;
-  await step.version(1);
   const turn = [{ role: "user", content: job.data.question }];
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const { messages, calls } = await step.run(`model ${round}`, ({ signal }) => {

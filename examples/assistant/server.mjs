@@ -13,6 +13,7 @@ import { closeOnSignal, Queue, sendWatch } from "echomq";
 import { build } from "esbuild";
 import express from "express";
 import { z } from "zod";
+import { chat } from "./queues.mjs";
 
 if (!process.env.ECHOMQ_URL) {
   process.env.ECHOMQ_URL = "memory:";
@@ -28,13 +29,13 @@ const PAGE = `<!doctype html><html lang="en"><title>Assistant</title><link rel="
 const HISTORY_LENGTH_MAX = 10_000;
 
 const Turn = z.object({ question: z.string().min(1).max(20_000), earlier: z.array(z.string()).max(20) });
-const Decision = z.object({ id: z.string(), approved: z.boolean() });
+const Decision = z.object({ id: z.string().startsWith("approve "), approved: z.boolean() });
 
 // A random cookie stands in for your sign-in. The tenant is part of each jobId, so it can reach only its own turns.
 const tenantOf = (req) => /\btenant=([\da-f-]{36})/.exec(req.headers.cookie ?? "")?.[1];
 const jobIdOf = (req, turn = req.params.turn) => `${tenantOf(req)}/${turn}`;
 
-const queue = new Queue("assistant");
+const queue = new Queue(chat);
 const app = express().use(express.json());
 
 app.get("/", (req, res) =>
@@ -50,7 +51,7 @@ app.post("/turns/:turn", async (req, res) => {
   const turns = jobs.map((job) => job?.returnValue ?? []);
   while (JSON.stringify(turns).length > HISTORY_LENGTH_MAX) turns.shift();
   const history = turns.flat();
-  await queue.add("turn", { question, history }, { jobId: jobIdOf(req), lane: tenantOf(req) });
+  await queue.add("turn", { tenant: tenantOf(req), question, history }, { jobId: jobIdOf(req) });
   res.sendStatus(204);
 });
 

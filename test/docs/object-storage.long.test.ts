@@ -29,7 +29,7 @@ const large = () => randomBytes(100_000).toString("hex");
 const keyOf = (value: unknown) => `jobs/${createHash("sha256").update(JSON.stringify(value)).digest("hex")}`;
 
 async function setup(name: string, inner = json) {
-  const part = { before: "type Jobs", names: ["request", "withObjectStorage"] };
+  const part = { before: "const defineDocuments", names: ["request", "withObjectStorage"] };
   const { request, withObjectStorage } = await loadRecipe<Recipe>("object-storage", part);
   const defaultJobOptions = { attempts: 2, backoff: 1, removeOnComplete: false };
   const queue = new Queue(name, { codec: withObjectStorage(inner, { onFailure: "throw" }), defaultJobOptions });
