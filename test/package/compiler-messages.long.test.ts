@@ -40,7 +40,7 @@ const MISTAKES: readonly (readonly [code: string, text: string, lines: number])[
   ['billing.handlers({ trial: async () => "done" as const });', '"done"', 2],
   ["export const forgets: Middleware = async () => {};", "RunEnd", 3],
   ['defineQueue("a", { jobs: { a: { data: z.object({ at: z.date() }) } } });', "it has a Date", 2],
-  ['defineQueue("a", { jobs: { a: { data: z.string(), attempts: 3 } } });', "a job takes data, result and opts", 2],
+  ['defineQueue("a", { jobs: { a: { data: z.string(), attempts: 3 } } });', "a job takes data, result, progress and opts", 2],
   [
     'defineQueue("a", { jobs: { a: { data: z.object({ n: z.number() }) } }, lane: (data) => data.t });',
     "'t' does not exist",
@@ -54,7 +54,7 @@ const MISTAKES: readonly (readonly [code: string, text: string, lines: number])[
   ],
   [inWorkflow('await step.call("c", mail.job("send", { to: 1 }))'), "'number' is not assignable to type 'string'", 1],
   [inWorkflow('await step.run("r", () => new Date())'), "a Date becomes a string", 2],
-  [inWorkflow('await step.run("r", () => mails.add("tick"))'), "use plain data", 2],
+  [inWorkflow('await step.run("r", () => mails)'), "use plain data", 2],
 ];
 
 /** Runs a compiler on one file, and returns its output. Declarations are on, so exported types must have names. */

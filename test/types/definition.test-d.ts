@@ -6,6 +6,7 @@ import { z } from "zod";
 import {
   BatchWorker,
   checkReplay,
+  type Context,
   defineQueue,
   FlowProducer,
   type JobsOf,
@@ -16,6 +17,7 @@ import {
   type Step,
   typed,
   Worker,
+  type WorkflowStep,
 } from "../../src/index.ts";
 import { Outbox } from "../../src/integrations/outbox/index.ts";
 import { createTestWorld } from "../../src/integrations/testing/index.ts";
@@ -74,6 +76,7 @@ test("handlers get a schema's output, and what their middleware adds", () => {
   );
   new Worker(mail, handlers).on("completed", (job) => job.name === "size" && job.data.at.getTime());
   void checkReplay(new Queue(mail), handlers);
+  void checkReplay(mail, handlers, { connection: "memory:" });
   void new Worker(mail, { send: (job) => job.data.locale.length, size: (job) => job.data.at.getTime() });
   void new Worker(mail, new URL("file:///handlers.js"), { sandbox: "process" });
   void new BatchWorker(mail, (jobs) => void jobs.map((job) => job.data.tenantId));
@@ -165,4 +168,65 @@ test("a limiter accepts the context of a plain job and of a workflow", () => {
     plain: (_job, context) => limiter.run(context, () => 1),
     long: (_job, context) => limiter.run(context, () => 1),
   });
+});
+
+test("a message name that ends in * types every name with its prefix", () => {
+  const messages = { "approve-*": typed<{ by: string }>(), "reject-*": typed<string>(), stop: typed<null>() };
+  const purchases = defineQueue("purchases", { workflows: { order: { data: typed<string>(), messages } } });
+  purchases.handlers({
+    async order({ data: item }, { step }) {
+      expectTypeOf((await step.wait(`approve-${item}`)).data).toEqualTypeOf<{ by: string }>();
+      expectTypeOf((await step.wait("reject-desk")).data).toEqualTypeOf<string>();
+      const reply = await step.wait("review", { for: [`approve-${item}`, "stop"] });
+      if (reply.name !== "stop") expectTypeOf(reply.data).toEqualTypeOf<{ by: string }>();
+      await step.send("tell", purchases, "id", `reject-${item}`, "Too dear");
+      // @ts-expect-error The prefix is misspelt.
+      await step.wait(`aprove-${item}`);
+    },
+  });
+  const queue = new Queue(purchases);
+  void queue.send("id", `approve-${queue.name}`, { by: "ada" });
+  // @ts-expect-error That is the data of a rejection.
+  void queue.send("id", "approve-desk", "Too dear");
+  // @ts-expect-error The prefix is misspelt.
+  void queue.send("id", "aprove-desk", { by: "ada" });
+});
+
+test("declared progress is checked where it is reported, and typed where it is read", async () => {
+  const progress = typed<{ percent: number }>();
+  const reports = defineQueue("reports", {
+    jobs: { plain: { progress, result: typed<string>() }, other: {} },
+    workflows: { long: { data: typed<{ n: number }>(), progress } },
+  });
+  const limiter = new Limiter("api", { concurrency: 1 });
+  reports.handlers({
+    async plain(_job, context) {
+      await context.progress({ percent: 1 });
+      // @ts-expect-error It has another type.
+      await context.progress(1);
+      return await limiter.run(context, () => "done");
+    },
+    other: (_job, context) => context.progress("anything"),
+    long: (_job, context) => context.progress({ percent: 1 }),
+  });
+  billing.handlers({ tick() {}, trial: async (_job, context) => (context satisfies Context) && "paid" });
+  const queue = new Queue(reports);
+  await queue.add("plain");
+  const job = await queue.getJob("id");
+  if (job?.name === "other") expectTypeOf(job.progress).toBeUnknown();
+  else expectTypeOf(job?.progress).toEqualTypeOf<{ percent: number } | undefined>();
+  expectTypeOf(await queue.addAndWait("plain", {})).toEqualTypeOf<string>();
+  // @ts-expect-error Progress is JSON, whatever the codec keeps.
+  defineQueue("dates", { jobs: { at: { progress: typed<Date>() } }, codecKeeps: typed<Date>() });
+});
+
+test("a step can return the job from queue.add, which comes back without its methods", async () => {
+  const step = {} as WorkflowStep<JobsOf<typeof billing>["trial"]>;
+  const add = () => new Queue(mail).add("size", size);
+  const added = await step.run("add", add, { undo: ({ result }) => result?.id });
+  expectTypeOf([added.id, added.data.at]).toEqualTypeOf<string[]>();
+  expectTypeOf(added).not.toHaveProperty("result");
+  expectTypeOf((await step.run("maybe", () => (added.id === "" ? undefined : add())))?.id).toEqualTypeOf<string | undefined>();
+  // @ts-expect-error Inside another value, its type would still have the methods.
+  await step.run("nested", async () => ({ job: await add() }));
 });

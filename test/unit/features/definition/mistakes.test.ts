@@ -6,12 +6,12 @@ import { defineQueue, type Middleware, type Step, typed } from "../../../../src/
 import { billing, openWorld } from "./defined-world.ts";
 
 describe("a schema that adds a member", () => {
-  /** Runs three workflows, each of which replays once, and returns the warnings. */
+  /** Runs three workflows from a producer without the definition, each of which replays once, and returns the warnings. */
   async function warningsOf(schemaOf: (now: () => number) => z.ZodType<unknown, { n: number }>) {
     const world = openWorld();
     const orders = defineQueue("orders", { workflows: { order: { data: schemaOf(() => world.clock.now()) } } });
     world.worker(orders, orders.handlers({ order: (_job, { step }) => step.sleep("rest", "1h") }));
-    for (const n of [1, 2, 3]) await world.queue(orders).add("order", { n });
+    for (const n of [1, 2, 3]) await world.queue("orders").add("order", { n });
     expect(await world.drain({ scheduled: true })).toMatchObject({ completed: 3 });
     return world.logger.messages("warn");
   }
