@@ -7,7 +7,11 @@ import { chat } from "./queues.mjs";
 // Completed turns stand in for your database of chats.
 const kept = { removeOnComplete: { age: "1d" }, keepOutput: "1d" };
 
-const worker = new Worker(chat, { turn: assistant }, { ...kept, concurrency: 100, lease: "5s", heartbeatInterval: "1s" });
+const worker = new Worker(
+  chat,
+  { turn: assistant },
+  { ...kept, concurrency: 100, lease: "5s", heartbeatInterval: "1s" },
+);
 
 // The stop button cancels a turn, which is no failure.
 worker.on("dead", (job, { reason, error }) => {

@@ -105,7 +105,9 @@ export class Caller {
     const { delay } = (job.data as JobData).isParent ? {} : (job.opts ?? {});
     return {
       ...job,
-      ...(typeof delay === "number" && { opts: { ...job.opts, delay: new Date(stage.engine.ports.clock.now() + delay) } }),
+      ...(typeof delay === "number" && {
+        opts: { ...job.opts, delay: new Date(stage.engine.ports.clock.now() + delay) },
+      }),
       ...(job.children && { children: job.children.map((child) => this.#withDates(child)) }),
     };
   }

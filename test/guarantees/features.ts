@@ -36,7 +36,9 @@ export interface Feature {
   readonly needs?: readonly string[];
   readonly needsRealTime?: boolean;
   /** Changes the whole program. */
-  readonly program?: (tools: Tools) => Pick<Program, "isDefined" | "hasDateDelays" | "queueOptions" | "latencyMs" | "limiter" | "pool">;
+  readonly program?: (
+    tools: Tools,
+  ) => Pick<Program, "isDefined" | "hasDateDelays" | "queueOptions" | "latencyMs" | "limiter" | "pool">;
   /** Runs for each queue before the first step. */
   readonly setup?: (tools: Tools) => Action[];
   /** Changes some of the jobs with one of these `roles` (default: all). */

@@ -40,7 +40,11 @@ const MISTAKES: readonly (readonly [code: string, text: string, lines: number])[
   ['billing.handlers({ trial: async () => "done" as const });', '"done"', 2],
   ["export const forgets: Middleware = async () => {};", "RunEnd", 3],
   ['defineQueue("a", { jobs: { a: { data: z.object({ at: z.date() }) } } });', "it has a Date", 2],
-  ['defineQueue("a", { jobs: { a: { data: z.string(), attempts: 3 } } });', "a job takes data, result, progress and opts", 2],
+  [
+    'defineQueue("a", { jobs: { a: { data: z.string(), attempts: 3 } } });',
+    "a job takes data, result, progress and opts",
+    2,
+  ],
   [
     'defineQueue("a", { jobs: { a: { data: z.object({ n: z.number() }) } }, lane: (data) => data.t });',
     "'t' does not exist",

@@ -5,8 +5,8 @@ import { expectTypeOf, test } from "vitest";
 import { z } from "zod";
 import {
   BatchWorker,
-  checkReplay,
   type Context,
+  checkReplay,
   defineQueue,
   FlowProducer,
   type JobsOf,
@@ -180,6 +180,8 @@ test("a message name that ends in * types every name with its prefix", () => {
       const reply = await step.wait("review", { for: [`approve-${item}`, "stop"] });
       if (reply.name !== "stop") expectTypeOf(reply.data).toEqualTypeOf<{ by: string }>();
       await step.send("tell", purchases, "id", `reject-${item}`, "Too dear");
+      // @ts-expect-error That is the data of a rejection.
+      await step.send("tell", purchases, "id", `approve-${item}`, "Too dear");
       // @ts-expect-error The prefix is misspelt.
       await step.wait(`aprove-${item}`);
     },
@@ -226,7 +228,9 @@ test("a step can return the job from queue.add, which comes back without its met
   const added = await step.run("add", add, { undo: ({ result }) => result?.id });
   expectTypeOf([added.id, added.data.at]).toEqualTypeOf<string[]>();
   expectTypeOf(added).not.toHaveProperty("result");
-  expectTypeOf((await step.run("maybe", () => (added.id === "" ? undefined : add())))?.id).toEqualTypeOf<string | undefined>();
+  expectTypeOf((await step.run("maybe", () => (added.id === "" ? undefined : add())))?.id).toEqualTypeOf<
+    string | undefined
+  >();
   // @ts-expect-error Inside another value, its type would still have the methods.
   await step.run("nested", async () => ({ job: await add() }));
 });

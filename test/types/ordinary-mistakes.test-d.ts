@@ -3,6 +3,8 @@
  * numbers, which throw, warn or are correct code.
  */
 
+// oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-return -- a mistake has the error type
+
 import { test } from "vitest";
 import { z } from "zod";
 import { defineQueue, type Middleware, Queue, Worker } from "../../src/index.ts";

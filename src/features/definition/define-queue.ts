@@ -139,7 +139,8 @@ function checkedJobs(jobs: Readonly<Record<string, WorkflowDefinition>> = {}, gr
     const { messages = {} } = job;
     assertKnownOptions(messages, { owner: `${owner}.messages`, known: Object.keys(messages ?? {}) });
     // A member that is present but `undefined` is usually a schema from a circular import.
-    for (const key of ["data", "result", "progress"] as const) if (key in job) assertSchema(job[key], `${owner}.${key}`);
+    for (const key of ["data", "result", "progress"] as const)
+      if (key in job) assertSchema(job[key], `${owner}.${key}`);
     for (const [message, schema] of Object.entries(messages)) assertSchema(schema, `${owner}.messages.${message}`);
     return [name, job];
   });
@@ -162,7 +163,9 @@ function storeOptions(config: QueueConfig, jobs: readonly NamedJob[]): StoreOpti
     jobNames,
     defaultJobOptions,
     jobOptions: Object.fromEntries(jobs.map(([name, job]) => [name, optionsOf(job)])),
-    schemas: Object.fromEntries(jobs.flatMap(([name, { data }]) => (data === undefined ? [] : [[name, withStoredDefaults(data)]]))),
+    schemas: Object.fromEntries(
+      jobs.flatMap(([name, { data }]) => (data === undefined ? [] : [[name, withStoredDefaults(data)]])),
+    ),
     ...(laneOf !== undefined && { laneOf }),
     ...(codec !== undefined && { codec }),
   };
@@ -180,7 +183,9 @@ function messageOptions(workflows: readonly NamedJob[]): QueueOptions {
       throw new EchoMQError("invalid_option", message);
     }
     // The compiler cannot tell which of them types a name that both match.
-    const other = [...schemas.keys()].find((each) => each !== name && (isMatchedBy(each, name) || isMatchedBy(name, each)));
+    const other = [...schemas.keys()].find(
+      (each) => each !== name && (isMatchedBy(each, name) || isMatchedBy(name, each)),
+    );
     if (other !== undefined)
       throw new EchoMQError("invalid_option", `The messages ${quote(other)} and ${quote(name)} overlap. Rename one.`);
     schemas.set(name, schema);

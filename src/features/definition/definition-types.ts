@@ -22,7 +22,9 @@ import type { AddedBy, Middleware, PlainContext } from "./middleware.ts";
 
 /** A job in `defineQueue`. Every member is optional. */
 export interface JobDefinition {
-  /** Validates the data. Producers pass the schema's input, and handlers receive its output. Its defaults are stored. */
+  /**
+   * Validates the data. Producers pass the schema's input, and handlers receive its output. Its defaults are stored.
+   */
   readonly data?: StandardSchema;
   /** The type of the result, which can then be read for a minute after the job ends. It is not validated. */
   readonly result?: StandardSchema;
@@ -34,7 +36,9 @@ export interface JobDefinition {
 
 /** A workflow in `defineQueue`: a job whose handler gets `step`. */
 export interface WorkflowDefinition extends JobDefinition {
-  /** The messages that it waits for, with their schemas. `approve-*` stands for every name that starts with `approve-`. */
+  /**
+   * The messages that it waits for, with their schemas. `approve-*` stands for every name that starts with `approve-`.
+   */
   readonly messages?: Readonly<Record<string, StandardSchema>>;
 }
 
@@ -160,7 +164,9 @@ export type HandlerMap<Jobs extends AnyJobs<Jobs>, Added = unknown> = {
     : // With a union as the result, the compiler would widen the "paid" of `async () => "paid"` to a string.
       (
         job: WorkerJob<Jobs[Name]["data"], Name>,
-        context: PlainContext<Jobs[Name]["progress"]> & { readonly step: WorkflowStep<Entry<Jobs[Name], Jobs[Name]["input"]>> } & Added,
+        context: PlainContext<Jobs[Name]["progress"]> & {
+          readonly step: WorkflowStep<Entry<Jobs[Name], Jobs[Name]["input"]>>;
+        } & Added,
       ) => Promise<Jobs[Name]["result"]>;
 };
 

@@ -28,13 +28,13 @@ import {
   Bulk,
   BulkAdd,
   type Draft,
-  type DraftUse,
-  readyDraft,
   DraftAdd,
   Drafter,
+  type DraftUse,
   isReady,
   type OwnPart,
   type ReadyDraft,
+  readyDraft,
   WAIT_MS,
 } from "./job-draft.ts";
 import type { JobOptions } from "./job-options.ts";

@@ -46,7 +46,10 @@ export function schemasForWrites(
     if (schema === undefined) continue;
     const validate = async (data: unknown) =>
       await schema["~standard"].validate(await codec.decode(await codec.encode(data, bytesMax), bytesMax));
-    adapted.push([name, storingLike<StandardSchema>(schema, { "~standard": { version: 1, vendor: "echomq", validate } })]);
+    adapted.push([
+      name,
+      storingLike<StandardSchema>(schema, { "~standard": { version: 1, vendor: "echomq", validate } }),
+    ]);
   }
   return checkedSchemas(Object.fromEntries(adapted));
 }

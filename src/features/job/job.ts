@@ -158,7 +158,10 @@ export abstract class Job<Data = unknown, Name extends string = string> {
 
 /** The result of `add`. */
 export class AddedJob<Data = unknown, Name extends string = string> extends Job<Data, Name> {
-  /** The data passed to `add`, with the defaults that its schema stores. It is not stored for a duplicate or deduplicated job. */
+  /**
+   * The data passed to `add`, with the defaults that its schema stores. It is not stored for a duplicate or
+   * deduplicated job.
+   */
   readonly data: Data;
   readonly outcome: AddOutcome;
   /**

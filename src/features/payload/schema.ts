@@ -1,8 +1,8 @@
 /**
  * Payload validation with Standard Schema.
  *
- * Producers store the original data, with the defaults of stored-defaults.ts. Workers validate again and use the output,
- * so transformations apply only once.
+ * Producers store the original data, with the defaults of stored-defaults.ts. Workers validate again and use the
+ * output, so transformations apply only once.
  */
 
 import { invalidOption } from "../../core/support/option-check.ts";

@@ -70,7 +70,8 @@ export async function replayWorkflows<Payloads extends PayloadMap<Payloads>>(
   options: ReplayOptions = {},
 ): Promise<ReplayReport> {
   const context = queue?.[CONTEXT]?.requireOpen();
-  if (context === undefined) throw new EchoMQError("invalid_option", "checkReplay takes a Queue or a definition, and a handler");
+  if (context === undefined)
+    throw new EchoMQError("invalid_option", "checkReplay takes a Queue or a definition, and a handler");
   assertKnownOptions(options, OPTIONS_TABLE);
   const { engine, codecOption: codec } = context;
   const ofHandlers = definitionFor(context.queue, handler);

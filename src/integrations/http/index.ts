@@ -25,8 +25,8 @@ export interface HttpApi {
 }
 
 /**
- * Creates an HTTP API that adds, reads, watches and cancels jobs and sends messages. The schemas, codecs and defaults of
- * your definitions or `Queue` objects apply.
+ * Creates an HTTP API that adds, reads, watches and cancels jobs and sends messages. The schemas, codecs and defaults
+ * of your definitions or `Queue` objects apply.
  *
  * @example
  * app.use("/api", createHttpApi({ queues: [mail], token: process.env.JOBS_TOKEN }).node);
@@ -39,7 +39,10 @@ export function createHttpApi<Native = unknown>(options: HttpApiOptions<Native>)
   const own: Queue[] = [];
   const queues = settings.queues.map((given) => {
     if (definitionOf(given) === undefined) return given as Queue;
-    const queue = new Queue(given as UntypedQueue, { ...(connection !== undefined && { connection }), ...(logger !== undefined && { logger }) });
+    const queue = new Queue(given as UntypedQueue, {
+      ...(connection !== undefined && { connection }),
+      ...(logger !== undefined && { logger }),
+    });
     own.push(queue);
     return queue;
   });

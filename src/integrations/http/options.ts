@@ -42,7 +42,10 @@ export interface HttpApiOptions<Native = unknown> extends Connected {
 
 export const BODY_BYTES_DEFAULT: number = 1024 * 1024;
 
-const TABLE = { owner: "createHttpApi", known: ["queues", "connection", "token", "authorize", "basePath", "bodyLimit", "logger"] };
+const TABLE = {
+  owner: "createHttpApi",
+  known: ["queues", "connection", "token", "authorize", "basePath", "bodyLimit", "logger"],
+};
 
 /** @throws EchoMQError `invalid_option`, `unknown_option`. */
 export function checkOptions(options: HttpApiOptions | undefined): void {

@@ -1,8 +1,8 @@
 /**
  * Reports schemas that generate data, such as a default of `randomUUID()` or `Date.now()`.
  *
- * Every run validates the stored data again. Unless the producer has stored it (payload/stored-defaults.ts), a generated
- * idempotency key differs on a retry, and a generated order number changes between two steps of one workflow.
+ * Every run validates the stored data again. Unless the producer has stored it (payload/stored-defaults.ts), a
+ * generated idempotency key differs on a retry, and a generated order number changes between two steps of one workflow.
  */
 
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";

@@ -17,7 +17,12 @@ const vault = defineQueue("vault", {
 it("the HTTP API derives the lane, and answers 422 for another lane or an unknown name", async () => {
   const world = openWorld();
   const queue = world.queue(mail);
-  const api = createHttpApi({ queues: [mail], connection: world.connection, logger: world.logger, authorize: () => true });
+  const api = createHttpApi({
+    queues: [mail],
+    connection: world.connection,
+    logger: world.logger,
+    authorize: () => true,
+  });
   const post = async (query: string, name: string) => {
     const init = {
       method: "POST",

@@ -14,7 +14,8 @@ it("each wait takes only the message of its own item", async () => {
   const approvers: unknown[] = [];
   const handlers = purchases.handlers({
     async order(_job, { step }) {
-      for (const item of ["desk", "lamp"]) approvers.push((await step.wait(`approve-${item}`, { timeout: "1h" }))?.data.by);
+      for (const item of ["desk", "lamp"])
+        approvers.push((await step.wait(`approve-${item}`, { timeout: "1h" }))?.data.by);
       return approvers.slice(-2);
     },
   });
@@ -37,7 +38,8 @@ it("its schema applies, also in step.send, and other names are refused", async (
   const handlers = billing.handlers({
     trial: async (_job, { step }) => [
       await step.send("good", purchases, id, "approve-desk", { by: "ada" }),
-      await step.send("bad", purchases, id, "approve-lamp", {} as never).catch(String),
+      // @ts-expect-error JavaScript can send this.
+      await step.send("bad", purchases, id, "approve-lamp", {}).catch(String),
     ],
   });
   world.worker(billing, handlers);

@@ -6,7 +6,9 @@ import { defineQueue, type Middleware, type Step, typed } from "../../../../src/
 import { billing, openWorld } from "./defined-world.ts";
 
 describe("a schema that adds a member", () => {
-  /** Runs three workflows from a producer without the definition, each of which replays once, and returns the warnings. */
+  /**
+   * Runs three workflows from a producer without the definition, each of which replays once, and returns the warnings.
+   */
   async function warningsOf(schemaOf: (now: () => number) => z.ZodType<unknown, { n: number }>) {
     const world = openWorld();
     const orders = defineQueue("orders", { workflows: { order: { data: schemaOf(() => world.clock.now()) } } });

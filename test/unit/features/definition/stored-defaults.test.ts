@@ -61,7 +61,9 @@ describe("a generated default", () => {
     world.worker(billing, handlers);
     await world.queue(billing).add("trial");
     await world.clock.advance("1s");
-    const carts = defineQueue("orders", { workflows: { cart: { data: z.object({ key }), messages: { go: z.null() } } } });
+    const carts = defineQueue("orders", {
+      workflows: { cart: { data: z.object({ key }), messages: { go: z.null() } } },
+    });
     await world.queue(carts).send("cart-7", "go", null, { add: { name: "cart" } });
     const stored = (await world.queue(orders).getJobs("pending")).map((job) => job.data.key);
     expect(stored).toEqual([KEY, KEY, KEY, KEY]);
@@ -140,11 +142,22 @@ describe("the stored data", () => {
       { n: 1, key: KEY },
     ],
     ["the input of a transform", z.object({ key, n: z.string().transform(Number) }), { n: "1" }, { n: "1", key: KEY }],
-    ["nothing that is derived", z.object({ key }).transform((data) => ({ ...data, token: "secret" })), {}, { key: KEY }],
+    [
+      "nothing that is derived",
+      z.object({ key }).transform((data) => ({ ...data, token: "secret" })),
+      {},
+      { key: KEY },
+    ],
     ["no default that is no input", z.object({ key, n: z.string().default("5").transform(Number) }), {}, { key: KEY }],
     [
       "no default that would be transformed twice",
-      z.object({ key, n: z.number().default(1).transform((n) => n * 100) }),
+      z.object({
+        key,
+        n: z
+          .number()
+          .default(1)
+          .transform((n) => n * 100),
+      }),
       {},
       { key: KEY },
     ],

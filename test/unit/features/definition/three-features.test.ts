@@ -87,7 +87,12 @@ describe("an ordinary mistake that compiles", () => {
 
   it("21: warns of a step that nothing awaits", async () => {
     const { world, queues } = openApplication();
-    world.worker(billing, billing.handlers({ trial: async (_job, { step }) => (void step.run("a", () => 1), "paid") }));
+    world.worker(billing, {
+      async trial(_job, { step }) {
+        void step.run("a", () => 1);
+        return "paid" as const;
+      },
+    });
     await queues.billing.add("trial", { tenantId: "acme" });
     await world.drain();
     expect(world.logger.messages("warn")).toEqual([expect.stringContaining('without awaiting step "a"')]);

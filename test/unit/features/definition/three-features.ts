@@ -1,9 +1,9 @@
 /**
- * Mail, webhooks and a 14-day trial for many tenants: definitions, handlers and wiring. three-features.test.ts runs them,
- * and counts the lines below the imports.
+ * Mail, webhooks and a 14-day trial for many tenants: definitions, handlers and wiring. three-features.test.ts runs
+ * them, and counts the lines below the imports.
  */
 
-// biome-ignore-all format: the layout is that of the program by name, whose 76 lines this is compared with
+// biome-ignore-all format: the line count must not depend on the formatter
 
 import * as v from "valibot";
 import { z } from "zod";
