@@ -68,7 +68,7 @@ export class StepChildren {
     if (child !== undefined && entry.failures !== undefined && !this.#retriedCalls.has(name)) {
       const dead = child;
       await calls.retrying(this.#attempt, () => this.#expectAgain(dead));
-      // This call is retried apart from the one above. If its reply is lost, the child may run and fail again meanwhile.
+      // This call is retried apart from the one above. If its reply is lost, the child may already have failed again.
       // Repeating the first call would then erase that new failure.
       await calls.retrying(this.#attempt, () =>
         retryDeadChildren(this.#engine, { id, queueName: queue }, [openChild(dead)]),
