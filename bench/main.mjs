@@ -11,7 +11,7 @@ import { tableOf } from "./report.mjs";
 import { ROWS } from "./rows.mjs";
 import { parseOptions, selectRows } from "./runner/options.mjs";
 import { buildSqlite, installPeers } from "./runner/peers.mjs";
-import { runRows } from "./runner/run-rows.mjs";
+import { describeRun, runRows } from "./runner/run-rows.mjs";
 
 const SUITES = readdirSync(new URL("suite", import.meta.url))
   .filter((file) => file.endsWith(".mjs"))
@@ -44,7 +44,7 @@ function runSuite(name, args) {
     stdio: ["ignore", isSaved ? "pipe" : "inherit", "inherit"],
   });
   if (isSaved) process.stdout.write(stdout);
-  if (isSaved && status === 0) saveSuite(name, stdout);
+  if (isSaved && status === 0) saveSuite(name, stdout, describeRun({}));
   return status ?? 1;
 }
 

@@ -82,10 +82,12 @@ export function placeOf({ cores, processor, memoryGiB, system }) {
 
 /** The lines that state versions, hardware and conditions. */
 export function headOf(machine) {
+  return [`${versionsOf(machine)}.`, `${placeOf(machine)}.`, ...conditionsOf(machine)];
+}
+
+export function conditionsOf(machine) {
   const rounds = `${machine.rounds} ${machine.rounds === 1 ? "round" : "rounds"}`;
   return [
-    `${versionsOf(machine)}.`,
-    `${placeOf(machine)}.`,
     `Medians of ${rounds}, each in a new process on an empty server.`,
     ...(machine.isQuick ? ["A quick run of small counts, in which starting up weighs more."] : []),
     ...(machine.isBusy ? [`The machine was busy with other work (load ${machine.load}): compare within a row.`] : []),

@@ -260,7 +260,7 @@ export const ROWS = [
     isDefault: true,
     unit: "bytes",
     isMoreBetter: false,
-    full: { jobs: 50_000, sizes: [100, 1024, 10_240] },
+    full: { jobs: 50_000, sizes: [40, 100, 1024, 10_240] },
     quick: { jobs: 2000 },
   },
   {

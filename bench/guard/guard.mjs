@@ -8,6 +8,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { COLUMNS, skipReason } from "../columns.mjs";
+import { writeFigures } from "../publish/figures.mjs";
 import { ROWS } from "../rows.mjs";
 import { selectRows } from "../runner/options.mjs";
 import { runRows } from "../runner/run-rows.mjs";
@@ -36,6 +37,7 @@ export async function guard(options) {
   if (options.save) {
     const round = (_, value) => (typeof value === "number" ? Number(value.toPrecision(4)) : value);
     writeFileSync(BASELINE, `${JSON.stringify({ ...baseline, ...measured }, round, 2)}\n`);
+    writeFigures();
   }
   const lines = compare(baseline, measured);
   const isTooCostly = options.instructions && !options.save && !isWithinBaseline(lines);

@@ -1,17 +1,20 @@
 /** Saves a result in results/ and updates the pages that show it. */
 
 import { writeFileSync } from "node:fs";
-import { headlines, RESULTS, writeFigures } from "./figures.mjs";
+import { writeFigures } from "./figures.mjs";
+import { RESULTS, readSuiteRuns, runOf } from "./results.mjs";
 
-export async function saveRow(result) {
-  // The chart library is installed with the peers, after this file is loaded.
-  const { chartOf } = await import("./chart.mjs");
-  writeFileSync(new URL(`${result.name}.json`, RESULTS), `${JSON.stringify(result, null, 2)}\n`);
-  writeFileSync(new URL("chart.svg", RESULTS), chartOf(headlines()));
+function writeJson(name, value) {
+  writeFileSync(new URL(`${name}.json`, RESULTS), `${JSON.stringify(value, null, 2)}\n`);
+}
+
+export function saveRow(result) {
+  writeJson(result.name, result);
   writeFigures();
 }
 
-export function saveSuite(name, markdown) {
+export function saveSuite(name, markdown, machine) {
   writeFileSync(new URL(`${name}.txt`, RESULTS), markdown);
+  writeJson("suite-runs", { ...readSuiteRuns(), [name]: runOf(machine) });
   writeFigures();
 }

@@ -11,9 +11,12 @@ import { fileURLToPath } from "node:url";
 const FILE = fileURLToPath(import.meta.url);
 const CALL_MS_MAX = 120_000;
 
-/** Takes one call at a time. The process gets only `env`, so no inherited variable can turn on a peer's telemetry. */
-export async function startRemote(path, options, env = {}) {
-  const child = fork(FILE, [path], { env, stdio: ["ignore", 2, 2, "ipc"] });
+/**
+ * Takes one call at a time. The process gets only `env`, so no inherited variable can turn on a peer's telemetry.
+ * `execPath` chooses another Node.js.
+ */
+export async function startRemote(path, options, { env = {}, execPath } = {}) {
+  const child = fork(FILE, [path], { env, execPath, stdio: ["ignore", 2, 2, "ipc"] });
   const exited = once(child, "exit");
   const stop = async () => {
     child.kill("SIGKILL");

@@ -37,7 +37,10 @@ export async function throughput({ rounds, durationMs }) {
     const remotes = [];
     for (const { file, variants } of SYSTEMS) {
       for (const variant of variants) {
-        remotes.push({ file, ...started(await startRemote(`system/${file}.mjs`, { ...servers, ...variant }, env)) });
+        remotes.push({
+          file,
+          ...started(await startRemote(`system/${file}.mjs`, { ...servers, ...variant }, { env })),
+        });
       }
     }
     await measure(remotes, { ...MANY, durationMs }, 1);

@@ -1,5 +1,5 @@
 /**
- * Each feature's cost beside BullMQ, and latency and ordinary traffic beside BullMQ and bee-queue:
+ * Each feature's cost beside BullMQ, latency beside BullMQ and bee-queue, and ordinary traffic beside bee-queue:
  * `npm run bench -- features [--quick] [--row NAME]...`. A row is a feature, `latency` or `ordinary`.
  *
  * Libraries take turns. A ratio is the peer's cost over EchoMQ's, as the median of paired rounds.
@@ -26,7 +26,7 @@ const JOBS = values.quick
   ? { single: 20, backlog: 100, latency: 20, earlier: 20 }
   : { single: 500, backlog: 1500, latency: 300, earlier: 5000 };
 const ORDINARY_ROWS = ROWS.filter(
-  ({ name, columns }) => name.startsWith("ordinary-") && columns.includes("bullmq"),
+  ({ name, extraColumns }) => name.startsWith("ordinary-") && extraColumns.includes("bee-queue"),
 ).map(({ name }) => name);
 
 const known = [...Object.keys(FEATURES), "latency", "ordinary"];
@@ -70,11 +70,10 @@ async function compareFeatures(names, server, moduleServer) {
     }
   }
   await Promise.all(keepers.map((queue) => queue.close()));
-  const worst = [2, 3, 4, 5].map((at) => (rows[0][at] === "" ? "" : Math.min(...rows.map((row) => row[at]))));
   printTable(
     "BullMQ's cost over EchoMQ's. A backlog runs at concurrency 10. BullMQ runs plain jobs for lanes, expiry and FIFO.",
     ["Feature", "Jobs", "Throughput", "Server CPU", "Client CPU", "Server CPU, module"],
-    [...rows, ["worst", "", ...worst]],
+    rows,
   );
 }
 
@@ -98,15 +97,14 @@ async function compareLatency({ url }) {
 
 async function compareOrdinary() {
   const rows = [];
-  const column = ["lua", "bullmq", "bee-queue"];
+  const column = ["lua", "bee-queue"];
   for (const row of selectRows(ROWS, { row: ORDINARY_ROWS, column, quick: values.quick })) {
-    const [ours, ...peers] = await takeTurns(row.columns, (each) => runCell(row, each), 1);
-    const ratios = (peer) => COSTS.slice(1).map((cost) => (peer === undefined ? "" : ratioOf(peer, ours, cost)));
-    rows.push([row.name, ...ratios(peers[0]), ...ratios(peers[1])]);
+    const [ours, peer] = await takeTurns(row.columns, (each) => runCell(row, each), 1);
+    rows.push([row.name, ...COSTS.slice(1).map((cost) => ratioOf(peer, ours, cost))]);
   }
   printTable(
-    "The peer's cost over EchoMQ's under ordinary traffic, in one round. bee-queue runs the single adds that keep no results.",
-    ["Row", "BullMQ, server CPU", "BullMQ, client CPU", "bee-queue, server CPU", "bee-queue, client CPU"],
+    "bee-queue's cost over EchoMQ's under ordinary traffic, in one round. It runs the single adds that keep no results.",
+    ["Row", "bee-queue, server CPU", "bee-queue, client CPU"],
     rows,
   );
 }

@@ -1,31 +1,26 @@
 /**
- * Compares the bundle size and startup cost of a producer with BullMQ's.
+ * Compares the startup cost of a producer with BullMQ's.
  *
  * Usage: `npm run build && npm ci --prefix bench && node bench/suite/startup.mjs [--rounds 9]`
  *
  * Each library has its default install: EchoMQ with iovalkey, BullMQ with ioredis. Costs are medians over new processes
  * that take turns. They include Node.js's own startup. An uncounted first round warms the file and script caches.
- * EchoMQ's bundle leaves out the embedded engine, which BullMQ does not have.
  */
 
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { gzipSync } from "node:zlib";
-import { buildSync } from "esbuild";
 import { startBenchServer } from "../bench-server.mjs";
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 
 const LIBRARIES = [
-  { name: "echomq", folder: path("../.."), external: ["ioredis"], conditions: ["echomq-no-embedded"] },
-  { name: "bullmq", folder: path(".."), external: [] },
+  { name: "echomq", folder: path("../..") },
+  { name: "bullmq", folder: path("..") },
 ];
 
 const ROWS = {
-  bundle: "Minified producer bundle (kB)",
-  gzip: "The same, gzipped (kB)",
   importCpu: "Import: CPU (ms)",
   addCpu: "Import and first add: CPU (ms)",
   addRss: "Import and first add: RSS (MiB)",
@@ -45,20 +40,13 @@ function producer(name, port) {
   `;
 }
 
-function bundleSize({ name, folder, external, conditions }, port) {
-  const stdin = { contents: producer(name, port), resolveDir: folder };
-  const options = { stdin, external, conditions, bundle: true, minify: true, platform: "node", write: false };
-  const [{ contents }] = buildSync(options).outputFiles;
-  return { bundle: contents.length / 1000, gzip: gzipSync(contents).length / 1000 };
-}
-
 function startupCost({ name, folder }, port) {
   const args = ["--input-type=module", "--eval", producer(name, port)];
   return JSON.parse(execFileSync(process.execPath, args, { cwd: folder, encoding: "utf8", timeout: 60_000 }));
 }
 
 function median(samples, key) {
-  const values = samples.flatMap((sample) => sample[key] ?? []).sort((a, b) => a - b);
+  const values = samples.map((sample) => sample[key]).sort((a, b) => a - b);
   return values[values.length >> 1];
 }
 
@@ -70,13 +58,14 @@ if (!readFileSync(path("../../dist/entry/index.js"), "utf8").includes("../cjs/")
 const server = await startBenchServer();
 try {
   const { port } = new URL(server.url);
-  const samples = LIBRARIES.map((library) => [bundleSize(library, port)]);
+  const samples = LIBRARIES.map(() => []);
   for (let round = 0; round <= rounds; round++) {
     for (const [index, library] of LIBRARIES.entries()) {
       const cost = startupCost(library, port);
       if (round > 0) samples[index].push(cost);
     }
   }
+  console.log(`Medians of ${rounds} new processes, including the startup of Node.js.\n`);
   console.log("| Lower is better | EchoMQ | BullMQ | Ratio |\n| --- | ---: | ---: | ---: |");
   for (const [key, title] of Object.entries(ROWS)) {
     const [ours, theirs] = samples.map((list) => median(list, key));

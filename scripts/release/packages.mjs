@@ -27,7 +27,8 @@ export async function buildPackages(release) {
   return packages;
 }
 
-async function packNode({ root, out, scratch, version, repository }) {
+/** Packs the built npm package as a release publishes it, and resolves to the tarball's path. */
+export async function packNode({ root, out, scratch, version, repository }) {
   const copy = join(scratch, "node");
   const { files } = packedOf(await run(root, "npm", "pack", "--ignore-scripts", "--dry-run", "--json"));
   for (const { path } of files) cpSync(join(root, path), join(copy, path));

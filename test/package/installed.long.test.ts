@@ -8,9 +8,9 @@ import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { packedOf } from "../../scripts/release/npm-pack.mjs";
+import { nodeProgram } from "../../scripts/test/node-program.mjs";
 import { suiteFolder } from "../support/temp-folder.ts";
 import { root } from "../tidy/repository.ts";
-import { nodeProgram } from "./node-program.ts";
 
 /** The lowest version that the package promises, and one of each later line. */
 const VERSIONS = ["20.19.0", "22.23.3", "24.22.3"] as const;

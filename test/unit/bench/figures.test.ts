@@ -1,8 +1,22 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { pages } from "../../../bench/publish/figures.mjs";
+import { summary, verdictOf } from "../../../bench/publish/summary.mjs";
 
 it("the README and the benchmark page show the saved results", () => {
   expect(pages()).toHaveLength(2);
   for (const { url, text } of pages()) expect(readFileSync(url, "utf8")).toBe(text);
+});
+
+it("the README's table comes from one release and one machine", () => {
+  expect(summary().runs).toHaveLength(1);
+});
+
+it.each([
+  [2.56, "2.6× better"],
+  [0.5, "**2.0× worse**"],
+  [0.97, "the same"],
+  [undefined, ""],
+])("a lead of %s reads as %j", (lead, verdict) => {
+  expect(verdictOf(lead)).toBe(verdict);
 });

@@ -1,0 +1,82 @@
+/** The figures of the benchmark page: every row, the cost gate's footprint and every suite. */
+
+import { readFileSync } from "node:fs";
+import { COLUMNS } from "../columns.mjs";
+import { conditionsOf, shown } from "../report.mjs";
+import { ROWS } from "../rows.mjs";
+import { table } from "../steps/table.mjs";
+import { figureOf, groupBy, hasRow, readRow, readSuite, readSuites } from "./results.mjs";
+
+/** The title of each published count, with the keys of the baseline that add up to it. */
+const FOOTPRINT = {
+  "Round trips before a process's first add resolves": ["first add: round trips"],
+  "An idle worker's commands a minute": ["idle worker: commands a minute"],
+  "The same, with a scheduler": ["idle worker, scheduler: commands a minute"],
+  "The same, with a delayed job": ["idle worker, delayed job: commands a minute"],
+  "The same, with both": ["idle worker, delayed job and scheduler: commands a minute"],
+  "Commands to add and process a job of a backlog in 100 lanes": laneKeys("100-lanes"),
+  "The same, in ordered lanes": laneKeys("100-ordered-lanes"),
+  "The same, with a default concurrency and rate": laneKeys("100-limited-lanes"),
+};
+
+function laneKeys(row) {
+  return ["add", "backlog"].map((phase) => `${row} ${phase} lua: commands a job`);
+}
+
+/** How many times better Lua is than BullMQ, from its worst round against BullMQ's best to the reverse. */
+function leadOf({ figure, cells: { lua, bullmq } }) {
+  if (lua === undefined || bullmq === undefined) return "";
+  const [over, under] = figure === "perSecond" ? [lua, bullmq] : [bullmq, lua];
+  return [...new Set([over.min / under.max, over.max / under.min].map((ratio) => ratio.toFixed(1)))].join(" to ");
+}
+
+/** A row that measures throughput shows only that. */
+function shownLines({ lines }) {
+  const throughput = lines.filter(({ figure }) => figure === "perSecond");
+  return throughput.length > 0 ? throughput : lines;
+}
+
+function tableOf(results) {
+  const columns = COLUMNS.filter(({ name }) =>
+    results.some(({ figures }) => figures.some(({ column }) => column === name)),
+  );
+  const rows = results.flatMap((result) =>
+    shownLines(result).map((line, at) => [
+      at === 0 ? result.title : "",
+      line.label,
+      ...columns.map(({ name }) => (name in line.cells ? shown(line.cells[name].median) : "")),
+      leadOf(line),
+    ]),
+  );
+  return table(["Workload", "Measure", ...columns.map(({ title }) => title), "Lua's lead, range"], rows, 2);
+}
+
+function footprintTable() {
+  const baseline = JSON.parse(readFileSync(new URL("../guard/baseline.json", import.meta.url), "utf8"));
+  const countOf = (keys) => String(Number(keys.reduce((sum, key) => sum + baseline[key], 0).toFixed(1)));
+  const rows = Object.entries(FOOTPRINT).map(([title, keys]) => [title, countOf(keys)]);
+  return table(["With Lua", "Count"], rows);
+}
+
+/** Returns the Markdown. It names `mainRun` once, and any other run beside its figures. */
+export function details(mainRun) {
+  const noteOn = ({ run }) => (run === mainRun ? [] : [`**From another run:** ${run}.`]);
+  const timed = ROWS.filter(({ name }) => name !== "memory" && hasRow(name))
+    .map(({ name }) => readRow(name))
+    .map((result) => ({ ...result, method: [...noteOn(result), ...conditionsOf(result.machine)].join("\n") }));
+  const memory = readRow("memory");
+  const sleepingBytes = figureOf(readSuite("steps"), "1,000,000", "Bytes per job");
+  return [
+    `Unless they name another run, the figures are for ${mainRun}.`,
+    "### Jobs",
+    ...Object.entries(groupBy(timed, "method")).flatMap(([method, results]) => [method, tableOf(results)]),
+    "### Memory",
+    ...noteOn(memory),
+    tableOf([memory]),
+    `A sleeping workflow with an empty payload and one step takes ${shown(sleepingBytes)} bytes, in the suite \`steps\`.\n[Capacity planning](../docs/operate/sizing.md) has estimates for other jobs.`,
+    "### Footprint",
+    "These counts are the baseline of `guard --instructions --row footprint`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
+    footprintTable(),
+    ...readSuites().flatMap((suite) => [`### \`npm run bench -- ${suite.name}\``, ...noteOn(suite), suite.text]),
+  ].join("\n\n");
+}

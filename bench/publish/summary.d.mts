@@ -1,0 +1,4 @@
+/** Types of `summary.mjs`, for its test. */
+
+export function verdictOf(lead: number | undefined): string;
+export function summary(): { table: string; runs: string[] };

@@ -1,0 +1,3 @@
+/** Types of `node-program.mjs`. */
+
+export function nodeProgram(version: string): string;
