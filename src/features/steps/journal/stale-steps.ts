@@ -32,7 +32,8 @@ export function dropsStale(journal: Journal, { state }: StepEntry): boolean {
 export function isStale(journal: Journal, entry: StepEntry): boolean {
   const [first = Number.NaN, last = Number.NaN] = rangeOf(journal);
   const owner = entry.lostTo === undefined ? entry : journal.entries.get(entry.lostTo);
-  const calledAfter = owner?.kind === "race" ? owner.startedAfter : owner?.after;
+  // An inner race that was cancelled with its branch has no `startedAfter`, but can have losers of its own.
+  const calledAfter = (owner?.kind === "race" ? owner.startedAfter : undefined) ?? owner?.after;
   return calledAfter !== undefined && calledAfter >= first && (entry.order ?? entry.after) <= last;
 }
 

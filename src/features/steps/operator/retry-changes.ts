@@ -178,7 +178,7 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
   for (const [name, entry] of entries) {
     const { order = 0 } = entry;
     if (updates.has(name) || entry.kind === "undo") continue;
-    if (endedByCancel(entry) || (isFailure(entry) && order >= fatalFrom)) {
+    if (endedByCancel(entry) || lostOpenRace(journal, entry) || (isFailure(entry) && order >= fatalFrom)) {
       first = Math.min(first, order);
       updates.set(name, reopened(journal, name, entry));
     } else if (
@@ -354,6 +354,14 @@ function escapedOf({ entries, fields }: Journal): StepEntry | undefined {
 /** Whether it is a wait of `context.children` for children that it has cancelled. They report their end only once. */
 function isStoppingChildren({ kind, state, stopBy }: StepEntry): boolean {
   return kind === "children" && state === "waiting" && stopBy !== undefined;
+}
+
+/**
+ * Whether it was cancelled for a race that stored no winner, as when a cancelled job refuses the race in its `catch`
+ * block. The retry runs that race again, and the step must not end it with its old `cancelled`.
+ */
+function lostOpenRace({ entries }: Journal, { state, lostTo }: StepEntry): boolean {
+  return state === "cancelled" && lostTo !== undefined && !entries.has(lostTo);
 }
 
 function isFailure({ state, kind }: StepEntry): boolean {
