@@ -8,6 +8,83 @@ import { check } from "./checker.ts";
 import type { Program } from "./program.ts";
 
 const PROGRAMS: Record<string, Program> = {
+  "a loser that logs before the step in its finally block does not block the replay": {
+    seed: 30786500850,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race6",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try12",
+              body: [{ kind: "run", name: "run13", ms: 600, isDeaf: true }, { kind: "note", name: "note14" }],
+              finally: [{ kind: "run", name: "run16" }],
+            },
+          ],
+          [{ kind: "run", name: "run18" }],
+        ],
+      },
+      { kind: "sleep", name: "sleep19", ms: 500 },
+    ],
+    rounds: [{ actions: [] }],
+    versioning: { declares: [1, 1] },
+    latencyMs: 2,
+  },
+  "a race undoes the shield of a loser that logs before it": {
+    seed: 30786500850,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race1",
+        branches: [
+          [
+            {
+              kind: "try",
+              name: "try2",
+              body: [{ kind: "run", name: "run3", ms: 600 }],
+              finally: [
+                { kind: "note", name: "note4" },
+                { kind: "shield", name: "shield5", body: [{ kind: "run", name: "run6", undo: {} }] },
+              ],
+            },
+          ],
+          [{ kind: "run", name: "run7" }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+    versioning: { declares: [1, 1] },
+    latencyMs: 2,
+  },
+  "a rollback that lost a refused race is not cancelled after a retry": {
+    seed: 30786500376,
+    unitMs: 100,
+    code: [
+      {
+        kind: "try",
+        name: "try14",
+        body: [{ kind: "run", name: "run15", returns: "bigint" }],
+        catch: [
+          {
+            kind: "step.race",
+            name: "race18",
+            branches: [[{ kind: "rollback", name: "rollback19" }], [{ kind: "sleep", name: "sleep21", ms: 800 }]],
+          },
+        ],
+        finally: [{ kind: "call", name: "call22", body: [{ kind: "rollback", name: "rollback23" }] }],
+      },
+    ],
+    rounds: [
+      { actions: [] },
+      { retry: { by: "retry" }, actions: [{ do: "cancel" }] },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+    versioning: { declares: [1, 1] },
+  },
   "a retry of the winner of nested races is not blocked": {
     seed: 45,
     unitMs: 100,

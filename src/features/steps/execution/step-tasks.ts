@@ -268,6 +268,7 @@ export class StepTasks {
 
   save(changes: readonly Change[]): Promise<void> {
     this.#owner.ledger.hasStarted = true;
+    this.#saveRaceEnds();
     return this.#owner.host.save(changes);
   }
 
@@ -282,6 +283,12 @@ export class StepTasks {
   /** Restarts the job's timeout, extended by the time that the running functions have left, or by `leastMs`. */
   extendTimeout(leastMs = 0): void {
     this.#owner.host.extendTimeout(Math.max(leastMs, this.#remainingMs()));
+  }
+
+  /** The end of a race shares the journal's next write, so that it costs no command of its own. */
+  #saveRaceEnds(): void {
+    const changes = this.#owner.ledger.takeRaceEnds();
+    if (changes.length > 0) this.spawn(this.#owner.host.save(changes));
   }
 
   #remainingMs(): number {
@@ -309,6 +316,7 @@ export class StepTasks {
     call.entry = { ...call.entry, shielded: call.scope.isShielded || undefined };
     if (undoOf(call.request) !== undefined && call.entry.child === undefined) this.#noteStart(call);
     if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
+    this.#saveRaceEnds();
     try {
       const add = () => host.addChild(call.name, call.entry, job);
       const child = await withCodecRetries(ports.clock, add, { isRetried: isCodecError });

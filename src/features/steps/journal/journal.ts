@@ -77,6 +77,8 @@ export interface StepEntry {
   readonly lostTo?: string | undefined;
   /** The winning branch of a race. */
   readonly winner?: string | undefined;
+  /** For a race, the highest `order` that the handler had received when the race stopped waiting for its losers. */
+  readonly stoppedAfter?: number | undefined;
   /** It has started and has an undo. */
   readonly undo?: true | undefined;
   /** For a race or a step with an undo, the highest `order` when it started. Undos run latest first by this. */

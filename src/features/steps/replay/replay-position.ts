@@ -120,11 +120,12 @@ export class ReplayPosition {
     return first;
   }
 
-  /** The uncalled steps in the losing branches of a race that have a running child or owe an undo. */
+  /** The uncalled steps that the losers of a race began before it ended, and that have a running child or owe an undo. */
   leftByLosers(race: string, winner: string): string[] {
+    const lateFrom = this.#journal.entries.get(race)?.stoppedAfter ?? Number.POSITIVE_INFINITY;
     return (this.#unfinished.get(race) ?? []).filter((name) => {
       const entry = this.uncalled.get(name);
-      return entry !== undefined && entry.branch !== `{${race}}${winner}`;
+      return entry !== undefined && entry.branch !== `{${race}}${winner}` && entry.after < lateFrom;
     });
   }
 

@@ -37,6 +37,8 @@ export class StepLedger {
   readonly #state: RunState;
   /** While a caught failure may yet be reopened: the state in which each step was stored. */
   #mayReopen: ReadonlyMap<string, StepState> | undefined;
+  /** The `stoppedAfter` of each race that has ended since the last write. */
+  readonly #raceEnds = new Map<string, number>();
   #count: number;
   #bytes: number;
   #lastOrder: number;
@@ -125,13 +127,25 @@ export class StepLedger {
   rewrite(call: StepCall): Change {
     const isEarly = call.isStored ? this.journal.entries.get(call.name)?.early : this.#state.guesses?.hasAhead();
     if (isEarly === true) call.entry = { ...call.entry, early: true };
-    const { name, entry } = call;
-    const before = this.journal.entries.get(name);
-    const change = entryChange(name, entry);
-    this.#bytes += sizeOf(change) - (before === undefined ? 0 : sizeOf(entryChange(name, before)));
-    this.journal.entries.set(name, entry);
     call.isStored = true;
-    return change;
+    return this.#replace(call.name, call.entry);
+  }
+
+  /** Notes where a race has stopped waiting for its losers. That matters only once a later step is stored. */
+  noteRaceEnd(name: string, stoppedAfter: number): void {
+    this.#raceEnds.set(name, stoppedAfter);
+  }
+
+  /** Returns the changes that store what `noteRaceEnd` has noted. */
+  takeRaceEnds(): Change[] {
+    if (this.#raceEnds.size === 0) return [];
+    const changes: Change[] = [];
+    for (const [name, stoppedAfter] of this.#raceEnds) {
+      const entry = this.journal.entries.get(name);
+      if (entry !== undefined) changes.push(this.#replace(name, { ...entry, stoppedAfter }));
+    }
+    this.#raceEnds.clear();
+    return changes;
   }
 
   /** Sets a field, or deletes it if the value is empty. Returns the change to store. */
@@ -163,10 +177,12 @@ export class StepLedger {
     return { ...withFailure(entry, failure), state: "failed", result: undefined, childCompleted };
   }
 
-  #keepForUndo(name: string, entry: StepEntry): Change {
-    const kept = { ...entry, optional: true } as const;
-    this.journal.entries.set(name, kept);
-    return entryChange(name, kept);
+  #replace(name: string, entry: StepEntry): Change {
+    const before = this.journal.entries.get(name);
+    const change = entryChange(name, entry);
+    this.#bytes += sizeOf(change) - (before === undefined ? 0 : sizeOf(entryChange(name, before)));
+    this.journal.entries.set(name, entry);
+    return change;
   }
 
   #dropStale(outcome: StepEntry): Change[] {
@@ -177,7 +193,8 @@ export class StepLedger {
     const stale = new Set([...uncalled].flatMap(([name, entry]) => (isDropped(name, entry) ? name : [])));
     const changes: Change[] = [];
     for (const [name, entry] of uncalled) {
-      if (isStale(this.journal, entry) && owesUndo(this.journal, name)) changes.push(this.#keepForUndo(name, entry));
+      if (isStale(this.journal, entry) && owesUndo(this.journal, name))
+        changes.push(this.#replace(name, { ...entry, optional: true }));
       // An undo goes with its step.
       if (!stale.has(entry.kind === "undo" ? publicName(name) : name)) continue;
       this.#state.position.take(name);

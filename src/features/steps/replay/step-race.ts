@@ -1,7 +1,7 @@
 /**
  * Implements `step.race`.
  *
- * Only the winner's name is stored. Every replay runs all branches again, which rebuilds the winner's value and
+ * The winner's name is stored, but not its value. Every replay runs all branches again, which rebuilds that value and
  * declares the undos of the others.
  */
 
@@ -45,6 +45,27 @@ async function letLosersReplay({ conditions }: RunParts, left: () => string[], e
     conditions.noteChange();
   });
   await conditions.untilReplayed(() => haveEnded || left().length === 0, CLEAN_UP_MS_DEFAULT);
+}
+
+/**
+ * Waits until the losers wait for no step and are in no shield. Returns the `order` from which their steps come too late
+ * for the race.
+ *
+ * A loser may be in an await of its own then, such as a database query, and call a step after the race has ended. If a
+ * replay's query is faster, the race would wait for that step, which in turn waits for the stored steps behind the race.
+ * So the race records where it stopped waiting, and a replay with stored steps to reach waits no longer (rule S16).
+ */
+async function letLosersStop(parts: RunParts, race: string, losers: readonly Scope[]): Promise<number> {
+  const { ledger, conditions, sideCalls } = parts;
+  const { position } = parts.state;
+  const stored = ledger.journal.entries.get(race)?.stoppedAfter;
+  const hadStopped = () => stored !== undefined && position.lastOrder >= stored && position.expected.size > 0;
+  // A replay skips calls such as `job.log`, so the first run must let a loser get past them too.
+  const hasStopped = () => losers.every(({ steps, shields }) => steps + shields === 0) && !sideCalls.holdsOutcome();
+  await conditions.until(() => hadStopped() || hasStopped());
+  if (stored !== undefined && hadStopped()) return stored;
+  if (position.expected.size === 0 && position.lastOrder > (stored ?? 0)) ledger.noteRaceEnd(race, position.lastOrder);
+  return position.lastOrder;
 }
 
 /** Cancels the children of steps that the losers no longer call. Returns an error for each undo that cannot run. */
@@ -97,9 +118,10 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
     await run.call(name, { kind: "race", winner: key, startedAfter }, scope);
     const left = () => state.position.leftByLosers(name, key);
     if (left().length > 0) await letLosersReplay(parts, left, Promise.all(runners.map(({ ended }) => ended)));
-    await conditions.until(() => losers.every(({ steps, shields }) => steps + shields === 0));
+    const lateFrom = await letLosersStop(parts, name, losers);
     const missing = await giveUp(parts, name, left());
-    return [...(await undos.run(undos.within(losers), name)), ...missing];
+    const stopped = undos.within(losers).filter(({ entry }) => entry.after < lateFrom);
+    return [...(await undos.run(stopped, name)), ...missing];
   });
   if (error !== undefined) throw error as Error;
   // The losers have thrown since the winner ended. The code after the race must not count as a reaction to their
