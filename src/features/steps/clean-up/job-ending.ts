@@ -25,7 +25,7 @@ import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "../operator/retry-cha
 import type { RunParts } from "../replay/run-parts.ts";
 import { failureText, finalStepError, findError, interruptedFailure, isInterruption } from "../step-errors.ts";
 import { block, unblock } from "../versions/blocking.ts";
-import { isBehind, mayCatchUp, mismatchOf } from "../versions/mismatch.ts";
+import { isBehind, isWithheld, mayCatchUp, mismatchOf } from "../versions/mismatch.ts";
 import { MISSED_PLACE, problemMarks } from "./clean-up-problems.ts";
 import { BRANCHES_MS, enterPhase, isQuiet, replayLimitMs, restartTimeout, runAgain } from "./run-phases.ts";
 
@@ -129,9 +129,13 @@ async function collectUndos(run: RunParts, handlerEnding: () => Ending | undefin
   if (!hasSandboxCrashed) host.saveOnCrash(FIELD.collectingCrashed, "1");
   const isComplete = () => !position.lacksUndo && position.outcomesLeft <= spare;
   const isOver = () => isComplete() || (handlerEnding() !== undefined && isQuiet(run));
+  const isStuck = () => {
+    const next = run.outcomes.first;
+    return next === undefined ? isQuiet(run) && run.open.hasHeld : isWithheld(run.state, next.entry);
+  };
   const limitMs = replayLimitMs(opened);
   restartTimeout(run);
-  const isInTime = await conditions.untilReplayed(() => isOver() || (isQuiet(run) && run.open.hasHeld), limitMs);
+  const isInTime = await conditions.untilReplayed(() => isOver() || isStuck(), limitMs);
   if (isInTime) await conditions.untilReplayed(isOver, BRANCHES_MS);
   // One branch is held at a step, and an undo is still missing. If the journal shows that another branch may be in an
   // await of its own, that branch gets the full time, because the undo would otherwise count as failed.

@@ -14,7 +14,7 @@ import { counterOf } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { Suspension } from "../journal/step-commands.ts";
 import { unblock } from "../versions/blocking.ts";
-import { isBehind, mayCatchUp } from "../versions/mismatch.ts";
+import { isBehind, isWithheld, mayCatchUp } from "../versions/mismatch.ts";
 import { CatchUp, type CatchUpOwner } from "./catch-up.ts";
 import type { RunParts } from "./run-parts.ts";
 import { isFirstWait, type StepCall } from "./step-call.ts";
@@ -330,16 +330,13 @@ export class StepDriver {
   deliveryOf({ entry }: StepCall): "deliver" | "hold" | "block" {
     const { state } = this.#parts;
     const { position, phase, version } = state;
-    const mayBlock = (phase === "forward" || phase === "stopped") && isBehind(state);
-    // A replay that is behind still gets later outcomes, so that it can declare their undos (rule V7). But this one may
-    // have lost a race against the step that the handler has skipped, and would now send it down the wrong branch.
-    if (mayBlock && position.wouldMislead(entry)) return "block";
+    if (isWithheld(state, entry)) return "block";
     // A deploy has swapped two finished steps, or a retry has reopened one. The handler has then received a later
     // outcome before this one, and reaches the expected step only with this one. Holding it back would gain nothing.
     if (version.mode !== "unversioned" && (entry.order ?? NEVER) < position.lastOrder) return "deliver";
     if (!position.wouldOvertake(entry)) return "deliver";
     if (this.catchUp.mayHold) return "hold";
-    return mayBlock ? "block" : "deliver";
+    return (phase === "forward" || phase === "stopped") && isBehind(state) ? "block" : "deliver";
   }
 }
 

@@ -4,7 +4,7 @@ import { causeText } from "../../../protocol/cause-text.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { Mismatch } from "../../job/blocked-state.ts";
 import type { Ending } from "../execution/running-step.ts";
-import { publicName, type StepKind } from "../journal/journal.ts";
+import { publicName, type StepEntry, type StepKind } from "../journal/journal.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import type { RunState } from "../replay/step-fate.ts";
 
@@ -26,6 +26,15 @@ export const RETURNED_WITHOUT_VERSION: Mismatch = {
 /** Whether a versioned run has yet to reach what its journal holds. No step starts meanwhile. */
 export function isBehind({ version, position }: RunState): boolean {
   return version.mode !== "unversioned" && (!version.isMet || position.expected.size > 0);
+}
+
+/**
+ * A replay that is behind still gets later outcomes, so that it can declare their undos (rule V7). But this one may have
+ * lost a race against the step that the handler has skipped, and would now send it down the wrong branch. That holds for
+ * a dying job too, whose undos would get the values of that branch.
+ */
+export function isWithheld(state: RunState, entry: StepEntry): boolean {
+  return state.phase !== "ending" && state.phase !== "undoing" && isBehind(state) && state.position.wouldMislead(entry);
 }
 
 /**

@@ -1,7 +1,7 @@
-/** Losers of `step.race` that outlast their race, and what a retry makes of the losers of an open one. */
+/** The losers of races in later runs: after a slow first run, a deploy or a retry. */
 
 import { describe, expect, test } from "vitest";
-import type { Step, StepContext } from "../../../../src/index.ts";
+import type { Handler, Step, StepContext } from "../../../../src/index.ts";
 import { always, effectLog, failing, stepWorld, timedWorld, untilAborted } from "./step-world.ts";
 
 type Code = (step: Step) => Promise<unknown>;
@@ -47,6 +47,32 @@ describe.each<[string, Code]>([
     expect(done).toEqual(effects);
     expect(world.logger.lines.filter(({ level }) => level === "warn")).toEqual([]);
   });
+});
+
+test("a deploy that renames the winner of a Promise.race does not give the loser to a dying job's undo", async () => {
+  const refunds: string[] = [];
+  const release =
+    (name: string): Handler =>
+    async (_job, { step }) => {
+      await step.version(1);
+      const slowBank = () => new Promise<string>((resolve) => world.clock.after(50, () => resolve("slow bank")));
+      const bank = await Promise.race([step.run(name, () => "quick bank"), step.run("slow", slowBank)]);
+      await step.run("charge", () => {}, { undo: () => refunds.push(bank) });
+      await step.wait("never");
+    };
+  const setup: ReturnType<typeof timedWorld> = timedWorld("1m", release("quick"));
+  const { world, queue, worker, start, started, finished } = setup;
+  const job = await started({ timeout: "2s" });
+  await world.clock.advance("1s");
+  await worker.close();
+  await queue.cancel(job.id, "stop", { force: true });
+  const renamed = start(release("fast"));
+  await queue.retry(job.id, { cleanUp: true });
+  await world.clock.advance("3500ms");
+  expect([refunds, (await queue.getJob(job.id))?.blocked?.expected]).toEqual([[], "quick"]);
+  await Promise.all([renamed.close(), world.clock.advance("10s")]);
+  start();
+  expect([(await finished(job, "dead")).cleanUp, refunds]).toEqual(["done", ["quick bank"]]);
 });
 
 test("a retry runs a rollback that lost a race which the job's cancellation had refused", async () => {
