@@ -157,7 +157,7 @@ function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: stri
     // The retry has got no further. That includes one in which another branch rethrew an old failure before the
     // reopened step could run. The stale steps are still there then, because only a new outcome discards them.
     const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has(FIELD.caught));
-    return isStuck && state.guesses?.hasAhead("outcome") !== true ? Math.max(...state.endCauses) : undefined;
+    return isStuck && state.guesses?.hasAhead("outcome") !== true ? Math.max(...[...state.endCauses].map(Math.abs)) : undefined;
   }
   const order = journal.entries.get(escaped)?.order;
   return order !== undefined && order <= counterOf(journal, FIELD.caught) ? order : undefined;
@@ -175,7 +175,7 @@ function wasCancelledBetweenAttempts(run: RunParts): boolean {
 /** Records the failure that ends the job, and whether its step ran without an earlier failure leading to it. */
 function escapeMarks({ ledger, state }: RunParts, escaped: string): Change[] {
   const order = ledger.journal.entries.get(escaped)?.order;
-  const isFirst = [...state.endCauses].every((cause) => cause === 0 || cause === order);
+  const isFirst = [...state.endCauses].every((cause) => cause === 0 || Math.abs(cause) === order);
   return [ledger.mark(FIELD.escaped, bytesOf(escaped)), ledger.mark(FIELD.escapedFirst, isFirst ? "1" : "")];
 }
 

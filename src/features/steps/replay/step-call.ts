@@ -27,7 +27,7 @@ export interface StepCall {
   /** Whether the journal has an entry for it. */
   isStored: boolean;
   readonly scope: Scope;
-  /** The `order` of the failure that the handler was reacting to when it made this call, or 0. */
+  /** The failure that the handler was reacting to when it made this call, as `FailureCauses` identifies it. */
   readonly cause: number;
   /** This run has started it, or has begun to wait for it. */
   hasStarted?: boolean;

@@ -290,6 +290,7 @@ export class StepRun {
       () => this.#parts?.open.revive(call) === true && this.#noteActivity(),
     );
     const { resolve, reject } = settle;
+    if (request.kind !== "undo" && request.kind !== "race") this.#checkForPause();
     const cause = this.causes.current;
     const inContext = captureContext();
     const call: StepCall = { name, request, entry, isStored: false, outcome, scope, cause, inContext, resolve, reject };
@@ -374,6 +375,7 @@ export class StepRun {
   end(ending: Ending): void {
     if (this.#handlerEnding !== undefined) return;
     this.#handlerEnding = ending;
+    this.#checkForPause();
     if ("value" in ending) this.mistakes.noteReturn();
     // A handler that has returned will declare no other version. One that has thrown might have.
     if ("value" in ending && this.#version.assumed !== undefined) this.#version.declared ??= this.#version.assumed;
@@ -617,6 +619,11 @@ export class StepRun {
     this.#noteChange();
     if (this.#suspendedAt !== undefined) this.#source.host.resume(this.#suspendedAt).catch(() => {});
     this.#suspendedAt = undefined;
+  }
+
+  /** Code that does not run in the turn of an outcome may belong to another branch than that outcome. */
+  #checkForPause(): void {
+    if (this.root.steps > 0 && (this.#hasAdmitted || !this.#mustYield)) this.causes.doubt();
   }
 
   /** Lets the code that a change has set off run before the loop decides again. */

@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import type { Handler, Step } from "../../../../src/index.ts";
-import { effectLog, timedWorld } from "./step-world.ts";
+import { effectLog, failing, timedWorld } from "./step-world.ts";
 
 const late = (step: Step) => step.sleep("limit", "1h");
 
@@ -83,4 +83,22 @@ it.each([
   await worker.close();
   start((_job, { step }) => step.race("decision", { late }));
   expect([(await finished(job, state)).cleanUp, done]).toEqual([cleanUp, []]);
+});
+
+it.each<[string, (step: Step) => unknown]>([
+  ["throws", failing("no stock")],
+  ["calls a step that fails", (step) => step.run("ship", failing("no stock"), { attempts: 1 })],
+])("a branch that %s after an await of its own does not abort the refund of another", async (_, fail) => {
+  const refunds: boolean[] = [];
+  const { world, started, finished } = timedWorld("1m", async (_job, { step }) => {
+    const pause = (ms: number) => new Promise<void>((resolve) => world.clock.after(ms, resolve));
+    const refund = () => step.run("refund", ({ signal }) => pause(700).then(() => refunds.push(!signal.aborted)));
+    await step.version(1);
+    await Promise.all([
+      step.run("charge", failing("declined"), { attempts: 1 }).catch(refund),
+      pause(100).then(() => fail(step)),
+    ]);
+  });
+  await finished(await started({ attempts: 1 }), "dead");
+  expect(refunds).toEqual([true]);
 });
