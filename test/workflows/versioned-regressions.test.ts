@@ -20,7 +20,10 @@ const PROGRAMS: Record<string, Program> = {
             {
               kind: "try",
               name: "try12",
-              body: [{ kind: "run", name: "run13", ms: 600, isDeaf: true }, { kind: "note", name: "note14" }],
+              body: [
+                { kind: "run", name: "run13", ms: 600, isDeaf: true },
+                { kind: "note", name: "note14" },
+              ],
               finally: [{ kind: "run", name: "run16" }],
             },
           ],

@@ -157,7 +157,9 @@ function failureToReopen({ ledger: { journal }, state }: RunParts, escaped: stri
     // The retry has got no further. That includes one in which another branch rethrew an old failure before the
     // reopened step could run. The stale steps are still there then, because only a new outcome discards them.
     const isStuck = mayReopenCaught(journal) || (hasStale(journal) && journal.fields.has(FIELD.caught));
-    return isStuck && state.guesses?.hasAhead("outcome") !== true ? Math.max(...[...state.endCauses].map(Math.abs)) : undefined;
+    return isStuck && state.guesses?.hasAhead("outcome") !== true
+      ? Math.max(...[...state.endCauses].map(Math.abs))
+      : undefined;
   }
   const order = journal.entries.get(escaped)?.order;
   return order !== undefined && order <= counterOf(journal, FIELD.caught) ? order : undefined;

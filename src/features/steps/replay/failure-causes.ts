@@ -27,8 +27,8 @@ export class FailureCauses {
 
   /**
    * Notes that the handler goes on after an await of its own, beside open steps. It may be in any branch. Suppose that
-   * one branch runs a refund for the current failure, while another comes back from a database query and throws. If that
-   * counted as a result of the same failure, the refund would be aborted with the job's ordinary work (rule C11).
+   * one branch runs a refund for the current failure, while another comes back from a database query and throws. If
+   * that counted as a result of the same failure, the refund would be aborted with the job's ordinary work (rule C11).
    */
   doubt(): void {
     this.current = -Math.abs(this.current);
@@ -47,7 +47,9 @@ export class FailureCauses {
     return this.#handled.has(order);
   }
 
-  /** The current failure, those that led to it, and 0. Each is there negated, and also as it is unless it is in doubt. */
+  /**
+   * The current failure, those that led to it, and 0. Each is there negated, and also as it is unless it is in doubt.
+   */
   chain(): Set<number> {
     const chain = new Set([0]);
     for (let cause = this.current; !chain.has(cause); cause = this.#parents.get(Math.abs(cause)) ?? 0)

@@ -120,7 +120,9 @@ export class ReplayPosition {
     return first;
   }
 
-  /** The uncalled steps that the losers of a race began before it ended, and that have a running child or owe an undo. */
+  /**
+   * The uncalled steps that the losers of a race began before it ended, and that have a running child or owe an undo.
+   */
   leftByLosers(race: string, winner: string): string[] {
     const lateFrom = this.#journal.entries.get(race)?.stoppedAfter ?? Number.POSITIVE_INFINITY;
     return (this.#unfinished.get(race) ?? []).filter((name) => {

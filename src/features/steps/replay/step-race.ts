@@ -48,12 +48,13 @@ async function letLosersReplay({ conditions }: RunParts, left: () => string[], e
 }
 
 /**
- * Waits until the losers wait for no step and are in no shield. Returns the `order` from which their steps come too late
- * for the race.
+ * Waits until the losers wait for no step and are in no shield. Returns the `order` from which their steps come too
+ * late for the race.
  *
  * A loser may be in an await of its own then, such as a database query, and call a step after the race has ended. If a
- * replay's query is faster, the race would wait for that step, which in turn waits for the stored steps behind the race.
- * So the race records where it stopped waiting, and a replay with stored steps to reach waits no longer (rule S16).
+ * replay's query is faster, the race would wait for that step, which in turn waits for the stored steps behind the
+ * race. So the race records where it stopped waiting, and a replay with stored steps to reach waits no longer (rule
+ * S16).
  */
 async function letLosersStop(parts: RunParts, race: string, losers: readonly Scope[]): Promise<number> {
   const { ledger, conditions, sideCalls } = parts;

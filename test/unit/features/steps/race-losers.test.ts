@@ -16,7 +16,11 @@ describe.each<[string, Code]>([
   type Loser = (step: Step, query: () => Promise<void>, effect: (name: string) => () => void) => Promise<unknown>;
 
   test.each<[string, Loser, string[]]>([
-    ["with a step", (step, query, effect) => always(slow(step), () => query().then(() => step.run("late", effect("late")))), []],
+    [
+      "with a step",
+      (step, query, effect) => always(slow(step), () => query().then(() => step.run("late", effect("late")))),
+      [],
+    ],
     [
       "with a step in a branch of its own",
       (step, query, effect) => Promise.all([slow(step), query().then(() => step.run("late", effect("late")))]),
@@ -99,7 +103,7 @@ test("a retry discards the losers of an inner race together with the outer race"
   const { world, queue, started, finished } = timedWorld("1m", async (_job, { step }) => {
     const slowToStop = (context: StepContext) => {
       runs += 1;
-      return untilAborted(context).finally(() => new Promise<void>((resolve) => world.clock.after(50, resolve)));
+      return always(untilAborted(context), () => new Promise<void>((resolve) => world.clock.after(50, resolve)));
     };
     await step.version(1);
     try {
@@ -107,8 +111,7 @@ test("a retry discards the losers of an inner race together with the outer race"
     } catch (error) {
       await step.race("outer", {
         limit: (own) => own.sleep("limit", "1s"),
-        inner: (own) =>
-          own.race("inner", { reply: () => own.wait("reply"), page: () => own.run("page", slowToStop) }),
+        inner: (own) => own.race("inner", { reply: () => own.wait("reply"), page: () => own.run("page", slowToStop) }),
       });
       throw error;
     }
