@@ -49,8 +49,8 @@ export const billingHandlers = billing.handlers({ async trial({ data: { tenantId
   return "paid";
 } });
 
-export const createQueues = (connection: ConnectionInput) =>
-  ({ mail: new Queue(mail, { connection }), webhooks: new Queue(webhooks, { connection }), billing: new Queue(billing, { connection }) });
+export const createQueues = (connection: ConnectionInput) => ({ mail: new Queue(mail, { connection }),
+  webhooks: new Queue(webhooks, { connection }), billing: new Queue(billing, { connection }) });
 export const configure = (queues: ReturnType<typeof createQueues>) => queues.webhooks.setLimits({ lanes: { concurrency: 2, rate: { max: 5, duration: "1s" } } });
 export const createWorkers = (connection: ConnectionInput) => [
   new Worker(mail, mailHandlers, { connection, concurrency: 20 }),
