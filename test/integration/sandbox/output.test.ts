@@ -26,6 +26,21 @@ it.each(MODES)("a %s writes output, resets a step and replays silently", async (
   expect(shown(events)).toHaveLength(3);
 });
 
+const FAILING_ANSWER = `
+import { writeAnswer } from "echomq/ai";
+
+let first;
+export default async (job, { signal, output }) => {
+  if (first !== undefined) return first.reason?.code;
+  first = signal;
+  await writeAnswer(output, new ReadableStream({ start: (chunks) => chunks.enqueue({ type: "error" }) }));
+};`;
+
+it.each(MODES)("a %s aborts the signal of a handler without steps that writeAnswer fails", async (sandbox) => {
+  const { run } = sandboxed(writeModule(FAILING_ANSWER), { sandbox, attempts: 2, backoff: 1, concurrency: 1 });
+  expect(await run("ask")).toBe("cancelled");
+});
+
 it.each(MODES)("a %s watches, cancels and restarts workflows", async (sandbox) => {
   await chatWith(sandboxed(writeModule(`export default ${String(chat)}`), { sandbox }).queue);
 });

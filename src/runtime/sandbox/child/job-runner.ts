@@ -3,6 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { isMainThread } from "node:worker_threads";
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
+import { hasUnfinishedWork } from "../../../features/retry/unfinished-work.ts";
 import type { Ending } from "../../../features/steps/execution/running-step.ts";
 import { KnownMismatches } from "../../../features/steps/versions/known-mismatches.ts";
 import type { JobContext } from "../../../features/worker/handler/context.ts";
@@ -79,6 +80,7 @@ export class JobRunner {
       ending = { value: await withTrace(run.trace, runHandler) };
     } catch (error) {
       attempt.run.noteThrow();
+      if (hasUnfinishedWork(error)) context.stopUnfinishedWork();
       ending = { error };
     }
     const steps = context.stepsIfAny();
