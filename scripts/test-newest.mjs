@@ -23,7 +23,7 @@ const FILES = [
 ];
 
 const prefix = join(root, "node_modules/.cache/echomq/newest-npm");
-const flags = ["--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-online"];
+const flags = ["--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier", "--prefer-online"];
 execFileSync("npm", ["install", `--prefix=${prefix}`, ...flags, "npm@latest"], { stdio: "inherit" });
 const env = { ECHOMQ_NEWEST: "1", PATH: join(prefix, "node_modules/.bin") + delimiter + process.env.PATH };
 const version = execFileSync("npm", ["--version"], { env: { ...process.env, ...env }, encoding: "utf8" });
