@@ -112,6 +112,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
       },
     ],
   },
+  OTRIM: { type: "array", prefixItems: [{ type: "integer" }, { type: "integer" }, { type: "integer" }] },
   OVERDUE: { type: "array", prefixItems: [{ type: "array", items: { type: "string" } }, { type: "integer" }] },
   OWATCH: {
     type: "array",
@@ -655,6 +656,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   MEASURE: [],
   NACK: ["EMQSTALE job gone", "EMQSTALE retry token mismatch", "EMQSTATE job is not active"],
   OOPEN: ["EMQSTALE output token mismatch", "EMQSTATE job is not active"],
+  OTRIM: ["EMQSTALE output token mismatch", "EMQSTATE job is not active"],
   OVERDUE: [],
   OWATCH: [],
   OWNED: [],

@@ -33,6 +33,7 @@ import { maintainScenarios } from "./job/maintain.ts";
 import { measureScenarios } from "./job/measure.ts";
 import { nackScenarios } from "./job/nack.ts";
 import { oopenScenarios } from "./job/oopen.ts";
+import { otrimScenarios } from "./job/otrim.ts";
 import { overdueScenarios } from "./job/overdue.ts";
 import { owatchScenarios } from "./job/owatch.ts";
 import { ownedScenarios } from "./job/owned.ts";
@@ -182,6 +183,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     progressScenarios,
     owriteScenarios,
     oopenScenarios,
+    otrimScenarios,
     owatchScenarios,
     logScenarios,
     removeScenarios,

@@ -619,6 +619,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "wake",
   ],
   OOPEN: [],
+  OTRIM: [],
   OVERDUE: [
     "active",
     "awaiting",

@@ -36,6 +36,7 @@ export type Verb =
   | "MEASURE"
   | "NACK"
   | "OOPEN"
+  | "OTRIM"
   | "OVERDUE"
   | "OWATCH"
   | "OWNED"
@@ -1675,6 +1676,24 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     args: [
       { name: "id", kind: "bytes" },
       { name: "token", kind: "integer", min: 0, max: 9007199254740991 },
+    ],
+    optional: [],
+    uses: ["job:<id>:output", "job:<id>:watch"],
+  },
+  OTRIM: {
+    plane: "job",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "row", type: "job:<id>", id: 0 },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "id", kind: "bytes" },
+      { name: "token", kind: "integer", min: 0, max: 9007199254740991 },
+      { name: "part", kind: "bytes" },
+      { name: "place", kind: "integer", min: 0, max: 9999999 },
     ],
     optional: [],
     uses: ["job:<id>:output", "job:<id>:watch"],

@@ -45,6 +45,7 @@ export interface CommandReply {
   LPUSH: number;
   LRANGE: Bytes[];
   LREM: number;
+  LSET: unknown;
   LTRIM: unknown;
   PEXPIRE: number;
   PEXPIREAT: number;

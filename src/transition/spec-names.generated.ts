@@ -107,6 +107,10 @@ export const OOPEN_ITEM_LENGTH = 1;
 export const OOPEN_ITEM_LAST_ENTRY = 2;
 export const OOPEN_ITEM_PARTS = 3;
 
+export const OTRIM_ITEM_PLACE = 0;
+export const OTRIM_ITEM_CHUNKS = 1;
+export const OTRIM_ITEM_BYTES = 2;
+
 export const OVERDUE_ITEM_CANCELLED = 0;
 export const OVERDUE_ITEM_NEXT_IN_MS = 1;
 

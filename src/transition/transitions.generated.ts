@@ -32,6 +32,7 @@ import { maintain } from "./job/maintain.ts";
 import { measure } from "./job/measure.ts";
 import { nack } from "./job/nack.ts";
 import { oopen } from "./job/oopen.ts";
+import { otrim } from "./job/otrim.ts";
 import { overdue } from "./job/overdue.ts";
 import { owatch } from "./job/owatch.ts";
 import { owned } from "./job/owned.ts";
@@ -157,6 +158,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   MEASURE: measure,
   NACK: nack,
   OOPEN: oopen,
+  OTRIM: otrim,
   OVERDUE: overdue,
   OWATCH: owatch,
   OWNED: owned,

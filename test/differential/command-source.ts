@@ -562,6 +562,10 @@ export class CommandSource {
       const id = this.#claimed();
       return this.#act("OOPEN", [id, this.#token(id)]);
     };
+    const trim = () => {
+      const id = this.#claimed();
+      return this.#act("OTRIM", [id, this.#token(id), this.#one(["p", "p", "q"]), this.#one(["0", "2", "3", "502"])]);
+    };
     const watch = () => {
       const id = this.#chance(0.5) ? this.#claimed() : this.#id();
       return [id, this.#one(["", "g"]), this.#one(["0", "1", "5"]), "2", ...this.#some(1, () => this.#one(["0", "1"]))];
@@ -569,6 +573,7 @@ export class CommandSource {
     return [
       [20, () => this.#act("OWRITE", [this.#one(WORKERS), "2592000000", ...this.#some(4, write).flat()])],
       [5, open],
+      [5, trim],
       [20, () => this.#act("OWATCH", watch())],
     ];
   }

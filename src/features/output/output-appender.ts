@@ -6,6 +6,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { CALL_BYTES_MAX, CALL_ENTRIES_MAX } from "./output-commands.ts";
+import { formatEntry, parseOutputEntry } from "./output-entry.ts";
 
 /** Sends one `OWRITE` for an output that has `length` entries, and returns the reply for the last entry. */
 export type Append = (length: number, entries: readonly Bytes[]) => Promise<number>;
@@ -28,6 +29,15 @@ export class OutputAppender {
 
   add(entry: Bytes): void {
     this.#entries.push(entry);
+  }
+
+  /** Lets go of the chunks that `OTRIM` has cut on the server. */
+  trim(part: string): void {
+    for (let at = this.#entries.length - 1; at >= 0; at--) {
+      const { kind, totalBytes, part: owner } = parseOutputEntry(this.#entries[at] ?? "");
+      if (owner === part && kind === "b") return;
+      if (owner === part && kind === "o") this.#entries[at] = formatEntry({ kind: "d", totalBytes, part, chunk: "" });
+    }
   }
 
   /** Stores the new entries, and any that the server turns out to lack. */

@@ -3,11 +3,12 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { actOrRejection } from "../command/command-call.ts";
 import { listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { decodeOopenReply } from "../command/reply/job/oopen.generated.ts";
+import { decodeOtrimReply, type OtrimReply } from "../command/reply/job/otrim.generated.ts";
 import { parseOutputEntry } from "./output-entry.ts";
 
 /** A call is sent early once it has this many entries, or bytes. */
@@ -68,6 +69,14 @@ export class OutputCommands {
     const { generation, length, lastEntry, parts } = output;
     const { totalBytes } = parseOutputEntry(lastEntry);
     return { generation, length, totalBytes, parts: parts.map((part) => textOf(part)) };
+  }
+
+  /** Trims one page of a part that was reset, from `place` backwards. Idempotent. */
+  async trim({ id, token }: Claim, part: string, place: number): Promise<OtrimReply | "lost"> {
+    const args = [id, String(token), bytesOf(part), String(place)];
+    const call = { command: "OTRIM", keys: [this.#keys.row(id), this.#keys.base], args } as const;
+    const reply = await actOrRejection(this.#options.engine, call, ["stale", "state"]);
+    return typeof reply === "string" ? "lost" : decodeOtrimReply(reply);
   }
 
   /**

@@ -11,9 +11,12 @@ import { publicName } from "../steps/journal/journal.ts";
 /** The maximum size of an encoded chunk. */
 export const CHUNK_BYTES_MAX: number = 256 * 1024;
 
-/** The most chunks of one job, and their encoded size. Chunks that a reset of their part has discarded still count. */
+/** The most chunks of one job, and their encoded size. Discarded chunks count until they are trimmed. */
 export const OUTPUT_CHUNKS_MAX = 100_000;
 export const OUTPUT_BYTES_MAX: number = 16 * 1024 * 1024;
+
+/** The most entries of one job, including trimmed ones. It must stay below the unit of a cursor's checksum. */
+export const OUTPUT_ENTRIES_MAX = 1_000_000;
 
 /** How long output stays after its job ends: ten minutes, unless set to between one second and 30 days. */
 export const KEEP_OUTPUT_MS_DEFAULT = 600_000;
@@ -22,9 +25,9 @@ export const KEEP_OUTPUT_MS_MAX = 2_592_000_000;
 
 /**
  * `b`: the first chunk of a part. `o`: a further one. `r`: the reset of a part. `c`: the start of an empty output. `x`:
- * something of the part was left out.
+ * something of the part was left out. `d`: what is left of an `o` entry that was discarded and trimmed.
  */
-export type EntryKind = "b" | "o" | "r" | "c" | "x";
+export type EntryKind = "b" | "o" | "r" | "c" | "x" | "d";
 
 /** The part of the `x` entry for a result that was too large to store. */
 export const RESULT_PART = "result";

@@ -145,8 +145,11 @@ export class AnswerSteps {
     if (unfinished !== undefined && isLost(unfinished, unfinished)) this.#unfinished = undefined;
     // Without a `start-step`, a reset would remove the tool call that an approved tool's outcome belongs to.
     const hasAddedParts = this.#recent.some(({ data }) => !isToolOutcome(data));
+    const count = this.#recent.length;
     this.#recent = this.#recent.filter((entry) => !isLost(entry, entry.call));
     if (opener === undefined && !hasAddedParts) return [];
+    // A step can fail before it shows anything. Sending the previous step again would run the page's tools twice.
+    if (this.#opener === opener && this.#recent.length === count) return [];
     return [RESET, ...this.#recent.flatMap((entry) => this.#chunksOf(entry))];
   }
 

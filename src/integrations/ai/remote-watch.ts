@@ -72,7 +72,11 @@ async function* eventsAfter<Chunk>(
     if (event.type === "step") yield { ...event, cursor };
     else if (isSameOutput && length === known.length && checksum === known.checksum && !isLast(event))
       isSkipping = false;
-    else if (isLast(event) || (length > 0 && (!isSameOutput || length >= known.length))) {
+    else if (isSameOutput && length > known.length && !isLast(event)) {
+      // No event had the page's last entry, so that was trimmed. Its reset is among the events that follow.
+      isSkipping = false;
+      yield event;
+    } else if (isLast(event) || (length > 0 && (!isSameOutput || length === known.length))) {
       // The output that the page has was replaced or has expired. The next connection reads it all again.
       yield { type: "reset", step: undefined, part: undefined, cursor: "-0" };
       return;

@@ -35,6 +35,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["643379e3bd24f78e7a20aa3d03d05f137de5c023", "MEASURE"],
   ["059ef49b3a52099f7bea303ff9aa9fc373e6035b", "NACK"],
   ["54df84a0e928177be04eb94a7a8ca2ef3ff576d9", "OOPEN"],
+  ["9ec0be9c4c4b93e7b7389e11222ab494829f6d47", "OTRIM"],
   ["2abf79ba8db6288b4d77dddb14f14d7da5322423", "OVERDUE"],
   ["03580a2bd2541e782e9377596581e1af802adf95", "OWATCH"],
   ["42cca70ba037ffc5bd56717f03a26eb7c9c49bbe", "OWNED"],

@@ -38,6 +38,10 @@ export function readEntries(s: Server, row: Bytes, from: number, count: number):
   return s.call("LRANGE", outputKey(row), from, from + count - 1);
 }
 
+export function readEntry(s: Server, row: Bytes, index: number): Bytes | false {
+  return s.call("LINDEX", outputKey(row), index);
+}
+
 export function readLastEntry(s: Server, row: Bytes): Bytes | false {
   return s.call("LINDEX", outputKey(row), -1);
 }
@@ -54,6 +58,23 @@ export function readParts(s: Server, row: Bytes): Bytes[] {
 /** Appends an entry, and returns the new length. */
 export function appendEntry(s: Server, row: Bytes, entry: Bytes): number {
   return s.call("RPUSH", outputKey(row), entry);
+}
+
+export function replaceEntry(s: Server, row: Bytes, index: number, entry: Bytes): void {
+  s.call("LSET", outputKey(row), index, entry);
+}
+
+/** Returns the number of entries that `OTRIM` has shortened. */
+export function readTrimmedChunks(s: Server, row: Bytes): number {
+  return wholeOr(s, s.call("HGET", watchKey(row), "trimmed"), 0);
+}
+
+export function readTrimmedBytes(s: Server, row: Bytes): number {
+  return wholeOr(s, s.call("HGET", watchKey(row), "trimmed_bytes"), 0);
+}
+
+export function writeTrimmed(s: Server, row: Bytes, chunks: number, bytes: number): void {
+  s.call("HSET", watchKey(row), "trimmed", chunks, "trimmed_bytes", bytes);
 }
 
 export function dropLastEntry(s: Server, row: Bytes): void {

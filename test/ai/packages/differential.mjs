@@ -189,6 +189,19 @@ async function checkWaitingJob() {
   same([page.shown, page.toolCalls], [direct.shown, direct.toolCalls], "a job that waits for the page");
 }
 
+/** Two attempts of this answer would exceed the job's output. */
+async function checkLargeFile() {
+  const scenario = { replies: [{ blocks: [{ file: "QUJD".repeat(2_500_000) }], finish: "stop" }] };
+  const { page, open } = await answer(scenario, async (context) => {
+    await write(scenario, context);
+    if (context.number < 3) throw new Error("The worker crashed");
+  });
+  const reloaded = new Page({ messages: page.messages, open });
+  await reloaded.resumeStream();
+  const { shown } = await directPage(scenario, await Array.fromAsync(chunksOf(scenario, await callModel(scenario))));
+  same([page.shown, reloaded.shown], [shown, shown], "a file of 7.5 MB with two retries");
+}
+
 /** With 0.5.0 on one side, a page shows what it shows with 0.5.0 on both, also after a retry. */
 async function checkMixedReleases(root) {
   const old = await import(pathToFileURL(`${root}/dist/entry/ai.js`));
@@ -223,6 +236,7 @@ async function checkProvider() {
     await checkFailure("the finish reason error", responses, { attempts: 3, text: 'finish reason is "error"' });
   }
   await checkWaitingJob();
+  if (process.argv[2] === "google") await checkLargeFile();
 }
 
 await (process.argv[3] === undefined ? checkProvider() : checkMixedReleases(process.argv[3]));

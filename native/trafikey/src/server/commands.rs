@@ -99,6 +99,10 @@ impl<'a> Server<'a> {
         })
     }
 
+    pub fn lset(&self, args: Args<'_, 'a>) -> Fallible<()> {
+        self.writing(c"LSET", args).map(|_| ())
+    }
+
     pub fn ltrim(&self, args: Args<'_, 'a>) -> Fallible<()> {
         self.writing(c"LTRIM", args).map(|_| ())
     }

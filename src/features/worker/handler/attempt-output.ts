@@ -17,6 +17,7 @@ import {
   formatEntry,
   OUTPUT_BYTES_MAX,
   OUTPUT_CHUNKS_MAX,
+  OUTPUT_ENTRIES_MAX,
   stepOfPart,
 } from "../../output/output-entry.ts";
 import type { FinishedWork } from "../../output/output-host.ts";
@@ -24,6 +25,10 @@ import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { Attempt, PendingOutput } from "../attempt.ts";
 import { leaseLost } from "./child-reader.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
+
+/** A smaller output is not worth the calls that trim it. */
+const TRIM_BYTES_MIN = 1024 * 1024;
+const TRIM_CHUNKS_MIN = 5000;
 
 /** Dependencies of {@link AttemptOutput}. */
 interface OutputSource {
@@ -64,6 +69,8 @@ class AttemptOutput implements PendingOutput {
   #entries = new OutputAppender(0);
   #generation: Bytes;
   #totalBytes = 0;
+  /** What no longer counts towards the limits. */
+  #trimmed = { chunks: 0, bytes: 0 };
   #parts = new Set<string>();
   /** The parts that have an `x` entry from this run. */
   readonly #omitted = new Set<string>();
@@ -101,7 +108,7 @@ class AttemptOutput implements PendingOutput {
   }
 
   discard(part: string): Promise<void> {
-    return this.#request(() => this.#reset(part));
+    return this.#request(() => (this.#reset(part) ? this.#trim([part]) : undefined));
   }
 
   async write(part: string, data: unknown): Promise<void> {
@@ -204,16 +211,62 @@ class AttemptOutput implements PendingOutput {
     this.#entries = new OutputAppender(end.length);
     this.#totalBytes = end.totalBytes;
     this.#parts = new Set(end.parts);
-    for (const part of [...end.parts].sort()) if (!kept.has(part)) this.#reset(part);
+    const discarded = end.parts.filter((part) => !kept.has(part)).sort();
+    for (const part of discarded) this.#reset(part);
+    await this.#trim(discarded);
   }
 
-  #reset(part: string): void {
+  /** Returns whether the part had anything to discard. */
+  #reset(part: string): boolean {
     this.#omitted.delete(part);
-    if (this.#parts.delete(part)) this.#add("r", part, "");
+    if (!this.#parts.delete(part)) return false;
+    this.#add("r", part, "");
+    return true;
+  }
+
+  /**
+   * Frees the room of parts that have just been reset, so that a retry can write as much as the first attempt. Without
+   * parts, it only learns what earlier runs have freed.
+   */
+  async #trim(parts: readonly string[]): Promise<void> {
+    const { chunks, bytes } = this.#counted;
+    if (chunks < TRIM_CHUNKS_MIN && bytes < TRIM_BYTES_MIN) return;
+    // A watcher must find the reset behind the chunks that it misses.
+    await this.#store();
+    if (this.#failure !== undefined) return;
+    try {
+      if (parts.length === 0) await this.#trimFrom("", 0);
+      for (const part of parts) {
+        await this.#trimFrom(part, this.#entries.length);
+        this.#entries.trim(part);
+      }
+    } catch (error) {
+      // The ACL or the `echomq serve` of an earlier release refuses it. The output is intact, and only has less room.
+      if (parts.length === 0 || isEchoMQError(error, "lease_lost")) return;
+      const message = `could not free the discarded output of job ${this.#attempt.id}: ${causeText(error)}`;
+      this.#source.log.warn("output", message, { error });
+    }
+  }
+
+  async #trimFrom(part: string, last: number): Promise<void> {
+    let place = last;
+    do {
+      const page = await this.#call(() => this.#source.commands.trim(this.#attempt.claimed, part, place));
+      this.#trimmed = page;
+      place = page.place;
+    } while (place > 0);
+  }
+
+  /** What counts towards the limits. */
+  get #counted(): { chunks: number; bytes: number } {
+    const { length } = this.#entries;
+    const chunks = length < OUTPUT_ENTRIES_MAX ? length - this.#trimmed.chunks : length;
+    return { chunks, bytes: this.#totalBytes - this.#trimmed.bytes };
   }
 
   #addChunk(part: string, chunk: Bytes): void {
-    assertRoom(this.#entries.length, this.#totalBytes + chunk.length);
+    const { chunks, bytes } = this.#counted;
+    assertRoom(chunks, bytes + chunk.length);
     this.#add(this.#parts.has(part) ? "o" : "b", part, chunk);
     this.#parts.add(part);
   }

@@ -69,6 +69,15 @@ it("sends again what a reset spares, and fails if it cannot take text back", () 
   expect(reset("model")).toEqual(["error"]);
 });
 
+it("does not announce an earlier step's tool again if a step fails before it shows anything", () => {
+  const answer = new AnswerChunks();
+  const write = (part: string, type: string) =>
+    answer.of({ type: "output", data: { type }, part, step: part, cursor: "" });
+  for (const type of ["start-step", "tool-input-available", "finish-step"]) write("first", type);
+  write("second", "message-metadata");
+  expect(answer.of({ type: "reset", part: "second", step: "second", cursor: "" })).toEqual([]);
+});
+
 it.each([
   ["a fallback step", "a:start-step a:half b:start-step b:whole", "start start-step half reset-step whole finish"],
   [
@@ -219,12 +228,14 @@ it("gives a message one ID for all readers, and invents none for the form with t
 
 it.each([
   ["continues without Last-Event-ID", "g-20000002", ["a", "b", "c", "completed"]],
+  ["continues after a chunk that was trimmed", "g-90000003", ["a", "b", "c", "completed"]],
   ["starts again if the output has changed", "h-20000002", ["a", "b", "reset", "a", "b", "c", "completed"]],
+  ["starts again if its last chunk has changed", "g-90000002", ["a", "b", "reset", "a", "b", "c", "completed"]],
 ])("%s when CORS forbids that header", async (_, second, expected) => {
   const { world } = stepWorld(() => {});
   const output = (data: string, cursor: string) => ({ type: "output", data, cursor });
   const first = output("a", "g-10000001");
-  const whole = [first, output("b", "g-20000002"), output("c", "g-30000003"), { type: "completed", cursor: "g-3-end" }];
+  const whole = [first, output("b", "g-20000002"), output("c", "g-30000004"), { type: "completed", cursor: "g-4-end" }];
   const bodies = [[first, output("b", second)]];
   const { events, done } = collect(
     remoteWatch({

@@ -1,0 +1,69 @@
+/**
+ * `OTRIM`: frees the room of output that a reset has discarded.
+ *
+ * Entries are shortened in place and not removed, because a watcher's cursor is a position in the list. The walk goes
+ * backwards, so a watcher that is still reading the discarded chunks gets the first ones without a gap.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkOtrim } from "../check/job/otrim.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { isCurrent } from "../store/holder.ts";
+import { allowJobWrites, readFields } from "../store/job.ts";
+import { readEntry, readTrimmedBytes, readTrimmedChunks, replaceEntry, writeTrimmed } from "../store/output.ts";
+
+/** Positions in the job's fields. */
+const ATTEMPTS = 0;
+const STATE = 1;
+
+/** Positions in the arguments. */
+const TOKEN = 1;
+const PART = 2;
+const PLACE = 3;
+
+/** Maximum entries per call. */
+const ENTRIES_MAX = 500;
+
+/** A cursor's checksum covers this much of an entry, so that much stays. */
+const KEPT_BYTES = 128;
+
+function partOf(s: Server, entry: Bytes): Bytes | false {
+  const space = entry.indexOf(" ");
+  const cut = entry.indexOf("\0");
+  return space >= 0 && cut > space ? s.between(entry, space + 1, cut) : false;
+}
+
+/** Keys: row, base. Arguments: id, token, part, place. Returns the next place, and the chunks and bytes trimmed. */
+export function otrim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkOtrim(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const row = keys[0];
+  const fields = readFields(s, row, ["attempts", "state"]);
+  if (!isCurrent(fields[ATTEMPTS], args[TOKEN])) return s.error("EMQSTALE output token mismatch");
+  if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
+  const earlier = readTrimmedChunks(s, row);
+  let place = s.num(args[PLACE]);
+  const stop = Math.max(0, place - ENTRIES_MAX);
+  let chunks = earlier;
+  let bytes = readTrimmedBytes(s, row);
+  while (place > stop) {
+    place -= 1;
+    const entry = readEntry(s, row, place);
+    if (entry !== false && entry !== "") {
+      const kind = s.char(entry, 0);
+      const kept = Math.min(entry.length, Math.max(KEPT_BYTES, entry.indexOf("\0") + 1));
+      const stub = `d${s.between(entry, 1, kept)}`;
+      // Searching the stub also makes V8 copy it. A slice would keep the whole entry alive in the embedded engine.
+      const isOwn = partOf(s, stub) === args[PART];
+      if (isOwn && kind === "b") place = 0;
+      else if (isOwn && kind === "o") {
+        if (chunks === earlier) allowJobWrites(s, row);
+        replaceEntry(s, row, place, stub);
+        chunks += 1;
+        bytes += entry.length - kept;
+      }
+    }
+  }
+  if (chunks > earlier) writeTrimmed(s, row, chunks, bytes);
+  return [place, chunks, bytes];
+}
