@@ -183,6 +183,7 @@ export type { QueueOverview } from "./features/stats/queue-overview.ts";
 export type { QueueStats, StatsOptions } from "./features/stats/queue-stats.ts";
 export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal/journal.ts";
 export type { SendOutcome } from "./features/steps/journal/step-commands.ts";
+export type { AskOptions } from "./features/steps/messages/ask-types.ts";
 export type { JobToAdd } from "./features/steps/messages/send-and-add.ts";
 export type { MessageFor, SendArguments, SendOptions } from "./features/steps/messages/send-message.ts";
 export type { CurrentStep, RetryingStep } from "./features/steps/operator/current-steps.ts";

@@ -9,6 +9,7 @@ import { resolveBullMQNames } from "./connection/bullmq-names.ts";
 import { dashboardCommand } from "./dashboard/dashboard.ts";
 import { demoCommand } from "./demo/demo.ts";
 import { addCommand } from "./job/add.ts";
+import { askCommand } from "./job/ask.ts";
 import { cancelCommand } from "./job/cancel.ts";
 import { delayCommand } from "./job/delay.ts";
 import { explainCommand } from "./job/explain.ts";
@@ -93,7 +94,16 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
   ],
   [
     "Change a job:",
-    [retryCommand, sendCommand, promoteCommand, delayCommand, priorityCommand, cancelCommand, removeCommand],
+    [
+      retryCommand,
+      sendCommand,
+      askCommand,
+      promoteCommand,
+      delayCommand,
+      priorityCommand,
+      cancelCommand,
+      removeCommand,
+    ],
   ],
   [
     "Change a queue or a lane:",

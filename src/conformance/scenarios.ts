@@ -136,6 +136,7 @@ import { tokenScenarios } from "./rule/tokens.ts";
 import { ttlScenarios } from "./rule/ttl.ts";
 import { wakeScenarios } from "./rule/wake.ts";
 import type { Scenario, ScenarioDraft, ScenarioGroup } from "./scenario.ts";
+import { saskedScenarios } from "./steps/sasked.ts";
 import { schargeScenarios } from "./steps/scharge.ts";
 import { sfinishScenarios } from "./steps/sfinish.ts";
 import { snoteScenarios } from "./steps/snote.ts";
@@ -259,6 +260,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     sresumeScenarios,
     schargeScenarios,
     snoteScenarios,
+    saskedScenarios,
   ],
   operator: [
     qpauseScenarios,

@@ -1655,6 +1655,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "resumed",
     "ring",
   ],
+  SASKED: [],
   SCHARGE: [
     "gbackoff",
     "gcap",
@@ -1771,7 +1772,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "wake",
   ],
   SREWIND: [],
-  SSAVE: ["blocked"],
+  SSAVE: ["blocked", "results"],
   SSEND: [
     "control",
     "gactive",

@@ -95,6 +95,7 @@ export type ErrorCode =
   | "job_removed"
   | "result_timeout"
   | "result_too_large"
+  | "no_reply"
   | "closing"
   | "internal";
 
@@ -191,6 +192,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   job_removed: { retryable: false },
   result_timeout: { retryable: true },
   result_too_large: { retryable: false },
+  no_reply: { retryable: false },
   closing: { retryable: true },
   internal: { retryable: false },
 };

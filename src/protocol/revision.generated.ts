@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "8adab4e2095658d1";
+export const REVISION: string = "babbcd79b17ad055";

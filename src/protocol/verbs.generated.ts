@@ -115,6 +115,7 @@ export type Verb =
   | "SHOW"
   | "SKIP"
   | "UNREPEAT"
+  | "SASKED"
   | "SCHARGE"
   | "SFINISH"
   | "SNOTE"
@@ -4617,6 +4618,22 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gindex:<part>",
     ],
   },
+  SASKED: {
+    plane: "steps",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "base", type: "" },
+      { name: "pending", type: "pending" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "receipt", kind: "name" },
+      { name: "wait_ms", kind: "integer", min: 0, max: 2147483648 },
+    ],
+    optional: [],
+    uses: ["de:<dedup>", "job:<id>", "job:<id>:sent"],
+  },
   SCHARGE: {
     plane: "steps",
     access: "write",
@@ -4961,7 +4978,15 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     optional: [],
     rest: { kind: "changes" },
-    uses: ["blocked", "job:<id>:dependencies", "job:<id>:sent", "job:<id>:steps", "watch:<id>"],
+    uses: [
+      "blocked",
+      "de:<dedup>",
+      "job:<id>:dependencies",
+      "job:<id>:sent",
+      "job:<id>:steps",
+      "results",
+      "watch:<id>",
+    ],
   },
   SSEND: {
     plane: "steps",

@@ -344,6 +344,9 @@ export const SKIP_GONE = -1;
 export const UNREPEAT_CANCELLED = 1;
 export const UNREPEAT_ABSENT = 0;
 
+export const SASKED_ITEM_JOB_ID = 0;
+export const SASKED_ITEM_OUTCOME = 1;
+
 export const SPOLL_GONE = -1;
 export const SPOLL_ITEM_NOW = 0;
 export const SPOLL_ITEM_CANCEL_REASON = 1;

@@ -112,6 +112,7 @@ import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
 import { unrepeat } from "./repeat/unrepeat.ts";
 import type { Transition } from "./server.ts";
+import { sasked } from "./steps/sasked.ts";
 import { scharge } from "./steps/scharge.ts";
 import { sfinish } from "./steps/sfinish.ts";
 import { snote } from "./steps/snote.ts";
@@ -237,6 +238,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   SHOW: show,
   SKIP: skip,
   UNREPEAT: unrepeat,
+  SASKED: sasked,
   SCHARGE: scharge,
   SFINISH: sfinish,
   SNOTE: snote,

@@ -255,7 +255,10 @@ async function useSearch(queue: Queue): Promise<void> {
   await queue.add("unwanted", {}, { delay: "1h" });
   const add = { name: "unwanted", data: {}, opts: { delay: "1h", deadline: "2h" } } as const;
   expect(await queue.send("unwanted", "go", 1, { add })).toBe("sent");
+  const asking = queue.ask("unwanted", "go", 1, { key: "k" }).catch((error: unknown) => error);
+  expect(await queue.send("unwanted", "go", 2)).toBe("sent");
   expect(await queue.cancelJobs({ name: "unwanted" })).toBe(2);
+  expect(await asking).toMatchObject({ code: "no_reply" });
   await queue.setOrder(order);
 }
 

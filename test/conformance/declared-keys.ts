@@ -140,6 +140,7 @@ class Watch {
     // A field of `rate` is a letter and a lane.
     if (command === "HSCAN" && suffix === "rate") this.#add(values.map((value) => String(value).slice(1)));
     if (command === "GET" && fits("de:<dedup>", suffix)) this.#add(values);
+    this.#add(askNamesIn(command, suffix, values));
     const isRepeat = fits("repeat:<name>", suffix) || fits("cron:<name>", suffix);
     if (command === "HMGET" && isRepeat) this.#add(values.filter((_, at) => REPEAT_FIELDS.has(rest[at] ?? "")));
     // A list of job IDs without separators.
@@ -161,6 +162,12 @@ class Watch {
   #add(values: readonly unknown[]): void {
     for (const value of values) if (typeof value === "string") this.#names.add(value);
   }
+}
+
+/** The key of an ask's message names its receipt, which has a job's ID and alias, or `t` and an ID. */
+function askNamesIn(command: Command, suffix: string, values: readonly unknown[]): readonly unknown[] {
+  if (command === "ZRANGEBYSCORE" && fits("job:<id>:sent", suffix)) return values;
+  return command === "GET" && suffix.startsWith("de:%ak:") ? (/^t?(.{14})(.*)$/s.exec(String(values[0])) ?? []) : [];
 }
 
 /** Returns the variable part of a key of this type, or `undefined` for a key of another type. */

@@ -4,7 +4,7 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "only reports what happens": `*.logger *.telemetry *.onProgress *.onSkip *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
     JobOptions.keepLogs *.silenceWarnings WorkerOptions.laneOf`,
   "belongs to workflows, and test/workflows/generator.ts sets it":
-    "StepCallOptions.* CancelOptions.force RetryOptions.cleanUp *.ifDead WorkerOptions.workflowHistory",
+    "StepCallOptions.* AskOptions.* CancelOptions.force RetryOptions.cleanUp *.ifDead WorkerOptions.workflowHistory",
   "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.* WatchOptions.*
     FlowTreeOptions.* ListQueuesOptions.* ExportOptions.* CheckReplayOptions.* *.dryRun`,
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*

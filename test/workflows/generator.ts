@@ -16,7 +16,7 @@ import {
   type Version,
   type Versioning,
 } from "./program.ts";
-import { closeInRace, emitting, forgottenGuard, lateWrites, pauses, type Scenario } from "./scenarios.ts";
+import { asking, closeInRace, emitting, forgottenGuard, lateWrites, pauses, type Scenario } from "./scenarios.ts";
 
 export interface Choices {
   readonly sandbox?: "thread" | "process";
@@ -72,6 +72,8 @@ export const REPAIRED: Choices = { versionings: [{ declares: [1, 2] }], scenario
 export const PAUSING: Choices = { ...SAFELY_DEPLOYED, scenario: pauses };
 export const RACING: Choices = { ...SAFELY_DEPLOYED, scenario: closeInRace };
 export const EMITTING: Choices = { ...SAFELY_DEPLOYED, scenario: emitting };
+export const ASKED: Choices = { ...SAFELY_DEPLOYED, scenario: asking };
+export const ASKED_IN_FAILOVERS: Choices = { ...FAILED_OVER, scenario: asking };
 export const STALLED: Choices = { ...SAFELY_DEPLOYED, scenario: lateWrites };
 
 export const DEFINED: Choices = {

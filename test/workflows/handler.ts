@@ -107,8 +107,22 @@ class Run {
       if (this.#follows === 3 && !this.#passesRepairedGuard(node, step)) continue;
       if (node.pauseMs) await this.#pause(node.pauseMs, undefined);
       if (node.kind !== "run" || this.#has(node)) values.push((await this.#node(node, step)) ?? null);
+      if (node.kind === "wait" && node.replyMs !== undefined) await this.#reply(node, values.at(-1), step);
     }
     return values;
+  }
+
+  /** A message's data is the number of its call. */
+  async #reply({ name, replyMs }: NodeOf<"wait">, received: unknown, step: Api.Step): Promise<void> {
+    if (received === null) return;
+    const { report, count, worker } = this.#host;
+    const message = received as Api.StepMessage;
+    const call = Number(message.data);
+    if (replyMs) await step.sleep(`before-reply-${name}`, replyMs);
+    const value = `reply ${count(`reply of ${worker}`)} of ${this.#run} to ${call}`;
+    report({ type: "replying", call, value });
+    await step.reply(`reply-${name}`, message, value);
+    report({ type: "replied", call });
   }
 
   #followed(code: Code): Code {

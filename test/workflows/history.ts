@@ -72,6 +72,18 @@ export type Report =
   | { readonly type: "emitted"; readonly source: string; readonly result: string }
   /** What has arrived from those steps in this round. The result is the job's ID, or `sent`. */
   | { readonly type: "arrived"; readonly source: string; readonly result: string }
+  /** The handler passes `value` to `step.reply` for the message of that call. Each value is unique. */
+  | { readonly type: "replying"; readonly call: number; readonly value: string }
+  /** That step has returned, in a replay too. */
+  | { readonly type: "replied"; readonly call: number }
+  /** What `queue.ask` has returned or thrown, and the workflow's state afterwards. `isLast`: the round was over. */
+  | {
+      readonly type: "answer";
+      readonly call: number;
+      readonly outcome: Outcome;
+      readonly state: string;
+      readonly isLast: boolean;
+    }
   | { readonly type: "start"; readonly worker: string; readonly version: Version }
   | { readonly type: "closing"; readonly worker: string }
   | { readonly type: "ask"; readonly run: string; readonly step: string }

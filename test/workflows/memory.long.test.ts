@@ -6,6 +6,8 @@ import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
 import {
+  ASKED,
+  ASKED_IN_FAILOVERS,
   BACKLOGGED,
   DEFINED,
   EMITTING,
@@ -60,6 +62,13 @@ it.for([
     count: 20,
     situations: ["job arrived", "message arrived", "lease lost", "crash", "undo"],
   },
+  {
+    kind: "asked",
+    choices: ASKED,
+    count: 24,
+    situations: ["answered", "no_reply", "result_timeout", "crash", "retry"],
+  },
+  { kind: "asked and failed-over", choices: ASKED_IN_FAILOVERS, count: 8, situations: ["answered", "fail over"] },
   { kind: "overridden", choices: OVERRIDDEN, count: 20, situations: ["fromStep"] },
   { kind: "failed-over", choices: FAILED_OVER, count: 32, situations: ["fail over", "retry", "compared"] },
   { kind: "backlogged", choices: BACKLOGGED, count: 20, situations: ["send", "retry"] },
@@ -72,6 +81,8 @@ it.for([
     for (const event of result.history.events) if (event.type === "reply") seen.add(`replied ${String(event.reply)}`);
     for (const event of result.history.events)
       if (event.type === "arrived") seen.add(event.result === "sent" ? "message arrived" : "job arrived");
+    for (const event of result.history.events)
+      if (event.type === "answer") seen.add("error" in event.outcome ? event.outcome.error : "answered");
     for (const situation of result.history.events.flatMap(situationsIn)) seen.add(situation);
   });
   if (programs.length >= count) expect([...seen]).toEqual(expect.arrayContaining(situations));

@@ -19,6 +19,9 @@ export class Operator {
   readonly #session: Session;
   readonly #options: Api.QueueOptions;
   readonly #main: Api.Queue;
+  /** The same queue. With asks, its default is that of a definition, which must not apply to them. */
+  readonly #asking: Api.Queue;
+  readonly #asks: [call: number, message: Message][] = [];
   readonly #children: Api.Queue;
   /** No worker serves it. */
   readonly #parents: Api.Queue;
@@ -31,6 +34,9 @@ export class Operator {
     this.#session = session;
     this.#options = { ...session.codecOption("operator"), connection: session.newProcess().connection, logger: SILENT };
     this.#main = new api.Queue(`${stage.prefix}main`, this.#options);
+    this.#asking = session.program.hasAsks
+      ? new api.Queue(this.#main.name, { ...this.#options, defaultSendOptions: { ifDead: "keep" } })
+      : this.#main;
     this.#children = new api.Queue(stage.prefix + queueNames.at(-1), this.#options);
     this.#parents = new api.Queue(`${stage.prefix}parents`, this.#options);
   }
@@ -61,10 +67,16 @@ export class Operator {
   /** A message's data is the number of its call, which tells the messages apart. */
   send(message: Message): Promise<void> {
     return this.#call({ method: "send", job: this.id, message }, (call) => {
+      if (message.askMs !== undefined) return this.#ask(call, message);
       const data = message.data === "nothing" ? undefined : (message.data ?? call);
       const { name, ifDead } = message;
       return this.#main.send(this.id, name, data, { key: `call-${call}`, ...(ifDead && { ifDead }) });
     });
+  }
+
+  /** Repeats this round's asks, now that the workflow has ended. */
+  async askAgain(): Promise<void> {
+    for (const [call, message] of this.#asks.splice(0)) await this.#askOnce(call, { ...message, askMs: 0 }, true);
   }
 
   cancel(job: string, force: boolean): Promise<void> {
@@ -183,7 +195,25 @@ export class Operator {
 
   async close(): Promise<void> {
     await this.#events?.close();
-    await Promise.all([this.#main, this.#children, this.#parents].map((queue) => queue.close({ timeout: 0 })));
+    const queues = new Set([this.#main, this.#asking, this.#children, this.#parents]);
+    await Promise.all([...queues].map((queue) => queue.close({ timeout: 0 })));
+  }
+
+  /** Asks once more after a timeout. Returns what `send` would. */
+  async #ask(call: number, message: Message): Promise<string> {
+    this.#asks.push([call, message]);
+    const error = await this.#askOnce(call, message, false);
+    if (error?.code === "result_timeout") await this.#askOnce(call, message, false);
+    return error?.details["sent"] === false ? "finished" : "sent";
+  }
+
+  async #askOnce(call: number, { name, askMs }: Message, isLast: boolean): Promise<Api.EchoMQError | undefined> {
+    const options = { key: `call-${call}`, keyTtl: "30d", timeout: askMs } as const;
+    const [asked] = await Promise.allSettled([this.#asking.ask(this.id, name, call, options)]);
+    const error = asked.status === "rejected" ? (asked.reason as Api.EchoMQError) : undefined;
+    const outcome = asked.status === "fulfilled" ? { value: asked.value } : { error: String(error?.code) };
+    this.#session.report({ type: "answer", call, outcome, state: await this.#main.getState(this.id), isLast });
+    return error;
   }
 
   #queueOf(job: string): Api.Queue {

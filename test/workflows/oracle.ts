@@ -3,6 +3,7 @@
 import { Facts } from "./facts.ts";
 import type { History } from "./history.ts";
 import type { Program } from "./program.ts";
+import * as asks from "./rules/asks.ts";
 import {
   abandonedChildrenAreCancelled,
   cancelledJobsDie,
@@ -42,6 +43,7 @@ const RULES: Record<string, Rule> = {
   everyJobEnds,
   workflowsDoNotVanish,
   removedJobsStayAway,
+  ...asks,
   ...emissions,
   ...outcomes,
   ...order,
@@ -78,10 +80,21 @@ const RULES_AFTER_OVERRIDE = new Set<Rule>([
 ]);
 
 /** A failover makes finished work run again, so from its round on, the store is the judge instead of the history. */
-const RULES_AFTER_FAILOVER = new Set<Rule>([everyJobEnds, ...Object.values(store)]);
+const RULES_AFTER_FAILOVER = new Set<Rule>([everyJobEnds, asks.repliesBelongToTheirAsk, ...Object.values(store)]);
 
 /** The function of `step.add` and `step.send` is EchoMQ's, so the rules that follow executions cannot see it. */
 const RULES_WITH_SINK = new Set<Rule>([everyJobEnds, workflowsDoNotVanish, ...Object.values(emissions)]);
+
+/** Replies are steps that the program's code does not list, so the rules that follow its nodes cannot see them. */
+const RULES_WITH_ASKS = new Set<Rule>([everyJobEnds, workflowsDoNotVanish, messagesArriveOnce, ...Object.values(asks)]);
+
+/** Returns the rules that apply to a round; `undefined` for all, and for the reference interpreter. */
+function rulesFor({ program, calls, hasFailedOver }: Facts): Set<Rule> | undefined {
+  if (hasFailedOver) return RULES_AFTER_FAILOVER;
+  if (calls.some(({ method, reply }) => method === "fromStep" && reply?.reply === "ok")) return RULES_AFTER_OVERRIDE;
+  if (program.hasSink) return RULES_WITH_SINK;
+  return program.hasAsks ? RULES_WITH_ASKS : undefined;
+}
 
 export function violationsOf(program: Program, history: History): Violation[] {
   const ends = history.events.flatMap(({ type }, at) => (type === "rest" ? [at + 1] : []));
@@ -89,14 +102,7 @@ export function violationsOf(program: Program, history: History): Violation[] {
   return ends.flatMap((end, round) => {
     const now = new Facts(program, { ...history, events: history.events.slice(0, end) }, facts);
     facts = now;
-    const isOverridden = now.calls.some(({ method, reply }) => method === "fromStep" && reply?.reply === "ok");
-    const only = now.hasFailedOver
-      ? RULES_AFTER_FAILOVER
-      : isOverridden
-        ? RULES_AFTER_OVERRIDE
-        : program.hasSink
-          ? RULES_WITH_SINK
-          : undefined;
+    const only = rulesFor(now);
     const rules = Object.entries(RULES).filter(([, check]) => only?.has(check) ?? true);
     const broken = rules.flatMap(([rule, check]) => [...check(now)].map((text) => [rule, text] as const));
     return [...broken, ...(only ? [] : objectionsOfReference(now))].map(([rule, text]) => ({

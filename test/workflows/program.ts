@@ -53,8 +53,14 @@ interface Named<Kind extends string> {
 export type Node =
   | (Named<"run"> & Script & { readonly returns?: Odd; readonly undo?: Script })
   | (Named<"sleep"> & { readonly ms: number })
-  /** The second version of the code also accepts `alsoFor`. */
-  | (Named<"wait"> & { readonly for: readonly string[]; readonly alsoFor?: string; readonly timeout?: number })
+  | (Named<"wait"> & {
+      readonly for: readonly string[];
+      /** The second version of the code also accepts this. */
+      readonly alsoFor?: string;
+      readonly timeout?: number;
+      /** The handler sleeps this long after the message, and replies to it. */
+      readonly replyMs?: number;
+    })
   | (Named<"call"> & {
       readonly body: Code;
       readonly returns?: Odd;
@@ -110,6 +116,8 @@ export interface Message {
   readonly name: string;
   readonly data?: "nothing" | "unreadable";
   readonly ifDead?: "keep";
+  /** It is sent by `queue.ask`, with this timeout. */
+  readonly askMs?: number;
 }
 
 export type Retry =
@@ -147,6 +155,8 @@ export interface Program {
   readonly deadline?: number;
   /** Some of its steps and undos have `emits`. */
   readonly hasSink?: boolean;
+  /** Some of its messages have `askMs`, and some of its waits `replyMs`. */
+  readonly hasAsks?: boolean;
   readonly hasTwoWorkers?: boolean;
   /** The children run in the workflow's own queue. */
   readonly hasOneQueue?: boolean;

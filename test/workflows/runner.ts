@@ -84,6 +84,7 @@ class Runner {
     blips.clear();
     const jobs = await Promise.all(this.#jobIds().map((id) => this.#operator.look(id)));
     await this.#sink?.reportArrivals();
+    if (isIdle) await this.#operator.askAgain();
     report({ type: "rest", jobs });
     return isIdle && jobs[0]?.state === "dead";
   }

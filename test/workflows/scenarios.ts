@@ -2,7 +2,7 @@
 
 import type { Draw } from "../guarantees/draw.ts";
 import { isLeaf } from "./facts.ts";
-import type { Action, Code, Node, Program, Round } from "./program.ts";
+import type { Action, Code, Message, Node, Program, Round } from "./program.ts";
 
 export type Scenario = (program: Program, draw: Draw) => Program;
 
@@ -109,6 +109,33 @@ export const emitting: Scenario = (program, { chance, int, ms, oneOf }) => {
   );
   const rounds = withFirstActions(program, (actions) => (program.sandbox ? [...actions] : [fault, ...actions]));
   return { ...program, code: [...start, ...code], rounds, hasTwoWorkers: true, hasSink: true };
+};
+
+/**
+ * The workflow starts with a few waits, most waits reply, and most messages are asks. A fault is aimed at the first
+ * ones. Further asks surround each failover, and one goes to the dead workflow before each retry.
+ */
+export const asking: Scenario = (program, { chance, int, ms, oneOf, times }) => {
+  const ask = (name: string): Message => ({ name, askMs: oneOf(ms(1, 4), ms(20, 60)) });
+  const send = (afterMs: number): Action => ({ do: "send", afterMs, messages: times(1, 2, () => ask("a")) });
+  const wait: Node = { kind: "wait", name: "wait0", for: ["a"], timeout: ms(30) };
+  const code = mapNodes([{ kind: "loop", name: "loop0", count: int(1, 3), body: [wait] }, ...program.code], (node) =>
+    node.kind === "wait" && chance(0.85) ? { ...node, replyMs: oneOf(0, 0, ms(1, 6)) } : node,
+  );
+  const fault: Action = { do: oneOf("crash", "lose a reply"), queue: "main", afterMs: ms(1), afterCalls: int(0, 8) };
+  const withAsks = (action: Action): Action[] => {
+    // Two messages with the same number differ in their time, as they do after any real failover.
+    if (action.do === "fail over") return [send(action.afterMs ?? 0), { ...action, afterMs: int(1, 12) }, send(1)];
+    if (action.do !== "send") return [action];
+    return [{ ...action, messages: action.messages.map((each) => (each.data || chance(0.2) ? each : ask(each.name))) }];
+  };
+  const first = [...(!program.sandbox && chance() ? [fault] : []), send(ms(0, 2))];
+  const rounds = withFirstActions(program, (actions) => [...first, ...actions]).map((round) => ({
+    ...round,
+    ...(round.retry && { whileDead: ask("a") }),
+    actions: round.actions.flatMap(withAsks),
+  }));
+  return { ...program, code, rounds, hasAsks: true };
 };
 
 function withFirstActions(

@@ -8,7 +8,7 @@ import { withReason } from "../support/skip-reason.ts";
 import { currentBuild } from "../upgrade/release.ts";
 import { checkAll } from "./checker.ts";
 import { crowdedPrograms, randomPrograms } from "./current-build.ts";
-import { EMITTING, VERSIONED } from "./generator.ts";
+import { ASKED, EMITTING, VERSIONED } from "./generator.ts";
 
 async function serverTarget(options: ServerOptions, native: "off" | "require"): Promise<Target> {
   const server = await startServer(options);
@@ -47,4 +47,10 @@ it("step.add and step.send act once with Lua scripts, also from sandboxes", asyn
   const target = await serverTarget({}, "off");
   const sandboxed = randomPrograms(target, 1, { ...EMITTING, sandbox: "thread" });
   await checkAll([...randomPrograms(target, 3, EMITTING), ...sandboxed], target);
+});
+
+it("asks get their replies with Lua scripts, also from sandboxes", async () => {
+  const target = await serverTarget({}, "off");
+  const sandboxed = randomPrograms(target, 1, { ...ASKED, sandbox: "thread" });
+  await checkAll([...randomPrograms(target, 3, ASKED), ...sandboxed], target);
 });

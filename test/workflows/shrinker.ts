@@ -5,7 +5,9 @@ import { blocksOf, type Node, type Program, racesOnlySteps } from "./program.ts"
 /** Properties that a program is valid without. */
 const OPTIONAL = new Set(
   `latencyMs hasTwoWorkers hasOneQueue hasParent hasOrderedLane afterMs force data undo returns how fails attempts isDeaf
-  usesLimiter only alsoFor deadline isParallel ends catch finally edit overlapMs rejects pauseMs`.split(/\s+/),
+  usesLimiter only alsoFor deadline isParallel ends catch finally edit overlapMs rejects pauseMs replyMs askMs`.split(
+    /\s+/,
+  ),
 );
 
 /** How many items each list must keep. */

@@ -40,7 +40,8 @@ export function resultMessage(message: Bytes): ResultMessage {
   return { id, outcome: decodeOutcome(message.slice(head.length)), waiters: Number(waiters), keepMs: Number(keepMs) };
 }
 
-function decodeOutcome(outcome: Bytes): Outcome | undefined {
+/** Returns `undefined` for an empty outcome. */
+export function decodeOutcome(outcome: Bytes): Outcome | undefined {
   switch (outcome.slice(0, 1)) {
     case "":
       return undefined;

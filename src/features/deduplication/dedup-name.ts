@@ -99,6 +99,15 @@ export function messageKeyName(id: string, key: string): Bytes | undefined {
   return nameOf("%mk:", `${id}\0${key}`);
 }
 
+/**
+ * The name of an ask's receipt; `undefined` if it is too long. It is published on `results`, where a space separates
+ * the parts of a message, so spaces are escaped too.
+ */
+export function askName(id: string, key: string): Bytes | undefined {
+  const name = nameOf("%ak:", `${id}\0${key}`)?.replaceAll(" ", "%20");
+  return name !== undefined && name.length <= NAME_BYTES_MAX ? name : undefined;
+}
+
 /** Decodes an alias. Returns `undefined` for other names. */
 export function aliasText(name: Bytes): string | undefined {
   if (!name.startsWith(ALIAS_PREFIX)) return undefined;

@@ -67,6 +67,7 @@ const JOB_FOREIGN = {
   schema: "it is called data",
   handler: "pass it to handlers",
   messages: "only a workflow has messages",
+  replies: "only a workflow has replies",
   version: "declare it in the handler, with step.version",
 };
 
@@ -131,17 +132,20 @@ type NamedJob = readonly [name: string, job: WorkflowDefinition];
 
 function checkedJobs(jobs: Readonly<Record<string, WorkflowDefinition>> = {}, group: "jobs" | "workflows"): NamedJob[] {
   assertKnownOptions(jobs, { owner: group, known: Object.keys(jobs ?? {}), example: "{ name: { data: schema } }" });
-  const known = ["data", "result", "progress", "opts", ...(group === "workflows" ? ["messages"] : [])];
+  const known = ["data", "result", "progress", "opts", ...(group === "workflows" ? ["messages", "replies"] : [])];
   return Object.entries(jobs).map(([name, job]) => {
     const owner = `${group}.${name}`;
     if (job === undefined || isStandardSchema(job)) throw invalidOption(owner, "{ data: schema }, or {}", job);
     assertKnownOptions(job, { owner, known, foreign: JOB_FOREIGN });
-    const { messages = {} } = job;
+    const { messages = {}, replies = {} } = job;
     assertKnownOptions(messages, { owner: `${owner}.messages`, known: Object.keys(messages ?? {}) });
     // A member that is present but `undefined` is usually a schema from a circular import.
     for (const key of ["data", "result", "progress"] as const)
       if (key in job) assertSchema(job[key], `${owner}.${key}`);
     for (const [message, schema] of Object.entries(messages)) assertSchema(schema, `${owner}.messages.${message}`);
+    // A reply belongs to one of the workflow's messages.
+    assertKnownOptions(replies, { owner: `${owner}.replies`, known: Object.keys(messages) });
+    for (const [message, schema] of Object.entries(replies)) assertSchema(schema, `${owner}.replies.${message}`);
     return [name, job];
   });
 }

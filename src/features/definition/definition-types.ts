@@ -40,6 +40,8 @@ export interface WorkflowDefinition extends JobDefinition {
    * The messages that it waits for, with their schemas. `approve-*` stands for every name that starts with `approve-`.
    */
   readonly messages?: Readonly<Record<string, StandardSchema>>;
+  /** The types of its replies to `queue.ask`, by the name of the message. Like a result, a reply is not validated. */
+  readonly replies?: Readonly<Record<string, StandardSchema>>;
 }
 
 type JobDefinitions = Readonly<Record<string, JobDefinition>>;
@@ -74,6 +76,17 @@ type MessagesIn<Job, Messages = Member<Job, "messages">> = Messages extends obje
 /** The names that a key of `messages` stands for. */
 type MessageName<Key> = Key extends `${infer Prefix}*` ? `${Prefix}${string}` : Key;
 
+type RepliesIn<Job, Replies = Member<Job, "replies">> = Replies extends object
+  ? { -readonly [Name in keyof Replies as MessageName<Name>]: Output<Replies[Name]> }
+  : never;
+
+/** The values that a member of a job stores. */
+type StoredBy<Job, Key extends keyof Job> = Key extends "messages"
+  ? MessagesIn<Job>
+  : Key extends "replies"
+    ? RepliesIn<Job>
+    : Input<Job[Key]>;
+
 /** Makes the compiler reject unknown members, and values that would not come back from storage as they went in. */
 type Faults<Jobs, Known, Kept> = {
   [Name in keyof Jobs]: {
@@ -86,11 +99,11 @@ type Faults<Jobs, Known, Kept> = {
             >]: Misplaced<"this is not a default job option">;
           }
         : IfStorable<
-            Key extends "messages" ? MessagesIn<Jobs[Name]> : Input<Jobs[Name][Key]>,
+            StoredBy<Jobs[Name], Key>,
             // Progress is always JSON.
             Key extends "progress" ? never : Kept
           >
-      : Misplaced<"a job takes data, result, progress and opts; a workflow also messages">;
+      : Misplaced<"a job takes data, result, progress and opts; a workflow also messages and replies">;
   };
 };
 
@@ -117,7 +130,10 @@ export interface JobTypes {
 
 /** The {@link JobTypes} of one job or workflow in a {@link QueueConfig}. */
 export type TypesOfNamed<Plain, Flows, Kept, Name> = Name extends keyof Flows
-  ? TypesOfJob<Flows[Name], { messages: MessagesIn<Flows[Name]>; codecKeeps: Kept; ifDead: "keep" }>
+  ? TypesOfJob<
+      Flows[Name],
+      { messages: MessagesIn<Flows[Name]>; replies: RepliesIn<Flows[Name]>; codecKeeps: Kept; ifDead: "keep" }
+    >
   : TypesOfJob<Member<Plain, Name>, undefined>;
 
 type TypesOfJob<Job, Workflow> = {

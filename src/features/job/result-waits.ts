@@ -35,9 +35,11 @@ export const LINGER_MS = 10_000;
 /** Options of {@link ResultWaits}. */
 export interface ResultWaitsOptions {
   readonly engine: Engine;
-  readonly jobs: Jobs;
+  readonly jobs: Pick<Jobs, "outcome">;
   readonly queue: string;
 }
+
+type Added = Pick<AddedJob, "id" | "outcome">;
 
 interface Waiter {
   /** In local time. */
@@ -105,13 +107,13 @@ export class ResultWaits {
    *   `details.id`.
    */
   async waitForAdd(
-    add: (waitMs: number) => Promise<AddedJob>,
+    add: (waitMs: number) => Promise<Added>,
     timeoutMs: number,
   ): Promise<{ readonly id: string; readonly outcome: Outcome | undefined }> {
     this.#assertRoom();
     const since = this.#early.begin();
     if (!this.#isListening) void this.#listen();
-    let job: AddedJob;
+    let job: Added;
     try {
       job = await add(timeoutMs === 0 ? 0 : timeoutMs + GRACE_MS);
     } catch (error) {
@@ -134,7 +136,7 @@ export class ResultWaits {
   }
 
   /** Waits for a job that its add has marked. Sends a request only if a message may be missing. */
-  #waitMarked(job: AddedJob, timeoutMs: number, early: ReturnType<EarlyResults["end"]>): Promise<Outcome | undefined> {
+  #waitMarked(job: Added, timeoutMs: number, early: ReturnType<EarlyResults["end"]>): Promise<Outcome | undefined> {
     return new Promise((resolve, reject) => {
       const wait = this.#add(job.id, timeoutMs, { resolve, reject });
       wait.joins++;

@@ -25,7 +25,8 @@ import { JobSchedulers } from "../scheduler/scheduler-registry.ts";
 import type { JobFilter } from "../search/job-filter.ts";
 import type { ScanSource } from "../search/job-scan.ts";
 import { UnfinishedJobs } from "../search/unfinished-jobs.ts";
-import { MessageSender } from "../steps/messages/send-message.ts";
+import { Asks } from "../steps/messages/asks.ts";
+import { MessageSender, type MessageTarget } from "../steps/messages/send-message.ts";
 import { Operator } from "./operator.ts";
 import type { QueueOptions } from "./queue-options.ts";
 import { QueueReporter } from "./queue-reporter.ts";
@@ -66,6 +67,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly watches: JobWatches;
   readonly schedulers: JobSchedulers;
   readonly messages: MessageSender;
+  readonly asks: Asks;
   readonly jobNames: KnownNames;
   readonly derivesLanes: boolean;
   #lastUnknownName: string | undefined;
@@ -98,6 +100,8 @@ export class QueueContext implements ScanSource, LimitsPlace {
     const parts = { engine, queue, adder: this.adder, codec, payloadBytesMax, logger };
     const unfinished = new UnfinishedJobs(engine, queue);
     this.results = new JobResults({ ...parts, jobs, unfinished, rules: options });
+    const keyTtlDefault = options.defaultSendOptions?.keyTtl;
+    this.asks = new Asks({ ...parts, messages: this.messages, unfinished, keyTtlDefault });
     this.watches = new JobWatches({ engine, jobs, queue, codec, payloadBytesMax });
     this.schedulers = new JobSchedulers(parts);
   }
@@ -142,11 +146,19 @@ export class QueueContext implements ScanSource, LimitsPlace {
     return { id: await this.idOf(id), queueName: this.queue };
   }
 
+  /** Where a message for this ID or `jobId` goes. */
+  messageTarget(id: string): MessageTarget {
+    const { engine, queue, adder } = this;
+    const encode = (data: unknown) => this.codec.encodeResult(data, this.payloadBytesMax);
+    return { engine, id, locate: () => this.placeOf(id), encode, addTarget: { engine, queue, adder, jobId: id } };
+  }
+
   /** Rejects new calls, waits up to `timeoutMs` for adds in flight, and ends all waits for results and watches. */
   async close(timeoutMs: number): Promise<void> {
     this.#isClosed = true;
     await within(this.engine.ports.clock, this.adder.drained(), timeoutMs);
     this.results.close();
+    this.asks.close();
     this.watches.close();
     await this.adder.release();
   }

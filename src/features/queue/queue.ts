@@ -98,6 +98,7 @@ import { type SearchOptions, type SearchPage, searchJobs } from "../search/searc
 import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
 import type { SendOutcome } from "../steps/journal/step-commands.ts";
+import type { AskArguments, AskName, ReplyTo } from "../steps/messages/ask-types.ts";
 import type { DefaultSendOutcome, MessageFor } from "../steps/messages/send-message.ts";
 import { countBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
@@ -325,13 +326,26 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   ): Promise<DefaultSendOutcome<Payloads>>;
   async send<Messages>(id: string, ...message: MessageFor<Payloads, Messages, "keep">): Promise<SendOutcome | "kept"> {
     const context = this.#context.requireOpen();
-    const encode = (data: unknown) => context.codec.encodeResult(data, context.payloadBytesMax);
-    const { engine, queue, adder } = context;
-    const locate = () => context.placeOf(id);
-    return await context.messages.send(
-      { engine, id, locate, encode, addTarget: { engine, queue, adder, jobId: id } },
-      message,
-    );
+    return await context.messages.send(context.messageTarget(id), message);
+  }
+
+  /**
+   * Sends a message like {@link send}, and returns what the workflow passes to `step.reply`. No error or timeout
+   * withdraws the message, so pass a `key` if you may ask again.
+   *
+   * @throws EchoMQError `no_reply` if the job that took the message has ended, or no unfinished job can take it;
+   *   `result_timeout`, `result_too_large`, `overloaded`, `closed`, and what `send` throws.
+   * @example
+   * const total = await queue.ask("cart-7", "add", { sku: "tea" }, { key: "click-1", timeout: "5s" });
+   */
+  ask<Reply = unknown, Name extends AskName<Payloads> = AskName<Payloads>>(
+    id: string,
+    name: Name,
+    ...rest: AskArguments<Payloads, NoInfer<Name>>
+  ): Promise<ReplyTo<Payloads, Name, Reply>>;
+  async ask(id: string, name: string, data?: unknown, options?: object): Promise<unknown> {
+    const context = this.#context.requireOpen();
+    return await context.asks.ask(context.messageTarget(id), name, data, options);
   }
 
   /**

@@ -5,6 +5,7 @@
  */
 
 import { assertName } from "../../core/support/option-check.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { runRollback } from "./clean-up/step-rollback.ts";
 import { outgoingJob, outgoingMessage } from "./outgoing/outgoing.ts";
 import { runOutgoing } from "./outgoing/outgoing-step.ts";
@@ -14,7 +15,7 @@ import { assertBranches, runRace } from "./replay/step-race.ts";
 import type { StepRun } from "./replay/step-run.ts";
 import type { Scope } from "./replay/step-scope.ts";
 import type { Step } from "./step.ts";
-import { assertFunction, callRequest, runRequest, sleepRequest, waitRequest } from "./step-request.ts";
+import { assertFunction, callRequest, type RunRequest, runRequest, sleepRequest, waitRequest } from "./step-request.ts";
 
 /** What the step methods need from a handler's context. */
 export interface StepAccess {
@@ -57,6 +58,7 @@ export function handlerSteps(access: StepAccess, bound?: Scope): Step {
       named(name, (run, scope) => run.call(name, runRequest(work, options as never), scope)),
     sleep: (name, until) => named(name, (run, scope) => run.call(name, sleepRequest(until), scope)),
     wait: (name, options) => named(name, (run, scope) => run.call(name, waitRequest(name, options), scope)),
+    reply: (name, message, value) => named(name, (run, scope) => run.call(name, replyOf(run, message, value), scope)),
     call: (name, job, options) =>
       named(name, (run, scope) => run.call(name, callRequest(job, options as never), scope)),
     add: (name, job) => named(name, (run, scope) => runOutgoing(run, { name, scope }, outgoingJob(job))),
@@ -91,6 +93,15 @@ export function handlerSteps(access: StepAccess, bound?: Scope): Step {
       return access.isReplaying();
     },
   };
+}
+
+/** The message is checked only if the step runs, because a replay may have a placeholder instead. */
+function replyOf(run: StepRun, message: object, value: unknown): RunRequest {
+  const work = async () => {
+    (await run.parts).tasks.replies.assertReceived(message);
+    return value;
+  };
+  return { kind: "run", work, replyTo: message, isFinal: isEchoMQError };
 }
 
 async function rejected(error: unknown): Promise<never> {

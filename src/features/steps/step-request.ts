@@ -31,6 +31,8 @@ export interface RunRequest extends RetryOptions {
   readonly work: (context: StepContext) => unknown;
   /** Identifies further errors that fail the step without a retry. */
   readonly isFinal?: (error: unknown) => boolean;
+  /** The message to which the function's result is the reply. */
+  readonly replyTo?: object;
   readonly undo?: Undo | undefined;
   readonly undoAttempts?: number | undefined;
 }

@@ -143,6 +143,16 @@ export interface Step {
     options: StepWaitOptions<keyof NoInfer<Messages> & string>,
   ): Promise<StepMessage<Messages> | undefined>;
   /**
+   * Replies to a message from `queue.ask`. Pass the object that {@link Step.wait} has returned. The first reply counts,
+   * and one to a message from `send` does nothing. The value is encoded like a result, and can have 1 MiB.
+   *
+   * @throws EchoMQError `step_failed` if no wait has returned `message`, or the value cannot be encoded.
+   * @example
+   * const message = await step.wait("item-1", { for: "add" });
+   * await step.reply("total-1", message, total);
+   */
+  reply(name: string, message: { readonly name: string; readonly data: unknown }, value?: unknown): Promise<void>;
+  /**
    * Adds a child job, suspends this job until it finishes, and returns its result.
    *
    * @throws EchoMQError `step_failed` if the child is invalid, dies, is removed or misses its deadline.

@@ -26,7 +26,7 @@ import type {
   StepMessage,
   StepRunOptions,
 } from "./step.ts";
-import type { KeptBy, MessagesOf, QueuesOf } from "./workflow-types.ts";
+import type { KeptBy, MessagesOf, QueuesOf, RepliesOf } from "./workflow-types.ts";
 
 /**
  * {@link Step}, checked against a `Workflow`. You can pass it to a function that takes a plain `Step`.
@@ -35,7 +35,7 @@ import type { KeptBy, MessagesOf, QueuesOf } from "./workflow-types.ts";
  * const review = (step: WorkflowStep<Orders["order"]>) => step.wait("approve");
  */
 export interface WorkflowStep<Data>
-  extends Omit<Step, "run" | "wait" | "call" | "add" | "race" | "shield" | "restart"> {
+  extends Omit<Step, "run" | "wait" | "reply" | "call" | "add" | "race" | "shield" | "restart"> {
   /**
    * See {@link Step.run}. The result must be plain JSON data, or among the workflow's `codecKeeps`. The job from
    * `queue.add` comes back without its methods. Prefer `step.add`, which adds only once if the step runs again.
@@ -54,6 +54,12 @@ export interface WorkflowStep<Data>
     name: Name | ([For] extends [never] ? never : string),
     options?: { readonly for?: For | readonly For[]; readonly timeout?: Timeout },
   ): Promise<Reply<MessagesOf<Data>, NoInfer<[For] extends [never] ? Name : For>, Timeout>>;
+  /** See {@link Step.reply}. The value must be the reply that the workflow declares for that message. */
+  reply<Name extends keyof RepliesOf<Data> & string>(
+    name: string,
+    message: { readonly name: Name; readonly data: unknown },
+    ...value: NoInfer<Optional<RepliesOf<Data>[Name]>>
+  ): Promise<void>;
   /** See {@link Step.call}. The child must come from `definition.job()`, or be in the workflow's `queues`. */
   call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string, Result = never>(
     name: string,
@@ -87,6 +93,8 @@ type KindOf<Value> = unknown extends Value ? "other" : Value extends AddedJob ? 
 type Stored<Value> =
   | Exclude<Value, AddedJob>
   | { added: ReturnType<Extract<Value, AddedJob>["toJSON"]>; other: never }[KindOf<Value & Untagged>];
+
+type Optional<Value> = undefined extends Value ? [value?: Value] : [value: Value];
 
 type Child<Queues, Queue extends keyof Queues, Name extends keyof Queues[Queue]> = {
   readonly queueName: Queue;

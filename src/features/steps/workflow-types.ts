@@ -19,6 +19,7 @@ export interface WorkflowTag<Types> {
  *
  * - `result`: what the handler returns, as in {@link WithResult}.
  * - `messages`: a map of message names to data, for `step.wait` and `queue.send`.
+ * - `replies`: a map of message names to their replies, for `step.reply` and `queue.ask`.
  * - `queues`: a map of queue names to job maps, for `step.call`.
  * - `codecKeeps`: the types that your codec preserves and JSON does not, such as `Date`.
  *
@@ -31,13 +32,13 @@ export type Workflow<Data, Types extends WorkflowTypes<Types> = object> = "resul
   ? Tagged<Data, WorkflowTag<Types> & ResultTag<Member<Types, "result">>>
   : Tagged<Data, WorkflowTag<Types>>;
 
-/** Rejects unknown members, and results and messages that cannot be stored. */
+/** Rejects unknown members, and results, messages and replies that cannot be stored. */
 type WorkflowTypes<Types> = {
-  [Key in keyof Types]: Key extends "result" | "messages"
+  [Key in keyof Types]: Key extends "result" | "messages" | "replies"
     ? Storable<Types[Key], Member<Types, "codecKeeps">>
     : Key extends "queues" | "codecKeeps"
       ? unknown
-      : "Workflow takes result, messages, queues and codecKeeps";
+      : "Workflow takes result, messages, replies, queues and codecKeeps";
 };
 
 /** A member of each type in a union that has it. */
@@ -64,6 +65,9 @@ type Declares<Data> = Data extends unknown ? ([TypesOf<Data>] extends [never] ? 
 
 /** The messages of all the workflows among the data types, as one map. */
 export type MessagesOf<Data> = Merged<MapsOf<Data, "messages">>;
+
+/** Their replies, by the name of the message. */
+export type RepliesOf<Data> = Merged<MapsOf<Data, "replies">>;
 
 /** The queues that the workflows among the data types may call, as one map. */
 export type QueuesOf<Data> = Intersected<MapsOf<Data, "queues">>;

@@ -3,6 +3,7 @@
 import type * as v from "valibot";
 import { clientError } from "../../api/client-json.ts";
 import { watchResponse } from "../../api/watch-response.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { isJobId } from "../../features/deduplication/dedup-name.ts";
 import type { StoredJob } from "../../features/job/job.ts";
@@ -10,8 +11,12 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Call } from "./call.ts";
 import { digest, IDEMPOTENCY_TTL } from "./idempotency.ts";
 import { laneKey } from "./lane-key.ts";
-import { Problem, written } from "./problem.ts";
-import type { CANCELLATION, CANCELLED, JOB, MESSAGE, SENT } from "./schemas.ts";
+import { askProblem, Problem, written } from "./problem.ts";
+import type { ASK, CANCELLATION, CANCELLED, JOB, MESSAGE, REPLY, SENT } from "./schemas.ts";
+
+/** Many proxies end a request that has been silent for a minute. */
+const ASK_MS_DEFAULT = 30_000;
+const ASK_MS_MAX = 60_000;
 
 export async function readJob(call: Call): Promise<v.InferOutput<typeof JOB>> {
   const { id, job } = await find(call);
@@ -41,13 +46,24 @@ export async function sendMessage(
   { name, data, ifDead }: v.InferOutput<typeof MESSAGE>,
 ): Promise<v.InferOutput<typeof SENT>> {
   const id = await reachableId(call);
-  const { queue, idempotencyKey } = call;
-  const once =
-    idempotencyKey === undefined ? {} : ({ key: digest([idempotencyKey]), keyTtl: IDEMPOTENCY_TTL } as const);
-  const outcome = await written(queue.send(id, name, data, { ...once, ifDead: ifDead ?? undefined }));
+  const outcome = await written(call.queue.send(id, name, data, { ...keyOptions(call), ifDead: ifDead ?? undefined }));
   if (outcome === "gone") throw missing();
   if (outcome === "finished") throw new Problem(409, "state", "The job has finished");
   return { outcome };
+}
+
+export async function askJob(
+  call: Call,
+  { name, data, timeout: given }: v.InferOutput<typeof ASK>,
+): Promise<v.InferOutput<typeof REPLY>> {
+  const timeout = durationMs((given ?? ASK_MS_DEFAULT) as Duration, "timeout");
+  if (timeout > ASK_MS_MAX) throw new Problem(422, "invalid_option", "timeout can be at most 60 seconds");
+  const id = await reachableId(call);
+  try {
+    return { reply: await call.queue.ask(id, name, data, { ...keyOptions(call), timeout }) };
+  } catch (error) {
+    throw askProblem(error);
+  }
 }
 
 export async function cancelJob(
@@ -63,6 +79,10 @@ export async function cancelJob(
   const outcome = await written(call.queue.cancel(job.id, reason ?? undefined), "stepwise");
   if (outcome === "gone") throw new Problem(409, "state", "The job has finished");
   return { outcome };
+}
+
+function keyOptions({ idempotencyKey }: Call): { readonly key?: string; readonly keyTtl?: Duration } {
+  return idempotencyKey === undefined ? {} : { key: digest([idempotencyKey]), keyTtl: IDEMPOTENCY_TTL };
 }
 
 /** A deleted job's lane is known only from its `jobId`. */

@@ -9,11 +9,11 @@ import { EchoMQError } from "../../protocol/errors.ts";
 
 /** What a request asks for. */
 export interface HttpAccess {
-  readonly action: "add" | "read" | "send" | "cancel" | "watch";
+  readonly action: "add" | "read" | "send" | "ask" | "cancel" | "watch";
   readonly queue: string;
   /** The lane of every job that the request can add or reach. With `undefined`, it can reach the whole queue. */
   readonly lane: string | undefined;
-  /** The names of the jobs to add, or of the message to send. Otherwise empty. */
+  /** The names of the jobs to add, or of the message to send or ask. Otherwise empty. */
   readonly names: readonly string[];
   /** The validated JSON of a POST, for example to restrict `data` or `opts`. */
   readonly body: unknown;

@@ -78,6 +78,18 @@ export function problemOf(error: unknown, writes?: Writes): Problem {
   return status >= 500 ? serverProblem(status, code, particulars) : new Problem(status, code, message, particulars);
 }
 
+/** Classifies what `queue.ask` threw. Once the message is sent, no error is the fault of the request. */
+export function askProblem(error: unknown): Problem {
+  if (!isEchoMQError(error)) return problemOf(error, "atomic");
+  const { code, message, details } = error;
+  const particulars = { cause: error, mayHaveStored: details["sent"] === true };
+  if (code === "no_reply") return new Problem(409, code, message, particulars);
+  // The message of a timeout can quote the job's last error, which this client may not read.
+  if (code === "result_timeout") return new Problem(504, code, "The workflow has not replied yet", particulars);
+  if (!particulars.mayHaveStored) return problemOf(error, "atomic");
+  return serverProblem(code === "closed" || error.retryable ? 503 : 500, code, particulars);
+}
+
 /** The cause may name hosts and users, so it is only logged. */
 function serverProblem(status: number, code: ErrorCode, particulars: Particulars): Problem {
   const detail =

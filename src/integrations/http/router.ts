@@ -23,11 +23,15 @@ const PATTERNS = ROUTES.map((route) => ({
   pattern: new RegExp(`^/queues/([^/]+)${route.path.replace("{id}", "([^/]+)")}/?$`),
 }));
 
+type Shares = Readonly<Record<"ask" | "other", BodyShare>>;
+
 export class Router {
   readonly #options: HttpApiOptions;
   readonly #queues: ReadonlyMap<string, Queue>;
   readonly #log: ThrottledLog<ErrorCode>;
   readonly #budget: BodyBudget;
+  /** An ask keeps its share while it waits, which must not hold up other requests. */
+  readonly #askBudget: BodyBudget;
 
   constructor(options: HttpApiOptions, queues: readonly Queue[]) {
     const { clock, logger } = nodePorts();
@@ -35,23 +39,25 @@ export class Router {
     this.#queues = new Map(queues.map((queue) => [queue.name, queue]));
     this.#log = new ThrottledLog(clock, checkedLogger(options.logger, logger), "HTTP API");
     this.#budget = new BodyBudget(clock);
+    this.#askBudget = new BodyBudget(clock);
   }
 
   /** Never rejects. */
   async answer(request: Request, source: RequestSource): Promise<TextReply | Response> {
-    const share = this.#budget.share();
+    const shares = { ask: this.#askBudget.share(), other: this.#budget.share() };
     try {
-      return await this.#dispatch(request, source, share);
+      return await this.#dispatch(request, source, shares);
     } catch (error) {
       const { reply, code, cause } = problemOf(error);
       if (reply.status >= 500) this.#log.warn(code, `answered ${reply.status}`, { error: cause });
       return reply;
     } finally {
-      share.release();
+      shares.ask.release();
+      shares.other.release();
     }
   }
 
-  async #dispatch(request: Request, source: RequestSource, share: BodyShare): Promise<TextReply | Response> {
+  async #dispatch(request: Request, source: RequestSource, shares: Shares): Promise<TextReply | Response> {
     const { native, incoming, mountPath = "" } = source;
     const { token, authorize, basePath = mountPath, bodyLimit = BODY_BYTES_DEFAULT } = this.#options;
     this.#noticePreflight(request);
@@ -69,7 +75,7 @@ export class Router {
     const lane = laneOf(query);
     const key = route.body === undefined ? null : request.headers.get("idempotency-key");
     const idempotencyKey = key === null ? undefined : parsed(NAME, key, "Idempotency-Key");
-    const reading = { bytesMax: bodyLimit, incoming, share };
+    const reading = { bytesMax: bodyLimit, incoming, share: route.action === "ask" ? shares.ask : shares.other };
     const body = route.body && parsed(route.body, await readJsonBody(request, reading), "The body");
     if (authorize !== undefined) {
       const access = { action: route.action, queue: name, lane, names: route.names?.(body) ?? [], body };

@@ -3,9 +3,21 @@
 import type * as v from "valibot";
 import { addJob, addJobs } from "./add-jobs.ts";
 import type { Call } from "./call.ts";
-import { cancelJob, readJob, sendMessage, watchJob } from "./job-actions.ts";
+import { askJob, cancelJob, readJob, sendMessage, watchJob } from "./job-actions.ts";
 import type { HttpAccess } from "./options.ts";
-import { ADDED_JOB, ADDED_JOBS, CANCELLATION, CANCELLED, JOB, MESSAGE, NEW_JOB, NEW_JOBS, SENT } from "./schemas.ts";
+import {
+  ADDED_JOB,
+  ADDED_JOBS,
+  ASK,
+  CANCELLATION,
+  CANCELLED,
+  JOB,
+  MESSAGE,
+  NEW_JOB,
+  NEW_JOBS,
+  REPLY,
+  SENT,
+} from "./schemas.ts";
 
 export interface Route<Body = unknown> {
   readonly operationId: string;
@@ -68,6 +80,16 @@ export const ROUTES: readonly Route[] = [
     reply: SENT,
     names: ({ name }) => [name],
     run: sendMessage,
+  }),
+  route({
+    operationId: "askJob",
+    summary: "Send a message to a workflow, and wait for its reply",
+    action: "ask",
+    path: "/jobs/{id}/ask",
+    body: ASK,
+    reply: REPLY,
+    names: ({ name }) => [name],
+    run: askJob,
   }),
   route({
     operationId: "cancelJob",

@@ -68,6 +68,14 @@ export const MESSAGE = v.strictObject({
   ),
 });
 
+export const ASK = v.strictObject({
+  name: NAME,
+  data: VALUE,
+  timeout: v.nullish(
+    described(v.union([v.number(), v.string()]), 'Milliseconds, or text such as "5s". At most 60s, default 30s.'),
+  ),
+});
+
 export const CANCELLATION = fields({ reason: v.nullish(v.pipe(v.string(), v.maxLength(1024))) });
 
 export const ADDED_JOB = v.object({
@@ -80,6 +88,8 @@ export const ADDED_JOBS = v.object({ jobs: v.array(ADDED_JOB) });
 export const SENT = v.object({
   outcome: described(v.picklist(["sent", "duplicate", "kept"]), "kept occurs only with ifDead."),
 });
+
+export const REPLY = v.object({ reply: VALUE });
 
 export const CANCELLED = v.object({ outcome: v.picklist(["marked", "removed"]) });
 

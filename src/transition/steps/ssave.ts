@@ -11,6 +11,7 @@ import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { forgiveCrashes } from "../logic/steps/clean-up.ts";
 import { reopenKeys } from "../logic/steps/reopened-keys.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { advanceAsk, TAKEN } from "../store/asks.ts";
 import { hasOtherOwner, isCurrent } from "../store/holder.ts";
 import { noteInOptions, orEmpty, readFields, wholeOr, writeField, writeFields } from "../store/job.ts";
 import {
@@ -22,6 +23,7 @@ import {
   STARTED,
   writeJournal,
 } from "../store/journal.ts";
+import { notifyWaiters } from "../store/results.ts";
 import { countNotice, publishNotice } from "../store/watchers.ts";
 
 /** Positions in the job's fields. */
@@ -41,7 +43,7 @@ const WRITES = 0;
 const BUFFERED = 1;
 const RETRY = 2;
 
-/** Whether a note of message names starts with the number and time of a message that a failover has not lost. @cold */
+/** Whether a note starts with the number and time of a message that a failover has not lost. @cold */
 function describesMailbox(s: Server, row: Bytes, note: Bytes): boolean {
   const number = s.between(note, 0, Math.max(0, note.indexOf("\0")));
   const message = orEmpty(readJournalFields(s, row, [`m:${number}`])[0]);
@@ -49,12 +51,32 @@ function describesMailbox(s: Server, row: Bytes, note: Bytes): boolean {
   return message !== "" && s.between(note, 0, start.length) === start;
 }
 
-/** Whether the changes set `w:index`. Other callers may skip write numbers. @cold */
-function isIndexedWrite(args: Bytes[], stop: number): boolean {
+/**
+ * Whether a write that is `ahead` of the journal's latest rests on something that a failover has lost.
+ *
+ * That can be an earlier write, and no replay would get past the gap. Only callers that set `w:index` never skip a
+ * number. It can also be the message that this write takes. Its number may since have gone to another message, which
+ * would be deleted unread, and get the reply that was meant for the first.
+ */
+function restsOnLostData(s: Server, row: Bytes, args: Bytes[], stop: number, ahead: number): boolean {
   for (let at = CHANGES_AT; at < stop; at += 2) {
-    if (args[at] === "w:index") return true;
+    if (ahead > 1 && args[at] === "w:index") return true;
+    if (ahead > 0 && args[at] === "w:took" && !describesMailbox(s, row, args[at + 1])) return true;
   }
   return false;
+}
+
+/** Records which asks the changes take, and stores their replies. @cold */
+function advanceAsks(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
+  for (let at = CHANGES_AT; at < stop; at += 2) {
+    const field = args[at];
+    const isReply = field.slice(0, 2) === "a:";
+    if (isReply || field.slice(0, 2) === "m:") {
+      const value = isReply ? args[at + 1] : `${TAKEN}${args[0]}`;
+      const name = advanceAsk(s, base, row, wholeOr(s, field.slice(2), -1), value);
+      if (isReply && name !== "") notifyWaiters(s, base, name);
+    }
+  }
 }
 
 /** Applies the changes up to position `stop`. Two of them are fields of the job hash, and two also show there. */
@@ -66,10 +88,12 @@ function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: n
     if (field === "w:blocked") markBlocked(s, base, row, args[0], value);
     else if (field === "w:version") noteInOptions(s, row, '"versioned":1');
     if (field === "clean_up" || field === "cancel") writeField(s, row, field, value);
-    else if (value !== "") {
+    else if (value === "") {
+      if (field !== "unread") deleteFromJournal(s, row, field);
+    } else if (field !== "w:took" && field.slice(0, 2) !== "a:") {
       pairs[pairs.length] = field;
       pairs[pairs.length] = value;
-    } else if (field !== "unread") deleteFromJournal(s, row, field);
+    }
   }
   writeJournal(s, row, pairs);
 }
@@ -100,8 +124,7 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const counters: (Bytes | false)[] =
     fields[STEPS] === false ? [false, false, false] : readJournalFields(s, row, ["writes", "buffered", "retry"]);
   const ahead = s.num(args[2]) - wholeOr(s, counters[WRITES], 0);
-  // A failover has lost earlier writes, and no replay would get past their gap.
-  if (ahead > 1 && isIndexedWrite(args, stop)) return s.error("EMQSTALE step token mismatch");
+  if (restsOnLostData(s, row, args, stop, ahead)) return s.error("EMQSTALE step token mismatch");
   if (fields[STEPS] === false) createJournal(s, row);
   let buffered = counters[BUFFERED];
   // A write that timed out can arrive after its successors.
@@ -109,6 +132,7 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     forgiveCrashes(s, row, fields[STALLED]);
     if (!hasStarted(fields[STEPS])) writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
     if (buffered !== false) reopenKeys(s, row, args, CHANGES_AT, stop, counters[RETRY] !== false);
+    if (buffered !== false) advanceAsks(s, keys[1], row, args, stop);
     applyChanges(s, keys[1], row, args, stop);
     const notices = fields[WATCH];
     if (notices !== false) announceSteps(s, keys, args, stop, notices);

@@ -13,6 +13,8 @@ import { checkSsend } from "../check/steps/ssend.generated.ts";
 import { bufferMessage, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isAsk } from "../store/asks.ts";
+import { orEmpty, readField } from "../store/job.ts";
 import { assignNameFor } from "../store/names.ts";
 
 /**
@@ -35,7 +37,9 @@ export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
     args.length > 4,
     args.length > 4 && args[4] === "keep",
   );
-  if ((outcome === "sent" || outcome === "kept") && receipt !== "")
-    assignNameFor(s, keys[1], receipt, args[0], s.num(args[6]));
+  if ((outcome === "sent" || outcome === "kept") && receipt !== "") {
+    const alias = isAsk(receipt) ? orEmpty(readField(s, keys[0], "alias")) : "";
+    assignNameFor(s, keys[1], receipt, `${args[0]}${alias}`, s.num(args[6]));
+  }
   return outcome === MAILBOX_FULL ? s.error(outcome) : outcome;
 }

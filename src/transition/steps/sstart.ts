@@ -14,6 +14,7 @@ import { isKeyHeldElsewhere, isRepeat, passMessageKeys } from "../logic/steps/me
 import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ADMIT_BACKLOG_FULL, ADMIT_LETTER_ALIAS } from "../spec-names.generated.ts";
+import { isAsk } from "../store/asks.ts";
 import { clearField, hasField, isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/job.ts";
 import { numberOfKey, UNKNOWN_KEY } from "../store/journal.ts";
 import { jobKey } from "../store/keys.ts";
@@ -125,7 +126,9 @@ export function sstart(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (!fitsMailbox(0, 0, args[0], args[1])) return s.error(MAILBOX_FULL);
   const receipt = receiptAt < 0 ? "" : args[RUN_AT + VALUES + receiptAt];
   const outcome = sendOrAdd(s, base, args, run, receipt);
-  if (receipt !== "" && (outcome === "sent" || outcome === "added"))
-    assignNameFor(s, base, receipt, id, s.num(args[RUN_AT + VALUES + receiptAt + 1]));
+  if (receipt !== "" && (outcome === "sent" || outcome === "added")) {
+    const alias = isAsk(receipt) ? run[VALUES + run[SHAPE].indexOf(ADMIT_LETTER_ALIAS)] : "";
+    assignNameFor(s, base, receipt, `${id}${alias}`, s.num(args[RUN_AT + VALUES + receiptAt + 1]));
+  }
   return outcome.indexOf(" ") < 0 ? outcome : s.error(outcome);
 }

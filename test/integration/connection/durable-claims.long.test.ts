@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { CONTEXT } from "../../../src/features/queue/queue-context.ts";
-import { BatchWorker, FlowProducer, FlowRelay, Queue, QueueEvents, Worker } from "../../../src/index.ts";
+import { BatchWorker, FlowProducer, FlowRelay, type Handler, Queue, QueueEvents, Worker } from "../../../src/index.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { recordingPorts } from "../valkey/setup-engine.ts";
@@ -85,6 +85,27 @@ describe("durability.claims", () => {
     await expect(finish("another ID")).rejects.toMatchObject({ code: "refused" });
     replica.thaw();
     await until(async () => (await finish(job.id).catch(({ code }: { code: string }) => code)) === "state");
+  });
+
+  it("returns the reply to an ask only once the replica has it", async () => {
+    const queue = closing(new Queue("ask", durable(true)));
+    const handler: Handler = async (_, { step }) => {
+      const message = await step.wait("go");
+      await step.wait("confirmed");
+      replica.freeze();
+      await step.reply("reply", message, 7);
+    };
+    const onReply = vi.fn();
+    const asking = queue.ask("ada", "go", 1, { add: { name: "flow" } }).then(onReply);
+    // This follows the ask, so that has been confirmed too.
+    await queue.send("ada", "confirmed");
+    const worker = closing(new Worker("ask", handler, plain()));
+    await new Promise((resolve) => worker.once("completed", resolve));
+    await sleep(1200);
+    expect(onReply).not.toHaveBeenCalled();
+    replica.thaw();
+    await asking;
+    expect(onReply).toHaveBeenCalledWith(7);
   });
 
   it("does not start a job that expires while its claim waits for the replica", async () => {

@@ -1,4 +1,4 @@
-/** A client's view of live output, bulk cancellation, deadlines and `send` with `add`. Every engine's suite runs it. */
+/** Live output, bulk cancellation, deadlines, `send` with `add`, and `ask`. Every engine's suite runs it. */
 
 import { expect, onTestFinished } from "vitest";
 import { type Handler, Queue, type QueueOptions, type WatchEvent, Worker } from "../../../src/index.ts";
@@ -10,7 +10,12 @@ export const chat: Handler = async (_job, { step, output }) => {
   await step.run("open", () => output("opened"), { undo: () => output("closed") });
   try {
     for (let turn = 0; ; turn++) {
-      const { data } = await step.wait(`message-${turn}`, { for: "message" });
+      const message = await step.wait(`message-${turn}`, { for: ["message", "count"] });
+      const { name, data } = message;
+      if (name === "count") {
+        await step.reply(`count-${turn}`, message, turn);
+        continue;
+      }
       if (data === "bye") return turn;
       const reply = async ({ attempt }: { attempt: number }) => {
         await output(data);
@@ -68,9 +73,19 @@ async function missDeadline(queue: Queue): Promise<void> {
   expect((await queue.getJob(id))?.deathReason).toBe("deadline");
 }
 
+/** Each caller gets its own reply, and a repeat gets the same one after the job has ended. */
+async function askForTurns(queue: Queue): Promise<void> {
+  const ask = (key: string) => queue.ask("sam", "count", undefined, { key, add: { name: "chat" } });
+  expect(await Promise.all([ask("a"), ask("b"), ask("a")])).toEqual([0, 1, 0]);
+  await queue.send("sam", "message", "bye");
+  expect((await rest(queue, "sam")).at(-1)).toBe("end 2");
+  expect(await ask("b")).toBe(1);
+  await expect(queue.ask("sam", "count")).rejects.toMatchObject({ code: "no_reply" });
+}
+
 /** Runs the scenario on an empty queue whose worker runs {@link chat}. */
 export async function chatWith(queue: Queue): Promise<void> {
-  await Promise.all([cancelTenant(queue), missDeadline(queue)]);
+  await Promise.all([cancelTenant(queue), missDeadline(queue), askForTurns(queue)]);
   expect((await queue.doctor()).findings).toEqual([]);
 }
 

@@ -61,3 +61,20 @@ it("steps of different jobs that end in one turn of the event loop are stored in
   await until(() => results.length === 3);
   expect(calls.join(" ")).toContain("SSAVE SSAVE SSAVE");
 });
+
+it("an ask that is answered at once costs at most nine script calls", async () => {
+  const { queue, calls } = setup("asked", async (_, { step }) => {
+    await step.version(1);
+    for (let at = 0; ; at++) await step.reply(`reply-${at}`, await step.wait(`ask-${at}`, { for: "go" }), at);
+  });
+  const { id } = await queue.add("flow", {}, { jobId: "asked" });
+  const costs: number[] = [];
+  for (let at = 0; at < 11; at++) {
+    calls.length = 0;
+    expect(await queue.ask("asked", "go")).toBe(at);
+    await until(async () => (await queue.getState(id)) === "scheduled");
+    costs.push(calls.filter((command) => !["|", "STATE", "SWEEP"].includes(command)).length);
+  }
+  // This is the median, because the first ask also subscribes, and the worker's timers can add a call to any.
+  expect(costs.toSorted((a, b) => a - b)[5]).toBeLessThanOrEqual(9);
+});

@@ -48,6 +48,10 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
   "Workers are notified of such an occurrence": ({ command, args, outcomes, stored }) =>
     command === "REPEAT" && args[1] === "amend" && stored.length === 0 && outcomes.join() === "messages",
   "A dead job can keep a message": ({ command, args }) => command === "SSEND" && args[4] === "keep",
+  "A write can reply to an ask, and check the message that it takes": ({ command, args }) =>
+    command === "SSAVE" && args.some((field) => /^(?:a:\d+|w:took)$/.test(field)),
+  "An ask's receipt follows its message": ({ command, stored }) =>
+    ["SSEND", "SSAVE"].includes(command) && stored.length > 0 && stored.every(({ name }) => name.startsWith("de:%ak:")),
   "A job that misses its deadline keeps its last error as the cause": ({ stored }) =>
     stored.some(({ current }) => String(current["last_error"]).startsWith("deadline exceeded\ncaused by ")),
   "A job's history abbreviates a long error that `last_error` holds": ({ outcomes, stored }) =>

@@ -19,6 +19,7 @@ import { isInterruption, storedError, withFailure } from "../step-errors.ts";
 import type { OpenedJournal } from "../step-host.ts";
 import { type CallRequest, type ChildrenRequest, type Deadline, type RunRequest, undoOf } from "../step-request.ts";
 import { parseChildError } from "./child-outcome.ts";
+import { Replies } from "./replies.ts";
 import { type ChargeOwner, RetryCharges } from "./retry-charges.ts";
 import { RunningStep } from "./running-step.ts";
 import { judgeAttempt } from "./step-attempt.ts";
@@ -64,6 +65,7 @@ export function keyOf(id: string, { name, entry }: Pick<StepCall, "name" | "entr
 export class StepTasks {
   readonly values: StepValues;
   readonly charges: RetryCharges;
+  readonly replies: Replies = new Replies();
   count = 0;
   /** Outcomes that have their place in the order, but are not stored yet. */
   storing = 0;
@@ -202,7 +204,14 @@ export class StepTasks {
     if (isHeld) await this.#decodingWait;
     if (isHeld || waiting.hasChildren) await this.#letWaitsEnd(ended.finishedAt);
     if (this.#decodingWait !== undefined) await this.#decodingWait;
-    await this.record(call, next.entry);
+    await this.#recordOutcome(call, request, next.entry);
+  }
+
+  /** The result of a reply's function goes to its ask, and neither to the journal nor to the handler. */
+  #recordOutcome(call: StepCall, { replyTo }: RunRequest, entry: StepEntry): Promise<void> {
+    if (replyTo === undefined || entry.state !== "completed") return this.record(call, entry);
+    call.decoded = { value: undefined };
+    return this.record(call, { ...entry, result: undefined }, ...this.replies.changesFor(replyTo, entry));
   }
 
   /** Adds the children of a step, unless an earlier run has, and makes it wait for them. */

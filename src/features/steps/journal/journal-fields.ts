@@ -121,6 +121,8 @@ export const FIELD = {
   cleanUp: "clean_up",
   /** In a write: cancels the job again, with this reason. */
   cancel: "cancel",
+  /** In a write: the number and time of the message that it takes, which the server checks. */
+  took: "w:took",
   /** In a reply that has only the counters and marks: how many fields the whole journal has. */
   brief: "brief",
   /** In a reply without results: how many bytes the server has left out. */
@@ -135,6 +137,8 @@ export const PREFIX = {
   internalStep: "i:",
   /** A buffered message, by number. */
   message: "m:",
+  /** In a write: the reply to a message, by its number. It is not stored in the journal. */
+  reply: "a:",
   /** When a call's child finished, by its ID. Without an ID, when any other child last did. */
   childTime: "c:",
   /** The epoch for a step that a retry has discarded, by name. */

@@ -224,6 +224,14 @@ export function entryChange(name: string, entry: StepEntry | undefined): Change 
   return [field, entry.result === undefined ? header : `${header}\n${entry.result}`];
 }
 
+/** The changes that take a message. Its time tells it from one that has got the same number after a failover. */
+export function takeChanges({ number, sentAt }: Message): Change[] {
+  return [
+    [`${PREFIX.message}${number}`, ""],
+    [FIELD.took, `${number}\0${sentAt}\0`],
+  ];
+}
+
 /** Parses the fields of a journal. Throws `invalid_step` if a step is damaged. */
 export function parseJournal(stored: ReadonlyMap<string, Bytes>): Journal {
   const entries = new Map<string, StepEntry>();

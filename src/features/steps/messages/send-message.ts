@@ -49,7 +49,7 @@ export type SendArguments<Messages, Options = SendOptions> = {
 }[keyof Messages & string];
 
 /** A job that the job map declares. As in `add`, its data may be omitted if its type accepts the default `{}`. */
-type TypedJobToAdd<Payloads> = {
+export type TypedJobToAdd<Payloads> = {
   [Name in keyof Payloads & string]: Record<string, never> extends Payloads[Name]
     ? { readonly name: Name; readonly data?: Payloads[Name]; readonly opts?: JobToAdd["opts"] }
     : { readonly name: Name; readonly data: Payloads[Name]; readonly opts?: JobToAdd["opts"] };
@@ -88,6 +88,8 @@ export interface MessageTarget {
   readonly id: string;
   /** Needed for the option `add`. */
   readonly addTarget?: AddTarget;
+  /** The receipt that makes the message an ask. The defaults of `send` do not apply then. */
+  readonly ask?: SentMessage["receipt"];
   /** Finds the job. */
   readonly locate: () => JobPlace | Promise<JobPlace>;
   readonly encode: (data: unknown) => Bytes | Promise<Bytes>;
@@ -143,10 +145,10 @@ export class MessageSender {
     this.#names.assert(name);
     assertKnownOptions(options, SEND_TABLE);
     if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
-    const { key, add, ifDead = this.#defaults.ifDead } = options;
+    const { key, add, ifDead = target.ask === undefined ? this.#defaults.ifDead : undefined } = options;
     const { keyTtl = key === undefined || add === undefined ? undefined : this.#defaults.keyTtl } = options;
     assertIfDead(ifDead);
-    const receipt = receiptOf(target.id, { key, keyTtl });
+    const receipt = target.ask ?? receiptOf(target.id, { key, keyTtl });
     const schema = this.#schemaOf(name);
     const encoding = Promise.all([value === undefined ? "" : encode(value), schema && validated(schema, value)]);
     // Its failure is reported when the message has its turn.

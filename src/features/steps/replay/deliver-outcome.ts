@@ -53,7 +53,7 @@ export async function deliverOutcome(run: RunParts, call: StepCall, handler: Out
     const isTimeout = entry.kind === "children" && !isValue;
     return handler.resolve(
       call,
-      isTimeout ? "timed_out" : message === undefined || !isValue ? data : { name: message, data },
+      isTimeout ? "timed_out" : message === undefined || !isValue ? data : tasks.replies.receive(entry, data),
     );
   }
   const error = stepFailed(name, entry);

@@ -9,7 +9,7 @@ import type { EchoMQError } from "../../../protocol/errors.ts";
 import { CALL_DEADLINE_REASON } from "../../job/job-deadline.ts";
 import type { StepTasks } from "../execution/step-tasks.ts";
 import type { EndedWait, WaitingSteps } from "../execution/waiting-steps.ts";
-import type { Change, StepEntry } from "../journal/journal.ts";
+import { type Change, type StepEntry, takeChanges } from "../journal/journal.ts";
 import { FIELD, PREFIX } from "../journal/journal-fields.ts";
 import { deadlineMissed, lostRace, withFailure } from "../step-errors.ts";
 import type { Deadline } from "../step-request.ts";
@@ -157,7 +157,7 @@ export class OpenSteps {
       else if (entry.state === "waiting") this.#goOn(call);
       else if (entry.kind === "children") this.endChildren(call, entry);
       else if (message === undefined) tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
-      else await tasks.record(call, await tasks.readable(wait), [`${PREFIX.message}${message.number}`, ""]);
+      else await tasks.record(call, await tasks.readable(wait), ...takeChanges(message));
     }
   }
 

@@ -10,6 +10,7 @@ import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
 import { TURN_LETTER_REGISTER, TURN_LETTER_REGISTER_LONG } from "../../../transition/spec-names.generated.ts";
+import { isAsk } from "../../../transition/store/asks.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -43,7 +44,13 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // The released server keeps no history, so it deletes the job.
   SFINISH: (args) => (args.length > 9 ? args.slice(0, args[6] === "" ? 6 : 7) : args),
   SPARK: (args) => args.slice(0, 6),
-  SSEND: (args) => (withoutTimeLimit(args)[4] === "keep" ? undefined : withoutTimeLimit(args)),
+  // The released server accepts no ask, so every reply is to a `send`, and does nothing.
+  SSAVE: withoutReplies,
+  SSEND: (given) => {
+    const args = withoutTimeLimit(given);
+    return args[4] === "keep" || isAsk(args[5] ?? "") ? undefined : args;
+  },
+  SSTART: (args) => (isAsk(args[2] ?? "") ? undefined : args),
   TURN: withShortRegistration,
 };
 
@@ -58,6 +65,12 @@ function withShortRegistration(args: readonly Bytes[]): readonly Bytes[] {
 
 function withoutTimeLimit(args: readonly Bytes[]): readonly Bytes[] {
   return args[0] === "until" ? args.slice(2) : args;
+}
+
+/** The changes of `SSAVE` follow three other arguments, as pairs of a field and its value. */
+function withoutReplies(args: readonly Bytes[]): readonly Bytes[] {
+  const kept = args.filter((_, at) => at < 3 || args[at - ((at - 3) % 2)]?.startsWith("a:") !== true);
+  return kept.length === args.length ? args : kept;
 }
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */

@@ -59,14 +59,14 @@ export type ReplyTest = (reply: Reply) => boolean;
 
 const EVERY_REPLY: ReplyTest = () => true;
 
-/** The outcome in the reply of `RESULT` is empty for an unfinished job. */
+/** The outcome in the reply of `RESULT` or `SASKED` is empty while the caller must wait on. */
 const hasOutcome: ReplyTest = (reply) => Array.isArray(reply) && reply[RESULT_ITEM_OUTCOME] !== "";
 
 /** Returns which replies to a command must wait; `undefined` if none. `key` is its first key. */
 export function confirmedReplies({ claims }: Durability, command: string, key: Bytes): ReplyTest | undefined {
   if (ADDS.has(command) || HANDOVERS.has(command)) return EVERY_REPLY;
   if (!claims) return undefined;
-  if (command === "RESULT") return hasOutcome;
+  if (command === "RESULT" || command === "SASKED") return hasOutcome;
   // The outbox reports a child's completion to its parent, which may be on another node.
   return CLAIMS.has(command) || (command === "LRANGE" && key.endsWith("}:flow:outbox")) ? EVERY_REPLY : undefined;
 }

@@ -5,12 +5,18 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { RESULT_BYTES_MAX } from "../../store/results.ts";
 
 /** Maximum changes per call. */
 const CHANGES_MAX = 1000;
 
 /** Room for a step's name and a prefix. */
 const FIELD_BYTES_MAX = 300;
+
+/** `c` for a reply without a value, `l` for one that is too large, or `r` and the value. */
+function isReply(s: Server, value: Bytes): boolean {
+  return value === "c" || value === "l" || (s.char(value, 0) === "r" && value.length <= RESULT_BYTES_MAX + 1);
+}
 
 function isChange(s: Server, field: Bytes, value: Bytes): boolean {
   const prefix = field.slice(0, 2);
@@ -20,6 +26,7 @@ function isChange(s: Server, field: Bytes, value: Bytes): boolean {
   if (field === "epoch") return s.int(value, 0, NUMBER_MAX);
   if (field === "clean_up")
     return value === "declared" || value === "running" || value === "done" || value === "failed";
+  if (prefix === "a:") return s.int(field.slice(2), 1, NUMBER_MAX) && isReply(s, value);
   if (field === "cancel") return value !== "";
   if (value !== "") return false;
   const isMark = field === "retry" || field === "from" || field === "due" || field === "busy";

@@ -80,6 +80,25 @@ it("promote ends a sleep, and send delivers each message once", async () => {
   expect(await runJson(["send", "mail", "other", "go"])).toMatchObject({ code: 1, json: { outcome: "gone" } });
 });
 
+it("ask prints the reply, and the same one for the same key", async () => {
+  const { run, runJson } = await workflow("go", async (_, { step }) => {
+    const message = await step.wait("go");
+    await step.reply("reply", message, [message.data, "\u009b"]);
+  });
+  expect(await runJson(["ask", "mail", "order", "other", "--timeout", "0s"])).toMatchObject({
+    code: 1,
+    json: { error: { code: "result_timeout" } },
+  });
+  const ask = ["ask", "mail", "order", "go", "7", "--key", "k"];
+  const { code, out } = await run(ask);
+  expect([code, out]).toEqual([0, expect.stringMatching(/^\[7,"[ -~]+"]\n$/)]);
+  expect(await runJson(ask)).toMatchObject({ code: 0, json: { id: "order", reply: [7, "\u009b"] } });
+  expect(await runJson(["ask", "mail", "other", "go"])).toMatchObject({
+    code: 1,
+    json: { error: { code: "no_reply" } },
+  });
+});
+
 it("retry --from-step reruns that step", async () => {
   let runs = 0;
   const { run, queue, id } = await workflow("check", async (_, { step }) => {

@@ -14,6 +14,10 @@ function setup(options: Partial<HttpApiOptions> = {}) {
     {
       echo: ({ data }) => ran.push(data) && data,
       wait: async (_, { step }) => ran.push((await step.wait("go"))?.data),
+      answer: async (_, { step }) => {
+        const message = await step.wait("go");
+        await step.reply("reply", message, [message.data]);
+      },
       fail: () => Promise.reject(new Error("no", { cause: new Error("secret") })),
     },
     { worker: { removeOnComplete: true }, queue: { schemas: { typed: z.object({ to: z.string() }) } } },
@@ -64,6 +68,44 @@ it("adds, reads, sends, watches and cancels", async () => {
   expect(await call("jobs/bad")).toMatchObject({ state: "dead", error: "Error: no" });
   expect(await call("jobs/bad/messages", { name: "go" })).toMatchObject({ status: 409 });
   expect(await call("jobs/bad/messages", { name: "go", ifDead: "keep" })).toMatchObject({ outcome: "kept" });
+});
+
+describe("an ask", () => {
+  it("returns the reply, also to a retry after the job is gone", async () => {
+    const { call } = setup();
+    await call("jobs?lane=a", { name: "answer", opts: { jobId: "w" } });
+    expect(await call("jobs/w/ask?lane=b", { name: "go" })).toMatchObject({ status: 409, mayHaveStored: false });
+    for (const data of [1, 2])
+      expect(await call("jobs/w/ask?lane=a", { name: "go", data }, KEY)).toMatchObject({ status: 200, reply: [1] });
+  });
+
+  it("has its own action", async () => {
+    const authorize = vi.fn<NonNullable<HttpApiOptions["authorize"]>>((_, { action }) => action === "send");
+    expect(await setup({ authorize }).call("jobs/w/ask", { name: "go" })).toMatchObject({ status: 403 });
+    expect(authorize.mock.calls[0]?.[1]).toMatchObject({ action: "ask", names: ["go"] });
+  });
+
+  it("says whether its message may have been stored", async () => {
+    const { call, queue } = setup();
+    const { id } = await call("jobs", { name: "wait" });
+    const ask = (timeout: unknown) => call(`jobs/${id}/ask`, { name: "other", timeout }, KEY);
+    for (const timeout of ["61s", "soon", -1])
+      expect(await ask(timeout)).toMatchObject({ status: 422, mayHaveStored: false });
+    expect(await ask(0)).toMatchObject({ status: 504, code: "result_timeout", mayHaveStored: true });
+    await queue.remove(id);
+    expect(await ask(null)).toMatchObject({ status: 409, code: "no_reply", mayHaveStored: true });
+  });
+
+  it("holds up no other request while it waits", async () => {
+    const { call, queue, world } = setup({ bodyLimit: 2 ** 23 });
+    const { id } = await call("jobs", { name: "wait" });
+    const ask = vi.spyOn(queue, "ask");
+    const asking = call(`jobs/${id}/ask`, { name: "other", data: "x".repeat(2 ** 22) });
+    await vi.waitUntil(() => ask.mock.calls.length > 0, { interval: 1 });
+    expect(await call("jobs", echo(1))).toMatchObject({ outcome: "added" });
+    await world.clock.advance("30s");
+    expect(await asking).toMatchObject({ status: 504 });
+  });
 });
 
 it.each<[number, string, ...Parameters<ReturnType<typeof setup>["call"]>]>([

@@ -1,0 +1,60 @@
+/** `echomq ask`: sends a message to a workflow, and prints its reply. */
+
+import type { Command } from "commander";
+import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import { durationOption } from "../argument/duration-option.ts";
+import type { CommandContext } from "../command-context.ts";
+import {
+  type ServerCommandSpec,
+  type ServerOptions,
+  serverCommand,
+  withQueue,
+  writeJson,
+} from "../connection/server-command.ts";
+import { readJsonArgument } from "../input/json-document.ts";
+import { printable } from "../terminal/printable.ts";
+
+const ASK: ServerCommandSpec = {
+  name: "ask",
+  summary: "send a message to a job, and print its reply",
+  description:
+    "Send a message to a job's step.wait, and print the value of its step.reply as JSON. A timeout does not " +
+    "withdraw the message. The data is stored as plain JSON, which a worker that requires encryption rejects.",
+  example: `ask carts cart-7 add '{"sku":"tea"}' --key click-1`,
+  memory: "blind",
+  isReadonly: false,
+};
+
+type Arguments = [queue: string, id: string, name: string, data: string | undefined, options: AskFlags];
+
+interface AskFlags extends ServerOptions {
+  readonly key?: string;
+  readonly keyTtl?: number;
+  readonly timeout?: number;
+}
+
+/** Creates the `echomq ask` command. */
+export function askCommand(context: CommandContext): Command {
+  return serverCommand(ASK)
+    .argument("<queue>", "queue name")
+    .argument("<id>", "job ID or custom jobId")
+    .argument("<name>", "message name")
+    .argument("[data]", "JSON data, or - for stdin (default: none)")
+    .option("--key <text>", "identifies the message, so that asking again returns the same reply")
+    .option(
+      "--key-ttl <duration>",
+      "keep the reply this long (default: the timeout plus 1m)",
+      durationOption("--key-ttl"),
+    )
+    .option("--timeout <duration>", "how long to wait, such as 30s or 5m (default: 1m)", durationOption("--timeout"))
+    .action(async (...[queue, id, name, text, options]: Arguments) => {
+      const { host } = context;
+      const { key, keyTtl, timeout } = options;
+      assertIdOrJobId(id);
+      const data = text === undefined ? undefined : await readJsonArgument(text, "the data", host);
+      const call = { context, spec: ASK, options, queue };
+      const reply = (await withQueue(call, (core) => core.ask(id, name, data, { key, keyTtl, timeout }))) ?? null;
+      if (options.json === true) writeJson(host, { queue, id, reply });
+      else host.out.write(`${printable(JSON.stringify(reply))}\n`);
+    });
+}

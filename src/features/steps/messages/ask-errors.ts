@@ -1,0 +1,48 @@
+/** The errors of `queue.ask`. In each, `details.sent` says whether a job has accepted the message. */
+
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import type { TimeoutCause } from "../../job/result-value.ts";
+
+/** The job as the caller named it, and the message's name. */
+export interface Ask {
+  readonly id: string;
+  readonly name: string;
+}
+
+/** The first two are outcomes of `send`, and the others come from `SASKED`. */
+const REASONS: Readonly<Record<string, string>> = {
+  gone: "there is no such job",
+  finished: "the job is completed or dead",
+  unread: "no unfinished job can take it",
+  unanswered: "the job that took it has ended without calling step.reply",
+  expired: "its keyTtl is over, or a failover has lost it",
+};
+
+export function noReply(ask: Ask, reason: string): EchoMQError {
+  const details = { ...ask, reason, sent: reason !== "gone" && reason !== "finished" };
+  return new EchoMQError("no_reply", `${subjectOf(ask)} gets no reply: ${REASONS[reason] ?? quote(reason)}`, {
+    details,
+  });
+}
+
+export function replyTimeout(ask: Ask, cause: TimeoutCause | undefined): EchoMQError {
+  const message = [`${subjectOf(ask)} has no reply yet`, ...(cause?.sentences ?? [])].join(". ");
+  return new EchoMQError("result_timeout", message, { details: { ...cause?.details, ...ask, sent: true } });
+}
+
+export function replyTooLarge(ask: Ask): EchoMQError {
+  const message = `${subjectOf(ask)} got a reply above 1 MiB, which was not stored: reply with a reference`;
+  return new EchoMQError("result_too_large", message, { details: { ...ask, sent: true } });
+}
+
+/** Keeps the code of an error that came after the message was sent, such as `closed` or that of a codec. */
+export function unreadReply(ask: Ask, cause: unknown): unknown {
+  if (!isEchoMQError(cause)) return cause;
+  const message = `${subjectOf(ask)} was sent, but its reply could not be read: ${cause.message}`;
+  return new EchoMQError(cause.code, message, { cause, details: { ...cause.details, ...ask, sent: true } });
+}
+
+function subjectOf({ id, name }: Ask): string {
+  return `The message ${quote(name)} for job ${quote(id)}`;
+}

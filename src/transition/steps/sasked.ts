@@ -1,0 +1,39 @@
+/**
+ * `SASKED`: returns the reply to an ask, or whether one can still come.
+ *
+ * Callers poll it, because no command that ends a job looks for asks.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSasked } from "../check/steps/sasked.generated.ts";
+import { holderOf } from "../logic/steps/alias-holder.ts";
+import { isRepeat } from "../logic/steps/message-keys.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { isAnswered, keepReceipt, TAKEN } from "../store/asks.ts";
+import { isUnfinished } from "../store/job.ts";
+import { nameOwner } from "../store/names.ts";
+
+/** Returns the unfinished job that has taken an ask or may still take it, or an empty string. */
+function findAnswerer(s: Server, base: Bytes, name: Bytes, receipt: Bytes): Bytes {
+  const isTaken = s.char(receipt, 0) === TAKEN;
+  const id = isTaken ? receipt.slice(1) : receipt.slice(0, 14);
+  if (isUnfinished(s, base, id)) return id;
+  if (isTaken || receipt.length <= 14) return "";
+  // A successor has got the message's key. A new job that has only reused the alias has not.
+  const holder = holderOf(s, base, receipt.slice(14));
+  return isRepeat(s, base, holder, name, "") ? holder : "";
+}
+
+/** Keys: base, pending. Arguments: receipt, wait_ms. Returns the job that may still reply, and the outcome. */
+export function sasked(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkSasked(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const base = keys[0];
+  const receipt = nameOwner(s, base, args[0]);
+  if (receipt === false) return ["", "kexpired"];
+  if (isAnswered(s, receipt)) return ["", receipt];
+  const id = findAnswerer(s, base, args[0], receipt);
+  if (id === "") return ["", s.char(receipt, 0) === TAKEN ? "kunanswered" : "kunread"];
+  keepReceipt(s, base, args[0], receipt, s.num(args[1]));
+  return [id, ""];
+}

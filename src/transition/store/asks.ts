@@ -1,0 +1,44 @@
+/**
+ * The receipt of an ask, which ends up holding its reply (docs/protocol/steps.md, Asks).
+ *
+ * Its name is also the key of the message, so the code that carries keys through restarts and successors carries it
+ * too. No command that ends a job knows of asks. The value goes through these stages:
+ *
+ * 1. A job's ID, followed by its alias if it has one: the message is buffered.
+ * 2. `t` and a job's ID: that job has taken it.
+ * 3. An outcome as in `RESULT`: the reply.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { Server } from "../server.ts";
+import { keyOfNumber } from "./journal.ts";
+import { assignNameFor, freeName, nameOwner, nameTtl } from "./names.ts";
+
+/** The first byte of a receipt in its second stage. */
+export const TAKEN = "t";
+
+/** Whether a name is that of an ask's receipt. */
+export function isAsk(name: Bytes): boolean {
+  return name.slice(0, 4) === "%ak:";
+}
+
+/** Whether a receipt holds a reply. */
+export function isAnswered(s: Server, receipt: Bytes): boolean {
+  return s.char(receipt, 0) !== "J" && s.char(receipt, 0) !== TAKEN;
+}
+
+/** Stores `value` in the receipt of a job's message, if that is an ask without a reply. Returns its name if so. */
+export function advanceAsk(s: Server, base: Bytes, row: Bytes, number: number, value: Bytes): Bytes {
+  const name = keyOfNumber(s, row, number);
+  const receipt = isAsk(name) ? nameOwner(s, base, name) : false;
+  if (receipt === false || isAnswered(s, receipt)) return "";
+  assignNameFor(s, base, name, value, Math.max(1, nameTtl(s, base, name)));
+  return name;
+}
+
+/** Makes a receipt last for at least `ms` more. The deletion comes first, so this works at `maxmemory`. */
+export function keepReceipt(s: Server, base: Bytes, name: Bytes, receipt: Bytes, ms: number): void {
+  if (ms === 0 || nameTtl(s, base, name) >= ms) return;
+  freeName(s, base, name);
+  assignNameFor(s, base, name, receipt, ms);
+}

@@ -1,0 +1,262 @@
+/** `queue.ask` and `step.reply`, on virtual time. */
+
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import {
+  type Codec,
+  checkReplay,
+  defineQueue,
+  type Handler,
+  type StepInfo,
+  typed,
+  UnrecoverableError,
+} from "../../../../src/index.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
+import { stepWorld } from "./step-world.ts";
+
+/** Adds up numbers, and restarts after every third. */
+const counter: Handler = async ({ data }, { step }) => {
+  await step.version(1);
+  let { total = 0 } = data as { total?: number };
+  for (let at = 0; at < 3; at++) {
+    const message = await step.wait<{ add: number }>(`item-${at}`, { for: "add" });
+    total += message.data;
+    await step.reply(`total-${at}`, message, total);
+  }
+  await step.restart({ total });
+};
+
+/** Handles one message, as its data says. */
+const once: Handler = async (_, { step }) => {
+  const message = await step.wait<{ go: string }>("go");
+  if (message.data === "die") throw new UnrecoverableError("no");
+  if (message.data === "ignore") return;
+  if (message.data === "slow") await step.sleep("think", "90s");
+  await step.reply("reply", message, `${message.data}!`);
+};
+
+const add = { name: "flow", data: {} };
+
+/** Like `stepWorld`. `answer` lets time pass, and returns the reply or the error. */
+function setup(...options: Parameters<typeof stepWorld>) {
+  const base = stepWorld(...options);
+  async function answer(asking: Promise<unknown>, time: number | `${number}s` = "2s") {
+    const outcome = asking.catch((error: unknown) => error);
+    await base.world.clock.advance(time);
+    return await outcome;
+  }
+  return { ...base, answer };
+}
+
+const noReply = (reason: string, sent = true) => ({ code: "no_reply", details: { reason, sent } });
+
+describe("replies", () => {
+  it("reach their own callers, in order with sends and across restarts, without time passing", async () => {
+    const { queue, started } = setup(counter);
+    await started({ jobId: "cart" });
+    const calls = [1, 2, 3, 4, 5, 6, 7].map((item) =>
+      item === 4 ? queue.send("cart", "add", 4) : queue.ask("cart", "add", item),
+    );
+    expect(await Promise.all(calls)).toEqual([1, 3, 6, "sent", 15, 21, 28]);
+  });
+
+  it("come from successors, also to a caller that has used the generated ID", async () => {
+    const { queue, answer } = setup(once, { worker: { removeOnComplete: true } });
+    await queue.send("ada", "go", "slow", { add });
+    const { id } = (await queue.getJob("ada"))!;
+    const asks = [queue.ask(id, "go", "slow"), queue.ask("ada", "go", "b", { add })];
+    expect(await answer(Promise.allSettled(asks), "61s")).toMatchObject([
+      { status: "rejected" },
+      { status: "rejected" },
+    ]);
+    const late = [queue.ask(id, "go", "slow", { timeout: "5m" }), queue.ask("ada", "go", "d", { timeout: "5m" })];
+    expect(await answer(Promise.all(late), "300s")).toEqual(["slow!", "d!"]);
+  });
+
+  it("are the same for the same key, until keyTtl is over", async () => {
+    const { queue, world } = setup(once, { worker: { removeOnComplete: true } });
+    const options = { add, key: "a 1 2 c", keyTtl: "1h" } as const;
+    expect(await Promise.all(["a", "b"].map((data) => queue.ask("ada", "go", data, options)))).toEqual(["a!", "a!"]);
+    await world.clock.advance("59m");
+    expect(await queue.ask("ada", "go", "c", { key: options.key })).toBe("a!");
+    expect(await queue.getState("ada")).toBe("absent");
+    await world.clock.advance("61s");
+    expect(await queue.ask("ada", "go", "d", options)).toBe("d!");
+  });
+
+  it("can be fetched after a timeout, even if that wait outlasts keyTtl", async () => {
+    const { queue, answer } = setup(once);
+    const options = { add, key: "k", timeout: "5s" } as const;
+    expect(await answer(queue.ask("ada", "go", "slow", options), "5s")).toMatchObject({ code: "result_timeout" });
+    expect(await answer(queue.ask("ada", "go", "slow", { ...options, timeout: "2m" }), "90s")).toBe("slow!");
+  });
+
+  it("count only once, may have no value, and are not kept in the journal", async () => {
+    const { queue } = setup(async (_, { step }) => {
+      const message = await step.wait("go");
+      await step.reply("first", message);
+      await step.reply("second", message, "late");
+    });
+    expect(await queue.ask("ada", "go", 1, { add, key: "k" })).toBeUndefined();
+    await queue.result("ada");
+    expect(await queue.ask("ada", "go", 1, { key: "k" })).toBeUndefined();
+    expect(((await queue.getSteps("ada")) as StepInfo[])[2]).toMatchObject({ state: "completed", result: undefined });
+  });
+
+  it("pass through the codec, and a caller that cannot decode one learns that it was sent", async () => {
+    const codec: Codec = {
+      name: "big",
+      encode: (value) => String(Number(value) || 0),
+      decode: (bytes) => BigInt(new TextDecoder().decode(bytes)),
+    };
+    const doubling: Handler = async (_, { step }) => {
+      const message = await step.wait<{ go: bigint }>("go");
+      await step.reply("reply", message, message.data * 2n);
+    };
+    const { queue, world } = setup(doubling, { worker: { codec }, queue: { codec } });
+    expect(await queue.ask("ada", "go", 21n, { add, key: "k" })).toBe(42n);
+    const plain = world.queue("q").ask("ada", "go", 21, { key: "k" });
+    await expect(plain).rejects.toMatchObject({ code: "unknown_codec", details: { id: "ada", sent: true } });
+  });
+
+  it("are limited to 1 MiB", async () => {
+    const { queue } = setup(async (_, { step }) => step.reply("reply", await step.wait("go"), "x".repeat(2 ** 20)));
+    await expect(queue.ask("ada", "go", 1, { add })).rejects.toMatchObject({ code: "result_too_large" });
+  });
+
+  it("need the object that the wait has returned", async () => {
+    const { queue, answer } = setup(async (_, { step }) => step.reply("reply", { ...(await step.wait("go")) }, 1));
+    expect(await answer(queue.ask("ada", "go", 1, { add }))).toMatchObject(noReply("unanswered"));
+    expect((await queue.getJob("ada"))?.lastError).toContain("takes the message that step.wait has returned");
+  });
+
+  it("change only if a retry discards the wait and the caller asks again", async () => {
+    let count = 0;
+    const { queue, started, finished } = setup(async (_, { step }) => {
+      await step.run("start", () => {});
+      await step.reply("reply", await step.wait("go"), ++count);
+      throw new UnrecoverableError("no");
+    });
+    const job = await started();
+    const ask = () => queue.ask(job.id, "go", 1, { key: "k" });
+    expect(await ask()).toBe(1);
+    await finished(job, "dead");
+    await queue.retry(job.id);
+    await finished(job, "dead");
+    expect(await ask()).toBe(1);
+    await queue.retry(job.id, { fromStep: "start" });
+    await finished(job, "scheduled");
+    expect(await ask()).toBe(3);
+  });
+});
+
+describe("no_reply", () => {
+  it.each(["ignore", "die"])("follows when the job that took the message ends: %s", async (data) => {
+    const { queue, answer } = setup(once);
+    expect(await answer(queue.ask("ada", "go", data, { add }), "1s")).toMatchObject(noReply("unanswered"));
+  });
+
+  it.each(["cancel", "remove"] as const)("follows a %s, also just before the timeout", async (end) => {
+    const { queue, world, started, answer } = setup(once);
+    const { id } = await started();
+    const asking = queue.ask(id, "other", 1, { timeout: "5s" }).catch((error: unknown) => error);
+    await world.clock.advance("4s");
+    await queue[end](id);
+    expect(await answer(asking, "1s")).toMatchObject(noReply("unread"));
+  });
+
+  it("is immediate without an unfinished job", async () => {
+    const { queue } = setup(once);
+    await expect(queue.ask("nobody", "go")).rejects.toMatchObject(noReply("gone", false));
+  });
+});
+
+it("a timeout says what holds the job up, and close ends the wait", async () => {
+  const { queue, started, answer } = setup(once);
+  const { id } = await started();
+  await queue.pause();
+  const timedOut = { code: "result_timeout", details: { id, reason: "paused", sent: true } };
+  expect(await answer(queue.ask(id, "go", "a", { timeout: "1s" }))).toMatchObject(timedOut);
+  const asking = queue.ask(id, "go", "b").catch((error: unknown) => error);
+  await answer(Promise.resolve());
+  await queue.close();
+  expect(await asking).toMatchObject({ code: "closed", details: { id, sent: true } });
+});
+
+it.each([
+  ["unknown_option", { ifDead: "keep" }],
+  ["invalid_option", { keyTtl: "1h" }],
+  ["invalid_option", { key: "k", keyTtl: 0 }],
+  ["invalid_option", { key: "k".repeat(240) }],
+  ["invalid_option", { timeout: "soon" }],
+  ["invalid_name", { key: "" }],
+])("throws %s for bad options (%#), and sends nothing", async (code, options) => {
+  const { queue, started, states } = setup(once);
+  const job = await started();
+  await expect(queue.ask(job.id, "go", "a", options as never)).rejects.toMatchObject({ code });
+  expect(await states(job)).toEqual(["go waiting"]);
+});
+
+it("a message that a failover has lost is not taken, so its reply cannot go to the next caller", async () => {
+  const { queue, world, started, answer } = setup(once);
+  const { id } = await started();
+  const engine = world.connection;
+  const steps = `emq:{q}:job:${id}:steps`;
+  const act = engine.act.bind(engine);
+  const spy = vi.spyOn(engine, "act").mockImplementation(async (command, keys, args) => {
+    if (command === "SSAVE" && args.includes("m:1")) {
+      spy.mockRestore();
+      // The worker has read "lost". On the new primary, that number belongs to another message.
+      await engine.command(["HSET", steps, "m:1", `1\0go\0"next"`]);
+    }
+    return await act(command, keys, args);
+  });
+  expect(await answer(queue.ask(id, "go", "lost", { timeout: "5m" }), "200s")).toBe("next!");
+});
+
+describe("a defined queue", () => {
+  const carts = defineQueue("carts", {
+    workflows: { cart: { messages: { add: typed<number>() }, replies: { add: typed<number>() } } },
+  });
+  const handlers = carts.handlers({
+    async cart(_, { step }) {
+      const message = await step.wait("add");
+      await step.reply("total", message, message.data + 1);
+      if (message.data < 0) throw new UnrecoverableError("no");
+      await step.sleep("rest", "1h");
+    },
+  });
+  const cart = { name: "cart", data: {} } as const;
+
+  function setupCarts() {
+    const world = createTestWorld();
+    onTestFinished(() => world.close());
+    world.worker(carts, handlers);
+    return { world, queue: world.queue(carts) };
+  }
+
+  it("keeps a message for a dead job, but no ask", async () => {
+    const { world, queue } = setupCarts();
+    await queue.ask("ada", "add", -1, { add: cart });
+    const { id } = (await queue.getJob("ada"))!;
+    await world.waitForState(id, "dead");
+    await expect(queue.ask("ada", "add", 1)).rejects.toMatchObject(noReply("finished", false));
+    expect(await world.connection.command(["HGET", `emq:{carts}:job:${id}:steps`, "buffered"])).toBe("0");
+    expect(await queue.send("ada", "add", 1)).toBe("kept");
+  });
+
+  it("checks the message's name, remembers a key with add for days, and passes a replay check", async () => {
+    const { world, queue } = setupCarts();
+    await expect(queue.ask("ada", "ad" as "add", 1)).rejects.toMatchObject({ code: "invalid_name" });
+    expect(await queue.ask("ada", "add", 1, { add: cart, key: "k" })).toBe(2);
+    await world.drain();
+    expect(await checkReplay(queue, handlers)).toMatchObject({ checked: 1, blocked: [] });
+    await world.clock.advance("2d");
+    expect(await queue.ask("ada", "add", 5, { add: cart, key: "k" })).toBe(2);
+  });
+
+  it("rejects a reply without its message", () => {
+    const define = () =>
+      defineQueue("q", { workflows: { cart: { messages: { add: typed() }, replies: { ad: typed() } } } });
+    expect(define).toThrow(expect.objectContaining({ code: "unknown_option" }));
+  });
+});
