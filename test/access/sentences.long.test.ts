@@ -5,7 +5,7 @@
  * The transfer, cluster, Sentinel and durability tests do the same for their sections.
  */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   EventStream,
   FlowProducer,
@@ -28,7 +28,10 @@ const server = useServer({ tcp: true });
 const PAGE = readText("docs/operate/access.md").replaceAll("\n", " ");
 const TESTED_ELSEWHERE = ["Export and import", "Cluster and Sentinel"];
 
-const untilAborted = (signal: AbortSignal) => new Promise((_, reject) => signal.addEventListener("abort", reject));
+async function untilAborted(signal: AbortSignal): Promise<void> {
+  if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve));
+  signal.throwIfAborted();
+}
 
 const HANDLERS: Record<string, Handler> = {
   done: (job) => job.log("ran").then(() => 7),
@@ -230,13 +233,17 @@ describe("a worker", () => {
     const limiter = closing(
       new Limiter("stripe", { ...as("worker"), concurrency: 1, rate: { max: 9, duration: "1h" } }),
     );
-    const limited: Handler = (_, context) => limiter.run(context, () => untilAborted(context.signal), { key: "acme" });
+    const hold = vi.fn(untilAborted);
+    const limited: Handler = (_, context) => limiter.run(context, () => hold(context.signal), { key: "acme" });
     workerOf("worker", { concurrency: 2 }, "mail", { limited });
-    const holder = await reaches(admin, (await admin.add("limited", 1)).id, "active");
+    const holder = (await admin.add("limited", 1)).id;
+    // A job is active before it has its permit.
+    await until(() => hold.mock.calls.length > 0);
     const waiter = await reaches(admin, (await admin.add("limited", 1)).id, "scheduled");
     expect(PAGE).toContain("let `explain`, the dashboard and metrics show who holds the permits");
     for (const queue of [queueOf("reader"), queueOf("operator")]) {
-      expect((await queue.explain(waiter)).text).toContain(holder);
+      // The waiter runs several times a second to ask again, and meanwhile it waits for nobody.
+      await until(async () => (await queue.explain(waiter)).text.includes(holder));
       expect(await queue.limiters()).toHaveLength(1);
     }
   });
@@ -298,7 +305,7 @@ describe("with steps", () => {
       step.call(
         "child",
         { queueName: "files", name: String(job.data), opts: { attempts: 2, backoff: "1h" } },
-        { deadline: 300 },
+        { deadline: job.data === "fails" ? 300 : "1h" },
       );
     workerOf("worker", {}, "mail", { calls });
     workerOf("worker", {}, "files");

@@ -35,7 +35,7 @@ it("finds the manifests", () => {
   );
 });
 
-it.each(commands)("the manifest in %s finishes a job on SIGTERM", { timeout: 60_000 }, async (_, command) => {
+it.each(commands)("the manifest in %s finishes a job on SIGTERM", async (_, command) => {
   const folder = tempFolder();
   mkdirSync(join(folder, "node_modules/.bin"), { recursive: true });
   symlinkSync(root, join(folder, "node_modules/echomq"));

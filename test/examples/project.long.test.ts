@@ -69,6 +69,7 @@ it("continues a trial after a release with the README's commands", async () => {
   expect(await project.run("sh", "-c", deploy)).toContain("Schedulers: 2 added, 0 removed");
   const worker = start(startWorker, env);
   await post("ada@example.com/subscribe", "acme", '{"plan":"monthly"}');
-  expect(await worker.prints(/Mailed "[^"]+"/)).toBe('Mailed "Your receipt"');
+  // At 07:00 UTC the worker also mails digests, but to the owners.
+  expect(await worker.prints(/Mailed "[^"]+" to ada@/)).toBe('Mailed "Your receipt" to ada@');
   expect([await worker.stop("SIGTERM"), await web.stop("SIGTERM")]).toEqual([0, 0]);
 });

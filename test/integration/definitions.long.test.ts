@@ -104,7 +104,7 @@ it("a sandbox module and its worker must agree on the definition", async () => {
   await expect(ready("billing", "handlers.mjs")).rejects.toThrow("in place of the name");
 });
 
-it("add, http, work and check-replay load a module of definitions", { timeout: 120_000 }, async () => {
+it("add, http, work and check-replay load a module of definitions", async () => {
   const { mail, billing, options, closing, run, start, startMailWorker } = await project();
   const [mails, trials] = [mail, billing].map((each) => closing(new echomq.Queue(each, options)) as Package.Queue);
   expect(await run("add mail send --file bad.ndjson")).toEqual({

@@ -166,7 +166,8 @@ it.each(["bullmq-unnamed", "bullmq"])("sees an idle worker of %s 5 on a cluster"
   const { primaries, url } = cluster();
   const connection = new (load("ioredis") as typeof IORedis).Cluster([connectionTo(primaries[0]!)]);
   const prefix = `{${name}}`;
-  const options = { connection, prefix } as BullMQ.WorkerOptions;
+  // The key `stalled-check` lasts for this interval, and is missing for a moment between two checks.
+  const options = { connection, prefix, stalledInterval: 3_600_000 } as BullMQ.WorkerOptions;
   const [queue, worker] = [new Queue("pay", options), new Worker("pay", async () => {}, options)];
   onTestFinished(async () => {
     await Promise.all([queue.close(), worker.close()]);

@@ -84,7 +84,7 @@ beforeAll(() => installPackages(OLDER), 300_000);
 describe.each([
   ["TypeScript 5.9", OLDER],
   ["TypeScript 7", root],
-])("%s", { timeout: 180_000 }, (_, compiler) => {
+])("%s", (_, compiler) => {
   it("names each mistake in a few lines", () => {
     const output = compile(compiler, [PRELUDE, ...MISTAKES.map(([code]) => code)].join("\n"));
     const first = PRELUDE.split("\n").length + 1;

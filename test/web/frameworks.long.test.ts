@@ -59,7 +59,7 @@ function follow(page: Page, url: string): Promise<unknown> {
   })`);
 }
 
-describe.each(Object.keys(signedIn))("%s", { timeout: 120_000 }, (framework) => {
+describe.each(Object.keys(signedIn))("%s", (framework) => {
   const rowOf = (page: string) => new RegExp(`^\\| ${framework} \\| \`(.+?)\`.*`, "m").exec(readText(page))!;
 
   it("gives authorize what the sign-in middleware has set, and not the client's own header", async () => {

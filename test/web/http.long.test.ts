@@ -104,11 +104,12 @@ describe("the HTTP API", { timeout: 480_000 }, () => {
       const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json", "idempotency-key": "1" };
       return (await fetch(`${url}/queues/mail/${path}`, { method: "POST", headers, body })).status;
     };
+    // This can block the process for seconds. Between two requests, the server could close an idle socket unnoticed.
+    const keys = Array.from({ length: 1_700_000 }, (_, at) => `"${at.toString(36)}":0`).join(",");
     const objects = `{"name":"a","data":[${"{},".repeat(340_000)}0]}`;
     const statuses = await Promise.all(Array.from({ length: 30 }, () => add("jobs", objects)));
     // On a busy machine, the last ones can wait too long for their turn.
     expect(new Set(statuses.filter((status) => status !== 503))).toEqual(new Set([200]));
-    const keys = Array.from({ length: 1_700_000 }, (_, at) => `"${at.toString(36)}":0`).join(",");
     expect(await add("bulk", `{"jobs":[{"name":"a","data":{${keys}}}]}`)).toBe(200);
   });
 

@@ -169,7 +169,9 @@ export const PROVIDERS = {
 
 /** Listens on loopback until the process ends, and returns the origin. */
 export async function listen(handler) {
-  const server = createServer(handler).listen(0, "127.0.0.1").unref();
+  // A large answer can block this process for seconds. The server would then close an idle socket just as the client
+  // reuses it, which costs the step an attempt.
+  const server = createServer({ keepAliveTimeout: 0 }, handler).listen(0, "127.0.0.1").unref();
   await once(server, "listening");
   return `http://127.0.0.1:${server.address().port}`;
 }

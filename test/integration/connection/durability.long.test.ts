@@ -131,7 +131,7 @@ describe("durability.replicas", () => {
     closedAfterTest(new Worker(name, handler, { connection, lease: 90_000, logger: recordingPorts().logger }));
     onTestFinished(() => replica.thaw());
     if (claims) {
-      await until(async () => (await queue.getSteps(id)).length === 1);
+      await until(async () => ran.length > 0 && (await queue.getSteps(id))[0]?.state === "completed");
       await until(async () => (await blockedLines(primary)).some((line) => line.includes("cmd=wait")));
       expect(ran).toEqual(["first"]);
       replica.thaw();
@@ -169,7 +169,8 @@ describe("durability.replicas", () => {
       if (outcome === "failed") throw new Error("no");
     };
     const connection = { url: primary.url, durability: { ...ONE_REPLICA, claims: true } };
-    const options = { connection, lease: 90_000, logger: recordingPorts().logger };
+    // A second attempt would freeze the replica again.
+    const options = { connection, lease: 90_000, backoff: "1h", logger: recordingPorts().logger } as const;
     const worker = closedAfterTest(new Worker(name, handler, options));
     onTestFinished(() => replica.thaw());
     const reported = vi.fn();

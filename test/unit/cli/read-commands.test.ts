@@ -69,7 +69,10 @@ describe("counts", () => {
     expect((await run(["counts", "mail"])).out).toMatch(/scheduled +2\n {2}retrying +1\n/);
     expect((await run(["search", "mail", "--retrying"])).out).toMatch(/waits to retry until \S+ {2}SMTP is down\none /);
     const wait = ["result", "mail", id, "--wait", "--timeout", "1ms"];
-    expect((await run(wait)).err).toMatch(/has not finished\. No live worker .* Its last error: SMTP is down\n$/);
+    // The cause is left out if this thread stalls for half a second while it is read.
+    await expect
+      .poll(async () => (await run(wait)).err, { timeout: 60_000 })
+      .toMatch(/has not finished\. No live worker .* Its last error: SMTP is down\n$/);
     expect((await runJson(wait)).json).toEqual({ queue: "mail", id, outcome: "unfinished" });
   });
 

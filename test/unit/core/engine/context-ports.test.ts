@@ -1,11 +1,17 @@
-import { createHook } from "node:async_hooks";
-import { setImmediate } from "node:timers/promises";
-import { expect, it, onTestFinished } from "vitest";
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+import { expect, it } from "vitest";
 
-it("leaves no async resource that a search for open handles would report, and can still enter it", async () => {
-  const open = new Set<number>();
+const MODULE = new URL("../../../../dist/core/engine/context-ports.js", import.meta.url).href;
+
+/** A thread of its own, because in this one any callback that an earlier file has left creates such a resource too. */
+const PROGRAM = `
+  import { createHook } from "node:async_hooks";
+  import { setImmediate } from "node:timers/promises";
+  import { parentPort } from "node:worker_threads";
+  const open = new Set();
   let created = 0;
-  const hook = createHook({
+  createHook({
     init(id, type) {
       if (type !== "EchoMQ") return;
       open.add(id);
@@ -13,12 +19,12 @@ it("leaves no async resource that a search for open handles would report, and ca
     },
     destroy: (id) => void open.delete(id),
   }).enable();
-  onTestFinished(() => void hook.disable());
-  // The query makes this a new instance of the module.
-  const path = "../../../../src/core/engine/context-ports.ts?again";
-  const ports = (await import(path)) as typeof import("../../../../src/core/engine/context-ports.ts");
+  const { runInCleanContext } = await import(${JSON.stringify(MODULE)});
   await setImmediate();
   await setImmediate();
-  expect([created, open.size]).toEqual([1, 0]);
-  expect(ports.runInCleanContext(() => "ran")).toBe("ran");
+  parentPort.postMessage([created, open.size, runInCleanContext(() => "ran")]);`;
+
+it("leaves no async resource that a search for open handles would report, and can still enter it", async () => {
+  const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(PROGRAM)}`));
+  expect(await once(thread, "message")).toEqual([[1, 0, "ran"]]);
 });

@@ -49,7 +49,7 @@ describe("closeOnSignal", () => {
   it("lets Next.js exit only after every call has closed its workers", async () => {
     // A process of its own, because this one must keep its title and its event streams.
     const program = `
-      import { closeOnSignal } from "./dist/index.js";
+      import { closeOnSignal } from "./dist/runtime/platform/close-on-signal.js";
       process.title = "next-server (v16.5.3)";
       process.on("SIGTERM", (signal) => process.stdout.write(signal, () => process.exit(0)));
       const turn = () => new Promise(setImmediate);
