@@ -138,6 +138,7 @@ export default defineConfig({
     testTimeout: long ? 1_200_000 : 180_000,
     hookTimeout: 180_000,
     teardownTimeout: 20_000,
+    expect: { poll: { timeout: 60_000 } },
     globalSetup: ["test/server/global-setup.ts"],
     setupFiles: ["test/random/setup.ts"],
     typecheck: {

@@ -158,11 +158,11 @@ it("a defined plain job costs the server the same commands as one by name", asyn
       await Promise.all([queue.add("send", { tenantId: "acme" }, opts), completed]);
       return (await stats()).filter((line) => !line.includes("blpop")).toSorted();
     };
-    // Background work can only add commands, so the shortest of several runs is that of the job alone.
+    // The first few jobs have other counts, and background work adds commands to some runs, so this takes the median.
     const runs: string[][] = [];
     for (let round = 0; round < 20; round++) runs.push(await runOne());
     await Promise.all([worker.close(), queue.close()]);
-    return runs.toSorted((one, other) => totalOf(one) - totalOf(other))[0]!;
+    return runs.toSorted((one, other) => totalOf(one) - totalOf(other))[10]!;
   }
   const totalOf = (lines: string[]) => lines.reduce((sum, line) => sum + Number(line.split("=")[1]), 0);
   const named = await commandsOf("named", { lane: "acme" });

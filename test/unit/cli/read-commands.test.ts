@@ -71,7 +71,7 @@ describe("counts", () => {
     const wait = ["result", "mail", id, "--wait", "--timeout", "1ms"];
     // The cause is left out if this thread stalls for half a second while it is read.
     await expect
-      .poll(async () => (await run(wait)).err, { timeout: 60_000 })
+      .poll(async () => (await run(wait)).err)
       .toMatch(/has not finished\. No live worker .* Its last error: SMTP is down\n$/);
     expect((await runJson(wait)).json).toEqual({ queue: "mail", id, outcome: "unfinished" });
   });

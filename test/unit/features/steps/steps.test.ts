@@ -272,8 +272,13 @@ it("a suspended job's handler and data can be collected", async () => {
   for (let count = 0; count < 3; count++) await started({ timeout: "1h" });
   await world.clock.advance("1s");
   setFlagsFromString("--expose-gc");
-  (runInNewContext("gc") as () => void)();
-  expect(held.map((reference) => reference.deref())).toEqual(Array.from({ length: 6 }));
+  const gc = runInNewContext("gc") as () => void;
+  const survivors = () => {
+    gc();
+    return held.map((reference) => reference.deref());
+  };
+  // V8 holds on to a closure while it optimises it in the background, which takes a while on a busy machine.
+  await expect.poll(survivors).toEqual(Array.from({ length: 6 }));
 });
 
 it("a three-day workflow runs on the virtual clock", async () => {
