@@ -44,7 +44,8 @@ export function textOf(bytes: Bytes): string {
 export function bytesFrom(array: Uint8Array): Bytes {
   let bytes = "";
   for (let at = 0; at < array.length; at += CHUNK) {
-    bytes += String.fromCharCode(...array.subarray(at, at + CHUNK));
+    // Spreading would go through the array's iterator, which is several times slower.
+    bytes += Reflect.apply(String.fromCharCode, undefined, array.subarray(at, at + CHUNK)) as string;
   }
   return bytes;
 }
