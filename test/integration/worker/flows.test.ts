@@ -10,15 +10,18 @@ import { openEngine } from "../valkey/setup-engine.ts";
 
 const server = useServer({ tcp: true });
 
-/** Producers, workers and an engine to look with, on queues of this test alone. */
-function setup(prefix: string) {
+/**
+ * Producers, workers and an engine to look with, on queues of this test alone. On a busy machine a short lease can
+ * expire and repeat a job, so only a test that counts no runs may ask for one.
+ */
+function setup(prefix: string, lease: "1s" | "2m" = "2m") {
   const connection = server().url;
   const flows = new FlowProducer({ connection });
   onTestFinished(() => flows.close());
   const engine = openEngine({ connection });
   const queues = [`${prefix}-parents`, `${prefix}-children`] as const;
   const open = (queue: string, handler: (job: WorkerJob, context: Context) => Promise<unknown>) => {
-    const worker = new Worker(queue, handler, { connection, concurrency: 20, heartbeatInterval: "200ms", lease: "1s" });
+    const worker = new Worker(queue, handler, { connection, concurrency: 20, heartbeatInterval: "200ms", lease });
     onTestFinished(() => worker.close({ timeout: 0 }));
     return worker;
   };
@@ -60,7 +63,7 @@ describe("flows across two queues", () => {
   });
 
   it("finish even if the relaying worker stops at any moment", async () => {
-    const { flows, engine, queues, open, left } = setup("torn");
+    const { flows, engine, queues, open, left } = setup("torn", "1s");
     const [parents, children] = queues;
     const done = new Set<string>();
     open(parents, async (job) => void done.add(job.id));
