@@ -29,9 +29,12 @@ const FAILURES_LENGTH_MAX = 6000;
 
 const bin = (name) => join(root, "node_modules", ...name.split("/"));
 
+/** Only the long suite uses Redis, so `npm test` saves that download. */
+const SERVER_FLAGS = process.argv.some((arg) => /^--(?:long|stress|explore)$/.test(arg)) ? [] : ["--no-redis"];
+
 /** Each step's name, description, and Node.js program with arguments. */
 const STEPS = [
-  ["server", "a Valkey server is available", "scripts/server/find-server.mjs"],
+  ["server", "a Valkey server is available", "scripts/server/find-server.mjs", ...SERVER_FLAGS],
   ["build", "the package compiles", bin("typescript/bin/tsc"), "-b"],
   ["build", "the dashboard bundles", "tools/package/build-ui.mjs"],
   ["build", "the package bundles", "tools/package/build.mjs"],
@@ -44,7 +47,7 @@ const STEPS = [
 ];
 
 /** These checks take over a minute together, so the long suite runs them and `npm test` does not. */
-const SLOW_CHECKS = ["lint", "unused", "generated", "api", "package"];
+const SLOW_CHECKS = ["lint", "format", "unused", "generated", "api", "package"];
 
 /** The steps of a group run in order. A step that is not listed here runs in the group `other`. */
 const GROUPS = { server: "server", build: "build", lint: "style", format: "style" };

@@ -143,7 +143,7 @@ function checked(name, path) {
   return { kind: name, path, client: existsSync(client) ? client : undefined, version: `${major}.${minor}.${patch}` };
 }
 
-/** As a script, prints one line per server found, and exits with 1 if there is no Valkey. */
+/** As a script, prints one line per server found, and exits with 1 if there is no Valkey. `--no-redis` skips Redis. */
 function main() {
   try {
     const server = findServer();
@@ -152,6 +152,7 @@ function main() {
     console.error(error.message);
     process.exitCode = 1;
   }
+  if (process.argv.includes("--no-redis")) return;
   try {
     const redis = findRedis();
     console.log(`redis ${redis.version} ${redis.path}`);

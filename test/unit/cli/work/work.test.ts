@@ -124,7 +124,7 @@ describe("work", () => {
   it("exits at once on a second signal", async () => {
     const { work, host, queue } = setup();
     const { id } = await queue.add("welcome", { hangs: true });
-    const code = work("--timeout", "1s");
+    const code = work("--timeout", "10ms");
     await until(async () => (await queue.getState(id)) === "active");
     host.interrupt("SIGTERM");
     expect(host.abandonedWith()).toBeUndefined();

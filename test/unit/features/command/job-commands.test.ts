@@ -349,7 +349,8 @@ describe("changes of one job", () => {
     for (let at = 0; at < lines.length; at += 1000) {
       await engine.command(["RPUSH", `emq:{q}:job:${id}:logs`, ...lines.slice(at, at + 1000)]);
     }
-    expect(await jobs.getLogs("q", id)).toEqual(lines.map(bytes));
+    const decoder = new TextDecoder();
+    expect((await jobs.getLogs("q", id)).map((line) => decoder.decode(line))).toEqual(lines);
   });
 
   it("removes a job with its deduplication key, but no locked one unless forced", async () => {

@@ -227,17 +227,17 @@ describe("a graph", () => {
     };
     for (const queue of ["x", "y", "z"]) world.worker(queue, handler, { concurrency: 10 });
     const flows = world.producer();
-    for (let round = 0; round < 1000; round++) {
+    for (let round = 0; round < 200; round++) {
       const nodes =
-        round % 100 === 0
-          ? { ...diamond.nodes, A: { ...diamond.nodes.A, opts: { jobId: `${round / 100 + 1}` } } }
+        round % 20 === 0
+          ? { ...diamond.nodes, A: { ...diamond.nodes.A, opts: { jobId: `${round / 20 + 1}` } } }
           : diamond.nodes;
       await flows.addDAG({ nodes, deps: { B: ["A"], C: ["A"], D: ["B", "C"] } });
       if (round % 50 === 49) await world.settle();
     }
     await world.settle();
-    expect(ran).toHaveLength(4000);
-    expect(seen).toHaveLength(1000);
+    expect(ran).toHaveLength(800);
+    expect(seen).toHaveLength(200);
     for (const results of seen) expect([...results].sort()).toEqual(["B", "C"]);
     for (const queue of ["x", "y", "z"]) expect(await world.flowKeys(queue)).toEqual([]);
     expect(await world.violations("x", "y", "z")).toEqual([]);

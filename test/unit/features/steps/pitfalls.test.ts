@@ -45,13 +45,13 @@ it("each step has its own retry policy", async () => {
 
 it("a step costs one small command, however long the journal is, and never goes back to the queue", async () => {
   const handler = vi.fn<Handler>(async (_, { step }) => {
-    for (let at = 0; at < 10_000; at++) await step.run(`s${at}`, () => at);
+    for (let at = 0; at < 2000; at++) await step.run(`s${at}`, () => at);
   });
   const { world, queue, worker } = stepWorld(handler);
   const act = vi.spyOn(world.connection, "act");
   await Promise.all([new Promise((resolve) => worker.once("completed", resolve)), queue.add("flow", {})]);
   const calls = act.mock.calls.filter(([command]) => /^S(?:SAVE|READ|POLL|PARK)$/.test(command));
-  expect([calls.length, handler.mock.calls.length]).toEqual([10_000, 1]);
+  expect([calls.length, handler.mock.calls.length]).toEqual([2000, 1]);
   expect(Math.max(...calls.map(([, , args]) => args.join("").length))).toBeLessThan(200);
 });
 

@@ -14,6 +14,9 @@ interface Mail {
   digest: { day: number };
 }
 
+/** For tests in which days pass, whose cost is that of an idle worker's polls. */
+const RARE_POLLS = { heartbeatInterval: "1m" } as const;
+
 function setup(options: TestWorldOptions = {}) {
   const world = createTestWorld(options);
   return { world, mail: world.queue<Mail>("mail") };
@@ -111,7 +114,7 @@ describe("drain", () => {
         hours.push(Math.round((world.clock.now() - begin) / 3_600_000));
         if (job.attempt < 3) throw new Error(`attempt ${job.attempt}`);
       },
-      { attempts: 5, backoff: { type: "fixed", delay: "2h" } },
+      { ...RARE_POLLS, attempts: 5, backoff: { type: "fixed", delay: "2h" } },
     );
     await mail.add("welcome", { to: "ada" });
     await mail.add("digest", { day: 1 }, { delay: "3d" });
@@ -145,7 +148,7 @@ describe("drain", () => {
       /^Error: queue "mail" still has 1 unprocessed job\b.*: .*no worker/i,
     );
     expect(await rejection(world.drain({ scheduled: true }))).toMatch(/no worker/i);
-    world.worker<Mail>("mail", () => {});
+    world.worker<Mail>("mail", () => {}, RARE_POLLS);
     await mail.pause();
     expect(await rejection(world.drain({ scheduled: true }))).toMatch(/paused/);
     await mail.resume();
@@ -288,7 +291,7 @@ describe("waiting for a state", () => {
       () => {
         throw new Error("no connection");
       },
-      { attempts: 3, backoff: { type: "fixed", delay: "1d" } },
+      { ...RARE_POLLS, attempts: 3, backoff: { type: "fixed", delay: "1d" } },
     );
     const job = await mail.add("digest", { day: 1 });
     await world.waitForState(job, "dead");

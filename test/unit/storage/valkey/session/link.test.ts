@@ -62,7 +62,7 @@ describe("a link", () => {
       last().events.onEnd(new Error("connect ECONNREFUSED"));
       const before = ports.clock.now();
       const count = opened.length;
-      while (opened.length === count) await ports.clock.advance(1);
+      await ports.clock.advanceUntil(before + 60_000, () => opened.length > count);
       pauses.push(ports.clock.now() - before);
     }
     for (const [at, step] of [100, 200, 400, 800, 1600, 2000, 2000].entries()) {
