@@ -1,6 +1,6 @@
 /**
- * Limits on a real server: order and counts. The times are in `test/unit/features/rate-limit/worker-limits.test.ts`, on
- * virtual time.
+ * Limits on a real server: order and counts. The times are in
+ * `test/unit/features/rate-limit/worker-limits.long.test.ts`, on virtual time.
  */
 
 import { describe, expect, it } from "vitest";

@@ -350,7 +350,8 @@ describe("changes of one job", () => {
       await engine.command(["RPUSH", `emq:{q}:job:${id}:logs`, ...lines.slice(at, at + 1000)]);
     }
     const decoder = new TextDecoder();
-    expect((await jobs.getLogs("q", id)).map((line) => decoder.decode(line))).toEqual(lines);
+    const read = (await jobs.getLogs("q", id)) as Uint8Array[];
+    expect(read.map((line) => decoder.decode(line))).toEqual(lines);
   });
 
   it("removes a job with its deduplication key, but no locked one unless forced", async () => {
