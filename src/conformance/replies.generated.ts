@@ -164,7 +164,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   SCHEDULE: { enum: [1, 0] },
   SWEEP: {
     type: "array",
-    lengths: [2, 9, 10, 11, 12, 13, 14],
+    lengths: [2, 9, 10, 11, 12, 13, 14, 15],
     prefixItems: [
       { type: "array", items: { type: "string" } },
       { type: "array", items: { type: "string" } },
@@ -196,6 +196,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
           ],
         },
       },
+      { enum: [0, 1] },
     ],
   },
   TAKE: {
@@ -224,6 +225,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
       { enum: [0, 1, 2] },
     ],
   },
+  TPRUNE: { type: "array", prefixItems: [{ type: "integer" }, { type: "integer" }] },
   TURN: {
     type: "array",
     lengths: [4, 5, 6, 7, 8],
@@ -675,6 +677,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   SCHEDULE: ["EMQKIND job id must be JOB-namespaced"],
   SWEEP: [],
   TAKE: ["ERR EMQ.TAKE bad argument names"],
+  TPRUNE: [],
   TURN: [],
   UPDATE: ["EMQSTALE update token mismatch"],
   GBCLAIM: [],

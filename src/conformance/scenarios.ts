@@ -51,6 +51,7 @@ import { retryScenarios } from "./job/retry.ts";
 import { scheduleScenarios } from "./job/schedule.ts";
 import { sweepScenarios } from "./job/sweep.ts";
 import { takeScenarios } from "./job/take.ts";
+import { tpruneScenarios } from "./job/tprune.ts";
 import { turnScenarios } from "./job/turn.ts";
 import { updateScenarios } from "./job/update.ts";
 import { gbclaimScenarios } from "./lane/gbclaim.ts";
@@ -170,6 +171,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     turnScenarios,
     ownedScenarios,
     overdueScenarios,
+    tpruneScenarios,
     completeScenarios,
     retryScenarios,
     delayScenarios,

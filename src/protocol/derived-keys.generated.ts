@@ -967,6 +967,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "wake",
     "workers",
   ],
+  TPRUNE: ["meta"],
   TURN: [
     "active",
     "awaiting",

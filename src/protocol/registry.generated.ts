@@ -202,6 +202,7 @@ export const RECORD_FIELDS = [
   "expires",
   "deadline_ms",
   "deadline_at",
+  "tags",
   "first_payload",
   "inherited",
   "successor",

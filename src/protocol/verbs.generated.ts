@@ -54,6 +54,7 @@ export type Verb =
   | "SCHEDULE"
   | "SWEEP"
   | "TAKE"
+  | "TPRUNE"
   | "TURN"
   | "UPDATE"
   | "GBCLAIM"
@@ -656,6 +657,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "deadlines",
       "events",
       "flow:outbox",
+      "gindex:<part>",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -2397,6 +2399,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "report", kind: "word", words: ["upkeep"] },
       { name: "watch", kind: "word", words: ["deadlines"] },
       { name: "describe", kind: "word", words: ["deaths"] },
+      { name: "index", kind: "word", words: ["tags"] },
     ],
     uses: [
       "meta",
@@ -2541,6 +2544,19 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gimplicit",
       "gindex:<part>",
     ],
+  },
+  TPRUNE: {
+    plane: "job",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "base", type: "" },
+      { name: "pending", type: "pending" },
+    ],
+    moreKeys: [],
+    args: [{ name: "run_length", kind: "integer", min: 1, max: 50 }],
+    optional: [],
+    uses: ["gindex:<part>", "job:<id>", "meta"],
   },
   TURN: {
     plane: "job",
@@ -5004,7 +5020,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "key", kind: "name", empty: true },
     ],
     optional: [
-      { name: "resume", kind: "word", words: ["any", "keep"] },
+      { name: "resume", kind: "word", words: ["any", "keep", "any_passive", "keep_passive"] },
       { name: "receipt", kind: "name" },
       { name: "receipt_ms", kind: "integer", min: 1, max: 9007199254740991 },
     ],

@@ -64,6 +64,7 @@ export const ADMIT_LETTER_EXPIRE_IN = "x";
 export const ADMIT_LETTER_COST = "c";
 export const ADMIT_LETTER_LIFO = "f";
 export const ADMIT_LETTER_DEADLINE = "e";
+export const ADMIT_LETTER_TAGS = "y";
 export const ADMIT_LETTER_RESULT_WAIT = "r";
 export const ADMIT_LETTER_RECEIPT = "q";
 export const ADMIT_LETTER_RECEIPT_TTL = "u";
@@ -163,6 +164,7 @@ export const SWEEP_ITEM_UPKEEP = 10;
 export const SWEEP_ITEM_HAS_DEADLINES = 11;
 export const SWEEP_ITEM_HAS_LINES = 12;
 export const SWEEP_ITEM_DEATHS = 13;
+export const SWEEP_ITEM_HAS_TAGS = 14;
 
 export const TAKE_ITEM_EXCEPTIONS = 0;
 export const TAKE_ITEM_DUE_MS = 1;
@@ -173,6 +175,9 @@ export const TAKE_PREFETCH_DENIED = 0;
 export const TAKE_PREFETCH_GRANTED = 1;
 export const TAKE_PREFETCH_BLOCKED = 2;
 export const TAKE_ITEM_PREFETCH = 5;
+
+export const TPRUNE_ITEM_CHECKED = 0;
+export const TPRUNE_ITEM_DROPPED = 1;
 
 export const TURN_ITEM_EXCEPTIONS = 0;
 export const TURN_ITEM_DUE_MS = 1;

@@ -50,6 +50,7 @@ import { retry } from "./job/retry.ts";
 import { schedule } from "./job/schedule.ts";
 import { sweep } from "./job/sweep.ts";
 import { take } from "./job/take.ts";
+import { tprune } from "./job/tprune.ts";
 import { turn } from "./job/turn.ts";
 import { update } from "./job/update.ts";
 import { gbclaim } from "./lane/gbclaim.ts";
@@ -177,6 +178,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   SCHEDULE: schedule,
   SWEEP: sweep,
   TAKE: take,
+  TPRUNE: tprune,
   TURN: turn,
   UPDATE: update,
   GBCLAIM: gbclaim,

@@ -252,6 +252,10 @@ async function useSearch(queue: Queue): Promise<void> {
   expect((await queue.searchJobs({ payload: "ada" })).jobs.map(({ id }) => id)).toEqual([wanted.id]);
   expect(await queue.promoteJobs({ name: "searched" })).toBe(1);
   expect(await queue.removeJobs({ state: "pending", name: "searched" })).toBe(2);
+  await queue.add("tagged", {}, { delay: "1h", tags: ["user:7"] });
+  expect(await queue.sendToJobs({ tag: "user:7" }, "go", 1, { key: "once" })).toMatchObject({ sent: 1 });
+  expect((await queue.searchJobs({ tag: "user:7" })).jobs).toHaveLength(1);
+  expect(await queue.cancelJobs({ tag: "user:7" })).toBe(1);
   await queue.add("unwanted", {}, { delay: "1h" });
   const add = { name: "unwanted", data: {}, opts: { delay: "1h", deadline: "2h" } } as const;
   expect(await queue.send("unwanted", "go", 1, { add })).toBe("sent");

@@ -89,6 +89,7 @@ const COMMON_NAMES = [
   "checks",
   "retries",
   "history",
+  "tags",
 ];
 
 /** The values available to one transition that may become part of a key. */
@@ -137,6 +138,8 @@ class Watch {
     // A scan step returns its cursor, then a nested list of names.
     const values = Array.isArray(reply) ? reply.flat() : [reply];
     if (MEMBER_READERS.has(command) && MEMBER_SOURCES.some((type) => fits(type, suffix))) this.#add(values);
+    // An entry of the tag index ends with a job ID.
+    if (suffix === "gindex:tags") this.#add(values.map((value) => String(value).split("\0")[1]));
     // A field of `rate` is a letter and a lane.
     if (command === "HSCAN" && suffix === "rate") this.#add(values.map((value) => String(value).slice(1)));
     if (command === "GET" && fits("de:<dedup>", suffix)) this.#add(values);

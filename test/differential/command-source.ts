@@ -549,6 +549,9 @@ export class CommandSource {
       ],
       [2, fenced("SFINISH", () => [this.#id(), this.#one(["", "0"]), "0", "0", "e", this.#one(["0", "3"]), "5"])],
       [2, () => this.#act("ADMIT", this.#run(this.#one(["e", "ge", "gie", "de"])))],
+      [1, () => this.#act("ADMIT", this.#run(this.#one(["y", "giy", "dy"])))],
+      [1, () => this.#act("TPRUNE", [this.#one(["1", "50"])])],
+      [1, () => this.#act("SSEND", [this.#id(), "go", this.#text(), "k", this.#one(["any_passive", "keep_passive"])])],
       [2, () => this.#act("OVERDUE", [this.#one(["0", "3"]), "0", ...(this.#chance(0.5) ? this.#someIds() : [])])],
       [1, () => this.#act("SPOLL", [this.#id(), this.#one(["0", "1"]), ...this.#someIds()])],
       [1, () => this.#act("SREWIND", [this.#id(), this.#one(["dead", "completed"]), this.#one(["", "a", "b"])])],
@@ -799,6 +802,8 @@ export class CommandSource {
         return this.#one(["1", "50", "5000"]);
       case "f":
         return "1";
+      case "y":
+        return this.#one(["a\0", "a\0\xff\0"]);
       case "r":
         return this.#one(["1", "400", "60000"]);
       case "x":

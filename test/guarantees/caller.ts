@@ -91,9 +91,12 @@ export class Caller {
   }
 
   /**
-   * A definition finds the lane in the data. With a policy, the lane stays, so that the add is refused as without one.
+   * A definition finds the lane and the tags in the data. With a policy, the lane stays, so that the add is refused as
+   * without one.
    */
-  #withoutDerivedLane(opts: Api.JobOptions): Api.JobOptions {
+  #withoutDerived(given: Api.JobOptions): Api.JobOptions {
+    const { tags: _tags, ...untagged } = given;
+    const opts = this.#session.program.isDefined ? untagged : given;
     const { lane: _, ...others } = opts;
     return this.#session.derivesLanes && opts.deduplication?.policy === undefined ? others : opts;
   }
@@ -118,7 +121,7 @@ export class Caller {
     const queue = queues[first.queue];
     const items = step.jobs
       .map((job) => this.#withDates(flowJobOf(job, stage.prefix)))
-      .map(({ name, data, opts = {} }) => ({ name, data, opts: this.#withoutDerivedLane(opts) }));
+      .map(({ name, data, opts = {} }) => ({ name, data, opts: this.#withoutDerived(opts) }));
     const { name, data, opts } = items[0]!;
     if (step.do === "addAndWait") return await queue.addAndWait(name, data, { opts, timeout: RESULT_WAIT_MS });
     if (step.do === "send") return await this.#sendAll(first, step, { name, data, opts });

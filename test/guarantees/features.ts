@@ -131,6 +131,9 @@ const JOB_OPTIONS: Record<string, Feature> = {
     removeOnFail: t.oneOf<unknown>(true, 1, { age: t.ms(5, 30) }),
   })),
   "keep result": option("JobOptions.keepResult", ({ ms }) => ({ keepResult: ms(10, 50) })),
+  tags: option("JobOptions.tags", ({ oneOf }) => ({ tags: oneOf(["red"], ["blue"], ["red", "blue"]) }), {
+    since: "0.6.0",
+  }),
   "job ID": option("JobOptions.jobId", ({ int }) => ({ jobId: `custom-${int(1, 2)}` }), { roles: ["single", "leaf"] }),
   "replace finished": option("JobOptions.replaceFinished", () => ({ jobId: "custom-1", replaceFinished: true }), {
     roles: ["single"],
@@ -235,7 +238,8 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
   },
   definition: {
     since: "0.6.0",
-    covers: "*.jobOptions *.jobNames QueueOptions.laneOf QueueOptions.messageNames QueueOptions.defaultSendOptions",
+    covers:
+      "*.jobOptions *.jobNames *.tagsOf QueueOptions.laneOf QueueOptions.messageNames QueueOptions.defaultSendOptions",
     program: () => ({ isDefined: true }),
   },
   "child schema": {
@@ -444,6 +448,23 @@ const OPERATOR: Record<string, Feature> = {
         const key = `m${t.int(1, 3)}`;
         return t.callOn(`${WAITING} active`, "send", "$id", "go", key, { key });
       }),
+  },
+  "send by tag": {
+    since: "0.6.0",
+    covers: "SendToJobsOptions.*",
+    needs: ["steps", "tags"],
+    acts: (t) =>
+      t.times(1, 3, () => {
+        const tag = t.oneOf("red", "blue");
+        const key = `all-${tag}-${t.int(1, 2)}`;
+        return t.call("sendToJobs", { tag }, "go", key, { key, ...(t.chance() && { ifDead: "keep" }) });
+      }),
+  },
+  "cancel by tag": {
+    since: "0.6.0",
+    covers: "JobFilter.tag",
+    needs: ["tags"],
+    acts: (t) => [t.call("cancelJobs", { tag: t.oneOf("red", "blue") }, { reason: "bulk" })],
   },
   "retry from a step": {
     since: "0.3.0",

@@ -56,6 +56,8 @@ export interface Sighting {
   readonly label?: string | undefined;
   readonly failures?: number | undefined;
   readonly deathReason?: string | undefined;
+  /** Those of its tags by which a search finds it. */
+  readonly foundBy?: readonly string[];
 }
 
 export type Report =

@@ -12,6 +12,7 @@ import * as output from "./rules/output.ts";
 import * as sharing from "./rules/sharing.ts";
 import * as steps from "./rules/steps.ts";
 import * as stopping from "./rules/stopping.ts";
+import * as tags from "./rules/tags.ts";
 
 /**
  * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, and 12 in
@@ -43,6 +44,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     accounting.deathsAreReportedOnce,
     accounting.addAndWaitGetsItsResult,
     accounting.schemasAlwaysApply,
+    tags.tagsFindTheirJobs,
   ],
   6: [accounting.retentionHolds, accounting.nothingStaysBehind],
   7: [stopping.cancellationIsImmediate],
@@ -55,6 +57,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     steps.messagesArriveOnce,
     steps.addingSendsLoseNothing,
     steps.keysOutlastJobs,
+    tags.messagesReachOnlyTheirTag,
   ],
   12: [output.outputHasNoGapOrRepeat],
 };

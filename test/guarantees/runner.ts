@@ -164,7 +164,15 @@ class Run {
       const job = await this.#session.observers[queue].getJob(id);
       if (job === undefined) return [];
       const { state, failures, deathReason } = job;
-      return [{ id, queue, state, failures, deathReason, label: (job.data as JobData).label }];
+      const foundBy: string[] = [];
+      for (const tag of job.tags ?? []) {
+        const { jobs } = await this.#session.observers[queue].searchJobs({ tag }, { limit: 1000 });
+        if (jobs.some((each) => each.id === id)) foundBy.push(tag);
+      }
+      // Retention may have deleted it during the search.
+      if (foundBy.length < (job.tags?.length ?? 0) && !(await this.#session.observers[queue].getJob(id))) return [];
+      const { label } = job.data as JobData;
+      return [{ id, queue, state, failures, deathReason, label, ...(job.tags && { foundBy }) }];
     });
     return (await Promise.all(sightings)).flat();
   }

@@ -114,8 +114,9 @@ export class Session {
     const job = this.program.queueOptions?.["schemas"] ? { data: SCHEMA_WITH_DEFAULT } : {};
     const jobs = Object.fromEntries(JOB_NAMES.map((name) => [name, job]));
     const lane = (data: unknown) => (data as JobData).opts?.["lane"] as string | undefined;
+    const tags = (data: unknown) => (data as JobData).opts?.["tags"] as string[] | undefined;
     const lanes = this.derivesLanes ? { lane } : {};
-    return this.api.defineQueue(this.stage.prefix + queue, { jobs, ...lanes, ...more }) as never;
+    return this.api.defineQueue(this.stage.prefix + queue, { jobs, ...lanes, tags, ...more }) as never;
   }
 
   #openDefined({

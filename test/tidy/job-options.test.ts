@@ -42,6 +42,7 @@ const SAMPLES: Required<JobOptions> = {
   removeOnComplete: 5,
   removeOnFail: 5,
   keepResult: 5,
+  tags: ["a"],
 };
 
 /** Options that are valid only together with others. */
@@ -78,7 +79,7 @@ describe("every job option", () => {
     expectMissing(
       ALL.filter((name) => !(name in accepted)),
       `id retryOnDisconnect debounce idempotencyKey idempotencyKeyTTL concurrencyKey lifo backoff ttl cost lane
-       sizeLimit keepLogs removeOnComplete removeOnFail`,
+       sizeLimit keepLogs removeOnComplete removeOnFail tags`,
     );
   });
 
@@ -90,7 +91,7 @@ describe("every job option", () => {
     expectMissing(
       ALL.filter((name) => !members?.includes(` ${snakeCase(name)}: `)),
       `id retryOnDisconnect deduplication debounce jobId replaceFinished idempotencyKey idempotencyKeyTTL
-       concurrencyKey lifo expireIn ttl deadline cost sizeLimit keepLogs`,
+       concurrencyKey lifo expireIn ttl deadline cost sizeLimit keepLogs tags`,
     );
   });
 
@@ -108,7 +109,7 @@ describe("every job option", () => {
     expectMissing(
       ALL.filter(isAcceptedSilently),
       `id retryOnDisconnect jobId replaceFinished idempotencyKey idempotencyKeyTTL concurrencyKey delay cost
-       lane sizeLimit`,
+       lane sizeLimit tags`,
     );
   });
 });

@@ -26,6 +26,27 @@ it("the basic worker of 0.4.0, which cannot reserve IDs or rename, passes unread
   expect(handled).toEqual(items);
 });
 
+it("the users of 0.5.0 add, find, message, cancel and prune tagged jobs", async () => {
+  const { folder } = await releasedBuild("0.5.0");
+  const files = readdirSync(join(folder, "acl")).map((name) => readFileSync(join(folder, "acl", name), "utf8"));
+  const as = await createUsers(files.join("\n"));
+  const { Queue, Worker } = currentBuild().api;
+  const queueOf = (user: string) =>
+    closing(new Queue("mail", { connection: { url: as(user).connection, isReadonly: user === "reader" } }));
+  const [producer, reader, operator] = [queueOf("producer"), queueOf("reader"), queueOf("operator")];
+  await producer.add("gone", 1, { tags: ["user:8"] });
+  expect(await operator.cancelJobs({ tag: "user:8" })).toBe(1);
+  const job = await producer.add("drip", 1, { tags: ["user:7"] });
+  expect((await reader.searchJobs({ tag: "user:7" })).jobs).toMatchObject([{ id: job.id }]);
+  expect(await operator.sendToJobs({ tag: "user:7" }, "paid", 1, { key: "k" })).toMatchObject({ sent: 1 });
+  const options = { ...as("worker"), removeOnComplete: false, heartbeatInterval: 100 };
+  closing(new Worker("mail", async (_, { step }) => (await step.wait("paid")).data, options));
+  await expect.poll(() => reader.getState(job.id), PATIENCE).toBe("completed");
+  // A stale entry counts towards what a search has examined.
+  const examined = async () => (await reader.searchJobs({ tag: "user:8" }, { budget: 1 })).cursor;
+  await expect.poll(examined, PATIENCE).toBeUndefined();
+});
+
 it.each(RELEASES)("current clients work with the ACL users that %s documented", async (release) => {
   const { folder } = await releasedBuild(release);
   // Since 0.3.0, the page only adds to the users' files.

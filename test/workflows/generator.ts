@@ -30,6 +30,8 @@ export interface Choices {
   /** The workflow has so much of this that a run reads only a part. */
   readonly load?: "backlog" | "open calls";
   readonly scenario?: Scenario;
+  /** The workflow has a tag, by which the operator cancels it and sends most messages. */
+  readonly tags?: boolean;
 }
 
 interface Abilities extends Choices {
@@ -133,8 +135,23 @@ const ACTION_WEIGHTS: Record<ActionKind, number> = {
 
 const ALWAYS = 99;
 
+/** It draws from a stream of its own, so that the rest of the program is the same with and without tags. */
+function withTags(program: Program, { tags, unitMs }: Abilities): Program {
+  if (!tags) return program;
+  const { chance } = new Draw(-program.seed, unitMs);
+  const byTag = (message: Message): Message => (chance(0.7) ? { ...message, isByTag: true } : message);
+  const rounds = program.rounds.map(({ whileDead, actions, ...round }) => ({
+    ...round,
+    ...(whileDead && { whileDead: byTag(whileDead) }),
+    actions: actions.map((action) =>
+      action.do === "send" ? { ...action, messages: action.messages.map(byTag) } : action,
+    ),
+  }));
+  return { ...program, rounds, hasTag: true };
+}
+
 export function generateProgram(seed: number, abilities: Abilities): Program {
-  const program = new Generator(seed, abilities).program();
+  const program = withTags(new Generator(seed, abilities).program(), abilities);
   return abilities.scenario?.(program, new Draw(-seed, abilities.unitMs)) ?? program;
 }
 

@@ -71,6 +71,8 @@ it.for([
   { kind: "asked and failed-over", choices: ASKED_IN_FAILOVERS, count: 8, situations: ["answered", "fail over"] },
   { kind: "overridden", choices: OVERRIDDEN, count: 20, situations: ["fromStep"] },
   { kind: "failed-over", choices: FAILED_OVER, count: 32, situations: ["fail over", "retry", "compared"] },
+  { kind: "tagged", choices: { ...VERSIONED, tags: true }, count: 24, situations: ["replied sent", "retry", "crash"] },
+  { kind: "tagged failed-over", choices: { ...FAILED_OVER, tags: true }, count: 8, situations: ["fail over"] },
   { kind: "backlogged", choices: BACKLOGGED, count: 20, situations: ["send", "retry"] },
   { kind: "wide", choices: WIDE, count: 6, situations: ["completed", "retry"] },
 ])("$kind workflows keep the rules", { timeout: 7_200_000 }, async ({ choices, count, situations }) => {

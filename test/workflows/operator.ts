@@ -9,6 +9,7 @@ import type { Session } from "./session.ts";
 
 const FINISHED = new Set(["completed", "dead", "absent"]);
 const UNFINISHED: Api.ListedState[] = ["pending", "active", "scheduled", "awaiting_children"];
+const TAG = "order:1";
 
 export class Operator {
   /** The workflow's ID. */
@@ -50,6 +51,7 @@ export class Operator {
       ...jobOptions,
       ...(deadline !== undefined && { deadline }),
       ...(program.hasOrderedLane && { lane: "orders" }),
+      ...(program.hasTag && { tags: [TAG] }),
     };
     if (nodesOf(program.code).some(({ kind }) => kind === "note")) await this.#followProgress();
     if (program.hasOrderedLane) await this.#main.lane("orders").ordered(true);
@@ -66,11 +68,15 @@ export class Operator {
 
   /** A message's data is the number of its call, which tells the messages apart. */
   send(message: Message): Promise<void> {
-    return this.#call({ method: "send", job: this.id, message }, (call) => {
-      if (message.askMs !== undefined) return this.#ask(call, message);
+    return this.#call({ method: "send", job: this.id, message }, async (call) => {
+      if (message.askMs !== undefined) return await this.#ask(call, message);
       const data = message.data === "nothing" ? undefined : (message.data ?? call);
       const { name, ifDead } = message;
-      return this.#main.send(this.id, name, data, { key: `call-${call}`, ...(ifDead && { ifDead }) });
+      const options = { key: `call-${call}`, ...(ifDead && { ifDead }) };
+      if (!message.isByTag) return await this.#main.send(this.id, name, data, options);
+      const { ended: _, ...counts } = await this.#main.sendToJobs({ tag: TAG }, name, data, options);
+      const outcomes = Object.entries(counts).flatMap(([outcome, count]) => Array<string>(count).fill(outcome));
+      return outcomes.join() || "finished";
     });
   }
 
@@ -87,7 +93,8 @@ export class Operator {
 
   cancelInBulk(): Promise<void> {
     return this.#call({ method: "cancel", job: this.id }, async () => {
-      if ((await this.#main.cancelJobs({ name: "workflow" }, { reason: "by hand" })) === 0) return "gone";
+      const filter = this.#session.program.hasTag ? { tag: TAG } : { name: "workflow" };
+      if ((await this.#main.cancelJobs(filter, { reason: "by hand" })) === 0) return "gone";
       return (await this.#main.getState(this.id)) === "absent" ? "removed" : "marked";
     });
   }

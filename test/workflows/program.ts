@@ -118,6 +118,8 @@ export interface Message {
   readonly ifDead?: "keep";
   /** It is sent by `queue.ask`, with this timeout. */
   readonly askMs?: number;
+  /** It is sent with `sendToJobs`. */
+  readonly isByTag?: true;
 }
 
 export type Retry =
@@ -163,6 +165,7 @@ export interface Program {
   /** The workflow is the required child of a flow. */
   readonly hasParent?: boolean;
   readonly hasOrderedLane?: boolean;
+  readonly hasTag?: boolean;
   readonly sandbox?: "thread" | "process";
 }
 

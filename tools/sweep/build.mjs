@@ -15,12 +15,12 @@ const PATH = "src/transition/store/swept-keys.generated.ts";
 const inRepository = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
 /** Idle queues often have these keys, so `findTimers` (store/upkeep.ts) looks at them separately. */
-const TIMERS = ["schedule", "expiry", "repeat", "cron"];
+const TIMERS = ["schedule", "expiry", "repeat", "cron", "gindex:tags"];
 
 /** A pause only withholds the wake-up signal, which a queue without ready or due jobs does not get anyway. */
 const PAUSE_CHECK = "HEXISTS meta paused";
 
-const LONGEST_ARGUMENTS = ["3", "25", "100", "1000", "1000", "18000", "upkeep", "deadlines", "deaths"];
+const LONGEST_ARGUMENTS = ["3", "25", "100", "1000", "1000", "18000", "upkeep", "deadlines", "deaths", "tags"];
 
 /** Returns the names of the keys that a sweep of an empty queue reads. */
 async function sweptKeys() {

@@ -148,6 +148,7 @@ export function Scope(props: Input<"jobs">) {
           ID: props.id,
           Name: props.name,
           Lane: props.lane,
+          Tag: props.tag,
           Error: props.cause ?? props.error,
           Payload: props.payload,
           Step: props.step,

@@ -1,4 +1,4 @@
-"""Recovers stalled jobs, logs the jobs that died outside a handler, and delivers flow signals."""
+"""Recovers stalled jobs, logs the jobs that died outside a handler, delivers flow signals and prunes tags."""
 
 from valkey.exceptions import ResponseError
 
@@ -11,6 +11,8 @@ DEAD_KEPT = 10_000
 JOBS_PER_SWEEP = 50
 SIGNALS_MAX = 100
 SWEEPS_MAX = 10
+PRUNES_MAX = 500
+PRUNE_SECONDS = 60
 
 
 def maintain(connection: Connection) -> bool:
@@ -31,6 +33,16 @@ def maintain(connection: Connection) -> bool:
             failures += 1
             log.warning("Could not notify the parent of a finished job: %s", error)
     return has_delivered
+
+
+def prune_tags(connection: Connection) -> None:
+    """Drops entries of deleted jobs from the tag index, until about a quarter at most are stale."""
+    if not connection.send("EXISTS", f"{connection.prefix}gindex:tags"):
+        return
+    for calls in range(PRUNES_MAX):
+        checked, dropped = connection.call("job/tprune", 20 if calls else 1)
+        if dropped * 4 <= checked:
+            return
 
 
 def _sweep(connection: Connection) -> bool:

@@ -17,7 +17,7 @@ from . import signals
 from .attempt import Attempt, Handler, log
 from .connection import Connection, is_stale
 from .errors import EchoMQError
-from .maintenance import DEAD_KEPT, maintain
+from .maintenance import DEAD_KEPT, PRUNE_SECONDS, maintain, prune_tags
 from .options import integer, milliseconds
 from .payload import encode
 from .stats import Stats
@@ -67,6 +67,7 @@ class Worker:
         self._next_deadline = math.inf
         self._next_scheduler_check = 0.0
         self._next_stats = 0.0
+        self._next_prune = 0.0
         self._recover_until = 0.0
         self._is_stopping = False
         self._is_failing = False
@@ -128,6 +129,9 @@ class Worker:
             self._next_stats = time.monotonic() + STATS_SECONDS
             self._connection.server_time()
             self._stats.flush()
+        if time.monotonic() >= self._next_prune:
+            self._next_prune = time.monotonic() + PRUNE_SECONDS
+            prune_tags(self._connection)
         if not maintain(self._connection):
             self._next_heartbeat = time.monotonic() + self._heartbeat
 

@@ -53,6 +53,7 @@ interface AddOptions extends ServerOptions, FileFlags, DefinitionsFlag {
   readonly priority?: number;
   readonly attempts?: number;
   readonly lane?: string;
+  readonly tag?: string[];
   readonly cost?: number;
   readonly id?: string;
   readonly jobId?: string;
@@ -79,6 +80,7 @@ export function addCommand(context: CommandContext): Command {
       wholeNumber({ min: 1, max: ATTEMPTS_MAX }),
     )
     .option("--lane <name>", "lane to add the job to")
+    .option("--tag <tag>", "tag the job; repeat it for up to 10 tags", (tag, tags?: string[]) => [...(tags ?? []), tag])
     .option("--cost <n>", "rate limit units used per claim (default: 1)", wholeNumber({ min: 1, max: RATE_CLAIMS_MAX }))
     .option("--id <id>", "EchoMQ job ID, which makes the add idempotent (default: generated)")
     .option("--job-id <text>", "custom job ID; adding it again while the job exists is a duplicate")
@@ -163,11 +165,24 @@ async function payloadOf(data: string | undefined, host: Host): Promise<unknown>
 
 /** Converts flags to job options, omitting unset ones. */
 function jobOptions(options: AddOptions): JobOptions {
-  const { delay, expireIn, deadline, priority, attempts, lane, cost, id, jobId, dedupId, dedupTtl } = options;
+  const {
+    delay,
+    expireIn,
+    deadline,
+    priority,
+    attempts,
+    lane,
+    tag: tags,
+    cost,
+    id,
+    jobId,
+    dedupId,
+    dedupTtl,
+  } = options;
   if (dedupTtl !== undefined && dedupId === undefined) throw new CliError("usage", "--dedup-ttl requires --dedup-id");
   const deduplication =
     dedupId === undefined ? undefined : { id: dedupId, ...(dedupTtl === undefined ? {} : { ttl: dedupTtl }) };
-  return withoutAbsent({ delay, expireIn, deadline, priority, attempts, lane, cost, id, jobId, deduplication });
+  return withoutAbsent({ delay, expireIn, deadline, priority, attempts, lane, tags, cost, id, jobId, deduplication });
 }
 
 /** Options that apply to a single job. */

@@ -32,6 +32,7 @@ export interface JobReport {
   readonly waitKind?: WaitKind;
   readonly priority: number;
   readonly lane?: string;
+  readonly tags?: readonly string[];
   /** The job's first parent, including its queue if that differs. */
   readonly parent?: { readonly id: string; readonly queueName?: string | undefined };
   /** Its custom job ID and deduplication ID. */
@@ -65,7 +66,7 @@ type PayloadReport = Pick<JobReport, "data" | "dataText" | "payloadBase64">;
 
 /** Job hash fields that {@link StoredJob} reads. */
 const READ_FIELDS: ReadonlySet<string> = new Set(
-  "state attempts payload name priority group opts owner last_error progress stalled deferred finished_at result dedup alias parent parent_queue".split(
+  "state attempts payload name priority group tags opts owner last_error progress stalled deferred finished_at result dedup alias parent parent_queue".split(
     " ",
   ),
 );
@@ -91,6 +92,7 @@ export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<strin
     attempts,
     priority,
     ...(lane === undefined ? {} : { lane }),
+    ...(job.tags === undefined ? {} : { tags: job.tags }),
     ...(job.parent === undefined ? {} : { parent: job.parent }),
     ...(job.jobId === undefined ? {} : { jobId: job.jobId }),
     ...(job.deduplicationId === undefined ? {} : { deduplicationId: job.deduplicationId }),
@@ -142,6 +144,7 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     ["deferred", report.deferred === 0 || report.isWorkflow ? undefined : report.deferred],
     ["priority", report.priority === 0 ? undefined : report.priority],
     ["lane", lane],
+    ...(report.tags ?? []).map((tag) => ["tag", tag] as const),
     ["parent", parentText(report)],
     ["jobId", report.jobId],
     ["dedup", report.deduplicationId],

@@ -64,6 +64,7 @@ export function searchCommand(context: CommandContext): Command {
   const paging = ["cursor", "budget", "from"];
   return addStateChoice(serverCommand(SEARCH).argument("<queue>", "queue name"), LISTED_STATES)
     .option("--id <id>", "job ID or custom jobId", once(String))
+    .option("--tag <tag>", "exact tag", once(String))
     .option("--name <name>", "exact job name", once(String))
     .option("--lane <name>", "exact lane name", once(String))
     .option("--error <text>", "text in the last error, ignoring case", once(givenText("the text to find")))

@@ -13,7 +13,7 @@ import type { FlowJobOptions } from "../flow/flow-literal.ts";
 import { DEFINITION, type Definition, definitionOf, type StoreOptions } from "../job/definition.ts";
 import { Drafter } from "../job/job-draft.ts";
 import { overridingOptions, SHARED_OPTIONS, type SharedJobOptions } from "../job/job-options.ts";
-import { checkedLaneOf, isMatchedBy, KnownNames } from "../job/job-rules.ts";
+import { checkedLaneOf, checkedTagsOf, isMatchedBy, KnownNames } from "../job/job-rules.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import { isStandardSchema, type StandardSchema } from "../payload/schema.ts";
 import { withStoredDefaults } from "../payload/stored-defaults.ts";
@@ -46,12 +46,13 @@ const ACCEPT_ALL: StandardSchema = { "~standard": { version: 1, vendor: "echomq"
 
 const CONFIG_TABLE = {
   owner: "defineQueue",
-  known: ["jobs", "workflows", "lane", "defaultJobOptions", "codec", "codecKeeps"],
+  known: ["jobs", "workflows", "lane", "tags", "defaultJobOptions", "codec", "codecKeeps"],
   example: 'defineQueue("mail", { jobs: { send: { data: schema } } })',
   foreign: {
     connection: "pass it to the Queue and the Worker",
     concurrency: "pass it to the Worker",
     laneOf: "it is called lane",
+    tagsOf: "it is called tags",
     schemas: "give each job its own: jobs: { name: { data: schema } }",
     messages: "list them in their workflow",
     limits: "call queue.setLimits in a deploy script",
@@ -161,6 +162,7 @@ function storeOptions(config: QueueConfig, jobs: readonly NamedJob[]): StoreOpti
   const twice = jobNames.find((name, at) => jobNames.indexOf(name) < at);
   if (twice !== undefined) throw new EchoMQError("invalid_option", `${quote(twice)} is both a job and a workflow`);
   const laneOf = checkedLaneOf(config.lane, "lane");
+  const tagsOf = checkedTagsOf(config.tags, "tags");
   const optionsOf = ({ result, opts }: JobDefinition) =>
     withDefaults(opts, result === undefined || defaultJobOptions?.keepResult !== undefined ? {} : RESULT_DEFAULTS);
   const store: StoreOptions = {
@@ -171,6 +173,7 @@ function storeOptions(config: QueueConfig, jobs: readonly NamedJob[]): StoreOpti
       jobs.flatMap(([name, { data }]) => (data === undefined ? [] : [[name, withStoredDefaults(data)]])),
     ),
     ...(laneOf !== undefined && { laneOf }),
+    ...(tagsOf !== undefined && { tagsOf }),
     ...(codec !== undefined && { codec }),
   };
   // Invalid options must throw where they are written, and not at the first use of the definition.
@@ -202,6 +205,7 @@ function workerOptions({
   jobOptions = {},
   defaultJobOptions = {},
   jobNames: _,
+  tagsOf: _tagsOf,
   ...shared
 }: StoreOptions): WorkerOptions {
   const forRun = (options: SharedJobOptions) =>

@@ -55,6 +55,8 @@ export interface QueueConfig<Plain = JobDefinitions, Flows = WorkflowDefinitions
   readonly workflows?: Flows & NoInfer<Faults<Flows, keyof WorkflowDefinition, Kept>>;
   /** Returns a job's lane, such as its tenant, from its validated data. */
   readonly lane?: (data: NoInfer<DataIn<Plain> | DataIn<Flows>>) => string | undefined;
+  /** Returns a job's tags, such as `user:7`, from its validated data. */
+  readonly tags?: (data: NoInfer<DataIn<Plain> | DataIn<Flows>>) => readonly string[] | undefined;
   /** Default options for every job. */
   readonly defaultJobOptions?: SharedJobOptions;
   /** The codec of data, messages and results. Default JSON. */

@@ -36,6 +36,7 @@ import {
   TOKENS_MAX,
 } from "./check-key.ts";
 import { judgeLane, judgeLaneName } from "./check-lane.ts";
+import { judgeTags } from "./check-tags.ts";
 import { holdsLane, type JobEvidence, type LaneEvidence, laneSuffix, listOf, textIn } from "./evidence.ts";
 import { FaultList } from "./fault-list.ts";
 import type { Fault } from "./finding.ts";
@@ -180,13 +181,15 @@ export class Examination {
 
   /** Checks jobs by ID. `lane` is the lane in which they were found. */
   async #examineMembers(ids: readonly Bytes[], lane: Bytes): Promise<void> {
-    for (const job of await this.inspector.examineJobs(ids, lane)) {
+    const jobs = await this.inspector.examineJobs(ids, lane);
+    for (const job of jobs) {
       this.#noteLane(job);
       this.#flows.noteCaller(job);
       const faults = judgeJob(job);
       if (faults.length > 0) await this.#takeAll(faults);
       else if (job.places.has("active")) await this.#checkLease(job);
     }
+    await this.#takeAll((await Promise.all(jobs.map((job) => judgeTags(this.inspector, job)))).flat());
   }
 
   #noteLane(job: JobEvidence): void {

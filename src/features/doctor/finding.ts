@@ -42,6 +42,7 @@ export const FINDINGS = {
     "make it due under the shared deduplication ID",
   ),
   "row-expires": meaning("a waiting job with a time to live is in the expiry index", "add the job to the expiry index"),
+  "row-tags": meaning("a job is in the tag index under each of its tags", "add the job to the tag index"),
   "flow-count": meaning(
     "a parent's count matches its unfinished children, and a waiting parent has at least one",
     "correct the count; release the parent if all its children have finished",

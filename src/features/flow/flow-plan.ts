@@ -29,6 +29,7 @@ import {
   ADMIT_LETTER_OPTS,
   ADMIT_LETTER_PRIORITY,
   ADMIT_LETTER_REPLACING_ALIAS,
+  ADMIT_LETTER_TAGS,
 } from "../../transition/spec-names.generated.ts";
 import type { Draft, Drafter } from "../job/job-draft.ts";
 import type { BatchEnd } from "../job/stored-options.ts";
@@ -145,6 +146,7 @@ const PARENT_LETTERS = [
   ADMIT_LETTER_COST,
   ADMIT_LETTER_LIFO,
   ADMIT_LETTER_DEADLINE,
+  ADMIT_LETTER_TAGS,
 ];
 const CHILD_LETTERS = [
   ...PARENT_LETTERS,

@@ -100,14 +100,14 @@ export class FlowQueues {
     return this.#met.get(name) ?? this.#listed.get(name) ?? this.#plain;
   }
 
-  #fromSandbox(name: string, { defaultJobOptions, lane, hasCodec }: AppliedDefinition): ConfiguredQueue {
+  #fromSandbox(name: string, { defaultJobOptions, lane, tags, hasCodec }: AppliedDefinition): ConfiguredQueue {
     const listed = this.#listed.get(name);
     if (hasCodec && listed?.options.codec === undefined) {
       const message = `A sandbox cannot send the codec of ${quote(name)} to its worker. List the definition in the worker's option queues.`;
       throw new EchoMQError("invalid_option", message, { details: { option: "queues" } });
     }
     const codec = hasCodec && listed !== undefined ? listed.codec : new PayloadCodec(undefined);
-    return this.#configure({ defaultJobOptions, laneOf: () => lane }, codec);
+    return this.#configure({ defaultJobOptions, laneOf: () => lane, tagsOf: () => tags }, codec);
   }
 
   #meet(definition: Definition): ConfiguredQueue {

@@ -30,6 +30,7 @@ import {
   ADMIT_LETTER_NAME,
   ADMIT_LETTER_OPTS,
   ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_TAGS,
 } from "../../transition/spec-names.generated.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import { rethrowForQueue } from "../command/backlog-full.ts";
@@ -118,6 +119,7 @@ const ATOMIC_LETTERS = [
   ADMIT_LETTER_EXPIRE_IN,
   ADMIT_LETTER_COST,
   ADMIT_LETTER_LIFO,
+  ADMIT_LETTER_TAGS,
 ];
 
 /** Writes one flow. */

@@ -1,13 +1,13 @@
 /**
  * Takes a job from `definition.job()` out of a sandbox.
  *
- * Schemas and lane functions cannot be sent to the worker, so the sandbox applies them, and sends what they decided
- * along with the job.
+ * Schemas, and the functions for lanes and tags, cannot be sent to the worker, so the sandbox applies them, and sends
+ * what they decided along with the job.
  */
 
 import { type Definition, definitionOf } from "../job/definition.ts";
 import { overridingOptions, type SharedJobOptions } from "../job/job-options.ts";
-import { impliedLane } from "../job/job-rules.ts";
+import { impliedLane, impliedTags } from "../job/job-rules.ts";
 import { whenStorable } from "../payload/stored-defaults.ts";
 import type { FlowJob } from "./flow-literal.ts";
 
@@ -18,6 +18,7 @@ export const APPLIED = "~definition";
 export interface AppliedDefinition {
   readonly defaultJobOptions: SharedJobOptions;
   readonly lane: string | undefined;
+  readonly tags?: readonly string[] | undefined;
   /** A codec cannot be sent either, so the worker must have its own copy of such a definition. */
   readonly hasCodec: boolean;
 }
@@ -35,13 +36,14 @@ export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] =
     copy["children"] = await Promise.all(children.map((child: unknown) => portableJob(child, [...ancestors, job])));
   const store = definitionOf(job)?.store;
   if (store !== undefined) {
-    const { schemas = {}, laneOf, defaultJobOptions = {}, jobOptions = {}, codec } = store;
+    const { schemas = {}, laneOf, tagsOf, defaultJobOptions = {}, jobOptions = {}, codec } = store;
     const schema = Object.hasOwn(schemas, name) ? schemas[name] : undefined;
     const valid = await whenStorable(schema, { data }, (result) => result);
     if (valid.data !== data) copy["data"] = valid.data;
     copy[APPLIED] = {
       defaultJobOptions: overridingOptions(defaultJobOptions, jobOptions[name] ?? {}),
       lane: laneOf && impliedLane(laneOf, valid.output),
+      tags: tagsOf && impliedTags(tagsOf, valid.output),
       hasCodec: codec !== undefined,
     } satisfies AppliedDefinition;
   }

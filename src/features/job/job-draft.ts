@@ -23,11 +23,14 @@ import {
 } from "./job-options.ts";
 import {
   checkedLaneOf,
+  checkedTagsOf,
   type JobRules,
   jobOptionEntries,
   KnownNames,
   type LaneOf,
+  type TagsOf,
   withImpliedLane,
+  withImpliedTags,
 } from "./job-rules.ts";
 
 /** A validated job without an ID. */
@@ -63,6 +66,7 @@ export class Drafter {
   /** The planners of the job names that have default options of their own. */
   readonly #planners = new Map<string, JobPlanner>();
   readonly #laneOf: LaneOf | undefined;
+  readonly #tagsOf: TagsOf | undefined;
   readonly #codec: PayloadCodec;
   /** Caches the last validated name, because most queues use few names. */
   #name: string | undefined;
@@ -84,6 +88,7 @@ export class Drafter {
       this.#planners.set(name, new JobPlanner(defaults, context.retryOnDisconnect, context));
     }
     this.#laneOf = checkedLaneOf(rules.laneOf);
+    this.#tagsOf = checkedTagsOf(rules.tagsOf);
     this.#codec = codec;
   }
 
@@ -108,18 +113,22 @@ export class Drafter {
   }
 
   /**
-   * Validates a draft's data, and gives it the lane that the validated data implies. If the schema stores its defaults,
-   * the result can also have other data and another payload. It is synchronous if the schema is.
+   * Validates a draft's data, and gives it the lane and tags that the validated data implies. If the schema stores its
+   * defaults, the result can also have other data and another payload. It is synchronous if the schema is.
    *
-   * @throws EchoMQError `invalid_payload`, `invalid_lane`, `payload_too_large`.
+   * @throws EchoMQError `invalid_payload`, `invalid_lane`, `invalid_option`, `payload_too_large`.
    */
   check(draft: Draft, schema: StandardSchema | undefined, use?: DraftUse): Draft | Promise<Draft> {
     const laneOf = use?.hasOwnLane === true ? undefined : this.#laneOf;
-    if (schema === undefined && laneOf === undefined) return draft;
+    const tagsOf = this.#tagsOf;
+    if (schema === undefined && laneOf === undefined && tagsOf === undefined) return draft;
     // If the validation fails first, nothing else handles a failure of the codec.
     if (typeof draft.payload !== "string") draft.payload.catch(ignore);
     return whenStorable(schema, { data: draft.data, isTemplate: use?.isTemplate === true }, ({ data, output }) => {
-      const placed = laneOf === undefined ? draft : { ...draft, plan: withImpliedLane(draft.plan, laneOf, output) };
+      let { plan } = draft;
+      if (laneOf !== undefined) plan = withImpliedLane(plan, laneOf, output);
+      if (tagsOf !== undefined) plan = withImpliedTags(plan, tagsOf, output);
+      const placed = plan === draft.plan ? draft : { ...draft, plan };
       if (Object.is(data, draft.data)) return placed;
       const payload = this.#codec.encode(data, draft.plan.payloadBytesMax);
       if (typeof payload !== "string") payload.catch(ignore);

@@ -37,6 +37,7 @@ import {
   ADMIT_LETTER_NAME,
   ADMIT_LETTER_OPTS,
   ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_TAGS,
 } from "../../transition/spec-names.generated.ts";
 import { checkedLifo } from "../command/queue-order.ts";
 import { assertKeptByAll, checkedRetention, type Retention, storedRetention } from "../command/retention-policy.ts";
@@ -44,6 +45,7 @@ import { type UniqueOptions, uniquenessPlan } from "../deduplication/dedup-optio
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { checkedBackoff, type JobBackoff, storedBackoff } from "../retry/backoff.ts";
 import { deadlineMs } from "./job-deadline.ts";
+import { encodeTags } from "./job-tags.ts";
 import { checkedCount, type JobOverrides, keepResultMs, readOverrides } from "./stored-options.ts";
 import { warnOfTimestamp } from "./timestamp-warning.ts";
 
@@ -96,6 +98,11 @@ export interface SharedJobOptions {
    * waiting receive it.
    */
   readonly keepResult?: Duration;
+  /**
+   * Up to 10 names for what the job is about, such as `user:7`, by which the filter `tag` finds it. Each has 1 to 256
+   * bytes without braces or NUL. Default: none.
+   */
+  readonly tags?: readonly string[];
 }
 
 /** Options of `add`. */
@@ -166,6 +173,7 @@ export const JOB_OPTIONS: { readonly [Name in keyof Required<JobOptions>]: Optio
   removeOnComplete: { canBeDefault: true, encode: (value) => encodeRetention(value, "removeOnComplete") },
   removeOnFail: { canBeDefault: true, encode: (value) => encodeRetention(value, "removeOnFail") },
   keepResult: { canBeDefault: true, encode: keepResultMs },
+  tags: { canBeDefault: true, encode: "planOf" },
 };
 
 const OPTION_NAMES = Object.keys(JOB_OPTIONS) as (keyof JobOptions)[];
@@ -367,6 +375,8 @@ function planOf(options: JobOptions): JobPlan {
   if (cost !== 1) add(ADMIT_LETTER_COST, String(cost));
   if (checkedLifo(options.lifo)) add(ADMIT_LETTER_LIFO, "1");
   if (options.deadline !== undefined) add(ADMIT_LETTER_DEADLINE, String(deadlineMs(options.deadline)));
+  const tags = options.tags === undefined ? "" : encodeTags(options.tags);
+  if (tags !== "") add(ADMIT_LETTER_TAGS, tags);
   const retryMs = retryMsOf(options.retryOnDisconnect);
   return { id, shape, namedShape: ADMIT_LETTER_NAME + shape, values, payloadBytesMax: sizeLimit, retryMs };
 }

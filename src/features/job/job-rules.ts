@@ -7,13 +7,17 @@ import { quote } from "../../protocol/quote.ts";
 import {
   ADMIT_LETTER_LANE,
   ADMIT_LETTER_LANE_LIMIT,
-  ADMIT_LETTER_NAME,
-  ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_TAGS,
 } from "../../transition/spec-names.generated.ts";
 import type { JobPlan, SharedJobOptions } from "./job-options.ts";
+import { checkedTags, decodeTags, encodeTags } from "./job-tags.ts";
+import { withLetter } from "./with-letter.ts";
 
 /** Returns the lane of a job with this data, or `undefined` if it needs none. Declared as a method to be bivariant. */
 export type LaneOf<Data = unknown> = { of(data: Data): string | undefined }["of"];
+
+/** Returns the tags of a job with this data, or `undefined` for none. Declared as a method to be bivariant. */
+export type TagsOf<Data = unknown> = { of(data: Data): readonly string[] | undefined }["of"];
 
 /** Options that apply to the jobs of one queue, whatever adds them. */
 export interface JobRules {
@@ -28,10 +32,12 @@ export interface JobRules {
    * `invalid_lane`. Default: a job has only the lane in its options.
    */
   readonly laneOf?: LaneOf;
+  /** Returns a job's tags, from its data or the output of its schema. The job also keeps those in its options. */
+  readonly tagsOf?: TagsOf;
 }
 
 /** The names of {@link JobRules}. */
-export const JOB_RULE_NAMES = ["defaultJobOptions", "jobOptions", "jobNames", "laneOf"] as const;
+export const JOB_RULE_NAMES = ["defaultJobOptions", "jobOptions", "jobNames", "laneOf", "tagsOf"] as const;
 
 /** How many known names an error lists. */
 const NAMES_SHOWN = 10;
@@ -83,6 +89,12 @@ export function checkedLaneOf(laneOf: LaneOf | undefined, option = "laneOf"): La
   throw invalidOption(option, "a function that returns a job's lane", laneOf);
 }
 
+/** Validates the `tagsOf` option. Throws `invalid_option`. */
+export function checkedTagsOf(tagsOf: TagsOf | undefined, option = "tagsOf"): TagsOf | undefined {
+  if (tagsOf === undefined || typeof tagsOf === "function") return tagsOf;
+  throw invalidOption(option, "a function that returns a job's tags", tagsOf);
+}
+
 /** Returns the entries of the `jobOptions` option. Their values are validated where they are used. */
 export function jobOptionEntries<Options>(option: Readonly<Record<string, Options>> = {}): [string, Options][] {
   if (typeof option === "object" && option !== null && !Array.isArray(option)) return Object.entries(option);
@@ -105,10 +117,7 @@ export function withImpliedLane(plan: JobPlan, laneOf: LaneOf, data: unknown): J
     const message = `The job's data belongs in the lane ${quote(lane)}, not in ${quote(textOf(given))}`;
     throw new EchoMQError("invalid_lane", message, { details: { value: textOf(given) } });
   }
-  // The letter goes where the option `lane` would have put it, so that the server treats both jobs alike.
-  const at = plan.shape.startsWith(ADMIT_LETTER_PRIORITY) ? 1 : 0;
-  const shape = plan.shape.slice(0, at) + ADMIT_LETTER_LANE + plan.shape.slice(at);
-  return { ...plan, shape, namedShape: ADMIT_LETTER_NAME + shape, values: plan.values.toSpliced(at, 0, bytesOf(lane)) };
+  return withLetter(plan, ADMIT_LETTER_LANE, bytesOf(lane));
 }
 
 /** Calls `laneOf` and validates what it returns. Throws `invalid_lane`. */
@@ -121,4 +130,24 @@ export function impliedLane(laneOf: LaneOf, data: unknown): string | undefined {
   }
   if (lane !== undefined) assertLane(lane);
   return lane;
+}
+
+/** Returns the plan with the tags that the job's data implies, before its own. Throws `invalid_option`. */
+export function withImpliedTags(plan: JobPlan, tagsOf: TagsOf, data: unknown): JobPlan {
+  const implied = impliedTags(tagsOf, data);
+  if (implied.length === 0) return plan;
+  const given = decodeTags(plan.values[plan.shape.indexOf(ADMIT_LETTER_TAGS)] ?? "");
+  return withLetter(plan, ADMIT_LETTER_TAGS, encodeTags([...implied, ...given]));
+}
+
+/** Calls `tagsOf` and validates what it returns. Throws `invalid_option`. */
+export function impliedTags(tagsOf: TagsOf, data: unknown): string[] {
+  let tags: readonly string[] | undefined;
+  try {
+    tags = tagsOf(data);
+  } catch (cause) {
+    const details = { option: "tags" };
+    throw new EchoMQError("invalid_option", "The tags function threw for the job's data", { cause, details });
+  }
+  return tags === undefined ? [] : checkedTags(tags);
 }

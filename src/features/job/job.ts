@@ -21,6 +21,7 @@ import type { RemoveOptions, RetryOptions, RetryOutcome, RetryState } from "./jo
 import { DEADLINE_REASON } from "./job-deadline.ts";
 import type { JobError } from "./job-error.ts";
 import { type JobAttempt, lastRun, readHistory, readLastError } from "./job-history.ts";
+import { decodeTags } from "./job-tags.ts";
 import type { IfDeclared, ResultOf } from "./result-types.ts";
 import type { ResultOptions } from "./result-value.ts";
 import { type JobOverrides, type Occurrence, readOverrides } from "./stored-options.ts";
@@ -294,6 +295,8 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
   readonly cost: number;
   /** The job's lane, if any. */
   readonly lane: string | undefined;
+  /** The job's tags, if it has any. */
+  readonly tags: readonly string[] | undefined;
   /** The first parent, if any. `queueName` is `undefined` for the same queue. */
   readonly parent: { readonly id: string; readonly queueName: string | undefined } | undefined;
   /** The custom `jobId` passed to `add`, if any. */
@@ -336,6 +339,7 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
     this.priority = count(row, "priority");
     this.cost = row.has("cost") ? count(row, "cost") : 1;
     this.lane = text(row, "group");
+    this.tags = row.has("tags") ? decodeTags(row.get("tags") ?? "") : undefined;
     const parent = text(row, "parent");
     this.parent = parent === undefined ? undefined : { id: parent, queueName: text(row, "parent_queue") };
     this.jobId = aliasText(row.get("alias") ?? "");

@@ -3,8 +3,9 @@
  */
 
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
-import { ADMIT_LETTER_NAME, ADMIT_LETTER_OPTS } from "../../transition/spec-names.generated.ts";
+import { ADMIT_LETTER_OPTS } from "../../transition/spec-names.generated.ts";
 import type { Draft } from "./job-draft.ts";
+import { withLetter } from "./with-letter.ts";
 
 /** Returns a copy of the draft with `fields` added to its stored options. */
 export function withStoredOptions(draft: Draft, fields: Readonly<Record<string, unknown>>): Draft {
@@ -12,7 +13,5 @@ export function withStoredOptions(draft: Draft, fields: Readonly<Record<string, 
   const at = plan.shape.indexOf(ADMIT_LETTER_OPTS);
   const options: unknown = at < 0 ? {} : JSON.parse(textOf(plan.values[at] ?? "{}"));
   const opts = bytesOf(JSON.stringify(Object.assign({}, options, fields)));
-  if (at >= 0) return { ...draft, plan: { ...plan, values: plan.values.with(at, opts) } };
-  const shape = plan.shape + ADMIT_LETTER_OPTS;
-  return { ...draft, plan: { ...plan, shape, namedShape: ADMIT_LETTER_NAME + shape, values: [...plan.values, opts] } };
+  return { ...draft, plan: withLetter(plan, ADMIT_LETTER_OPTS, opts) };
 }

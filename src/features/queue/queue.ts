@@ -95,11 +95,12 @@ import { type DrainOptions, drainLane, drainQueue } from "../search/drain-jobs.t
 import type { JobFilter } from "../search/job-filter.ts";
 import { countRetryingJobs } from "../search/retrying-jobs.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
+import { type SendToJobsOptions, type SendToJobsResult, sendToJobs } from "../search/send-to-jobs.ts";
 import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
 import type { SendOutcome } from "../steps/journal/step-commands.ts";
 import type { AskArguments, AskName, ReplyTo } from "../steps/messages/ask-types.ts";
-import type { DefaultSendOutcome, MessageFor } from "../steps/messages/send-message.ts";
+import type { DefaultSendOutcome, MessageFor, MessageWith } from "../steps/messages/send-message.ts";
 import { countBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/operator/read-steps.ts";
@@ -745,6 +746,24 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     const context = this.#context.requireOpen();
     context.warnOfUnknownName(filter);
     return await cancelJobs(context, filter, options);
+  }
+
+  /**
+   * Sends a message to each unfinished job that matches a filter, whether or not it waits yet, and counts the outcomes.
+   * It is not atomic: after a failure, call it again with the same `key`. The message never starts a successor.
+   *
+   * @throws EchoMQError `invalid_option` without a `key`, or for a filter that `cancelJobs` would reject;
+   *   `invalid_name`, `invalid_payload`, `payload_too_large`.
+   * @example
+   * await queue.sendToJobs({ tag: "user:7" }, "paid", invoice, { key: invoice.id });
+   */
+  async sendToJobs<Messages = Record<string, unknown>>(
+    filter: JobFilter,
+    ...message: MessageWith<Payloads, NoInfer<Messages>, SendToJobsOptions>
+  ): Promise<SendToJobsResult> {
+    const context = this.#context.requireOpen();
+    context.warnOfUnknownName(filter);
+    return await sendToJobs(context, filter, message);
   }
 
   /**

@@ -27,6 +27,7 @@ import {
   ADMIT_LETTER_MAX_WAIT,
   ADMIT_LETTER_OPTS,
   ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_TAGS,
 } from "../../transition/spec-names.generated.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
@@ -132,6 +133,7 @@ const WORD_OF: Readonly<Record<string, string>> = {
   [ADMIT_LETTER_COST]: "cost",
   [ADMIT_LETTER_LIFO]: "lifo",
   [ADMIT_LETTER_DEADLINE]: "deadline_ms",
+  [ADMIT_LETTER_TAGS]: "tags",
 };
 
 /** The schedulers of one queue. */

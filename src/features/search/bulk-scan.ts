@@ -2,8 +2,8 @@
  * Finds the jobs of a bulk action, in the cheapest place that cannot miss one.
  *
  * An action on jobs in a state walks that state's sets. One that follows jobs from state to state cannot, because a
- * job can move to a set that was already read. It takes a snapshot of the sets that can hold a lane's jobs, or else
- * scans the job hashes, which stay in place.
+ * job can move to a set that was already read. It reads a tag's index, takes a snapshot of the sets that can hold a
+ * lane's jobs, or else scans the job hashes, which stay in place.
  */
 
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
@@ -20,6 +20,7 @@ import { CONDITIONS, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import type { JobSummary } from "./job-summary.ts";
 import { walkAllLanes } from "./lane-walk.ts";
+import { tagPages } from "./tag-pages.ts";
 
 /** The most IDs in a snapshot, which is read in one command. */
 const SNAPSHOT_JOBS_MAX = 10_000;
@@ -51,9 +52,12 @@ export class BulkScan {
     yield* this.#upTo(this.#start("pending", lane), numberReply(await this.#source.engine.command(["ZCARD", key])));
   }
 
-  /** Yields the jobs that stay within the unfinished `states`, however they move between them. */
+  /** Yields the jobs that stay within `states`, however they move between them. */
   acrossStates(states: readonly ListedState[]): MatchPages {
-    const isIndexed = this.#filter.lane !== undefined && states.join() === "pending";
+    const { id, lane, tag } = this.#filter;
+    if (tag !== undefined && id === undefined)
+      return this.#among(tagPages(this.#source.engine, this.#keys.base, tag), states);
+    const isIndexed = lane !== undefined && states.join() === "pending";
     return isIndexed ? this.inState("pending") : this.#among(this.#unfinishedIds(), states);
   }
 

@@ -5,6 +5,7 @@ import { looksLikeSeconds } from "../../core/support/unix-seconds.ts";
 import { badOption } from "../admin/list-key.ts";
 import { assertListedState, LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import type { CleanUpState } from "../job/clean-up-state.ts";
+import { assertTag } from "../job/job-tags.ts";
 import type { Candidate, JobSummary, WaitKind } from "./job-summary.ts";
 
 /** Selects the jobs that meet every given condition. */
@@ -13,6 +14,8 @@ export interface JobFilter {
   readonly state?: ListedState | readonly ListedState[] | undefined;
   /** An exact ID or custom `jobId`. Needs no scan. */
   readonly id?: string | undefined;
+  /** One exact tag. `searchJobs`, `cancelJobs` and `sendToJobs` then read only the jobs that have it. */
+  readonly tag?: string | undefined;
   /** An exact job name. */
   readonly name?: string | undefined;
   /** An exact lane name. */
@@ -40,7 +43,17 @@ export interface JobFilter {
 }
 
 /** The conditions whose value is a name or a search text. */
-export const TEXT_CONDITIONS = ["id", "name", "lane", "error", "payload", "step", "waitsFor", "waitKind"] as const;
+export const TEXT_CONDITIONS = [
+  "id",
+  "tag",
+  "name",
+  "lane",
+  "error",
+  "payload",
+  "step",
+  "waitsFor",
+  "waitKind",
+] as const;
 
 /** The values of the condition `waitKind`. */
 export const WAIT_KINDS = ["delay", "message", "permit", "job"] as const;
@@ -59,7 +72,12 @@ export function checkFilter(filter: JobFilter): ListedState[] {
   assertKnownOptions(filter, {
     owner: "a job filter",
     known: ["state", ...CONDITIONS],
-    foreign: { data: "use payload", jobId: "use id", limit: "pass it in the second argument" },
+    foreign: {
+      data: "use payload",
+      jobId: "use id",
+      tags: "use tag, which takes one",
+      limit: "pass it in the second argument",
+    },
   });
   for (const name of TEXT_CONDITIONS) {
     if (filter[name] !== undefined && typeof filter[name] !== "string")
@@ -67,6 +85,7 @@ export function checkFilter(filter: JobFilter): ListedState[] {
   }
   for (const name of TIMES) assertTime(name, filter[name]);
   if (filter.lane !== undefined) assertLane(filter.lane);
+  if (filter.tag !== undefined) assertTag(filter.tag);
   if (filter.blocked !== undefined) assertBoolean(filter.blocked, "blocked");
   if (filter.retrying !== undefined) assertBoolean(filter.retrying, "retrying");
   if (filter.cleanUp !== undefined && !CLEAN_UP_STATES.includes(filter.cleanUp))
@@ -96,6 +115,7 @@ export function matches({ job }: Candidate, filter: JobFilter): boolean {
   const time = job.finishedAt ?? job.createdAt;
   const { name = job.name, lane = job.lane, since = time, until = time } = filter;
   if (name !== job.name || lane !== job.lane) return false;
+  if (filter.tag !== undefined && job.tags?.includes(filter.tag) !== true) return false;
   if (filter.cleanUp !== undefined && filter.cleanUp !== job.cleanUp) return false;
   if (filter.blocked !== undefined && filter.blocked !== (job.blocked !== undefined)) return false;
   return Number(since) <= time && time <= Number(until);

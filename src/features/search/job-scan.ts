@@ -1,5 +1,5 @@
 /**
- * Scans a queue's jobs in small steps, state by state and lane by lane.
+ * Scans a queue's jobs in small steps, state by state and lane by lane. A search for a tag reads only that tag's jobs.
  *
  * Filters run in the client, so no command blocks the server, read permissions suffice, and encoded payloads can be
  * searched.
@@ -19,6 +19,7 @@ import { type Candidate, type JobSummary, readCandidate } from "./job-summary.ts
 import type { LaneWalk } from "./lane-walk.ts";
 import { withWait } from "./scheduled-waits.ts";
 import { formatCursor, type Position, parseCursor } from "./search-cursor.ts";
+import { readTagPage } from "./tag-pages.ts";
 import { withCurrentSteps, withStepFailures } from "./workflow-steps.ts";
 
 /** The queue to scan. */
@@ -91,6 +92,8 @@ export class JobScan {
       this.#position = undefined;
       return await this.select([await findId(jobs, queue, this.#filter.id)], this.#states);
     }
+    if (this.#filter.tag !== undefined && !this.#isBulk)
+      return await this.#stepInTag(this.#filter.tag, position, { wanted, most });
     const { state, lane, after } = position;
     const key = lane === "" ? listKey(this.#keys, state, undefined) : laneKey(this.#keys.base, lane);
     const limit = Math.min(most, this.jobsPerStep);
@@ -111,6 +114,21 @@ export class JobScan {
     const last = found.length > wanted ? page.find(({ id }) => id === found[wanted - 1]?.id) : page[limit - 1];
     this.#passed = last === undefined ? 0 : this.#passed + page.length - found.length;
     this.#position = last === undefined ? await this.#nextSet(position) : { state, lane, after: cursorAfter(last) };
+    return found.slice(0, wanted);
+  }
+
+  /** The index has the jobs of all states, so only the position's `after` counts. */
+  async #stepInTag(
+    tag: string,
+    position: Position,
+    { wanted, most }: { wanted: number; most: number },
+  ): Promise<JobSummary[]> {
+    const limit = Math.min(most, this.jobsPerStep);
+    const request = { tag, after: position.after, limit, ascending: this.#ascending };
+    const ids = await readTagPage(this.#source.engine, this.#keys.base, request);
+    const found = await this.select(ids, this.#states);
+    const after = found.length > wanted ? found[wanted - 1]?.id : ids[limit - 1];
+    this.#position = after === undefined ? undefined : { ...position, after };
     return found.slice(0, wanted);
   }
 

@@ -12,6 +12,7 @@ import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
 import { headlineOf, innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
+import { decodeTags } from "../job/job-tags.ts";
 import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
 
 /**
@@ -59,6 +60,8 @@ export interface JobSummary {
   readonly limiter?: string;
   readonly jobId: string | undefined;
   readonly lane: string | undefined;
+  /** Present if it has any. */
+  readonly tags?: readonly string[];
   /** The worker that runs it or ran it last. */
   readonly worker: string | undefined;
   /** The first line of the last error, up to 500 characters. */
@@ -85,7 +88,7 @@ export interface Candidate {
 
 const FIELDS = [
   ..."state name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
-  ..."steps cancel clean_up blocked limiter stalled deferred retried_after history_next".split(" "),
+  ..."steps cancel clean_up blocked limiter stalled deferred retried_after history_next tags".split(" "),
 ];
 
 /** As `errorText` writes it. */
@@ -115,6 +118,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     ...workflowFields(row, state),
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),
+    ...(row.has("tags") && { tags: decodeTags(row.get("tags") ?? "") }),
     ...errorFields(lastError),
     createdAt: idTime(id).getTime(),
     dueAt: undefined,

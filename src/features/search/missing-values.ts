@@ -9,7 +9,7 @@ import { badOption } from "../admin/list-key.ts";
 import { CONDITIONS, TEXT_CONDITIONS } from "./job-filter.ts";
 
 /** What selects jobs by a name or a text: in a filter, or in the same call of another library. */
-const SELECTORS = [...TEXT_CONDITIONS, "jobId", "data", "group", "filter"];
+const SELECTORS = [...TEXT_CONDITIONS, "jobId", "data", "group", "tags", "filter"];
 
 /** Every name that can narrow a call. */
 const NARROWING = [...new Set([...SELECTORS, ...CONDITIONS, "olderThan", "grace", "age"])];
@@ -17,6 +17,7 @@ const NARROWING = [...new Set([...SELECTORS, ...CONDITIONS, "olderThan", "grace"
 /** The names for which a missing value is an error. Any other gets a warning. */
 const REJECTED = {
   cancelJobs: ["state", ...NARROWING],
+  sendToJobs: ["state", ...NARROWING],
   removeJobs: SELECTORS,
   clean: SELECTORS,
   drain: SELECTORS,

@@ -57,6 +57,7 @@ import { OutputRepair } from "./output-repair.ts";
 import { AttemptEnder } from "./settlement/attempt-ender.ts";
 import { mayEndMailbox, settleWithMailbox } from "./settlement/mailbox-settlement.ts";
 import { SharedModeRepairer } from "./shared-mode/shared-mode-repairer.ts";
+import { TagPruner } from "./tag-pruner.ts";
 import { WorkerCommands } from "./worker-commands.ts";
 import type { WorkerSettings } from "./worker-options.ts";
 import type { WorkerReporter } from "./worker-reporter.ts";
@@ -99,6 +100,7 @@ export class WorkerParts {
   readonly leases: LeaseKeeper;
   readonly sweeper: StalledJobSweeper;
   readonly deadlines: DeadlineKeeper;
+  readonly tagPruner: TagPruner;
   readonly control: ControlChannel;
   readonly flowRelay: ChildResultRelay | undefined;
   readonly flowWatch: FlowWatch;
@@ -179,6 +181,7 @@ export class WorkerParts {
     this.control = this.#createControlChannel(keys);
     this.sweeper = this.#createSweeper(keys);
     this.deadlines = this.#createDeadlineKeeper(keys);
+    this.tagPruner = new TagPruner({ ...this.#upkeepOptions("pruning the tag index"), keys });
     this.repairer = isSharedMode(engine) ? this.#createRepairer(keys) : undefined;
     this.flowRelay = settings.relaysChildResults ? this.#createFlowRelay() : undefined;
     this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
@@ -204,6 +207,7 @@ export class WorkerParts {
     if (attempt.settlement?.reason === "permit_refused") this.lines.join(attempt, attempt.settlement.permit);
     if (diesOfCrashes(attempt)) this.poison?.report([attempt.id]);
     this.deadlines.noteEnd(attempt);
+    this.tagPruner.noteEnd();
   }
 
   #createStarter(): (attempt: Attempt) => void {
@@ -594,6 +598,7 @@ export class WorkerParts {
       onWaiting: () => this.flowWatch.noteWaiting(),
       onImplicitLanes: () => this.laneCleaner.kick(),
       onDeadlines: () => this.deadlines.sweep(),
+      onTags: (hasTags) => this.tagPruner.noteSweep(hasTags),
       onLines: () => this.lines.noteLines(),
       onRepeatIn: (ms) => this.repeats?.expect(ms),
       onRequeued: (ids) => void this.stats.recordStalls(ids, "requeued"),

@@ -34,7 +34,8 @@ export function searchShown(
   },
 ): Promise<SearchPage> {
   const { state } = filter;
-  if (state === "retrying") return searchRetryIndex(queue[CONTEXT], jobFilterOf(filter), options);
+  if (state === "retrying" && filter.tag === undefined)
+    return searchRetryIndex(queue[CONTEXT], jobFilterOf(filter), options);
   const { from = state === "dead" || state === "completed" ? "last" : "first" } = options;
   return queue.searchJobs(jobFilterOf(filter), { ...options, from });
 }

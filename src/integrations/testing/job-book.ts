@@ -34,7 +34,7 @@ const ADDING: ReadonlySet<Verb> = new Set([
 const ENDS: Readonly<Record<string, "completed" | "dead">> = { c: "completed", r: "completed", f: "dead", k: "dead" };
 
 /** Commands that idle workers send. A `TURN` counts as activity only if it changes something. */
-const IDLE: ReadonlySet<Verb> = new Set(["DUE", "EXTENDM", "OVERDUE", "OWNED", "SWEEP", "TURN"] as const);
+const IDLE: ReadonlySet<Verb> = new Set(["DUE", "EXTENDM", "OVERDUE", "OWNED", "SWEEP", "TPRUNE", "TURN"] as const);
 
 /** A snapshot of a job immediately after it was added. */
 export interface AddedRow {

@@ -22,6 +22,7 @@ import {
   SWEEP_ITEM_DEATHS,
   SWEEP_ITEM_HAS_DEADLINES,
   SWEEP_ITEM_HAS_LINES,
+  SWEEP_ITEM_HAS_TAGS,
   SWEEP_ITEM_QUIET_MS,
   SWEEP_ITEM_UPKEEP,
 } from "../spec-names.generated.ts";
@@ -59,7 +60,7 @@ function upkeepOf(s: Server, base: Bytes): number {
 
 /**
  * Keys: active, pending, dead, base. Arguments: max_stalled, limit, optionally dead_n, dead_ms, result_ms, horizon_ms
- * and three words. The more arguments a call has, the more of the items in spec/job/sweep.json it returns.
+ * and four words. The more arguments a call has, the more of the items in spec/job/sweep.json it returns.
  */
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
@@ -71,13 +72,17 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     const timers = findTimers(s, base);
     const horizon = s.num(args[5]);
     const dueIn = firstDueIn(s, base, timers.sets, horizon + 1);
-    if (dueIn > 0) return idleReply(timers.hasSchedulers ? repeatIn(s, base) : -1, Math.min(dueIn, horizon));
+    if (dueIn > 0) {
+      const reply = idleReply(timers.hasSchedulers ? repeatIn(s, base) : -1, Math.min(dueIn, horizon));
+      if (args.length > 9) reply[SWEEP_ITEM_HAS_TAGS] = timers.hasTags ? 1 : 0;
+      return reply;
+    }
   }
   return sweepQueue(s, base, args, NUMBER_MAX);
 }
 
-/** The longest reply of a sweep that has found no work. */
-function idleReply(schedulerInMs: number, quietMs: number): TransitionReply {
+/** The reply of a sweep that has found no work, up to its deaths. */
+function idleReply(schedulerInMs: number, quietMs: number): TransitionReply[] {
   const none: Bytes[] = [];
   return [none, none, 0, 0, 0, none, 0, 0, schedulerInMs, quietMs, 0, 0, 0, none];
 }
@@ -109,8 +114,10 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
   if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
   const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
   const gone = dropExpired(s, base, expired, limit - scanned - entries.ids.length);
-  const signals = findSignals(s, base);
-  const hasJobDeadlines = signals >= 4 ? 1 : 0;
+  const sum = findSignals(s, base);
+  const hasTags = Math.floor(sum / 8);
+  const signals = sum - hasTags * 8;
+  const hasJobDeadlines = Math.floor(signals / 4);
   const found = signals - hasJobDeadlines * 4;
   const hasFlowSignals = found >= 2 ? 1 : 0;
   const hasWakeSignal = found - hasFlowSignals * 2;
@@ -136,5 +143,6 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
     for (const death of deaths) items[items.length] = death;
     reply[SWEEP_ITEM_DEATHS] = items;
   }
+  if (args.length > 9) reply[SWEEP_ITEM_HAS_TAGS] = hasTags;
   return reply;
 }

@@ -55,6 +55,7 @@ function contentFields(): Bytes[] {
     "policy",
     "lifo",
     "deadline_ms",
+    "tags",
     "rev",
     "fired",
     "paused",
@@ -62,7 +63,7 @@ function contentFields(): Bytes[] {
 }
 
 /** The number of definition fields, the first field after them, and the positions of single fields. */
-const CONTENT = 21;
+const CONTENT = 22;
 const EVERY_AT = 0;
 const TEMPLATE_AT = 1;
 const LANE_AT = 4;
@@ -70,9 +71,9 @@ const LIMIT_AT = 14;
 const UNTIL_AT = 15;
 const OVERLAP_AT = 16;
 const RULE_AT = 17;
-const REV_AT = 21;
-const FIRED_AT = 22;
-const PAUSED_AT = 23;
+const REV_AT = 22;
+const FIRED_AT = 23;
+const PAUSED_AT = 24;
 
 /** Whether the stored definition equals the call's. */
 function isSame(fields: Bytes[], before: (Bytes | false)[], args: Bytes[]): boolean {

@@ -5,6 +5,8 @@
  * just after it. One that neither takes nor receives a message has no successor itself, or a message that the handler
  * never reads would start jobs forever. Nor has a job that dies with nothing but its first message, which would only
  * double its attempts. If retried jobs have been waiting for the alias, the newest is the successor.
+ *
+ * Unread passive messages count for none of this. They only go along if other messages start a successor.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -51,6 +53,11 @@ const DELAY_COLUMN = "i";
 const ALIAS_COLUMN = "j";
 const COST_COLUMN = "c";
 const DEADLINE_COLUMN = "e";
+const TAGS_COLUMN = "y";
+
+/** Positions in the fields of its last columns. */
+const DEADLINE_MS = 0;
+const TAGS = 1;
 
 /** Positions in that run. */
 const RUN_ID = 2;
@@ -97,7 +104,9 @@ function successorRun(s: Server, base: Bytes, id: Bytes, next: Bytes, payload: B
   if (delay > 0) addColumn(run, DELAY_COLUMN, s.text(delay));
   addColumn(run, ALIAS_COLUMN, readField(s, row, "alias"));
   addColumn(run, COST_COLUMN, readField(s, row, "cost"));
-  addColumn(run, DEADLINE_COLUMN, readField(s, row, "deadline_ms"));
+  const last = readFields(s, row, ["deadline_ms", "tags"]);
+  addColumn(run, DEADLINE_COLUMN, last[DEADLINE_MS]);
+  addColumn(run, TAGS_COLUMN, last[TAGS]);
   return run;
 }
 
@@ -160,6 +169,12 @@ function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[], leavesMes
   return state;
 }
 
+/** Returns the messages that a job leaves, unless all of them are passive. */
+function readForSuccessor(s: Server, row: Bytes): Mailbox | false {
+  const left = readLeftMessages(s, row);
+  return left !== false && left.count > left.passive ? left : false;
+}
+
 /** Gives the messages of a job that has ended to a retried job of its alias, or else adds the successor `run`. */
 function passOn(s: Server, base: Bytes, row: Bytes, alias: Bytes | false, run: Bytes[], mailbox: Mailbox): void {
   const holder = holderOf(s, base, alias);
@@ -199,7 +214,7 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const isStuck = job[INHERITED] === mark || (isFailure(args) && mark === FIRST_MARK);
   const mailbox =
     isUnread && (!isStuck || job[FOLLOWER] !== false) && job[FIRST_PAYLOAD] !== false
-      ? readLeftMessages(s, row)
+      ? readForSuccessor(s, row)
       : false;
   const payload = orEmpty(job[FIRST_PAYLOAD]);
   const nextRow = jobKey(base, next);

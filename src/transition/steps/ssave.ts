@@ -19,6 +19,7 @@ import {
   deleteFromJournal,
   hasStarted,
   markBlocked,
+  PASSIVE_SIGN,
   readJournalFields,
   STARTED,
   writeJournal,
@@ -47,7 +48,8 @@ const RETRY = 2;
 function describesMailbox(s: Server, row: Bytes, note: Bytes): boolean {
   const number = s.between(note, 0, Math.max(0, note.indexOf("\0")));
   const message = orEmpty(readJournalFields(s, row, [`m:${number}`])[0]);
-  const start = `${number}\0${s.between(message, 0, message.indexOf("\0") + 1)}`;
+  const timeAt = s.char(message, 0) === PASSIVE_SIGN ? 1 : 0;
+  const start = `${number}\0${s.between(message, timeAt, message.indexOf("\0") + 1)}`;
   return message !== "" && s.between(note, 0, start.length) === start;
 }
 

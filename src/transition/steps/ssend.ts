@@ -18,7 +18,7 @@ import { orEmpty, readField } from "../store/job.ts";
 import { assignNameFor } from "../store/names.ts";
 
 /**
- * Keys: row, base. Arguments: id, name, data, key, optionally `any` or `keep`, receipt and receipt_ms. Returns
+ * Keys: row, base. Arguments: id, name, data, key, optionally resume, receipt and receipt_ms. Returns
  * `sent`, `kept`, `duplicate`, `finished` or `gone`.
  */
 export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
@@ -26,6 +26,7 @@ export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   const rejection = rejectIfLate(s, given, checkSsend(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   const receipt = args.length > 6 ? args[5] : "";
+  const resume = args.length > 4 ? args[4] : "";
   const outcome = bufferMessage(
     s,
     keys[1],
@@ -34,8 +35,9 @@ export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
     args[2],
     args[3],
     receipt,
-    args.length > 4,
-    args.length > 4 && args[4] === "keep",
+    resume !== "",
+    resume === "keep" || resume === "keep_passive",
+    resume === "any_passive" || resume === "keep_passive",
   );
   if ((outcome === "sent" || outcome === "kept") && receipt !== "") {
     const alias = isAsk(receipt) ? orEmpty(readField(s, keys[0], "alias")) : "";

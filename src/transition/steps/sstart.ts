@@ -31,7 +31,7 @@ const PAYLOAD = 3;
 const VALUES = 4;
 
 /** The shape letters that the job may have. */
-const LETTERS = "npgoaijxcfe";
+const LETTERS = "npgoaijxcfey";
 
 /** Whether a valid run is all there is, and has one job with an alias and no other name. */
 function isOneAliasedJob(s: Server, run: Bytes[]): boolean {
@@ -74,7 +74,7 @@ function deliver(s: Server, base: Bytes, owner: Bytes, args: Bytes[], receipt: B
   let isNewer = hasField(s, row, "successor");
   if (isNewer && key !== "") isNewer = numberOfKey(s, row, key) === UNKNOWN_KEY && !isRepeat(s, base, owner, key, "");
   const id = isNewer ? recipientOf(s, base, owner) : owner;
-  const outcome = bufferMessage(s, base, id, args[0], args[1], key, receipt, true, false);
+  const outcome = bufferMessage(s, base, id, args[0], args[1], key, receipt, true, false, false);
   if (outcome !== "sent") return outcome;
   noteWantedJob(s, jobKey(base, id));
   if (isNewer) clearField(s, jobKey(base, id), "successor");
@@ -105,7 +105,7 @@ function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt:
     moveMailbox(s, ownerRow, row, left);
     passMessageKeys(s, ownerRow, row);
   }
-  bufferMessage(s, base, id, args[0], args[1], args[2], "", false, false);
+  bufferMessage(s, base, id, args[0], args[1], args[2], "", false, false, false);
   if (left !== false) writeField(s, row, "inherited", mailboxMark(s, row));
   return "added";
 }

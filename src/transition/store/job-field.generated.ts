@@ -19,6 +19,7 @@ export type JobField =
   | "expires"
   | "deadline_ms"
   | "deadline_at"
+  | "tags"
   | "first_payload"
   | "inherited"
   | "successor"

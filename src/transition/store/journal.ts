@@ -20,6 +20,12 @@ export const STARTED = "started";
 export const MESSAGES_MAX = 1000;
 export const MESSAGE_BYTES_MAX = 16777216;
 
+/**
+ * Precedes the time of a passive message, which never starts a successor. Readers that take the time as a number need
+ * not know it. A journal that has had such a message has the field `passive`, so that no other is searched for them.
+ */
+export const PASSIVE_SIGN = "+";
+
 /** How many of a job's latest message keys are remembered. */
 const MESSAGE_KEYS_MAX = 10000;
 
@@ -212,6 +218,7 @@ export function readLastingFields(s: Server, row: Bytes): Bytes[] {
     "w:lowest",
     "w:names",
     "keys_in",
+    "passive",
   ]);
   kept[kept.length] = "epoch";
   kept[kept.length] = s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1);
@@ -253,6 +260,7 @@ export function appendMessage(s: Server, row: Bytes, message: Bytes): number {
   const journal = stepsKey(row);
   const number = s.call("HINCRBY", journal, "sent", 1);
   s.call("HSET", journal, `m:${s.text(number)}`, message);
+  if (s.char(message, 0) === PASSIVE_SIGN) s.call("HSET", journal, "passive", "1");
   s.call("HINCRBY", journal, "buffered", 1);
   s.call("HINCRBY", journal, "buffered_bytes", message.length);
   advanceVersion(s, row);

@@ -64,6 +64,11 @@ export function retryIndexKey(base: Bytes): Bytes {
   return `${base}gindex:retries`;
 }
 
+/** Jobs by tag. The name is chosen like that of the retry index. */
+export function tagIndexKey(base: Bytes): Bytes {
+  return `${base}gindex:tags`;
+}
+
 /** Jobs that must finish by a deadline. */
 export function deadlinesKey(base: Bytes): Bytes {
   return `${base}deadlines`;

@@ -9,7 +9,15 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
 import { addMembers, deleteFields, readPairs, writePairs } from "./bulk.ts";
 import { jobExists, readField, wholeOr, writeField } from "./job.ts";
-import { advanceVersion, createJournal, ONLY_MESSAGES, readJournalFields } from "./journal.ts";
+import {
+  advanceVersion,
+  createJournal,
+  keyOfNumber,
+  numberOfKey,
+  ONLY_MESSAGES,
+  PASSIVE_SIGN,
+  readJournalFields,
+} from "./journal.ts";
 import { sentKey, stepsKey } from "./keys.ts";
 
 /** Describes some buffered messages of a job. */
@@ -18,6 +26,8 @@ export interface Mailbox {
   readonly fromNumber: number;
   readonly count: number;
   readonly bytes: number;
+  /** How many of them are passive. */
+  readonly passive: number;
   /** The latest message number. */
   readonly sent: number;
 }
@@ -26,6 +36,7 @@ export interface Mailbox {
 const SENT = 0;
 const BUFFERED = 1;
 const BUFFERED_BYTES = 2;
+const HAS_PASSIVE = 3;
 
 /** Lists the journal's messages from a number on, or with `isMessage` false its other fields. @cold */
 function listFields(s: Server, row: Bytes, fromNumber: number, isMessage: boolean): Bytes[] {
@@ -42,9 +53,18 @@ export function readAllButMessages(s: Server, row: Bytes): Bytes[] {
   return readPairs(s, stepsKey(row), listFields(s, row, 0, false));
 }
 
+/** Counts the passive messages from a number on. It reads them all, so check the field `passive` first. @cold */
+export function countPassive(s: Server, row: Bytes, fromNumber: number): number {
+  const messages = readPairs(s, stepsKey(row), listFields(s, row, fromNumber, true));
+  const stop = messages.length;
+  let count = 0;
+  for (let i = 1; i < stop; i += 2) if (s.char(messages[i], 0) === PASSIVE_SIGN) count += 1;
+  return count;
+}
+
 /** Describes the buffered messages from a number on. Returns `false` if there are none. */
 export function readMailbox(s: Server, row: Bytes, fromNumber: number): Mailbox | false {
-  const counters = readJournalFields(s, row, ["sent", "buffered", "buffered_bytes"]);
+  const counters = readJournalFields(s, row, ["sent", "buffered", "buffered_bytes", "passive"]);
   let count = wholeOr(s, counters[BUFFERED], 0);
   let bytes = wholeOr(s, counters[BUFFERED_BYTES], 0);
   if (fromNumber > 0) {
@@ -55,7 +75,8 @@ export function readMailbox(s: Server, row: Bytes, fromNumber: number): Mailbox 
     for (let i = 1; i < stop; i += 2) bytes += messages[i].length;
   }
   if (count === 0) return false;
-  return { fromNumber, count, bytes, sent: wholeOr(s, counters[SENT], 0) };
+  const passive = counters[HAS_PASSIVE] === false ? 0 : countPassive(s, row, fromNumber);
+  return { fromNumber, count, bytes, passive, sent: wholeOr(s, counters[SENT], 0) };
 }
 
 /** Adds to the counters of a job's mailbox. @cold */
@@ -109,15 +130,27 @@ export function moveMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox)
   } else writePairs(s, journal, takeMessages(s, from, mailbox));
   s.call("HSET", journal, "sent", mailbox.sent, "buffered", mailbox.count, "buffered_bytes", mailbox.bytes);
   writePairs(s, journal, notes);
+  if (mailbox.passive > 0) s.call("HSET", journal, "passive", "1");
+}
+
+/**
+ * Whether a job has its own copy of the message with this key, buffered or among the `taken` ones. The key alone does
+ * not show that, because a job can keep the keys of messages that it has passed on.
+ */
+function hasCopy(s: Server, row: Bytes, key: Bytes, taken: number[]): boolean {
+  const number = numberOfKey(s, row, key);
+  for (const each of taken) if (each === number) return true;
+  return number > 0 && s.call("HEXISTS", stepsKey(row), `m:${s.text(number)}`) === 1;
 }
 
 /**
  * Moves messages behind those of an existing job, with their keys. Returns the new number of the first. They were
- * accepted, so the job takes them even if its mailbox is full.
+ * accepted, so the job takes them even if its mailbox is full. A passive message may have been sent to both jobs, so
+ * `taken` has the numbers of those that the job has received.
  *
  * @cold
  */
-export function appendMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox): number {
+export function appendMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox, taken: number[]): number {
   if (readField(s, to, "steps") === false) {
     writeField(s, to, "steps", ONLY_MESSAGES);
     createJournal(s, to);
@@ -129,10 +162,20 @@ export function appendMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbo
   let first = mailbox.sent;
   for (let i = 0; i < stop; i += 2) first = Math.min(first, wholeOr(s, messages[i].slice(2), 0));
   const shift = latest + 1 - first;
-  for (let i = 0; i < stop; i += 2) messages[i] = `m:${s.text(wholeOr(s, messages[i].slice(2), 0) + shift)}`;
-  writePairs(s, journal, messages);
+  const moved: Bytes[] = [];
+  let bytes = 0;
+  for (let i = 0; i < stop; i += 2) {
+    const number = wholeOr(s, messages[i].slice(2), 0);
+    if (s.char(messages[i + 1], 0) !== PASSIVE_SIGN || !hasCopy(s, to, keyOfNumber(s, from, number), taken)) {
+      moved[moved.length] = `m:${s.text(number + shift)}`;
+      moved[moved.length] = messages[i + 1];
+      bytes += messages[i + 1].length;
+    }
+  }
+  writePairs(s, journal, moved);
+  if (mailbox.passive > 0) s.call("HSET", journal, "passive", "1");
   s.call("HSET", journal, "sent", mailbox.sent + shift);
-  countMessages(s, to, mailbox.count, mailbox.bytes);
+  countMessages(s, to, moved.length / 2, bytes);
   advanceVersion(s, to);
   copyMessageKeys(s, from, to, first, shift);
   return first + shift;

@@ -15,6 +15,7 @@ import {
   restKey,
   scheduleKey,
   signalListKey,
+  tagIndexKey,
   wakeKey,
 } from "./keys.ts";
 import { findDueJobs } from "./schedule.ts";
@@ -37,11 +38,32 @@ export function findUpkeep(s: Server, base: Bytes): number {
   return found < 3 ? Math.min(WAITING_PARENTS, found) : Math.min(WAITING_PARENTS, found - 3) + IMPLICIT_LANES;
 }
 
-/** Returns 1 if a wake-up signal is pending, plus 2 if flow signals are undelivered, plus 4 if jobs have deadlines. */
+/**
+ * Returns 1 if a wake-up signal is pending, plus 2 if flow signals are undelivered, plus 4 if jobs have deadlines, plus
+ * 8 if the tag index exists.
+ */
 export function findSignals(s: Server, base: Bytes): number {
   const outbox = signalListKey(base);
   const deadlines = deadlinesKey(base);
-  return s.call("EXISTS", wakeKey(base), outbox, outbox, deadlines, deadlines, deadlines, deadlines);
+  const tags = tagIndexKey(base);
+  return s.call(
+    "EXISTS",
+    wakeKey(base),
+    outbox,
+    outbox,
+    deadlines,
+    deadlines,
+    deadlines,
+    deadlines,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+  );
 }
 
 /**
@@ -70,14 +92,17 @@ export interface Timers {
   /** The names of the sets of delays and of retention ages, if they exist. */
   readonly sets: Bytes[];
   readonly hasSchedulers: boolean;
+  /** Whether the tag index exists, which workers prune from time to time. */
+  readonly hasTags: boolean;
 }
 
 /** Finds the queue's timers with one command. The same keys are `TIMERS` in tools/sweep/build.mjs. */
 export function findTimers(s: Server, base: Bytes): Timers {
   const delays = scheduleKey(base);
   const ages = expiryKey(base);
-  // `EXISTS` counts a repeated key each time: the schedulers add up to 2, the delays 3, and the ages 6.
-  const found = s.call(
+  const tags = tagIndexKey(base);
+  // `EXISTS` counts a repeated key each time: the schedulers add up to 2, the delays 3, the ages 6, and the tags 12.
+  const sum = s.call(
     "EXISTS",
     repeatsKey(base),
     cronKey(base),
@@ -90,10 +115,23 @@ export function findTimers(s: Server, base: Bytes): Timers {
     ages,
     ages,
     ages,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
+    tags,
   );
+  const found = sum >= 12 ? sum - 12 : sum;
   const sets: Bytes[] = [];
   if (found >= 6) sets[0] = "expiry";
   const rest = found >= 6 ? found - 6 : found;
   if (rest >= 3) sets[sets.length] = "schedule";
-  return { sets, hasSchedulers: rest !== 0 && rest !== 3 };
+  return { sets, hasSchedulers: rest !== 0 && rest !== 3, hasTags: sum >= 12 };
 }

@@ -79,6 +79,17 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       expect(await page.locator("body img, body script").count()).toBe(0);
     });
 
+    it("links a job's tags to their jobs in all queues", async () => {
+      const { page, open, see, queue, connection, own } = await setup();
+      const { id } = await queue.add("drip", {}, { tags: [HOSTILE, "user:7"] });
+      await own(new Queue("billing", { connection })).add("invoice", {}, { tags: [HOSTILE], delay: "1h" });
+      await open("job", { id });
+      await page.getByRole("link", { name: HOSTILE, exact: true }).click();
+      await see(`Tag ${HOSTILE} in all queues`);
+      await page.getByRole("row", { name: /invoice/ }).waitFor();
+      expect(await page.locator("body img, body script").count()).toBe(0);
+    });
+
     it("shows hostile text as text in every view, accessibly", async () => {
       const { page, open, see, press, queue, connection, own, fail } = await setup();
       const [id] = await fail([HOSTILE]);

@@ -2,6 +2,7 @@
 
 import { type Call, type Facts, mayHaveCompleted, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
 import { type JobSpec, jobsOf, type Options } from "../program.ts";
+import { tagsOf } from "./tags.ts";
 
 /** Errors after which a call may have taken effect. */
 const UNCERTAIN = /^(?:disconnected|timeout|not_durable|server_busy)$/;
@@ -41,6 +42,10 @@ export function* schemasAlwaysApply(facts: Facts): Iterable<string> {
 
 /** Whether this call is allowed to delete the job. */
 function mayDelete(facts: Facts, call: Call, job: JobSpec, id: string): boolean {
+  const tag = (call.args[0] as Options | undefined)?.["tag"] as string | undefined;
+  // A child can go with its parent, and a job that shares a key can have another's tags.
+  const isAlone = sharedKeyOf(job) === undefined && !facts.edges.some(({ child }) => child === job);
+  if (tag !== undefined && isAlone && !tagsOf(job).includes(tag)) return false;
   if (call.id === undefined) return call.queue === job.queue;
   if (call.id === id) return true;
   const isRecursive =

@@ -52,6 +52,8 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     command === "SSAVE" && args.some((field) => /^(?:a:\d+|w:took)$/.test(field)),
   "An ask's receipt follows its message": ({ command, stored }) =>
     ["SSEND", "SSAVE"].includes(command) && stored.length > 0 && stored.every(({ name }) => name.startsWith("de:%ak:")),
+  "A message can be passive": ({ command, args }) => command === "SSEND" && args[4]?.endsWith("_passive") === true,
+  "A job can have tags": ({ command, args }) => command === "ADMIT" && args[0]?.endsWith("y") === true,
   "A job that misses its deadline keeps its last error as the cause": ({ stored }) =>
     stored.some(({ current }) => String(current["last_error"]).startsWith("deadline exceeded\ncaused by ")),
   "A job's history abbreviates a long error that `last_error` holds": ({ outcomes, stored }) =>

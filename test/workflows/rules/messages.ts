@@ -16,7 +16,9 @@ export const messagesArriveInOrder: Rule = function* (facts) {
   for (const later of facts.messages) {
     const [taker] = later.takers;
     if (taker === undefined || later.message.data !== undefined) continue;
-    const isEarlier = ({ n, reply }: Sent) => reply!.n < later.n || (n < later.n && !reply!.isRepeated);
+    // Only `send` keeps the order of calls that overlap.
+    const isEarlier = ({ n, reply, message }: Sent) =>
+      reply!.n < later.n || (n < later.n && !reply!.isRepeated && !message.isByTag && !later.message.isByTag);
     const passed = unclaimedBy(facts, taker.step, taker.got).find(isEarlier);
     if (passed !== undefined) yield `${nameOf(taker.step)} got message ${later.call} before message ${passed.call}`;
   }

@@ -1,4 +1,4 @@
-/** The jobs of all queues, in any choice of states, and optionally of one lane. */
+/** The jobs of all queues, in any choice of states, and optionally of one lane or tag. */
 
 import { Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
@@ -35,11 +35,13 @@ function StateChoice({ chosen }: { chosen: readonly ShownState[] }) {
 }
 
 export function AllJobs() {
-  const { state = "", search, lane, cursor } = useView().params;
+  const { state = "", search, lane, tag, cursor } = useView().params;
   const chosen = ALL.filter((one) => state.split(",").includes(one));
   const states = chosen.length > 0 ? chosen : ALL;
+  const scope = [tag && `Tag ${tag}`, lane && `Lane ${lane}`].filter(Boolean).join(", ");
   const tools = (
     <>
+      <SearchBox key={`tag ${tag}`} name="tag" label="Tag" />
       <SearchBox key={lane} name="lane" label="Lane" />
       <SearchBox name="search" label="Queue, name or ID" />
     </>
@@ -47,10 +49,8 @@ export function AllJobs() {
   return (
     <>
       <StateChoice chosen={chosen} />
-      <Card title={lane === undefined ? "All queues" : `Lane ${lane} in all queues`} tools={tools}>
-        <Loaded
-          of={useRead("allJobs", { states, search, lane, cursor }, lane === undefined ? undefined : LANE_POLL_MS)}
-        >
+      <Card title={scope === "" ? "All queues" : `${scope} in all queues`} tools={tools}>
+        <Loaded of={useRead("allJobs", { states, search, lane, tag, cursor }, scope === "" ? undefined : LANE_POLL_MS)}>
           {({ rows, cursor: next }) => (
             <>
               <Table
@@ -68,7 +68,7 @@ export function AllJobs() {
                   [
                     "Queue",
                     (job) => (
-                      <a class="clip" href={href("jobs", { queue: job.queue, state: job.state, lane })}>
+                      <a class="clip" href={href("jobs", { queue: job.queue, state: job.state, lane, tag })}>
                         {job.queue}
                       </a>
                     ),

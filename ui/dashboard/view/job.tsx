@@ -196,7 +196,7 @@ function Explanation({ queue, job }: { queue: string; job: Job }) {
 }
 
 function Details({ queue, id, job: { dueAt }, details }: Place & { job: Job; details: NonNullable<Job["details"]> }) {
-  const { lane, deadlineAt, startedAt, finishedAt } = details;
+  const { lane, tags, deadlineAt, startedAt, finishedAt } = details;
   return (
     <Card title="Details">
       <ExplainState
@@ -207,6 +207,15 @@ function Details({ queue, id, job: { dueAt }, details }: Place & { job: Job; det
             <a class="link" href={href("lanes", { queue, lane })}>
               {lane}
             </a>
+          ),
+          Tags: tags && (
+            <span class="row">
+              {tags.map((tag) => (
+                <a key={tag} class="link" href={href("jobs", { tag })}>
+                  {tag}
+                </a>
+              ))}
+            </span>
           ),
           Priority: details.priority,
           Attempts: details.attempt,

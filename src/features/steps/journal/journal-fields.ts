@@ -25,6 +25,8 @@ export const FIELD = {
   buffered: "buffered",
   /** The size of the buffered messages. */
   bufferedBytes: "buffered_bytes",
+  /** Flag: it has had a passive message, which starts no successor. */
+  passive: "passive",
   /** The names of the buffered messages, so that a later run can skip those that no wait needs. */
   messageNames: "w:names",
   /** Increases whenever a wait may have ended. It has nothing to do with `step.version`. */

@@ -119,6 +119,8 @@ export interface SentMessage {
   /** The name and lifetime in ms of a key that outlasts the job. */
   readonly receipt?: readonly [name: Bytes, ms: Bytes] | undefined;
   readonly ifDead?: "keep" | undefined;
+  /** Set if it must not start a successor. */
+  readonly isPassive?: true;
 }
 
 /** The result of `send`. `finished` means that the job is completed or dead, and `gone` that it does not exist. */
@@ -229,7 +231,7 @@ export class StepCommands {
       bytesOf(message.name),
       message.data,
       bytesOf(message.key),
-      message.ifDead ?? "any",
+      `${message.ifDead ?? "any"}${message.isPassive ? "_passive" : ""}`,
       ...(message.receipt ?? []),
     ];
     return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome | "kept";

@@ -62,6 +62,17 @@ export type MessageFor<Payloads, Messages, IfDead extends "keep" = never> = IfWo
   SendArguments<Messages, SendOptions<TypedJobToAdd<Payloads>, IfDead>>
 >;
 
+/** Like {@link MessageFor}, for a call that requires its options. */
+export type MessageWith<Payloads, Messages, Options> = IfWorkflow<
+  Payloads[keyof Payloads],
+  ArgumentsWith<MessagesOf<Payloads[keyof Payloads]>, Options>,
+  ArgumentsWith<Messages, Options>
+>;
+
+type ArgumentsWith<Messages, Options> = {
+  [Name in keyof Messages & string]: [name: Name, data: Messages[Name], options: Options];
+}[keyof Messages & string];
+
 /** What `send` returns without `ifDead`. A definition's workflows keep messages by default. */
 export type DefaultSendOutcome<Payloads> = SendOutcome | IfKeepsMessages<Payloads[keyof Payloads], "kept">;
 
@@ -129,6 +140,12 @@ export class MessageSender {
     this.#names.assert(name);
     const schema = this.#schemaOf(name);
     if (schema !== undefined) await validated(schema, value);
+  }
+
+  /** Returns the option `ifDead`, or else the queue's default. Throws `invalid_option`. */
+  ifDeadOf({ ifDead = this.#defaults.ifDead }: Pick<SendOptions<never, "keep">, "ifDead">): "keep" | undefined {
+    assertIfDead(ifDead);
+    return ifDead;
   }
 
   #schemaOf(name: string): StandardSchema | undefined {

@@ -47,6 +47,8 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly onImplicitLanes: () => void;
   /** Jobs have deadlines. */
   readonly onDeadlines: () => void;
+  /** Receives whether the tag index exists. */
+  readonly onTags: (hasTags: boolean) => void;
   /** Jobs wait for a limiter. */
   readonly onLines: () => void;
   /** Receives the ms until the next scheduler run: 0 if one is due, -1 if there is none. */
@@ -135,7 +137,7 @@ export class StalledJobSweeper extends PeriodicService {
     const places = [keys.active, keys.pending, keys.dead, keys.base];
     const args = [String(crashLimit), String(JOBS_PER_SWEEP), ...keepDeadArguments(keepDead)];
     const { horizonMs } = pace;
-    args.push("0", String(horizonMs), "upkeep", "deadlines", "deaths");
+    args.push("0", String(horizonMs), "upkeep", "deadlines", "deaths", "tags");
     const sentAt = clock.now();
     onSent();
     const reply = decodeSweepReply(await engine.act("SWEEP", places, args));
@@ -148,6 +150,7 @@ export class StalledJobSweeper extends PeriodicService {
     if (upkeep === "waiting" || upkeep === "both") this.#options.onWaiting();
     if (upkeep === "implicit_lanes" || upkeep === "both") this.#options.onImplicitLanes();
     if (reply.hasDeadlines) this.#options.onDeadlines();
+    this.#options.onTags(reply.hasTags === true);
     if (reply.hasLines) this.#options.onLines();
     this.#options.onRepeatIn(reply.schedulerInMs ?? -1);
     if (deaths === undefined) this.#logUnreported(dead.length, expired.length);

@@ -135,6 +135,7 @@ export class WorkerLifecycle {
     this.#parts.leases.start();
     this.#parts.sweeper.start();
     this.#parts.deadlines.start();
+    this.#parts.tagPruner.start();
     this.#parts.control.start();
     this.#parts.flowRelay?.start();
     this.#parts.flowWatch.start();
@@ -257,6 +258,7 @@ export class WorkerLifecycle {
       this.#parts.leases,
       this.#parts.sweeper,
       this.#parts.deadlines,
+      this.#parts.tagPruner,
       this.#parts.control,
       this.#parts.flowRelay,
       this.#parts.flowWatch,

@@ -12,10 +12,12 @@ const PAGE_JOBS = 50;
 /** A request ends after this many reads of a page, even if it has found nothing. */
 const READS_MAX = 20;
 
-/** A lane has few jobs in most queues, so a request for one ends only after it has used this much search budget. */
+/**
+ * A lane or tag has few jobs in most queues, so a request for one ends only after it has used this much search budget.
+ */
 const LANE_BUDGET = 10_000;
 
-/** What each read of a lane costs at least. */
+/** What each read of a lane or tag costs at least. */
 const LANE_READ_COST = 25;
 
 /** Where the next page starts: a state, a queue, and the cursor of that queue's search. */
@@ -27,6 +29,8 @@ interface Scan<Row> {
   readonly states: readonly ShownState[];
   /** An exact lane name. */
   readonly lane?: string | undefined;
+  /** An exact tag. */
+  readonly tag?: string | undefined;
   /** Text in the queue's name, the job's name or one of its IDs. Ignores case. */
   readonly search?: string | undefined;
   readonly cursor?: string | undefined;
@@ -40,7 +44,10 @@ function placeOf(cursor: string): v.InferOutput<typeof PLACE> {
   throw new EchoMQError("invalid_option", "This page's address is not valid. Go back to the first page.");
 }
 
-export async function scanQueues<Row>(services: Services, { states, lane, search = "", cursor, rowOf }: Scan<Row>) {
+export async function scanQueues<Row>(
+  services: Services,
+  { states, lane, tag, search = "", cursor, rowOf }: Scan<Row>,
+) {
   const [firstState, firstQueue, firstCursor] = cursor === undefined ? [states[0], ""] : placeOf(cursor);
   const samples = (await samplesOf(services, undefined)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const sets = states
@@ -55,9 +62,9 @@ export async function scanQueues<Row>(services: Services, { states, lane, search
   for (const { state, name } of sets) {
     let next = (state === firstState && name === firstQueue && firstCursor) || undefined;
     do {
-      const isSpent = lane === undefined ? reads === READS_MAX : scanned >= LANE_BUDGET;
+      const isSpent = (lane ?? tag) === undefined ? reads === READS_MAX : scanned >= LANE_BUDGET;
       if (rows.length >= PAGE_JOBS || isSpent) return { rows, cursor: JSON.stringify([state, name, next]) };
-      const filter = { state, ...(lane !== undefined && { lane }) };
+      const filter = { state, ...(lane !== undefined && { lane }), ...(tag !== undefined && { tag }) };
       const page = await searchShown(await services.directory.get(name), filter, { limit: PAGE_JOBS, cursor: next });
       reads += 1;
       scanned += Math.max(LANE_READ_COST, page.scanned);
@@ -77,6 +84,7 @@ export const allJobs = endpoint(
     state: v.exactOptional(v.picklist(SHOWN_STATES)),
     states: v.exactOptional(v.array(v.picklist(SHOWN_STATES))),
     lane: OPTIONAL_TEXT,
+    tag: OPTIONAL_TEXT,
     search: OPTIONAL_TEXT,
     cursor: OPTIONAL_TEXT,
   },

@@ -47,6 +47,7 @@ const FILTER = {
   id: OPTIONAL_TEXT,
   name: OPTIONAL_TEXT,
   lane: OPTIONAL_TEXT,
+  tag: OPTIONAL_TEXT,
   error: OPTIONAL_TEXT,
   payload: OPTIONAL_TEXT,
   cause: OPTIONAL_TEXT,

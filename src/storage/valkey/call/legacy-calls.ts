@@ -9,7 +9,11 @@
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
-import { TURN_LETTER_REGISTER, TURN_LETTER_REGISTER_LONG } from "../../../transition/spec-names.generated.ts";
+import {
+  ADMIT_LETTER_TAGS,
+  TURN_LETTER_REGISTER,
+  TURN_LETTER_REGISTER_LONG,
+} from "../../../transition/spec-names.generated.ts";
 import { isAsk } from "../../../transition/store/asks.ts";
 import type { Operation } from "./pending-call.ts";
 
@@ -31,7 +35,7 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
-  ADMIT: withoutTimeLimit,
+  ADMIT: (args) => (hasTags(withoutTimeLimit(args)) ? undefined : withoutTimeLimit(args)),
   CANCEL: withoutTimeLimit,
   CHILD: withoutTimeLimit,
   CLEAN: withoutTimeLimit,
@@ -48,9 +52,10 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   SSAVE: withoutReplies,
   SSEND: (given) => {
     const args = withoutTimeLimit(given);
-    return args[4] === "keep" || isAsk(args[5] ?? "") ? undefined : args;
+    return (args[4] ?? "any") !== "any" || isAsk(args[5] ?? "") ? undefined : args;
   },
   SSTART: (args) => (isAsk(args[2] ?? "") ? undefined : args),
+  SWEEP: (args) => args.slice(0, 9),
   TURN: withShortRegistration,
 };
 
@@ -71,6 +76,16 @@ function withoutTimeLimit(args: readonly Bytes[]): readonly Bytes[] {
 function withoutReplies(args: readonly Bytes[]): readonly Bytes[] {
   const kept = args.filter((_, at) => at < 3 || args[at - ((at - 3) % 2)]?.startsWith("a:") !== true);
   return kept.length === args.length ? args : kept;
+}
+
+/** Whether any run of `ADMIT` rows has tags. */
+function hasTags(runs: readonly Bytes[]): boolean {
+  for (let at = 0; at < runs.length; ) {
+    const shape = runs[at] ?? "";
+    if (shape.includes(ADMIT_LETTER_TAGS)) return true;
+    at += 2 + Math.abs(Number(runs[at + 1])) * (2 + shape.length);
+  }
+  return false;
 }
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */

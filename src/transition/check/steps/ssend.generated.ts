@@ -11,7 +11,14 @@ export function checkSsend(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length < 4 || args.length > 7) return "ERR wrong number of arguments for 'EMQ.SSEND' command";
   if (!s.name(args[1])) return "ERR EMQ.SSEND bad argument name";
   if (args[3] !== "" && !s.name(args[3])) return "ERR EMQ.SSEND bad argument key";
-  if (args.length > 4 && args[4] !== "any" && args[4] !== "keep") return "ERR EMQ.SSEND bad argument resume";
+  if (
+    args.length > 4 &&
+    args[4] !== "any" &&
+    args[4] !== "keep" &&
+    args[4] !== "any_passive" &&
+    args[4] !== "keep_passive"
+  )
+    return "ERR EMQ.SSEND bad argument resume";
   if (args.length > 5 && !s.name(args[5])) return "ERR EMQ.SSEND bad argument receipt";
   if (args.length > 6 && !s.int(args[6], 1, 9007199254740991)) return "ERR EMQ.SSEND bad argument receipt_ms";
   const base = keys[1];

@@ -58,6 +58,7 @@ import { fromNoSet } from "../../store/origin.ts";
 import { placeAtLaneFront, stopWaiting } from "../../store/ready.ts";
 import { readDueTime, typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
 import { changeState, typeCheckState } from "../../store/state.ts";
+import { tagJob } from "../../store/tags.ts";
 import {
   type Admission,
   addLetters,
@@ -636,6 +637,7 @@ function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
     "follow_at",
     "deadline_ms",
     "deadline_at",
+    "tags",
     "limiter",
   ]);
   unlimitTime(s, base, entry.id);
@@ -678,6 +680,7 @@ function writeEntry(s: Server, admission: Admission, entry: Entry, args: Bytes[]
   const expire = entry.run.expire;
   if (expire > 0) limitTime(s, admission.base, entry.id, entry.due, args[at + expire]);
   if (entry.run.deadline > 0) startJobDeadline(s, admission.base, entry.id, args[at + entry.run.deadline]);
+  if (entry.run.tags > 0) tagJob(s, admission.base, entry.id, args[at + entry.run.tags]);
   if (stored.length > 0) leaveOldPlace(s, admission.base, entry, args);
 }
 

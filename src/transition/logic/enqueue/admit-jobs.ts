@@ -28,6 +28,7 @@ import { placeNewLaneJobs } from "../../store/lanes/lane-intake.ts";
 import { placeNewJobs, typeCheckPending } from "../../store/ready.ts";
 import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/schedule.ts";
 import { hasSetting, isOpen, readSetting } from "../../store/settings.ts";
+import { countTagEntries, tagJob } from "../../store/tags.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import {
   type Admission,
@@ -129,6 +130,7 @@ function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: B
   if (due !== undefined) writeField(s, key, "due", due);
   if (run.expire > 0) limitTime(s, admission.base, id, dueOf(s, run, args, at), args[at + run.expire]);
   if (run.deadline > 0) startJobDeadline(s, admission.base, id, args[at + run.deadline]);
+  if (run.tags > 0) tagJob(s, admission.base, id, args[at + run.tags]);
 }
 
 /**
@@ -145,7 +147,7 @@ function writeRows(s: Server, admission: Admission, run: Run, args: Bytes[]): vo
 function writeRun(s: Server, admission: Admission, run: Run, args: Bytes[]): void {
   if (
     run.isNamed ||
-    run.priority + run.lane + run.dueAt + run.dueIn + run.expire + run.cost + run.lifo + run.deadline > 0
+    run.priority + run.lane + run.dueAt + run.dueIn + run.expire + run.cost + run.lifo + run.deadline + run.tags > 0
   ) {
     writeRows(s, admission, run, args);
     return;
@@ -254,9 +256,10 @@ function countTowardsCaps(s: Server, admission: Admission): void {
   for (let i = 0; i < stop; i += 2) occupyBacklog(s, admission.base, later[i + 1] as Bytes, later[i] as number);
 }
 
-function typeCheckTimeLimits(s: Server, base: Bytes, run: Run): void {
+function typeCheckIndexes(s: Server, base: Bytes, run: Run): void {
   if (run.expire > 0) typeCheckDeadlines(s, base);
   if (run.deadline > 0) countJobDeadlines(s, base);
+  if (run.tags > 0) countTagEntries(s, base);
 }
 
 /** Writes the planned jobs and wakes a worker. */
@@ -265,7 +268,7 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   const named = admission.named !== false;
   if (named) placeNamed(s, admission, args);
   const open = !hasSettings || isOpen(s, base);
-  for (const run of admission.runs) typeCheckTimeLimits(s, base, run);
+  for (const run of admission.runs) typeCheckIndexes(s, base, run);
   if (admission.later.length + admission.lanes.length > 0) readTargets(s, admission);
   if (admission.audience > 0) emitAddEvents(s, admission, args);
   placeNewJobs(s, pending, admission.flat);

@@ -28,8 +28,10 @@ import {
   ADMIT_LETTER_RECEIPT_TTL,
   ADMIT_LETTER_REPLACING_ALIAS,
   ADMIT_LETTER_RESULT_WAIT,
+  ADMIT_LETTER_TAGS,
 } from "../../spec-names.generated.ts";
 import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
+import { areTags } from "../../store/tags.ts";
 
 /** Maximum rows per call. */
 const ROWS_MAX = 1000;
@@ -41,11 +43,11 @@ const NAMED_MAX = 250;
 const PAYLOAD_MAX = 1048576;
 
 /** The letters of a shape in their order; `a` and `i` exclude each other, and so do `j` and `k`. */
-const LETTERS = "npgoaidmtwjklxcferqu";
+const LETTERS = "npgoaidmtwjklxcfeyrqu";
 
 /** The positions of `o` and `u`. */
 const OPTIONS_AT = 3;
-const LIFETIME_AT = 19;
+const LIFETIME_AT = 20;
 
 /** The space-delimited values of the letter `m`. */
 const MODES = " keep extend replace throttle slide debounce short follow latest ";
@@ -127,6 +129,7 @@ function badRareValue(s: Server, letter: Bytes, value: Bytes): Bytes {
   if (letter === ADMIT_LETTER_RECEIPT) return s.name(value) ? "" : "receipt";
   if (letter === ADMIT_LETTER_RECEIPT_TTL) return badDuration(s, value, "receipt_ms");
   if (letter === ADMIT_LETTER_DEADLINE) return badDuration(s, value, "deadline_ms");
+  if (letter === ADMIT_LETTER_TAGS) return areTags(s, value) ? "" : "tags";
   return s.name(value) ? "" : "alias";
 }
 

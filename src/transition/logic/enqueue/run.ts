@@ -23,6 +23,7 @@ import {
   ADMIT_LETTER_PRIORITY,
   ADMIT_LETTER_RECEIPT,
   ADMIT_LETTER_REPLACING_ALIAS,
+  ADMIT_LETTER_TAGS,
 } from "../../spec-names.generated.ts";
 
 /** A run's new rows and the offset of each value in a row (0 if not in the shape). */
@@ -44,6 +45,7 @@ export interface Run {
   cost: number;
   lifo: number;
   deadline: number;
+  tags: number;
   /** The name of a receipt. Its lifetime is the next value. */
   receipt: number;
   /** How many values are of the kinds that only the general path of `ADMIT` supports. */
@@ -68,6 +70,7 @@ function setOtherOffset(run: Run, letter: Bytes, offset: number): void {
   else if (letter === ADMIT_LETTER_COST) run.cost = offset;
   else if (letter === ADMIT_LETTER_LIFO) run.lifo = offset;
   else if (letter === ADMIT_LETTER_DEADLINE) run.deadline = offset;
+  else if (letter === ADMIT_LETTER_TAGS) run.tags = offset;
   else if (letter === ADMIT_LETTER_RECEIPT) run.receipt = offset;
 }
 
@@ -104,6 +107,7 @@ export function startRun(s: Server, shape: Bytes, keys: Bytes[]): Run {
     cost: 0,
     lifo: 0,
     deadline: 0,
+    tags: 0,
     receipt: 0,
     otherValues: 0,
     reusesAlias: false,

@@ -21,6 +21,7 @@ import {
   ADMIT_LETTER_NAME,
   ADMIT_LETTER_OPTS,
   ADMIT_LETTER_PRIORITY,
+  ADMIT_LETTER_TAGS,
 } from "../../spec-names.generated.ts";
 import { listAwaiting } from "../../store/awaiting.ts";
 import { type Change, noteDue } from "../../store/change.ts";
@@ -33,18 +34,19 @@ import { jobKey } from "../../store/keys.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
 import { BY_ID, orderOf, placeAll, placeByIdAtPriority, placeOne, readPlace, sideOf } from "../../store/ready.ts";
 import { scheduleJob, typeCheckSchedule } from "../../store/schedule.ts";
+import { tagJob } from "../../store/tags.ts";
 import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
 import { hasTenancy, occupyBacklog } from "../enqueue/backlog.ts";
 import { queueOf } from "./parent-links.ts";
 
 /** The shape letters allowed for a parent. */
-export const PARENT_LETTERS = "npgoixcfe";
+export const PARENT_LETTERS = "npgoixcfey";
 
 /** The shape letters allowed for a child added with its parent. */
-export const CHILD_LETTERS = "npgoaixcfe";
+export const CHILD_LETTERS = "npgoaixcfey";
 
 /** The shape letters allowed for a child added separately, which include deduplication and aliases. */
-export const NAMED_CHILD_LETTERS = "npgoaidtjxcfe";
+export const NAMED_CHILD_LETTERS = "npgoaidtjxcfey";
 
 /** Encodes the child at `at` for its parent's list, with its substitute `job` and name `key` (each empty for none). */
 export function childEntry(base: Bytes, args: Bytes[], at: number, job: Bytes, key: Bytes): Bytes {
@@ -185,12 +187,14 @@ function writeRow(s: Server, base: Bytes, args: Bytes[], at: number, state: Byte
   const id = args[at + 1];
   createJob(s, jobKey(base, id), state, args[at + 2], fieldsOf(args, at, links));
   const last = args[at] === "" ? "" : s.char(args[at], args[at].length - 1);
+  if (last === ADMIT_LETTER_TAGS) tagJob(s, base, id, args[at + 2 + args[at].length]);
   // Only these letters can follow `x`, so one look rules out both limits.
   if (
     last === ADMIT_LETTER_EXPIRE_IN ||
     last === ADMIT_LETTER_COST ||
     last === ADMIT_LETTER_LIFO ||
-    last === ADMIT_LETTER_DEADLINE
+    last === ADMIT_LETTER_DEADLINE ||
+    last === ADMIT_LETTER_TAGS
   )
     startTimeLimits(s, base, args, at);
 }
@@ -221,6 +225,7 @@ export function isDirectShape(shape: Bytes): boolean {
     ADMIT_LETTER_DELAY,
     ADMIT_LETTER_EXPIRE_IN,
     ADMIT_LETTER_DEADLINE,
+    ADMIT_LETTER_TAGS,
   ])
     if (shape.indexOf(letter) >= 0) return false;
   return true;

@@ -35,6 +35,7 @@ import { readStray, releaseNames } from "../../store/name-release.ts";
 import { fromNoSet } from "../../store/origin.ts";
 import { isScoreOf } from "../../store/position.ts";
 import { changeState } from "../../store/state.ts";
+import { relistTags } from "../../store/tags.ts";
 import { erase } from "../remove/erase.ts";
 
 /** Repair outcomes. */
@@ -273,6 +274,7 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
   }
   changes += enterPlace(s, found, state, fields);
   changes += listTime(s, found, state);
+  changes += relistTags(s, found.base, found.id);
   return changes > 0 ? REPAIRED : RIGHT;
 }
 

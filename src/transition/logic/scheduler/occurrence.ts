@@ -84,8 +84,9 @@ function occurrenceRow(
     "cost",
     "lifo",
     "deadline_ms",
+    "tags",
   ]);
-  const letters = "npgoadmtwlxcfe";
+  const letters = "npgoadmtwlxcfey";
   const dueIn = has[DUE_IN];
   const dueAt = Math.min(slot + delayMs + (dueIn === false ? 0 : s.num(dueIn)), NUMBER_MAX);
   const opts = occurrenceOpts(s, name, slot, has[OPTS]);

@@ -16,7 +16,7 @@ const TEMPLATE_AT = 3;
 
 /** The space-delimited option names, in order. */
 const WORDS =
-  " name priority group opts due_in dedup mode dedup_ms max_wait_ms lane_limit expire_ms cost lifo deadline_ms limit until overlap rule policy ";
+  " name priority group opts due_in dedup mode dedup_ms max_wait_ms lane_limit expire_ms cost lifo deadline_ms tags limit until overlap rule policy ";
 
 /** The valid `overlap` values. */
 const OVERLAPS = " allow skip queue ";
@@ -39,6 +39,7 @@ export function letterOf(word: Bytes): Bytes {
   if (word === "expire_ms") return "x";
   if (word === "lifo") return "f";
   if (word === "deadline_ms") return "e";
+  if (word === "tags") return "y";
   return word === "cost" ? "c" : "";
 }
 

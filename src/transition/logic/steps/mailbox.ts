@@ -11,7 +11,10 @@ import {
   logVersion,
   MESSAGE_BYTES_MAX,
   MESSAGES_MAX,
+  numberOfKey,
   ONLY_MESSAGES,
+  PASSIVE_SIGN,
+  REOPENED_KEY,
   readJournalFields,
   rememberMessageKey,
   writeJournal,
@@ -66,19 +69,24 @@ export function bufferMessage(
   receipt: Bytes,
   resumesAny: boolean,
   keepsIfDead: boolean,
+  isPassive: boolean,
 ): Bytes {
   const row = jobKey(base, id);
   const fields = readFields(s, row, ["state", "steps", "group"]);
   const state = fields[STATE];
   const isFirst = fields[STEPS] === false;
   const isFinished = state === "dead" || state === "completed";
-  const message = `${s.text(s.now())}\0${name}\0${data}`;
-  if (key !== "" && isRepeat(s, base, id, key, receipt))
-    return isFirst || isFinished || setRepeatAside(s, row, key, message) ? "duplicate" : MAILBOX_FULL;
+  const message = `${isPassive ? PASSIVE_SIGN : ""}${s.text(s.now())}\0${name}\0${data}`;
+  // Each job gets its own copy of a passive message, also the retried jobs that wait for this one's alias.
+  const isKnown =
+    key !== "" &&
+    (isPassive ? !isFirst && numberOfKey(s, row, key) > REOPENED_KEY : isRepeat(s, base, id, key, receipt));
+  if (isKnown) return isFirst || isFinished || setRepeatAside(s, row, key, message) ? "duplicate" : MAILBOX_FULL;
   if (state === false) return "gone";
   const isKept = keepsIfDead && state === "dead" && !isCancelled(s, row);
   if (isFinished && !isKept) return "finished";
   if (!storeMessage(s, base, id, fields, name, key, message, resumesAny)) return MAILBOX_FULL;
+  if (isPassive) writeJournal(s, row, ["passive", "1"]);
   return isKept ? "kept" : "sent";
 }
 

@@ -8,21 +8,23 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { DEADLINE_REASON } from "../../store/counters.ts";
-import { orEmpty, readField, readFields, wholeOr } from "../../store/job.ts";
+import { hasField, orEmpty, readField, readFields, wholeOr } from "../../store/job.ts";
 import { markJournal, readJournalFields } from "../../store/journal.ts";
-import { appendMailbox, type Mailbox, readMailbox } from "../../store/mailbox-move.ts";
+import { appendMailbox, countPassive, type Mailbox, readMailbox } from "../../store/mailbox-move.ts";
 import { EXPIRED_ERROR } from "../claim/ttl.ts";
+import { listTaken } from "./reopened-keys.ts";
 
 /** Positions in the journal's fields. */
 const SENT = 0;
 const BUFFERED = 1;
 const NEXT_FROM = 2;
+const HAS_PASSIVE = 3;
 
 /** The {@link mailboxMark} of a job that has only the message with which it was added. */
 export const FIRST_MARK = "1 1";
 
 function readCounters(s: Server, row: Bytes): (Bytes | false)[] {
-  return readJournalFields(s, row, ["sent", "buffered", "next_from"]);
+  return readJournalFields(s, row, ["sent", "buffered", "next_from", "passive"]);
 }
 
 /** Whether a job was cancelled, other than by its deadline. */
@@ -36,10 +38,13 @@ export function hasUnread(s: Server, row: Bytes): boolean {
   return wholeOr(s, readCounters(s, row)[BUFFERED], 0) > 0;
 }
 
-/** Returns a text that changes whenever the job takes or receives a message. */
+/** Returns a text that changes whenever the job takes a message, or receives one that is not passive. */
 export function mailboxMark(s: Server, row: Bytes): Bytes {
   const counters = readCounters(s, row);
-  return `${orEmpty(counters[SENT])} ${orEmpty(counters[BUFFERED])}`;
+  if (counters[HAS_PASSIVE] === false) return `${orEmpty(counters[SENT])} ${orEmpty(counters[BUFFERED])}`;
+  const passive = countPassive(s, row, 0);
+  const sent = Math.max(0, wholeOr(s, counters[SENT], 0) - passive);
+  return `${s.text(sent)} ${s.text(Math.max(0, wholeOr(s, counters[BUFFERED], 0) - passive))}`;
 }
 
 /** Records that the job's latest message came with a job to add. */
@@ -69,6 +74,7 @@ export function readLeftByDead(s: Server, row: Bytes): Mailbox | false {
 
 /** Gives messages to an existing job. If that was cancelled, it passes them on in turn. */
 export function passMessages(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox): void {
-  const first = appendMailbox(s, from, to, mailbox);
+  const taken: number[] = mailbox.passive > 0 && hasField(s, to, "steps") ? listTaken(s, to) : [];
+  const first = appendMailbox(s, from, to, mailbox, taken);
   if (isCancelled(s, to) && readCounters(s, to)[NEXT_FROM] === false) markJournal(s, to, "next_from", first);
 }

@@ -26,6 +26,15 @@ describe("one job", () => {
     expect(job?.options).toMatchObject({ attempts: 5 });
   });
 
+  it("gets each --tag, by which search finds it", async () => {
+    const { run, runJson } = setupStore();
+    const { out } = await run(["add", "mail", "drip", "--tag", "user:7", "--tag", "plan:free"]);
+    await run(["add", "mail", "other", "--tag", "user:71"]);
+    const { json } = await runJson(["search", "mail", "--tag", "user:7"]);
+    expect(json).toMatchObject({ jobs: [{ name: "drip", tags: ["user:7", "plan:free"] }] });
+    expect((await run(["job", "mail", /JOB\w+/.exec(out)![0]])).out).toMatch(/tag +user:7\n +tag +plan:free\n/);
+  });
+
   it("is printed as JSON", async () => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["add", "mail", "welcome", "--delay", "5m", "--id", "JOB0Nb1VTbfnu4"]);

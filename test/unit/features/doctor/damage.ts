@@ -376,6 +376,17 @@ export const DAMAGE: readonly Damage[] = [
     },
   },
   {
+    code: "row-tags",
+    what: "a tag that is not listed",
+    suffix: "gindex:tags",
+    seed: async (p) => {
+      const id = await p.row({ tags: "a\0b\0" });
+      await p.put("pending", 0, id);
+      await p.put("gindex:tags", 0, `a\0${id}`);
+      return [id];
+    },
+  },
+  {
     code: "row-expires",
     what: "a time to live that is not listed",
     suffix: "ttl",

@@ -75,6 +75,8 @@ export interface SweepReply {
   readonly hasLines: boolean | undefined;
   /** With `deaths`: the jobs that have died outside a handler, each reported once. */
   readonly deaths: SweepDeath[] | undefined;
+  /** With `tags`: whether the tag index has entries, which `TPRUNE` keeps bounded. */
+  readonly hasTags: boolean | undefined;
 }
 
 export function decodeSweepReply(reply: Reply | undefined): SweepReply {
@@ -94,5 +96,6 @@ export function decodeSweepReply(reply: Reply | undefined): SweepReply {
     hasDeadlines: items[11] === undefined ? undefined : items[11] === 1,
     hasLines: items[12] === undefined ? undefined : items[12] === 1,
     deaths: items[13] === undefined ? undefined : listOf(items[13]).map(decodeSweepDeath),
+    hasTags: items[14] === undefined ? undefined : items[14] === 1,
   };
 }

@@ -1,0 +1,95 @@
+/**
+ * Sends one message to every job that matches a filter.
+ *
+ * The message is passive. A filter also matches jobs that never wait for it, and a successor of such a job would repeat
+ * its work.
+ */
+
+import { assertKnownOptions, assertName } from "../../core/support/option-check.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { badOption } from "../admin/list-key.ts";
+import type { ListedState } from "../command/state-names.ts";
+import { isUnfinished, readEach } from "../flow/job-place.ts";
+import { type SentMessage, StepCommands } from "../steps/journal/step-commands.ts";
+import type { MessageSender } from "../steps/messages/send-message.ts";
+import type { BulkSource } from "./bulk-actions.ts";
+import { BulkScan } from "./bulk-scan.ts";
+import { CONDITIONS, checkFilter, type JobFilter } from "./job-filter.ts";
+import { checkValues } from "./missing-values.ts";
+
+/** Options of `sendToJobs`. */
+export interface SendToJobsOptions {
+  /** Identifies the message, so that repeating the call gives it to no job twice. */
+  readonly key: string;
+  /** With `"keep"`, dead matches that were not cancelled keep the message for their retry. Default: as for `send`. */
+  readonly ifDead?: "keep" | undefined;
+}
+
+/** How many of the matching jobs had each outcome. */
+export interface SendToJobsResult {
+  readonly sent: number;
+  /** Dead jobs that keep it for their retry. */
+  readonly kept: number;
+  /** Jobs that already had a message with this key. */
+  readonly duplicate: number;
+  /** Jobs that ended before it reached them. With `ifDead`, that includes cancelled ones. */
+  readonly ended: number;
+  /** Jobs that did not get it, because they have buffered 1000 messages or 16 MiB. */
+  readonly full: number;
+}
+
+interface SendSource extends BulkSource {
+  readonly messages: MessageSender;
+}
+
+const OPTIONS_TABLE = {
+  owner: "sendToJobs",
+  known: ["key", "ifDead"],
+  foreign: { add: "use send, which takes the jobId", keyTtl: "each job remembers the key for as long as it exists" },
+};
+
+/** Validates the message even if no job matches, sends it, and counts the outcomes. */
+export async function sendToJobs(
+  source: SendSource,
+  filter: JobFilter,
+  [name, value, options]: readonly [name: string, data: unknown, options: SendToJobsOptions],
+): Promise<SendToJobsResult> {
+  const { engine, queue: queueName, messages, logger } = source;
+  assertKnownOptions(options, OPTIONS_TABLE);
+  if (options?.key === undefined) throw badOption("key", undefined, "is required, so that sendToJobs can be repeated");
+  assertName(options.key, "message key", { mayBeEmpty: false });
+  assertName(name, "message name", { mayBeEmpty: false });
+  const ifDead = messages.ifDeadOf(options);
+  const states = statesOf(filter, ifDead);
+  checkValues("sendToJobs", filter, logger);
+  await messages.validate(name, value);
+  const data = value === undefined ? "" : await source.codec.encodeResult(value, source.payloadBytesMax);
+  const message: SentMessage = { name, data, key: options.key, ifDead, isPassive: true };
+  const counts = { sent: 0, kept: 0, duplicate: 0, ended: 0, full: 0 };
+  for await (const jobs of new BulkScan(source, filter).acrossStates(states)) {
+    await readEach(jobs, async ({ id }) => {
+      try {
+        const outcome = await new StepCommands(engine, { id, queueName }).send(message);
+        counts[outcome === "finished" || outcome === "gone" ? "ended" : outcome] += 1;
+      } catch (error) {
+        if (!isEchoMQError(error, "full")) throw error;
+        counts.full += 1;
+      }
+    });
+  }
+  if (counts.full > 0)
+    logger.warn(`sendToJobs: ${counts.full} job(s) did not get the message, because their mailboxes are full`, {
+      name,
+    });
+  return counts;
+}
+
+function statesOf(filter: JobFilter, ifDead: "keep" | undefined): ListedState[] {
+  const states = checkFilter(filter);
+  if (!["state", ...CONDITIONS].some((name) => name in filter))
+    throw badOption("filter", filter, "needs a condition; to reach every job, pass { since: new Date(0) }");
+  const canReceive = (state: ListedState) => isUnfinished(state) || (state === "dead" && ifDead === "keep");
+  const other = filter.state === undefined ? undefined : states.find((state) => !canReceive(state));
+  if (other === undefined) return states.filter(canReceive);
+  throw badOption("state", other, 'is not valid for sendToJobs: use an unfinished state, or dead with ifDead: "keep"');
+}
