@@ -133,9 +133,11 @@ describe("the HTTP API", { timeout: 480_000 }, () => {
       "-H",
       AUTHORIZATION,
     ];
-    // Schemathesis reads a response to its end, and the events of a waiting job have none.
+    // Schemathesis reads a response to its end, and the events of a waiting job have none. An ask would wait
+    // for a worker, which this server lacks.
     const scope = [
       "--exclude-operation-id=watchJob",
+      "--exclude-operation-id=askJob",
       "--checks=all",
       "--max-examples=15",
       "--generation-deterministic",
