@@ -43,7 +43,7 @@ export function askCommand(context: CommandContext): Command {
     .option("--key <text>", "identifies the message, so that asking again returns the same reply")
     .option(
       "--key-ttl <duration>",
-      "keep the reply this long (default: the timeout plus 1m)",
+      "keep the reply this long (default: the timeout plus 1h)",
       durationOption("--key-ttl"),
     )
     .option("--timeout <duration>", "how long to wait, such as 30s or 5m (default: 1m)", durationOption("--timeout"))

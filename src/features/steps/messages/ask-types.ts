@@ -8,7 +8,7 @@ import type { SendOptions, TypedJobToAdd } from "./send-message.ts";
 export interface AskOptions<Job = never> extends Pick<SendOptions<Job>, "add"> {
   /** Identifies the message. Asking the same job again with this key sends nothing, and gets the same reply. */
   readonly key?: string | undefined;
-  /** How long the key and its reply are kept after the first ask. Default: `timeout` plus a minute. */
+  /** How long the key and its reply are kept after the first ask. Default: `timeout` plus an hour. */
   readonly keyTtl?: Duration | undefined;
   /** How long to wait for the reply: up to 24 days, default one minute. A timeout does not withdraw the message. */
   readonly timeout?: Duration | undefined;

@@ -22,8 +22,14 @@ import type { AskOptions } from "./ask-types.ts";
 import type { JobToAdd } from "./send-and-add.ts";
 import type { MessageSender, MessageTarget } from "./send-message.ts";
 
-/** By default, a caller has this long after a timeout to ask again. */
-const REPEAT_MS_DEFAULT = 60_000;
+/**
+ * By default, a caller with a key has this long after a timeout to ask again. It covers an outage of the workers, and
+ * all the default attempts of a step that asks.
+ */
+const REPEAT_MS_DEFAULT = 3_600_000;
+
+/** Nobody can repeat an ask without a key, so its receipt only has to outlast a slow send. */
+const KEYLESS_SPARE_MS = 60_000;
 
 /** How much longer than its timeout an ask may take to read its receipt once more. */
 const LAST_READ_MS_MAX = 500;
@@ -96,7 +102,8 @@ export class Asks {
   #receiptMs({ key, add, keyTtl }: AskOptions<JobToAdd>, timeoutMs: number): number {
     if (key === undefined && keyTtl !== undefined) throw invalidOption("keyTtl", "used together with a key", keyTtl);
     const ttl = keyTtl ?? (key === undefined || add === undefined ? undefined : this.#source.keyTtlDefault);
-    const ms = ttl === undefined ? timeoutMs + REPEAT_MS_DEFAULT : durationMs(ttl, "keyTtl");
+    const spareMs = key === undefined ? KEYLESS_SPARE_MS : REPEAT_MS_DEFAULT;
+    const ms = ttl === undefined ? timeoutMs + spareMs : durationMs(ttl, "keyTtl");
     if (ms === 0) throw invalidOption("keyTtl", "at least 1 ms", keyTtl);
     return Math.max(ms, GRACE_MS);
   }

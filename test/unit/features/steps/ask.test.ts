@@ -90,6 +90,17 @@ describe("replies", () => {
     expect(await answer(queue.ask("ada", "go", "slow", { ...options, timeout: "2m" }), "90s")).toBe("slow!");
   });
 
+  it("can be fetched after an outage as long as a step's default attempts", async () => {
+    const { queue, world, started, answer } = setup(counter);
+    const { id } = await started();
+    await queue.pause();
+    const ask = () => queue.ask(id, "add", 1, { key: "k", timeout: "1s" });
+    expect(await answer(ask())).toMatchObject({ code: "result_timeout" });
+    await world.clock.advance("55m");
+    await queue.resume();
+    expect(await answer(ask())).toBe(1);
+  });
+
   it("count only once, may have no value, and are not kept in the journal", async () => {
     const { queue } = setup(async (_, { step }) => {
       const message = await step.wait("go");
