@@ -13,7 +13,7 @@ export const WARNING_CODES = [
  * - `unversioned_workflow`: a step starts, and the handler has not called `step.version`.
  * - `unawaited_step`: a handler returns, and nothing has awaited one of its steps or `step.version`.
  * - `step_inside_permit`: a step starts inside a `Limiter`'s concurrency permit, which is not held across steps.
- * - `undeclared_message`: a step waits for a message that the queue's definition does not declare.
+ * - `undeclared_message`: a step waits for a message that the queue's definition does not declare, or for a pattern.
  */
 export type WarningCode = (typeof WARNING_CODES)[number];
 

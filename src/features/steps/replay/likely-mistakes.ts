@@ -56,6 +56,11 @@ export class LikelyMistakes {
       const problem = this.messages?.problemOf(name);
       if (problem !== undefined)
         this.#report("undeclared_message", `waits for a message that send refuses. ${problem}`);
+      else if (this.messages !== undefined && name.endsWith("*"))
+        this.#report(
+          "undeclared_message",
+          `waits for ${quote(name)}, but a wait takes only exact names. List them, or put what varies in the data.`,
+        );
     }
   }
 

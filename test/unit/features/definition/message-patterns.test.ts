@@ -28,6 +28,14 @@ it("each wait takes only the message of its own item", async () => {
   expect(world.logger.messages("warn")).toEqual([]);
 });
 
+it("a wait for the pattern itself, which no approval ends, causes a warning", async () => {
+  const world = openWorld();
+  world.worker(purchases, purchases.handlers({ order: (_job, { step }) => step.wait("any", { for: "approve-*" }) }));
+  await world.queue(purchases).add("order");
+  await world.drain();
+  expect(world.logger.messages("warn")).toEqual([expect.stringContaining("a wait takes only exact names")]);
+});
+
 it("its schema applies, also in step.send, and other names are refused", async () => {
   const world = openWorld();
   const queue = world.queue(purchases);
