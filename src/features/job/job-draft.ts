@@ -10,7 +10,7 @@ import { ADMIT_LETTER_RESULT_WAIT } from "../../transition/spec-names.generated.
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { StandardSchema } from "../payload/schema.ts";
-import { whenStorable } from "../payload/stored-defaults.ts";
+import { type CopiedBy, whenStorable } from "../payload/stored-defaults.ts";
 import type { WaitingAdd } from "./add-batcher.ts";
 import { AddedJob, type JobActions } from "./job.ts";
 import {
@@ -55,8 +55,8 @@ interface DrafterContext extends PlannerContext {
 export interface DraftUse {
   /** Whether the caller puts the job in a lane that EchoMQ manages. */
   readonly hasOwnLane?: boolean;
-  /** Whether a scheduler makes many jobs from it. */
-  readonly isTemplate?: boolean;
+  /** What makes further jobs from it. */
+  readonly copiedBy?: CopiedBy;
 }
 
 /** Checks and encodes the jobs of one queue. Writes nothing. */
@@ -124,7 +124,7 @@ export class Drafter {
     if (schema === undefined && laneOf === undefined && tagsOf === undefined) return draft;
     // If the validation fails first, nothing else handles a failure of the codec.
     if (typeof draft.payload !== "string") draft.payload.catch(ignore);
-    return whenStorable(schema, { data: draft.data, isTemplate: use?.isTemplate === true }, ({ data, output }) => {
+    return whenStorable(schema, { data: draft.data, copiedBy: use?.copiedBy }, ({ data, output }) => {
       let { plan } = draft;
       if (laneOf !== undefined) plan = withImpliedLane(plan, laneOf, output);
       if (tagsOf !== undefined) plan = withImpliedTags(plan, tagsOf, output);

@@ -37,6 +37,16 @@ const THREW: SchemaResult<unknown> = { issues: [{ message: "" }] };
 /** Yields data, and receives the schema's result for it. The same code then serves synchronous and other schemas. */
 type Validations<Result> = Generator<unknown, Result, SchemaResult<unknown>>;
 
+/**
+ * What makes further jobs from stored data, which must not share a generated ID. A scheduler's data gets no defaults.
+ * The job that `send` adds also runs itself, so it keeps the others, such as a time.
+ */
+export type CopiedBy = "scheduler" | "successor";
+
+/** Why generated text is refused. */
+const UNSTORABLE = "which cannot be stored with the job, so each retry or replay would get another value";
+const SHARED = "which the successors of a job that send or ask adds would all share";
+
 /** Valid data, as it is to be stored, and the schema's output for it. */
 export interface ValidData {
   /** The very object that was validated, unless it has gained defaults. */
@@ -67,19 +77,19 @@ export function storingLike<Schema extends object>(original: object, adapted: Sc
 /**
  * Validates data that is about to be stored, and passes the result to `use`, synchronously if the schema is.
  *
- * @param isTemplate whether many jobs are made from the data. It gets no defaults, or they would all share one ID.
- * @throws EchoMQError `invalid_payload`, also if the schema generates text that cannot be stored.
+ * @throws EchoMQError `invalid_payload`, also if the schema generates text that cannot be stored, or that
+ *   several jobs would share.
  */
 export function whenStorable<Result>(
   schema: StandardSchema | undefined,
-  { data, isTemplate = false }: { readonly data: unknown; readonly isTemplate?: boolean },
+  { data, copiedBy }: { readonly data: unknown; readonly copiedBy?: CopiedBy | undefined },
   use: (valid: ValidData) => Result,
 ): Result | Promise<Result> {
   return whenValid(schema, data, (output) => {
     const source = schema && sourceOf(schema);
     const added = source === undefined ? [] : addedMembers(data, output);
     if (source === undefined || added.length === 0) return use({ data, output });
-    return runValidations(source, completed({ data, output }, added, isTemplate), use);
+    return runValidations(source, completed({ data, output }, added, copiedBy), use);
   }) as Result | Promise<Result>;
 }
 
@@ -107,12 +117,14 @@ function runValidations<Result>(
   return resume(THREW);
 }
 
-function* completed(valid: ValidData, added: readonly AddedMember[], isTemplate: boolean): Validations<ValidData> {
-  const stored = new Set(isTemplate ? [] : yield* storableAmong(valid, added));
+function* completed(valid: ValidData, added: readonly AddedMember[], copiedBy?: CopiedBy): Validations<ValidData> {
+  if (copiedBy === "successor") yield* refuseGenerated(valid.data, added, SHARED);
+  const stored = new Set(copiedBy === "scheduler" ? [] : yield* storableAmong(valid, added));
   const data = stored.size === 0 ? valid.data : withValues(valid.data, [...stored]);
   yield* refuseGenerated(
     data,
     added.filter((member) => !stored.has(member)),
+    UNSTORABLE,
   );
   return { data, output: valid.output };
 }
@@ -160,7 +172,7 @@ function isStorableLeaf(leaf: unknown): boolean {
  * Throws if the text in a member differs in three validations in a row. Times are left to the worker's warning: they
  * differ only now and then, and an add must not fail by chance.
  */
-function* refuseGenerated(data: unknown, members: readonly AddedMember[]): Validations<void> {
+function* refuseGenerated(data: unknown, members: readonly AddedMember[], why: string): Validations<void> {
   let changing = members.filter(({ value }) => textIn(value) !== "");
   for (let again = 0; again < 2 && changing.length > 0; again++) {
     const result = yield data;
@@ -172,9 +184,7 @@ function* refuseGenerated(data: unknown, members: readonly AddedMember[]): Valid
   }
   const path = changing[0]?.path.join(".");
   if (path === undefined) return;
-  const message =
-    `The schema generates ${quote(path)}, which cannot be stored with the job, so each retry or replay would get ` +
-    "another value. Use job.id instead, or generate the value in a step.";
+  const message = `The schema generates ${quote(path)}, ${why}. Use job.id instead, or generate the value in a step.`;
   throw new EchoMQError("invalid_payload", message, { details: { path } });
 }
 

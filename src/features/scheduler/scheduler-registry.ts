@@ -183,7 +183,7 @@ export class JobSchedulers implements SchedulerActions {
     warnOfSeconds(repeat, this.#options.logger);
     assertKnownOptions(template, TEMPLATE_TABLE);
     const { name = id, data = {}, opts } = template;
-    const use = { hasOwnLane: plan.overlap === "queue", isTemplate: true };
+    const use = { hasOwnLane: plan.overlap === "queue", copiedBy: "scheduler" } as const;
     const { draft, payload } = await this.#options.adder.template(name, data, jobOptions(opts), use);
     if (draft.plan.shape.includes(ADMIT_LETTER_DUE_AT)) {
       const message = "The delay of a scheduler's jobs must be a duration. To start at a Date, use startDate.";

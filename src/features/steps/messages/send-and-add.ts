@@ -59,7 +59,12 @@ export async function prepareAdd({ adder, jobId }: AddTarget, add: JobToAdd): Pr
     const message = `With the option add, send needs a jobId of your own, not ${quote(jobId)}`;
     throw new EchoMQError("invalid_job_id", message, { details: { value: jobId } });
   }
-  const { draft, payload } = await adder.template(add.name, add.data, { ...add.opts, jobId });
+  const { draft, payload } = await adder.template(
+    add.name,
+    add.data,
+    { ...add.opts, jobId },
+    { copiedBy: "successor" },
+  );
   return rowOf(withStoredOptions(draft, { mailbox: 1 }), await adder.generateId(0), payload);
 }
 

@@ -47,7 +47,7 @@ describe("a generated default", () => {
     expect(world.logger.messages("warn")).toEqual([]);
   });
 
-  it("is stored by flows, steps, send with add, and a sandbox", async () => {
+  it("is stored by flows, steps and a sandbox", async () => {
     const world = openWorld();
     const flows = new FlowProducer({ connection: world.connection });
     onTestFinished(() => flows.close());
@@ -61,12 +61,8 @@ describe("a generated default", () => {
     world.worker(billing, handlers);
     await world.queue(billing).add("trial");
     await world.clock.advance("1s");
-    const carts = defineQueue("orders", {
-      workflows: { cart: { data: z.object({ key }), messages: { go: z.null() } } },
-    });
-    await world.queue(carts).send("cart-7", "go", null, { add: { name: "cart" } });
     const stored = (await world.queue(orders).getJobs("pending")).map((job) => job.data.key);
-    expect(stored).toEqual([KEY, KEY, KEY, KEY]);
+    expect(stored).toEqual([KEY, KEY, KEY]);
     expect(await portableJob(orders.job("order", { n: 4 }))).toMatchObject({ data: { n: 4, key: KEY } });
   });
 
@@ -193,6 +189,18 @@ describe("generated text that cannot be stored", () => {
     await upsert({ key: "mine" });
     await queue.runJobScheduler("go");
     expect((await queue.getJobs("pending")).map((job) => job.data)).toEqual([{ key: "mine" }]);
+  });
+
+  it("is refused in a job that a message adds, whose successors would share it", async () => {
+    let now = 0;
+    const data = z.object({ key, locale: z.string().default("en"), at: z.number().default(() => now++) });
+    const carts = defineQueue("carts", { workflows: { cart: { data, messages: { go: z.null() } } } });
+    const queue = openWorld().queue(carts);
+    const send = (given: { key?: string }) => queue.send("ada", "go", null, { add: { name: "cart", data: given } });
+    await expect(send({})).rejects.toMatchObject({ ...refusal, message: expect.stringContaining("successors") });
+    expect(await queue.count()).toBe(0);
+    await send({ key: "mine" });
+    expect((await queue.getJob("ada"))?.data).toEqual({ key: "mine", locale: "en", at: expect.any(Number) });
   });
 
   it("does not include a time, which would be refused only now and then", async () => {
