@@ -13,6 +13,7 @@ type WorkerTopic =
   | "dropped-result"
   | "generated-data"
   | "long-running"
+  | "missing-tags"
   | "options"
   | "output"
   | "skipped-call"

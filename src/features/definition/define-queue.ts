@@ -205,7 +205,6 @@ function workerOptions({
   jobOptions = {},
   defaultJobOptions = {},
   jobNames: _,
-  tagsOf: _tagsOf,
   ...shared
 }: StoreOptions): WorkerOptions {
   const forRun = (options: SharedJobOptions) =>

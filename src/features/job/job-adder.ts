@@ -14,6 +14,7 @@ import { assertKnownOptions } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision, isOtherJob } from "../id/id-collision.ts";
@@ -40,6 +41,7 @@ import {
 import type { JobOptions } from "./job-options.ts";
 import type { JobRules } from "./job-rules.ts";
 import { validUpdate } from "./job-schema.ts";
+import { type TagCheck, warnOfMissingTags } from "./missing-tags.ts";
 import { ResultMarks } from "./result-marks.ts";
 import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
 import { withReceipt } from "./with-receipt.ts";
@@ -302,8 +304,11 @@ export class JobAdder {
 
   /** Validates new data for a stored job, and returns the data to store. Throws `invalid_payload`. */
   validUpdate(id: string, data: unknown): Promise<unknown> {
-    const { engine, queue } = this.#options;
-    return validUpdate({ engine, queue, schemas: this.#schemas }, id, data);
+    const { engine, queue, logger, options } = this.#options;
+    const { tagsOf } = options;
+    const warn: TagCheck["warn"] = (message, fields) => logger.warn(`queue ${quote(queue)}: ${message}`, fields);
+    const onValid = tagsOf && ((output: unknown) => warnOfMissingTags({ engine, queue, tagsOf, warn }, id, output));
+    return validUpdate({ engine, queue, schemas: this.#schemas, onValid }, id, data);
   }
 
   /** Generates an ID for a job that a scheduler or `send` stores. `collisions` counts its IDs that were taken. */

@@ -14,6 +14,8 @@ export interface SchemaSource {
   readonly engine: Engine;
   readonly queue: string;
   readonly schemas: CheckedSchemas | undefined;
+  /** Receives the schema's output for a job that exists. */
+  readonly onValid?: ((output: unknown) => Promise<void>) | undefined;
 }
 
 /**
@@ -23,12 +25,14 @@ export interface SchemaSource {
  * @throws EchoMQError `invalid_payload`.
  */
 export async function validUpdate(source: SchemaSource, id: string, data: unknown): Promise<unknown> {
-  const { engine, queue, schemas } = source;
-  if (schemas === undefined) return data;
+  const { engine, queue, schemas, onValid } = source;
+  if (schemas === undefined && onValid === undefined) return data;
   const [state, name] = listOf(await engine.command(["HMGET", new QueueKeys(queue).row(id), "state", "name"]));
   if (state === null) return data;
-  const schema = schemas[typeof name === "string" && name !== "" ? textOf(name) : NAME_DEFAULT];
-  return await whenStorable(schema, { data }, (valid) => valid.data);
+  const schema = schemas?.[typeof name === "string" && name !== "" ? textOf(name) : NAME_DEFAULT];
+  const valid = await whenStorable(schema, { data }, (result) => result);
+  await onValid?.(valid.output);
+  return valid.data;
 }
 
 /**

@@ -16,6 +16,7 @@ import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { decodeLanejobsReply } from "../command/reply/lane/lanejobs.generated.ts";
 import type { ListedState } from "../command/state-names.ts";
+import { isUnfinished } from "../flow/job-place.ts";
 import { CONDITIONS, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import type { JobSummary } from "./job-summary.ts";
@@ -58,7 +59,7 @@ export class BulkScan {
     if (tag !== undefined && id === undefined)
       return this.#among(tagPages(this.#source.engine, this.#keys.base, tag), states);
     const isIndexed = lane !== undefined && states.join() === "pending";
-    return isIndexed ? this.inState("pending") : this.#among(this.#unfinishedIds(), states);
+    return isIndexed ? this.inState("pending") : this.#among(this.#candidateIds(states), states);
   }
 
   /**
@@ -86,9 +87,9 @@ export class BulkScan {
     }
   }
 
-  async *#unfinishedIds(): AsyncGenerator<string[]> {
+  async *#candidateIds(states: readonly ListedState[]): AsyncGenerator<string[]> {
     const only = await this.#onlyId();
-    const known = only === undefined ? await this.#laneSnapshot() : [only];
+    const known = only === undefined ? await this.#laneSnapshot(states) : [only];
     if (known !== undefined) {
       yield known;
       return;
@@ -97,9 +98,10 @@ export class BulkScan {
     for await (const keys of keyPages(this.#source.engine, prefix)) yield keys.map((key) => key.slice(prefix.length));
   }
 
-  async #laneSnapshot(): Promise<string[] | undefined> {
+  /** The snapshot has only unfinished jobs. */
+  async #laneSnapshot(states: readonly ListedState[]): Promise<string[] | undefined> {
     const { lane } = this.#filter;
-    if (lane === undefined) return undefined;
+    if (lane === undefined || !states.every(isUnfinished)) return undefined;
     const { active, base } = this.#keys;
     const reply = await this.#source.engine.act("LANEJOBS", [active, base], [bytesOf(lane), String(SNAPSHOT_JOBS_MAX)]);
     const ids = decodeLanejobsReply(reply);

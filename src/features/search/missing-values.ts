@@ -14,6 +14,9 @@ const SELECTORS = [...TEXT_CONDITIONS, "jobId", "data", "group", "tags", "filter
 /** Every name that can narrow a call. */
 const NARROWING = [...new Set([...SELECTORS, ...CONDITIONS, "olderThan", "grace", "age"])];
 
+/** Some calls only warn of the other names, because released programs may pass them without a value. */
+const TAGS = ["tag", "tags"];
+
 /** The names for which a missing value is an error. Any other gets a warning. */
 const REJECTED = {
   cancelJobs: ["state", ...NARROWING],
@@ -22,9 +25,9 @@ const REJECTED = {
   clean: SELECTORS,
   drain: SELECTORS,
   obliterate: SELECTORS,
-  retryJobs: [],
-  retryDead: [],
-  promoteJobs: [],
+  retryJobs: TAGS,
+  retryDead: TAGS,
+  promoteJobs: TAGS,
 } as const;
 
 /** A method that changes many jobs. */

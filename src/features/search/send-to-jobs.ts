@@ -34,7 +34,7 @@ export interface SendToJobsResult {
   readonly duplicate: number;
   /** Jobs that ended before it reached them. With `ifDead`, that includes cancelled ones. */
   readonly ended: number;
-  /** Jobs that did not get it, because they have buffered 1000 messages or 16 MiB. */
+  /** Jobs that did not get it, because they have buffered 500 messages or 8 MiB. The rest is kept for `send`. */
   readonly full: number;
 }
 
@@ -78,9 +78,12 @@ export async function sendToJobs(
     });
   }
   if (counts.full > 0)
-    logger.warn(`sendToJobs: ${counts.full} job(s) did not get the message, because their mailboxes are full`, {
-      name,
-    });
+    logger.warn(
+      `sendToJobs: ${counts.full} job(s) did not get the message, because their mailboxes are half full of unread ones`,
+      {
+        name,
+      },
+    );
   return counts;
 }
 

@@ -45,7 +45,7 @@ import {
 } from "../command/retention-policy.ts";
 import { FlowQueues, type QueuesOption } from "../flow/flow-queues.ts";
 import { overridesOf, type SharedJobOptions } from "../job/job-options.ts";
-import { checkedLaneOf, jobOptionEntries, type LaneOf } from "../job/job-rules.ts";
+import { checkedLaneOf, checkedTagsOf, jobOptionEntries, type LaneOf, type TagsOf } from "../job/job-rules.ts";
 import type { JobOverrides } from "../job/stored-options.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
 import { KEEP_OUTPUT_MS_DEFAULT, KEEP_OUTPUT_MS_MAX, KEEP_OUTPUT_MS_MIN } from "../output/output-entry.ts";
@@ -110,6 +110,8 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly jobOptions?: Readonly<Record<string, RunOptions>>;
   /** Returns the lane in which a job with this data belongs. The worker warns of a job that is not there. */
   readonly laneOf?: LaneOf;
+  /** Returns the tags that a job with this data needs. The worker warns if a sampled job lacks one. */
+  readonly tagsOf?: TagsOf;
   /** How long a timed-out or cancelled handler keeps its slot, 0 ms to 1 hour. Default 5 s. */
   readonly stopGrace?: Duration;
   /**
@@ -206,6 +208,7 @@ export interface WorkerSettings {
   /** By name; `undefined` for none. */
   readonly jobOptions: ReadonlyMap<string, JobOverrides> | undefined;
   readonly laneOf: LaneOf | undefined;
+  readonly tagsOf: TagsOf | undefined;
   readonly stopGraceMs: number;
   /** 0 disables the warning. */
   readonly warnAfterMs: number;
@@ -247,6 +250,7 @@ const WORKER_TABLE = {
     "timeouts",
     "jobOptions",
     "laneOf",
+    "tagsOf",
     "stopGrace",
     "warnAfter",
     "prefetch",
@@ -345,6 +349,7 @@ export function workerSettings(
     ...timeLimits(options),
     jobOptions: checkedJobOptions(options, engine),
     laneOf: checkedLaneOf(options.laneOf),
+    tagsOf: checkedTagsOf(options.tagsOf),
     backoff: checkedWorkerBackoff(options.backoff),
     schemas: checkedSchemas(options.schemas),
     queues: new FlowQueues(options.queues, codec, logger),

@@ -310,6 +310,7 @@ export class WorkerParts {
     const workflows = this.#createWorkflowRunner({ ...family, ...shared, schemas, ender, limits });
     return new HandlerRunner({
       ...shared,
+      engine: this.#engine,
       workerId: this.#options.workerId,
       handlers,
       actions,

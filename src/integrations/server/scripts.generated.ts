@@ -126,8 +126,8 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["c406a2895da74db47706d7cee89a8b87201e392f", "SRESUME"],
   ["8a097963532284f5270cd68f83ea138f44eda394", "SREWIND"],
   ["9425136ced372d73ba42314d409319a2201c4569", "SSAVE"],
-  ["8c09c597a8bda85adaac28566ef5179c1e1fa4e9", "SSEND"],
-  ["1664d14419a836a250581af128c0ce1224c8e6c0", "SSTART"],
+  ["2a52589e39ac929065ab821574d4b18ed7cee30f", "SSEND"],
+  ["0cc9ed91df1c651189b43f88dea5e76f6c865664", "SSTART"],
   ["2e0de6cb78137a2eb98b314450865caa1e5dad0c", "SAPPEND"],
   ["28d934cf570f0c2e2bae3f6eff01f7caf26a30a2", "SLEAVE"],
 ]);

@@ -9,6 +9,8 @@ import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import { isThenable } from "../../../core/support/thenable.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { type EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { TagsOf } from "../../job/job-rules.ts";
+import { type TagCheck, warnOfMissingTags } from "../../job/missing-tags.ts";
 import type { BatchEnd } from "../../job/stored-options.ts";
 import type { Telemetry } from "../../job/telemetry.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
@@ -29,11 +31,15 @@ import { warnOfWrongLane } from "./wrong-lane.ts";
 /** Delay for a callback job whose batch outcome could not be read. */
 const BATCH_REREAD_MS = 1000;
 
+/** A claim does not return a job's tags, so checking them costs a command. It is spent at most this often. */
+const TAG_CHECK_INTERVAL_MS = 10_000;
+
 /** Runs the handlers of one worker. */
 export class HandlerRunner {
   readonly #parsed: OptionCache;
   readonly #generated: GeneratedData;
   readonly #options: HandlerRunnerOptions;
+  #tagsCheckedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: HandlerRunnerOptions) {
     this.#options = options;
@@ -161,6 +167,14 @@ export class HandlerRunner {
     if (attempt.phase === "running") this.#run(attempt, this.#createJob(attempt, data));
   }
 
+  #sampleTags({ id, data }: WorkerJob, tagsOf: TagsOf): void {
+    const { engine, queue, ports, log } = this.#options;
+    if (Math.abs(ports.clock.now() - this.#tagsCheckedAt) < TAG_CHECK_INTERVAL_MS) return;
+    this.#tagsCheckedAt = ports.clock.now();
+    const warn: TagCheck["warn"] = (message, fields) => log.warn("missing-tags", message, fields);
+    void warnOfMissingTags({ engine, queue, tagsOf, warn }, id, data);
+  }
+
   #run(attempt: Attempt, job: WorkerJob): void {
     const { handlers, ports, limits, ender, settings } = this.#options;
     const { run } = attempt;
@@ -175,6 +189,7 @@ export class HandlerRunner {
       return;
     }
     if (settings.laneOf !== undefined) warnOfWrongLane(attempt.claimed, job.data, settings.laneOf, this.#options.log);
+    if (settings.tagsOf !== undefined) this.#sampleTags(job, settings.tagsOf);
     const context = new JobContext(job, attempt, this.#options.contextParts);
     run.setContext(context, limits.timeoutOf(attempt));
     const handler = handlers.host === undefined ? handlers : hostedHandler(handlers.host, attempt, this.#options);

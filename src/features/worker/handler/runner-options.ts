@@ -2,6 +2,7 @@
  * What the handler runner needs from its worker, and what it reports to it.
  */
 
+import type { Engine } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Attempt } from "../attempt.ts";
@@ -23,6 +24,7 @@ export interface UnknownJob {
 
 /** Dependencies of the handler runner. */
 export interface HandlerRunnerOptions {
+  readonly engine: Engine;
   readonly queue: string;
   readonly workerId: string;
   readonly handlers: HandlerTable;

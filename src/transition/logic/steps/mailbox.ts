@@ -110,6 +110,9 @@ function storeMessage(
   const buffered = wholeOr(s, journal[BUFFERED], 0) + 1;
   const bytes = wholeOr(s, journal[BUFFERED_BYTES], 0) + message.length;
   if (buffered > MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return false;
+  // Passive messages also reach jobs that never read them, and must not crowd out those that such a job needs.
+  const isHalfFull = buffered * 2 > MESSAGES_MAX || (bytes - message.length) * 2 >= MESSAGE_BYTES_MAX;
+  if (isHalfFull && s.char(message, 0) === PASSIVE_SIGN) return false;
   const open = isOpen(s, base);
   const awaits = journal[AWAITS];
   // A job that died while it was suspended still lists the names that it waited for.

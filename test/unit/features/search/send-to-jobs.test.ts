@@ -45,7 +45,29 @@ it("counts and logs a full mailbox, and goes on", async () => {
   );
   await Promise.all(Array.from({ length: 1000 }, () => queue.send(full!.id, "other")));
   expect(await pay(queue)).toEqual({ ...NONE, sent: 1, full: 1 });
-  expect(warn.mock.calls.join()).toContain("mailboxes are full");
+  expect(warn.mock.calls.join()).toContain("mailboxes are half full");
+});
+
+it.each([
+  ["messages", 500, 1],
+  ["bytes", 9, "x".repeat(1_000_000)],
+])("leaves half of a mailbox's %s to send", async (_, fitting, data) => {
+  const { queue } = stepWorld(() => {});
+  const { id } = await queue.add("flow", {}, { tags, delay: "1h" });
+  const broadcast = (at: number) => queue.sendToJobs({ tag: "user:7" }, "news", data, { key: `news-${at}` });
+  for (let at = 0; at < fitting; at++) expect((await broadcast(at)).sent).toBe(1);
+  expect(await broadcast(fitting)).toEqual({ ...NONE, full: 1 });
+  expect(await broadcast(0)).toEqual({ ...NONE, duplicate: 1 });
+  expect(await queue.send(id, "item", data)).toBe("sent");
+});
+
+it.each([{ lane: "acme" }, { lane: "acme", state: "dead" }] as const)("reaches a dead job by %j", async (filter) => {
+  const { queue, started } = stepWorld(() => {
+    throw new UnrecoverableError("no");
+  });
+  await started({ lane: "acme" });
+  await started({ lane: "other" });
+  expect(await queue.sendToJobs(filter, "paid", 1, { key: "k", ifDead: "keep" })).toEqual({ ...NONE, kept: 1 });
 });
 
 it("a dead job keeps the message for its retry only with ifDead", async () => {

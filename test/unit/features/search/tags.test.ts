@@ -143,6 +143,33 @@ describe("a definition", () => {
     expect(query.mock.calls.flat(2)).toContain(JSON.stringify(["ny", "drip", "user:7\0"]));
   });
 
+  function warnings() {
+    const warn = vi.fn<(message: string) => void>();
+    return { lines: () => warn.mock.calls.map(([line]) => line), logger: { debug() {}, info() {}, warn, error() {} } };
+  }
+
+  it("warns when new data implies a tag that the job lacks", async () => {
+    const { lines, logger } = warnings();
+    const queue = setup().world.queue(mail, { logger });
+    const { id } = await queue.add("drip", { user: 71 }, { tags: ["plan:free"] });
+    await queue.updateData(id, { user: "071" });
+    expect(lines()).toEqual([]);
+    await queue.updateData(id, { user: 7 });
+    expect(lines()).toEqual([expect.stringContaining(`job ${id} lacks the tag "user:7"`)]);
+  });
+
+  it("lets a worker warn of a job from before it had tags, for one read in ten seconds", async () => {
+    const { lines, logger } = warnings();
+    const { world, queue: earlier } = setup();
+    const commands = vi.spyOn(world.connection, "command");
+    await world.queue(mail).addBulk([1, 2, 3].map((user) => ({ name: "drip", data: { user } })));
+    const { id } = await earlier.add("drip", { user: 7 }, { delay: "11s" });
+    world.worker(mail, mail.handlers({ drip: () => {} }), { logger });
+    await world.clock.advance("12s");
+    expect(lines()).toEqual([expect.stringContaining(`job ${id} lacks the tag "user:7"`)]);
+    expect(commands.mock.calls.filter(([words]) => words.at(-1) === "tags")).toHaveLength(2);
+  });
+
   it("is not needed, and a function that fails stores nothing", async () => {
     const queue = setup().world.queue("q", { tagsOf: (given: { tags: string[] }) => given.tags });
     await queue.add("a", { tags });
@@ -184,6 +211,13 @@ describe("a call by tag", () => {
       code: "invalid_option",
     });
     expect(await queue.cancelJobs({ tag: "user:7" }, { dryRun: true })).toBe(1001);
+  });
+
+  it.each(["promoteJobs", "retryJobs"] as const)("%s refuses a missing tag", async (action) => {
+    const { queue } = setup();
+    const { id } = await queue.add("drip", 1, { ...LATER, tags });
+    await expect(queue[action]({ tag: undefined })).rejects.toMatchObject({ code: "invalid_option" });
+    expect(await queue.getState(id)).toBe("scheduled");
   });
 
   it("finds the jobs of all queues in the dashboard", async () => {

@@ -1,0 +1,42 @@
+/**
+ * Finds a job that lacks a tag which its data implies. A call by that tag, such as a cancellation, silently misses it.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { quote } from "../../protocol/quote.ts";
+import { listOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { impliedTags, type TagsOf } from "./job-rules.ts";
+import { decodeTags } from "./job-tags.ts";
+
+/** A queue, its tag function, and where its warnings go. */
+export interface TagCheck {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly tagsOf: TagsOf;
+  readonly warn: (message: string, fields: Record<string, unknown>) => void;
+}
+
+/** Warns if a stored job lacks a tag that this validated data implies. It never rejects. */
+export async function warnOfMissingTags({ engine, queue, tagsOf, warn }: TagCheck, id: string, data: unknown) {
+  let implied: string[];
+  try {
+    implied = impliedTags(tagsOf, data);
+  } catch (error) {
+    warn(`the tags of job ${id} could not be checked: ${causeText(error)}`, { id, error });
+    return;
+  }
+  if (implied.length === 0) return;
+  // The job's own commands report an outage.
+  const reply = await engine.command(["HMGET", new QueueKeys(queue).row(id), "state", "tags"]).catch(() => []);
+  const [state, field] = listOf(reply);
+  const stored = typeof field === "string" ? decodeTags(field) : [];
+  const tag = implied.find((each) => !stored.includes(each));
+  if (typeof state !== "string" || tag === undefined) return;
+  warn(
+    `job ${id} lacks the tag ${quote(tag)} that its data implies, so cancelJobs and sendToJobs by that tag miss it. ` +
+      "A job gets tags only when it is added: cancel it, and add it again with the queue's definition.",
+    { id, tag },
+  );
+}
