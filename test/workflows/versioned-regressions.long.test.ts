@@ -48,7 +48,7 @@ const PROGRAMS: Record<string, Program> = {
             {
               kind: "try",
               name: "try2",
-              body: [{ kind: "run", name: "run3", ms: 600 }],
+              body: [{ kind: "run", name: "run3", ms: 600, isDeaf: true }],
               finally: [
                 { kind: "note", name: "note4" },
                 { kind: "shield", name: "shield5", body: [{ kind: "run", name: "run6", undo: {} }] },
@@ -58,6 +58,7 @@ const PROGRAMS: Record<string, Program> = {
           [{ kind: "run", name: "run7" }],
         ],
       },
+      { kind: "sleep", name: "sleep8", ms: 500 },
     ],
     rounds: [{ actions: [] }],
     versioning: { declares: [1, 1] },
