@@ -16,7 +16,7 @@ import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { decodeLanejobsReply } from "../command/reply/lane/lanejobs.generated.ts";
 import type { ListedState } from "../command/state-names.ts";
-import { isUnfinished } from "../flow/job-place.ts";
+import { isUnfinished, readEach, readFields } from "../flow/job-place.ts";
 import { CONDITIONS, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import type { JobSummary } from "./job-summary.ts";
@@ -25,6 +25,9 @@ import { tagPages } from "./tag-pages.ts";
 
 /** The most IDs in a snapshot, which is read in one command. */
 const SNAPSHOT_JOBS_MAX = 10_000;
+
+/** Ends the search for successors, because a busy tag may never stop getting them. */
+const SUCCESSOR_PASSES_MAX = 20;
 
 /** Pages of up to 100 matches. A page can be empty. */
 export type MatchPages = AsyncGenerator<JobSummary[]>;
@@ -35,6 +38,8 @@ export class BulkScan {
   readonly #keys: QueueKeys;
   readonly #filter: JobFilter;
   readonly #seen = new Set<string>();
+  /** The IDs that have been read from the tag index, whether or not they matched. */
+  readonly #listed = new Set<string>();
 
   constructor(source: ScanSource, filter: JobFilter) {
     this.#source = source;
@@ -56,10 +61,43 @@ export class BulkScan {
   /** Yields the jobs that stay within `states`, however they move between them. */
   acrossStates(states: readonly ListedState[]): MatchPages {
     const { id, lane, tag } = this.#filter;
-    if (tag !== undefined && id === undefined)
-      return this.#among(tagPages(this.#source.engine, this.#keys.base, tag), states);
+    if (tag !== undefined && id === undefined) return this.#among(this.#unlistedIds(tag), states);
     const isIndexed = lane !== undefined && states.join() === "pending";
     return isIndexed ? this.inState("pending") : this.#among(this.#candidateIds(states), states);
+  }
+
+  /**
+   * Yields the successors that a tag's jobs have got since {@link acrossStates} read them. Act on each page before you
+   * ask for the next.
+   *
+   * A workflow per key can end between the read of the index and the action, and go on under a new ID. So can its
+   * successor, which is why the index is read until it has no new one. A job that is already gone may have been one.
+   */
+  async *successors(states: readonly ListedState[]): MatchPages {
+    const { id, tag } = this.#filter;
+    if (tag !== undefined && id === undefined) yield* this.#among(this.#successorIds(tag), states);
+  }
+
+  async *#successorIds(tag: string): AsyncGenerator<string[]> {
+    const { engine, queue: queueName } = this.#source;
+    const mayBeSuccessor = async (id: string) => {
+      const [state, inherited] = await readFields(engine, { id, queueName }, "state", "inherited");
+      return state === undefined || inherited !== undefined ? [id] : [];
+    };
+    for (let pass = 0, hasFound = true; hasFound && pass < SUCCESSOR_PASSES_MAX; pass++) {
+      hasFound = false;
+      for await (const page of this.#unlistedIds(tag)) {
+        const ids = (await readEach(page.filter(isValidId), mayBeSuccessor)).flat();
+        if (ids.length === 0) continue;
+        hasFound = true;
+        yield ids;
+      }
+    }
+  }
+
+  async *#unlistedIds(tag: string): AsyncGenerator<string[]> {
+    for await (const page of tagPages(this.#source.engine, this.#keys.base, tag))
+      yield page.filter((id) => !this.#listed.has(id) && this.#listed.add(id));
   }
 
   /**

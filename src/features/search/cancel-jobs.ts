@@ -23,6 +23,7 @@ import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import type { BulkOptions, BulkSource } from "./bulk-actions.ts";
 import { BulkScan } from "./bulk-scan.ts";
 import { CONDITIONS, checkFilter, type JobFilter } from "./job-filter.ts";
+import type { JobSummary } from "./job-summary.ts";
 import { backToFront, type Match } from "./lane-order.ts";
 import { checkOptions, checkValues } from "./missing-values.ts";
 
@@ -55,16 +56,26 @@ export async function cancelJobs(source: BulkSource, filter: JobFilter, options:
   assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
   assertBoolean(dryRun, "dryRun");
   const report = progressHook(options);
-  const matches = await findMatches(source, filter, states, () => report(0));
-  if (dryRun) return Math.min(matches.length, limit);
-  matches.sort((a, b) => CANCELLED_STATES.indexOf(a.state) - CANCELLED_STATES.indexOf(b.state));
-  const chosen = (await backToFront(source, matches)).sort(parentsFirst).slice(0, limit);
-  const cancelled = new Set<string>();
-  for (const chunk of chunksOf(chosen)) {
-    const outcomes = await readEach(chunk, (job) => cancelMatch(source.engine, job, reason, cancelled));
-    for (const job of chunk.filter((_, at) => outcomes[at])) cancelled.add(keyOf(job));
-    report(cancelled.size);
+  const scan = new BulkScan(source, filter);
+  const matches: Target[] = [];
+  for await (const found of scan.acrossStates(states)) {
+    matches.push(...(await targetsOf(source, found)));
+    report(0);
   }
+  if (dryRun) return Math.min(matches.length, limit);
+  const cancelled = new Set<string>();
+  const cancelAll = async (targets: Target[]): Promise<void> => {
+    targets.sort((a, b) => CANCELLED_STATES.indexOf(a.state) - CANCELLED_STATES.indexOf(b.state));
+    const chosen = (await backToFront(source, targets)).sort(parentsFirst).slice(0, limit - cancelled.size);
+    for (const chunk of chunksOf(chosen)) {
+      const outcomes = await readEach(chunk, (job) => cancelMatch(source.engine, job, reason, cancelled));
+      for (const job of chunk.filter((_, at) => outcomes[at])) cancelled.add(keyOf(job));
+      report(cancelled.size);
+    }
+  };
+  await cancelAll(matches);
+  if (cancelled.size < limit)
+    for await (const found of scan.successors(states)) await cancelAll(await targetsOf(source, found));
   return cancelled.size;
 }
 
@@ -93,24 +104,15 @@ async function mayGetSuccessor(engine: Engine, job: JobPlace): Promise<boolean> 
 }
 
 /** Leaves out the jobs whose work is already ending, and the children that clean up for them. */
-async function findMatches(
-  source: BulkSource,
-  filter: JobFilter,
-  states: readonly ListedState[],
-  onPage: () => void,
-): Promise<Target[]> {
-  const { engine, queue: queueName } = source;
-  const matches: Target[] = [];
-  for await (const found of new BulkScan(source, filter).acrossStates(states)) {
-    await readEach(found, async ({ id, state, lane, isCancelled, cleanUp }) => {
-      const isEnding = isCancelled || cleanUp !== undefined;
-      if (isEnding && !(await mayGetSuccessor(engine, { id, queueName }))) return;
-      const ancestors = await ancestorsOf(engine, { id, queueName });
-      if (!(await hasEndingWorkflow(engine, ancestors))) matches.push({ id, queueName, state, lane, ancestors });
-    });
-    onPage();
-  }
-  return matches;
+async function targetsOf({ engine, queue: queueName }: BulkSource, found: readonly JobSummary[]): Promise<Target[]> {
+  const targets: Target[] = [];
+  await readEach(found, async ({ id, state, lane, isCancelled, cleanUp }) => {
+    const isEnding = isCancelled || cleanUp !== undefined;
+    if (isEnding && !(await mayGetSuccessor(engine, { id, queueName }))) return;
+    const ancestors = await ancestorsOf(engine, { id, queueName });
+    if (!(await hasEndingWorkflow(engine, ancestors))) targets.push({ id, queueName, state, lane, ancestors });
+  });
+  return targets;
 }
 
 /** The job's parent, that one's parent, and so on. */

@@ -15,6 +15,7 @@ import type { MessageSender } from "../steps/messages/send-message.ts";
 import type { BulkSource } from "./bulk-actions.ts";
 import { BulkScan } from "./bulk-scan.ts";
 import { CONDITIONS, checkFilter, type JobFilter } from "./job-filter.ts";
+import type { JobSummary } from "./job-summary.ts";
 import { checkValues } from "./missing-values.ts";
 
 /** Options of `sendToJobs`. */
@@ -66,16 +67,22 @@ export async function sendToJobs(
   const data = value === undefined ? "" : await source.codec.encodeResult(value, source.payloadBytesMax);
   const message: SentMessage = { name, data, key: options.key, ifDead, isPassive: true };
   const counts = { sent: 0, kept: 0, duplicate: 0, ended: 0, full: 0 };
-  for await (const jobs of new BulkScan(source, filter).acrossStates(states)) {
-    await readEach(jobs, async ({ id }) => {
-      try {
-        const outcome = await new StepCommands(engine, { id, queueName }).send(message);
-        counts[outcome === "finished" || outcome === "gone" ? "ended" : outcome] += 1;
-      } catch (error) {
-        if (!isEchoMQError(error, "full")) throw error;
-        counts.full += 1;
-      }
+  // The `jobId` of each unfinished job that was reached. Its successor is the same workflow, and needs no copy.
+  const reached = new Set<string | undefined>();
+  const sendTo = async ({ id, jobId, state }: JobSummary): Promise<void> => {
+    const outcome = await new StepCommands(engine, { id, queueName }).send(message).catch((error: unknown) => {
+      if (!isEchoMQError(error, "full")) throw error;
+      return "full" as const;
     });
+    const result = outcome === "finished" || outcome === "gone" ? "ended" : outcome;
+    counts[result] += 1;
+    if (result !== "ended" && result !== "kept" && state !== "dead") reached.add(jobId);
+  };
+  const scan = new BulkScan(source, filter);
+  for await (const jobs of scan.acrossStates(states)) await readEach(jobs, sendTo);
+  for await (const jobs of scan.successors(states)) {
+    const missed = jobs.filter(({ jobId }) => !reached.has(jobId));
+    await readEach(missed, sendTo);
   }
   if (counts.full > 0)
     logger.warn(
