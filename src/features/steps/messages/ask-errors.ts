@@ -1,4 +1,4 @@
-/** The errors of `queue.ask`. In each, `details.sent` says whether a job has accepted the message. */
+/** The errors of `queue.ask`. Their `details.sent` is `false` if no job can have accepted the message. */
 
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
@@ -18,6 +18,19 @@ const REASONS: Readonly<Record<string, string>> = {
   unanswered: "the job that took it has ended without calling step.reply",
   expired: "its keyTtl is over, or a failover has lost it",
 };
+
+/**
+ * The codes with which the client or the server refuses a message before anything is written. Others, such as `closed`
+ * or `permission`, can also interrupt a send that has taken effect.
+ */
+const REFUSALS =
+  /^(?:invalid_.*|unknown_option|kind|payload_too_large|overloaded|full|backlog_full|id_collision|out_of_memory|unsupported)$/;
+
+/** Adds `sent: false` to an error that proves it. An error from after the send already has `sent`, and keeps it. */
+export function markedIfUnsent(error: unknown): unknown {
+  if (!isEchoMQError(error) || "sent" in error.details || !REFUSALS.test(error.code)) return error;
+  return new EchoMQError(error.code, error.message, { cause: error.cause, details: { ...error.details, sent: false } });
+}
 
 export function noReply(ask: Ask, reason: string): EchoMQError {
   const details = { ...ask, reason, sent: reason !== "gone" && reason !== "finished" };

@@ -17,7 +17,7 @@ import { decodeOutcome, type Outcome } from "../../command/result-outcome.ts";
 import { askName } from "../../deduplication/dedup-name.ts";
 import { checkedTimeoutMs, resultValue, type TimeoutCause, type ValueReader } from "../../job/result-value.ts";
 import { GRACE_MS, ResultWaits } from "../../job/result-waits.ts";
-import { type Ask, noReply, replyTimeout, replyTooLarge, unreadReply } from "./ask-errors.ts";
+import { type Ask, markedIfUnsent, noReply, replyTimeout, replyTooLarge, unreadReply } from "./ask-errors.ts";
 import type { AskOptions } from "./ask-types.ts";
 import type { JobToAdd } from "./send-and-add.ts";
 import type { MessageSender, MessageTarget } from "./send-message.ts";
@@ -62,6 +62,19 @@ export class Asks {
 
   /** `Queue` documents this method. */
   async ask(target: MessageTarget, name: string, data: unknown, options: AskOptions<JobToAdd> = {}): Promise<unknown> {
+    try {
+      return await this.#sendAndWait(target, name, data, options);
+    } catch (error) {
+      throw markedIfUnsent(error);
+    }
+  }
+
+  async #sendAndWait(
+    target: MessageTarget,
+    name: string,
+    data: unknown,
+    options: AskOptions<JobToAdd>,
+  ): Promise<unknown> {
     assertKnownOptions(options, ASK_TABLE);
     const ask: Ask = { id: target.id, name };
     const timeoutMs = checkedTimeoutMs(options.timeout);

@@ -5,6 +5,7 @@ import {
   type Codec,
   checkReplay,
   defineQueue,
+  EchoMQError,
   type Handler,
   type StepInfo,
   typed,
@@ -203,8 +204,31 @@ it.each([
 ])("throws %s for bad options (%#), and sends nothing", async (code, options) => {
   const { queue, started, states } = setup(once);
   const job = await started();
-  await expect(queue.ask(job.id, "go", "a", options as never)).rejects.toMatchObject({ code });
+  await expect(queue.ask(job.id, "go", "a", options as never)).rejects.toMatchObject({
+    code,
+    details: { sent: false },
+  });
   expect(await states(job)).toEqual(["go waiting"]);
+});
+
+it("says that nothing was sent if the mailbox or the queue is full, or the data is invalid", async () => {
+  const { queue, started } = setup(once);
+  const { id } = await started();
+  await queue.pause();
+  await Promise.all(Array.from({ length: 1000 }, () => queue.send(id, "other")));
+  await expect(queue.ask(id, "go", "a")).rejects.toMatchObject({ code: "full", details: { id, sent: false } });
+  await expect(queue.ask(id, "go", 1n)).rejects.toMatchObject({ code: "invalid_payload", details: { sent: false } });
+  await queue.setLimits({ maxWaiting: 1 });
+  const asking = queue.ask("new", "go", "a", { add });
+  await expect(asking).rejects.toMatchObject({ code: "backlog_full", details: { sent: false } });
+});
+
+it.each(["closed", "internal", "permission"] as const)("does not say so for %s during the send", async (code) => {
+  const { queue, world, started } = setup(once);
+  const { id } = await started();
+  const error = new EchoMQError(code, "The command may have run");
+  vi.spyOn(world.connection, "act").mockRejectedValueOnce(error);
+  await expect(queue.ask(id, "go", "a")).rejects.toBe(error);
 });
 
 it("a message that a failover has lost is not taken, so its reply cannot go to the next caller", async () => {
