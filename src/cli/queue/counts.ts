@@ -1,8 +1,7 @@
 /**
  * `echomq counts`: job counts by state.
  *
- * The oldest age, the throughput and the waits take further reads, so they are
- * opt-in.
+ * The oldest age, the throughput and the waits take further reads, so they are opt-in.
  */
 
 import { type Command, Option } from "commander";
