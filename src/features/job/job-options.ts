@@ -315,7 +315,7 @@ export function assertDefaultsOf(name: string, options: SharedJobOptions): void 
 
 /** Validates options, and returns them as a worker would read them from a stored job. */
 export function overridesOf(options: SharedJobOptions): JobOverrides {
-  return readOverrides(storedOverrides(options, 0, false));
+  return readOverrides(storedOverrides(options, {}, false));
 }
 
 interface RememberedPlan {
@@ -361,7 +361,7 @@ function planOf(options: JobOptions): JobPlan {
   const dueInMs = same.delayMs ?? (dueAtMs === undefined ? checkedDelayMs(delay as Duration, "delay") : 0);
   const overrides = storedOverrides(
     options,
-    dueInMs,
+    { dueInMs, dueAtMs },
     same.letters.some(([letter]) => letter === ADMIT_LETTER_LANE_LIMIT),
   );
   if (priority !== 0) add(ADMIT_LETTER_PRIORITY, String(priority));
@@ -426,12 +426,17 @@ function assertJobId(id: unknown): asserts id is string {
 }
 
 /** Returns the job's `opts` field as JSON, or an empty string if there is nothing to store. */
-function storedOverrides(options: JobOptions, dueInMs: number, isExclusive: boolean): string {
+function storedOverrides(
+  options: JobOptions,
+  { dueInMs = 0, dueAtMs }: { readonly dueInMs?: number; readonly dueAtMs?: number | undefined },
+  isExclusive: boolean,
+): string {
   const stored: Record<string, unknown> = {};
   for (const { name, encode } of STORED_OPTIONS) {
     if (options[name] !== undefined) stored[name] = encode(options[name]);
   }
   if (dueInMs !== 0) stored.delay = dueInMs;
+  if (dueAtMs !== undefined) stored.dueAt = dueAtMs;
   // A claim returns `opts` but not `alias`, so this is how the handler learns it.
   if (options.jobId !== undefined) stored.jobId = String(options.jobId);
   // Transitions look for this text.

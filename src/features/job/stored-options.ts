@@ -20,6 +20,8 @@ export interface JobOverrides {
   readonly keepResultMs?: number;
   /** The requested delay, used to measure waiting time. */
   readonly delayMs?: number;
+  /** The same for a delay that was given as a `Date`, in Unix ms. */
+  readonly dueAtMs?: number;
   /** The producer's trace context, if any. */
   readonly trace?: TraceCarrier;
   /** The scheduler occurrence that created the job. */
@@ -83,8 +85,8 @@ export function readOverrides(opts: string, onInvalid: (error: unknown) => void 
     }
   };
   const { attempts, backoff, timeout, keepLogs, removeOnComplete, removeOnFail, keepResult, delay, ...own } =
-    stored as StoredOptions & Readonly<Record<"trace" | "repeat" | "slot" | "runsIf" | "mailbox", unknown>>;
-  const { trace, repeat, slot, runsIf, mailbox } = own;
+    stored as StoredOptions & Readonly<Record<"trace" | "repeat" | "slot" | "runsIf" | "mailbox" | "dueAt", unknown>>;
+  const { trace, repeat, slot, runsIf, mailbox, dueAt } = own;
   return {
     ...readable("attempts", () => checkedCount(attempts, "attempts", ATTEMPTS_MAX)),
     ...readable("backoff", () => (backoff === undefined ? undefined : checkedBackoff(backoff))),
@@ -94,6 +96,7 @@ export function readOverrides(opts: string, onInvalid: (error: unknown) => void 
     ...readable("keepDead", () => checkedRetention(removeOnFail, "removeOnFail")),
     ...readable("keepResultMs", () => (keepResult === undefined ? undefined : keepResultMs(keepResult))),
     ...readable("delayMs", () => (delay === undefined ? undefined : durationMs(delay, "delay"))),
+    ...readable("dueAtMs", () => (Number.isSafeInteger(dueAt) ? dueAt : undefined)),
     ...readable("hasMailbox", () => (mailbox === 1 ? true : undefined)),
     ...readable("trace", () => boundedCarrier(trace)),
     ...readable("occurrence", () => occurrenceOf(repeat, slot)),

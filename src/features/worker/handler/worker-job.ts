@@ -62,14 +62,14 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
     { actions, calls }: JobAccess,
     attempt: JobAttempt,
     data: Data,
-    { keepLogs, delayMs = 0 }: Pick<JobOverrides, "keepLogs" | "delayMs">,
+    { keepLogs, delayMs = 0, dueAtMs }: Pick<JobOverrides, "keepLogs" | "delayMs" | "dueAtMs">,
   ) {
     const { claimed } = attempt;
     super(actions, claimed.id, (claimed.name === "" ? NAME_DEFAULT : claimed.name) as Name);
     this.#actions = actions;
     this.#keepLogs = keepLogs;
     this.data = data;
-    this.delayMs = delayMs;
+    this.delayMs = dueAtMs === undefined ? delayMs : Math.max(0, dueAtMs - this.createdAt.getTime());
     this.token = claimed.token;
     this.stalled = claimed.stalled;
     this.deferred = claimed.deferred;

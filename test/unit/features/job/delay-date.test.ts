@@ -20,6 +20,24 @@ it("runs a job or a child at its Date, and at once if that has passed", async ()
   expect(ran).toEqual({ past: 0, future: 1, child: 2 });
 });
 
+it("does not count the time until the Date as waiting", async () => {
+  const world = openWorld();
+  const queue = world.queue("q");
+  const start = world.clock.now();
+  const minutes: Record<string, number> = {};
+  world.worker("q", async ({ name, delayMs }) => {
+    minutes[name] = Math.round(delayMs / 60_000);
+  });
+  await queue.add("past", {}, { delay: new Date(start - 600_000) });
+  await queue.add("future", {}, { delay: new Date(start + 600_000) });
+  await world.drain({ scheduled: true });
+  await world.clock.advance("20s");
+  const { total } = await queue.getStats();
+  expect(total.completed).toBe(2);
+  expect(total.wait?.p99Ms).toBeLessThan(1000);
+  expect(minutes).toEqual({ past: 0, future: 10 });
+});
+
 it("rejects an invalid Date", async () => {
   const adding = openWorld()
     .queue("q")
