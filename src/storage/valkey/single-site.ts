@@ -209,14 +209,14 @@ export class SingleSite implements Site {
   async #prepare(runCommand: RunCommand): Promise<void> {
     const { fence, checkRestart, probe } = this.#options;
     const fenced = fence(runCommand).then(() => checkRestart(runCommand));
-    const checks = await Promise.allSettled([fenced, probe(runCommand), this.#inspectOnce(runCommand)]);
+    const checks = await Promise.allSettled([fenced, probe(runCommand), this.#inspectOnce(runCommand, fenced)]);
     // If several fail, the version check gives the reason, because the others assume that it has passed.
     for (const check of checks) if (check.status === "rejected") throw check.reason;
   }
 
-  async #inspectOnce(runCommand: RunCommand): Promise<void> {
+  async #inspectOnce(runCommand: RunCommand, fenced: Promise<void>): Promise<void> {
     if (this.#isInspected) return;
-    await this.#options.inspect(runCommand);
+    await this.#options.inspect(runCommand, fenced);
     this.#isInspected = true;
   }
 }

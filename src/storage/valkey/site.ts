@@ -25,8 +25,8 @@ export interface SiteOptions {
   readonly wireVersion: string;
   /** Runs the version check on a new session. Rejects like `passFence`. */
   readonly fence: (runCommand: RunCommand) => Promise<void>;
-  /** Checks that the server is supported, after a new session passes the version check. */
-  readonly inspect: (runCommand: RunCommand) => Promise<void>;
+  /** Checks that the server is supported. `fenced` is the session's version check, unless that has passed already. */
+  readonly inspect: (runCommand: RunCommand, fenced?: Promise<void>) => Promise<void>;
   /** Starts to check whether the server has restarted empty. `address` is that of a cluster primary. */
   readonly checkRestart: (runCommand: RunCommand, address?: string) => void;
   /** Probes each new session for the native module, and again after cluster slots move. */

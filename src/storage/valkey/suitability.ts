@@ -14,10 +14,13 @@ const TOO_OLD = /^(?:[0-5]|6\.[01])\./;
 /**
  * Resolves if the server is supported. Logs an `EVICTION_POLICY` warning if it may evict keys.
  *
+ * `fenced` is a version check that is still under way. If it fails, the replies are not judged, because the next
+ * attempt may reach another server.
+ *
  * @throws EchoMQError `unsuitable_server`, which is permanent. Other errors are temporary.
  */
-export async function assertSuitable(runCommand: RunCommand, logger: Logger): Promise<void> {
-  const [server, memory] = await Promise.all([inform(runCommand, "server"), inform(runCommand, "memory")]);
+export async function assertSuitable(runCommand: RunCommand, logger: Logger, fenced?: Promise<void>): Promise<void> {
+  const [server, memory] = await Promise.all([inform(runCommand, "server"), inform(runCommand, "memory"), fenced]);
   const version = infoField(server, "redis_version");
   if (version !== undefined && TOO_OLD.test(version)) {
     throw new EchoMQError(

@@ -159,8 +159,8 @@ export class ValkeyEngine implements Engine {
       subscriber: this.#subscriber,
       wireVersion: this.wireVersion,
       fence: (runCommand) => this.#fence(runCommand),
-      inspect: async (runCommand) => {
-        await assertSuitable(runCommand, ports.logger);
+      inspect: async (runCommand, fenced) => {
+        await assertSuitable(runCommand, ports.logger, fenced);
         // A misconfigured node that joins later fails its own adds, not the whole connection.
         if (durability !== undefined && !this.#board.hasBeenReady) await assertCanConfirm(durability, runCommand);
       },
