@@ -120,6 +120,7 @@ async function useQueue(connection: ConnectionInput, name: string, usage: Usage)
   expect(await queue.isPaused()).toBe(true);
 
   const first = added(await queue.add("first", { n: 1 }, { priority: 2 }));
+  expect(first.toJSON()).toMatchObject({ id: first.id, data: { n: 1 }, outcome: "added" });
   expect((await queue.explain(first.id)).reasons[0]).toEqual({ kind: "paused" });
   expect(await queue.workers()).toEqual([]);
   const named = await queue.add("named", { n: 0 }, { jobId: "the one", deduplication: { id: "x" } });
