@@ -38,6 +38,9 @@ function isReleased(facts: Facts, run: Run, { parent, child, of }: Edge): boolea
   const isContinued = facts.edges.some((sibling) => {
     if (sibling.parent !== parent || sibling.policy !== "continue") return false;
     const others = facts.idsOf(sibling.child);
+    // A failover can undo the completion of a run that succeeded. The sibling may then die without another run, for
+    // example at its deadline, and the report of that death can arrive after the parent has started.
+    if (facts.history.isDisrupted === true && facts.eventsOf("dead").some(({ id }) => others.has(id))) return true;
     const runs = facts.runs.filter((each) => others.has(each.id) && each.start.order < until.order);
     const hasSucceeded = (each: Run) => mayHaveCompleted(each) && !each.isCutOff && each.end!.order < until.order;
     return (
