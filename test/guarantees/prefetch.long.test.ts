@@ -12,7 +12,9 @@ import { Draw } from "./draw.ts";
 import type { JobSpec, Program, Step } from "./program.ts";
 import { memoryTarget, type Target } from "./target.ts";
 
-const PROGRAMS = 16;
+/** Many features turn prefetch off, so programs run until this many of them have prefetched. */
+const PREFETCHING_PROGRAMS_MIN = 6;
+const PROGRAMS_MAX = 200;
 const SLOTS = 12;
 
 /** A backlog starts this long before a step, and has enough jobs of about 10 ms to outlast it on two workers. */
@@ -67,11 +69,16 @@ function watching(target: Target, onPrefetch: (count: number) => void): Target {
 it("random programs keep the guarantees in the middle of a prefetched backlog", { timeout: 7_200_000 }, async () => {
   let prefetched = 0;
   const target = watching(memoryTarget(currentBuild()), (count) => (prefetched += count));
-  const programs = [...randomPrograms(target, PROGRAMS)].map(withBacklogs);
-  const counts: number[] = [];
-  await checkAll(programs, target, () => {
-    counts.push(prefetched);
+  let prefetchingPrograms = 0;
+  function* programs(): Iterable<Program> {
+    for (const program of randomPrograms(target, PROGRAMS_MAX)) {
+      if (prefetchingPrograms >= PREFETCHING_PROGRAMS_MIN && process.env["ECHOMQ_PROGRAMS"] === undefined) return;
+      yield withBacklogs(program);
+    }
+  }
+  await checkAll(programs(), target, () => {
+    if (prefetched >= SLOTS) prefetchingPrograms += 1;
     prefetched = 0;
   });
-  expect(counts.filter((count) => count >= SLOTS).length).toBeGreaterThan(programs.length / 4);
+  expect(prefetchingPrograms).toBeGreaterThanOrEqual(PREFETCHING_PROGRAMS_MIN);
 });
