@@ -25,7 +25,10 @@ const valkey = await startBenchServer();
 const remotes = [];
 try {
   const options = { valkeyUrl: valkey.url, valkeyPid: valkey.pid, concurrency: 1 };
-  for (const execPath of programs) remotes.push(await startRemote("system/echomq.mjs", options, { execPath }));
+  for (const [at, execPath] of programs.entries()) {
+    // Each has its own queue, or their workers would take each other's jobs.
+    remotes.push(await startRemote("system/echomq.mjs", { ...options, queueName: `workflows-${at}` }, { execPath }));
+  }
   const measure = async (remote) => (await remote.call("costPerStep", LOAD)).clientUs;
   await takeTurns(remotes, measure, WARM_UP_ROUNDS);
   const costs = (await takeTurns(remotes, measure, ROUNDS)).map(median);
