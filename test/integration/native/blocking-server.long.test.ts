@@ -1,12 +1,13 @@
 /** Clients that wait in a claim, and what happens to their server meanwhile: pauses, other roles, its end. */
 
+import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { until } from "../../support/until.ts";
-import { Calls, Crowd, idOf, idsOf, LONG_MS } from "./blocking-world.ts";
+import { Calls, CLOCK, Crowd, idOf, idsOf, LONG_MS, setClock } from "./blocking-world.ts";
 import { dumpAll, replyOf } from "./native-world.ts";
 
 const MODULE = ["--loadmodule", nativeModule()];
@@ -23,7 +24,7 @@ describe.skipIf(why !== undefined)(withReason("a server with blocked clients", w
 
   beforeEach(async () => {
     const config = { appendonly: "yes", "enable-module-command": "local", "enable-debug-command": "local" };
-    server = await startServer({ tcp: true, args: MODULE, config });
+    server = await startServer({ tcp: true, args: [...MODULE, "clock-key", CLOCK], config });
     client = await server.client();
     crowd = new Crowd(server, client);
     others = [];
@@ -41,14 +42,15 @@ describe.skipIf(why !== undefined)(withReason("a server with blocked clients", w
   }
 
   it("serves none during a write pause, and all that are due afterwards", async () => {
+    await client.command(...setClock(0));
     await client.command(...q.schedule(1, 300));
     const { reply } = await crowd.wait(turn);
+    await client.command("MULTI");
+    await client.command(...setClock(300));
     await client.command("CLIENT", "PAUSE", "600000", "WRITE");
-    await until(async () => {
-      const [seconds, micros] = ((await client.command("TIME")) as string[]).map(Number);
-      const dueAt = Number(await client.command("ZSCORE", `${q.base}schedule`, idOf(1)));
-      return Number(seconds) * 1000 + Number(micros) / 1000 > dueAt + 30 || "it is not due";
-    });
+    await client.command("EXEC");
+    // The module's timer fires within 300 ms.
+    await pause(400);
     expect(await crowd.waiting()).toBe(1);
     expect(await client.command("HGET", q.row(1), "state")).toBe("scheduled");
     await client.command("CLIENT", "UNPAUSE");

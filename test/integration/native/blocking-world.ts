@@ -11,6 +11,14 @@ import { replyOf } from "./native-world.ts";
 /** Longer than any test waits, in ms. */
 export const LONG_MS = "600000";
 
+/** The module's `clock-key`. While the key is absent, the module uses the server's clock. */
+export const CLOCK = "test:clock";
+
+/** Stops the module's clock at `ms` after a time so distant that no key expires. Its timers still run in real time. */
+export function setClock(ms: number): string[] {
+  return ["SET", CLOCK, String(4_000_000_000_000 + ms)];
+}
+
 /** An id of a job; numbers give ids in their order. */
 export function idOf(number: number): string {
   return `JOB0Nb1VTbf${String(number).padStart(3, "0")}`;

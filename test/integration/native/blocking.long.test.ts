@@ -6,10 +6,9 @@ import { startReplica, startServer, type TestServer } from "../../server/start-s
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { until } from "../../support/until.ts";
-import { act, Calls, Crowd, idOf, idsOf, LONG_MS, script } from "./blocking-world.ts";
+import { act, Calls, CLOCK, Crowd, idOf, idsOf, LONG_MS, script, setClock } from "./blocking-world.ts";
 import { dumpAll, replyOf } from "./native-world.ts";
 
-const CLOCK = "test:clock";
 const NOTHING = [[], -1, 0, []];
 
 const q = new Calls("q");
@@ -58,7 +57,7 @@ const CAUSES: Cause[] = [
     [["RENAME", `${q.base}other`, `${q.base}pending`]],
   ],
   ["work of a lane", [], turn, [q.admit("lane", 1)]],
-  ["a job that falls due", [q.schedule(1, 300)], turn, []],
+  ["a job that falls due", [setClock(0), q.schedule(1, 300)], turn, [setClock(300)]],
   ["a job that is scheduled and falls due", [], turn, [q.schedule(1, 100)]],
   ["a job that is scheduled before another one", [q.schedule(2, 600_000)], turn, [q.schedule(1, 100)]],
   [
@@ -80,12 +79,17 @@ const CAUSES: Cause[] = [
     claim,
     [limits(2, 0, 1000)],
   ],
-  ["a rate with room again", [limits(0, 1, 300), q.enqueue(2), q.claim(), q.enqueue(1)], turn, []],
+  [
+    "a rate with room again",
+    [setClock(0), limits(0, 1, 300), q.enqueue(2), q.claim(), q.enqueue(1)],
+    turn,
+    [setClock(300)],
+  ],
   [
     "a rate with room again, for who takes flat work",
-    [limits(0, 1, 300), q.enqueue(2), q.claim(), q.enqueue(1)],
+    [setClock(0), limits(0, 1, 300), q.enqueue(2), q.claim(), q.enqueue(1)],
     claim,
-    [],
+    [setClock(300)],
   ],
   [
     "a lane that is resumed",
@@ -145,7 +149,7 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
   beforeAll(async () => {
     server = await startServer({
       tcp: true,
-      args: ["--loadmodule", nativeModule()],
+      args: ["--loadmodule", nativeModule(), "clock-key", CLOCK],
       config: { "enable-debug-command": "local" },
     });
     client = await server.client();
@@ -179,7 +183,7 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
   it.each(CAUSES)("is woken by %s within a transaction", async (_, before, call, causes) => {
     await send(...before);
     const { reply } = await crowd.wait(call);
-    if (causes.length > 0) await send(["MULTI"], ...causes, ["EXEC"]);
+    await send(["MULTI"], ...causes, ["EXEC"]);
     expect(idsOf(await reply)).toEqual([idOf(1)]);
   });
 
