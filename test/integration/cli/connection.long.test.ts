@@ -53,7 +53,8 @@ describe("the CLI adds and processes jobs", () => {
   }, 200_000);
 
   it("through Sentinel", async () => {
-    const set = await startSentinel();
+    // A stall of the primary must not start a failover.
+    const set = await startSentinel({ downAfterMs: 60_000 });
     onTestFinished(() => set.stop());
     const places = set.sentinels.map((sentinel) => `127.0.0.1:${sentinel.port}`).join(",");
     await useTool({ ECHOMQ_URL: `valkey-sentinel://${places}/${set.name}` });

@@ -16,7 +16,8 @@ const FAILOVER = { timeout: 60_000, interval: 20 };
 function useSentinel() {
   let set: SentinelSet | undefined;
   beforeAll(async () => {
-    set = await startSentinel();
+    // A stall of the primary must not start a failover. The test that needs one shortens this.
+    set = await startSentinel({ downAfterMs: 60_000 });
   }, 420_000);
   afterAll(async () => set?.stop());
   return () => {
@@ -88,7 +89,7 @@ describe("a Sentinel connection", () => {
   });
 
   it("follows a failover without loss, and checks the version on the new primary", async () => {
-    const { connection, primary, replica } = setup();
+    const { connection, primary, replica, sentinels } = setup();
     const seen = new Set<string>();
     const worker = new Worker("mail", async (job) => void seen.add(job.name), { connection, heartbeatInterval: "1s" });
     const queue = new Queue("mail", { connection });
@@ -99,6 +100,9 @@ describe("a Sentinel connection", () => {
     const engine = openEngine({ connection, ports });
     await engine.ready();
     await primary.command("WAIT", "1", "1000");
+    for (const sentinel of sentinels) {
+      await sentinel.command("SENTINEL", "SET", connection.name, "down-after-milliseconds", "500");
+    }
     await primary.kill();
     const during = queue.add("during", {}, { retryOnDisconnect: "100s" });
     await expect.poll(() => isPrimary(replica), FAILOVER).toBe(true);
