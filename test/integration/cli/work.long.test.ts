@@ -21,6 +21,16 @@ export default async (job) => {
 };
 `;
 
+/** Prints a line when it starts, and ends only a moment after SIGTERM. */
+const OUTLASTS_SIGTERM = `
+export default async (job) => {
+  const signalled = new Promise((resolve) => process.once("SIGTERM", resolve));
+  console.log("begins " + job.id);
+  await signalled;
+  await new Promise((resolve) => setTimeout(resolve, 300));
+};
+`;
+
 function setup(name: string, text = SLOW) {
   const engine = openEngine({ connection: server().url });
   const queue = new QueueCore(name, { engine, release: () => Promise.resolve() });
@@ -32,9 +42,9 @@ function setup(name: string, text = SLOW) {
 
 describe("SIGTERM", () => {
   it("finishes the running job, claims no more and leaves no lease", async () => {
-    const { queue, work } = setup("sigterm");
-    const first = await queue.add("slow", { ms: 300 });
-    const second = await queue.add("slow", { ms: 300 });
+    const { queue, work } = setup("sigterm", OUTLASTS_SIGTERM);
+    const first = await queue.add("slow", {});
+    const second = await queue.add("slow", {});
     const tool = work();
     await tool.untilPrinted(new RegExp(`begins ${first.id}`));
     tool.signal("SIGTERM");

@@ -2,7 +2,6 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
-import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { CONTEXT } from "../../../src/features/queue/queue-context.ts";
 import { BatchWorker, FlowProducer, FlowRelay, type Handler, Queue, QueueEvents, Worker } from "../../../src/index.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
@@ -20,9 +19,9 @@ afterEach(() => replica.thaw());
 afterAll(() => Promise.all([primary.stop(), replica.stop()]));
 
 const plain = () => ({ connection: primary.url, logger: recordingPorts().logger });
-const durable = (claims: boolean) => ({
+const durable = (claims: boolean, timeout = 500) => ({
   ...plain(),
-  connection: { url: primary.url, durability: { replicas: 1, claims, timeout: 500 } },
+  connection: { url: primary.url, durability: { replicas: 1, claims, timeout } },
 });
 
 /** Resolves when the worker reports that a confirmation timed out. */
@@ -75,8 +74,7 @@ describe("durability.claims", () => {
     const queue = closing(new Queue("resent", plain()));
     const job = await queue.add("charge", {}, { removeOnComplete: false });
     const { engine } = closing(new Queue("resent", durable(true)))[CONTEXT];
-    const jobs = new Jobs(engine);
-    await jobs.claim("resent", 30_000);
+    await queue.jobs.claim("resent", 30_000);
     const keys = [`emq:{resent}:job:${job.id}`, "emq:{resent}:"];
     const finish = (id: string) => engine.act("SFINISH", keys, [id, "1", "", "10", "0", "0"]);
     replica.freeze();
@@ -88,7 +86,9 @@ describe("durability.claims", () => {
   });
 
   it("returns the reply to an ask only once the replica has it", async () => {
-    const queue = closing(new Queue("ask", durable(true)));
+    // Both messages must be confirmed within this time, and the wait for the reply must outlast it.
+    const timeout = 2500;
+    const queue = closing(new Queue("ask", durable(true, timeout)));
     const handler: Handler = async (_, { step }) => {
       const message = await step.wait("go");
       await step.wait("confirmed");
@@ -101,7 +101,7 @@ describe("durability.claims", () => {
     await queue.send("ada", "confirmed");
     const worker = closing(new Worker("ask", handler, plain()));
     await new Promise((resolve) => worker.once("completed", resolve));
-    await sleep(1200);
+    await sleep(timeout + 500);
     expect(onReply).not.toHaveBeenCalled();
     replica.thaw();
     await asking;

@@ -24,6 +24,8 @@ it.skipIf(whyNoNative()).each(["yes", "no"])(
       (native) => new Queue("d", { connection: { url: cluster.url, native, commandTimeoutMs: 2000 } }),
     );
     onTestFinished(async () => void (await Promise.all(queues.map((queue) => queue.close()))));
+    // Loading the client library and connecting must not count against the short timeout.
+    await Promise.all(queues.map((queue) => queue.waitUntilReady()));
     for (const queue of queues) await queue.add("before", {});
     await client.command("CLUSTER", "DELSLOTS", "1");
     await untilState("fail");

@@ -1,18 +1,21 @@
 /** Sandboxes contain blocked, crashing and broken handlers. */
 
 import { existsSync, rmSync, writeFileSync } from "node:fs";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
+import { until } from "../../support/until.ts";
 import { MODES, sandboxed, writeModule } from "./sandboxed.ts";
 
 const POLL = { timeout: 60_000 };
 const HANDLERS = `
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 let count = 0;
 const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 export default {
   count: () => ++count,
-  blocks(job) { block(job.data); return job.token; },
+  blocks(job) { writeFileSync(job.data + ".blocked", ""); while (!existsSync(job.data + ".go")) block(5); return job.token; },
   async loops(job) { await job.log("looping"); for (;;); },
   async waits(job) { while (!existsSync(job.data)) await sleep(20); return job.token; },
   exits: () => process.exit(3),
@@ -27,8 +30,17 @@ export default {
 
 describe.each(MODES)("a sandbox %s", (mode) => {
   it("runs a job once that blocks for ten lease periods", async () => {
-    const { run } = sandboxed(writeModule(HANDLERS), { sandbox: mode, lease: 600, heartbeatInterval: 100 });
-    expect(await run("blocks", 6000)).toBe(1);
+    // The worker's clock is virtual, so a stall of this process cannot expire the lease.
+    const ports = createTestPorts();
+    const connection = new EmbeddedEngine({ ports });
+    onTestFinished(() => connection.close());
+    const file = writeModule(HANDLERS);
+    const { run } = sandboxed(file, { connection, sandbox: mode, lease: 600, heartbeatInterval: 100 });
+    const result = run("blocks", file);
+    await until(() => existsSync(`${file}.blocked`));
+    await ports.clock.advance(6000);
+    writeFileSync(`${file}.go`, "");
+    expect(await result).toBe(1);
   });
 
   it("is killed in an endless loop by a timeout, a cancellation and close", async () => {

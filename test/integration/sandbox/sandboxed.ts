@@ -23,7 +23,10 @@ export function sandboxed(file: string, options: Package.WorkerOptions) {
   const name = basename(dirname(file));
   const logs: string[] = [];
   const log = (line: string) => void logs.push(line);
-  const shared = { connection: "memory:", logger: { debug() {}, info() {}, warn: log, error: log } };
+  const shared = {
+    connection: options.connection ?? "memory:",
+    logger: { debug() {}, info() {}, warn: log, error: log },
+  };
   const queue = new echomq.Queue(name, shared);
   const worker = new echomq.Worker(name, file, { ...shared, attempts: 1, ...options });
   onTestFinished(async () => {

@@ -9,8 +9,10 @@ const server = useServer({ config: { appendonly: "yes", appendfsync: "always" },
 async function setup(name: string) {
   await server().command("FLUSHALL");
   const open = () => {
+    // On a busy machine, the last of 10,000 concurrent adds can wait longer than the default timeout.
+    const connection = { url: server().url, commandTimeoutMs: 60_000 };
     // A crash of the server may be noticed only by the next call.
-    const queue = new Queue(name, { connection: server().url, retryOnDisconnect: true });
+    const queue = new Queue(name, { connection, retryOnDisconnect: true });
     onTestFinished(() => queue.close());
     return queue;
   };

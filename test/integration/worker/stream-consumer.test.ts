@@ -37,7 +37,8 @@ describe.each(WAYS)("streams with %s", (_name, way) => {
   it("deliver every record once to a group with consumers on two connections", async () => {
     const { stream, consume } = await setup();
     const [one, other]: [string[], string[]] = [[], []];
-    const consumers = [consume(one), consume(other)];
+    // After a stall longer than `idle`, one consumer would take over the other's records.
+    const consumers = [one, other].map((handled) => consume(handled, { idle: "1h" }));
     await Promise.all(consumers.map((consumer) => consumer.waitUntilReady()));
     for (let at = 0; at < 10; at++) {
       await stream.appendBatch(Array.from({ length: 30 }, (_, n) => ({ n: String(at * 30 + n) })));
