@@ -2,8 +2,8 @@
  * Generated from `spec/` by `npm run generate`. Do not edit: a test fails when this file is stale.
  */
 
-// Reply codes, positions of reply items (`_ITEM_`) and argument letters (`_LETTER_`). They are separate
-// constants so that the Lua build and bundlers can inline them. docs/reference/verbs.md explains each.
+// Reply codes, positions of reply items (`_ITEM_`), argument letters (`_LETTER_`) and their order (`_LETTERS`).
+// They are separate constants, which the Lua build and bundlers inline. docs/reference/verbs.md explains each.
 
 export const CHILD_ADDED = 1;
 export const CHILD_DUPLICATE = 0;
@@ -68,6 +68,7 @@ export const ADMIT_LETTER_TAGS = "y";
 export const ADMIT_LETTER_RESULT_WAIT = "r";
 export const ADMIT_LETTER_RECEIPT = "q";
 export const ADMIT_LETTER_RECEIPT_TTL = "u";
+export const ADMIT_LETTERS = "npgoaidmtwjklxcfeyrqu";
 
 export const CANCEL_MARKED = 1;
 export const CANCEL_REMOVED = 2;
@@ -218,6 +219,7 @@ export const TURN_LETTER_RESTORE_TTL = "x";
 export const TURN_LETTER_LIMIT_LANE = "g";
 export const TURN_LETTER_LANE_BATCH = "o";
 export const TURN_LETTER_STEP_JOURNAL = "j";
+export const TURN_LETTERS = "crfkdabluwvtnseipqhxgoj";
 
 export const UPDATE_OK = 1;
 export const UPDATE_GONE = -1;

@@ -7,8 +7,8 @@ import { HEADER } from "./text.mjs";
 export function namesModule(commands) {
   const groups = commands.map(constantsOf).filter((lines) => lines.length > 0);
   return `${HEADER}
-// Reply codes, positions of reply items (\`_ITEM_\`) and argument letters (\`_LETTER_\`). They are separate
-// constants so that the Lua build and bundlers can inline them. docs/reference/verbs.md explains each.
+// Reply codes, positions of reply items (\`_ITEM_\`), argument letters (\`_LETTER_\`) and their order (\`_LETTERS\`).
+// They are separate constants, which the Lua build and bundlers inline. docs/reference/verbs.md explains each.
 
 ${groups.map((lines) => lines.join("\n")).join("\n\n")}
 `;
@@ -24,6 +24,7 @@ function constantsOf({ verb, reply, letters = {} }) {
     if (path.length === 1 && position !== undefined) constants.push([["item", ...path], position]);
   }
   for (const [letter, { name }] of Object.entries(letters)) constants.push([["letter", name], letter]);
+  if (Object.keys(letters).length > 0) constants.push([["letters"], Object.keys(letters).join("")]);
   const nameOf = (words) => words.join("_").replaceAll("[]", "").replaceAll(/[A-Z]/g, "_$&").toUpperCase();
   return constants.map(([words, value]) => `export const ${verb}_${nameOf(words)} = ${JSON.stringify(value)};`);
 }

@@ -29,6 +29,7 @@ import {
   ADMIT_LETTER_REPLACING_ALIAS,
   ADMIT_LETTER_RESULT_WAIT,
   ADMIT_LETTER_TAGS,
+  ADMIT_LETTERS,
 } from "../../spec-names.generated.ts";
 import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
 import { areTags } from "../../store/tags.ts";
@@ -41,9 +42,6 @@ const NAMED_MAX = 250;
 
 /** Maximum payload bytes per call, unless a single row holds more. */
 const PAYLOAD_MAX = 1048576;
-
-/** The letters of a shape in their order; `a` and `i` exclude each other, and so do `j` and `k`. */
-const LETTERS = "npgoaidmtwjklxcfeyrqu";
 
 /** The positions of `o` and `u`. */
 const OPTIONS_AT = 3;
@@ -64,9 +62,9 @@ const WAIT_MS_MAX = 2147483648;
 /** The longest name of a lane or job, in bytes. */
 const NAME_MAX = 256;
 
-/** The position of a letter in {@link LETTERS}, or -1. Nearly every shape has the two that need no search. */
+/** The position of a letter in {@link ADMIT_LETTERS}, or -1. Nearly every shape has the two that need no search. */
 function positionOf(letter: Bytes): number {
-  return letter === ADMIT_LETTER_NAME ? 0 : letter === ADMIT_LETTER_OPTS ? OPTIONS_AT : LETTERS.indexOf(letter);
+  return letter === ADMIT_LETTER_NAME ? 0 : letter === ADMIT_LETTER_OPTS ? OPTIONS_AT : ADMIT_LETTERS.indexOf(letter);
 }
 
 function needsDedup(letter: Bytes): boolean {

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { portableJob } from "../../../../src/features/flow/portable-job.ts";
 import { JobPlanner } from "../../../../src/features/job/job-options.ts";
-import { SHAPE_LETTERS, withLetter } from "../../../../src/features/job/with-letter.ts";
+import { withLetter } from "../../../../src/features/job/with-letter.ts";
 import {
   copyQueues,
   defineQueue,
@@ -17,7 +17,6 @@ import { createDashboard } from "../../../../src/integrations/dashboard/index.ts
 import { createHttpApi } from "../../../../src/integrations/http/index.ts";
 import { Outbox } from "../../../../src/integrations/outbox/index.ts";
 import { createTestWorld, type TestWorld } from "../../../../src/integrations/testing/index.ts";
-import { readJson } from "../../../tidy/repository.ts";
 import { countedEngine } from "../../transition/counted-engine.ts";
 import { stepWorld } from "../steps/step-world.ts";
 
@@ -107,7 +106,6 @@ describe("adding", () => {
   });
 
   it("puts a letter where the server expects it", () => {
-    expect(SHAPE_LETTERS).toBe(Object.keys((readJson("spec/job/admit.json") as { letters: object }).letters).join(""));
     const plan = new JobPlanner().plan({ priority: 1, expireIn: 5, tags });
     expect(withLetter(plan, "o", "{}")).toMatchObject({ namedShape: "npoxy", values: ["1", "{}", "5", "user:7\0"] });
   });
