@@ -8,6 +8,7 @@ import type { RetryFlowOptions } from "../../features/job/job-arguments.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { readRedoneSteps } from "../../features/steps/operator/redone-steps.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -96,8 +97,9 @@ export function retryCommand(context: CommandContext): Command {
             fromStep === undefined || options.json === true
               ? undefined
               : await redoneSteps(core, engine, { id, fromStep });
-          if (steps !== undefined) context.host.out.write(redoneText(steps, "will"));
-          return await core.retry(id, { ...how, fromStep, cleanUp }).catch(withFlagNames);
+          const outcome = await core.retry(id, { ...how, fromStep, cleanUp }).catch(withFlagNames);
+          if (outcome === "ok" && steps !== undefined) context.host.out.write(redoneText(steps, "will"));
+          return outcome;
         },
         meanings,
       });
@@ -133,8 +135,12 @@ async function previewFromStep(call: QueueCall, id: string, fromStep: string): P
 /** The library's advice names its options. */
 function withFlagNames(error: unknown): never {
   if (!isEchoMQError(error, "clean_up_failed")) throw error;
-  const advice = "repeat it with --clean-up, or run the job again with --from-step";
-  throw new CliError("failed", `the job's clean-up failed: ${advice}`, { cause: error });
+  const { step } = error.details;
+  const message =
+    typeof step === "string"
+      ? `the undo of step ${quote(step)} has not succeeded: repeat it with --clean-up, or pass that step to --from-step`
+      : "the job's clean-up failed: repeat it with --clean-up, or run the job again with --from-step";
+  throw new CliError("failed", message, { cause: error });
 }
 
 async function retryFlow(call: QueueCall, id: string, how: RetryFlowOptions): Promise<void> {

@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
-import type { Handler, StepInfo, WorkerOptions } from "../../../../src/index.ts";
+import { type Handler, type StepInfo, UnrecoverableError, type WorkerOptions } from "../../../../src/index.ts";
 import { writeModule } from "../../../integration/sandbox/sandboxed.ts";
 import { until } from "../../../support/until.ts";
 import { setupStore } from "../store.ts";
@@ -116,6 +116,19 @@ it("retry --from-step reruns that step", async () => {
     out: expect.stringContaining(`${named}ok`),
   });
   expect(await queue.result(id)).toBe(2);
+});
+
+it("a refused retry --from-step names the step that is in the way, and announces no rerun", async () => {
+  const fail = (message: string) => () => Promise.reject(new UnrecoverableError(message));
+  const { run, queue, id } = await workflow("ship", async (_, { step }) => {
+    await step.run("reserve", () => 1, { undo: () => {} });
+    await step.run("charge", () => 1, { undo: fail("declined") });
+    await step.run("ship", fail("no address"));
+  });
+  await until(async () => (await queue.getState(id)) === "dead");
+  const refused = await run(["retry", "mail", "order", "--from-step", "ship"]);
+  expect(refused).toMatchObject({ code: 1, out: "", err: expect.stringContaining('undo of step "charge"') });
+  expect((await run(["retry", "mail", "order", "--from-step", "charge"])).code).toBe(0);
 });
 
 it.each([
