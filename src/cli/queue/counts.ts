@@ -5,6 +5,7 @@
  */
 
 import { type Command, Option } from "commander";
+import type { Engine } from "../../core/engine/engine.ts";
 import { THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
 import { spanText } from "../../core/support/duration-text.ts";
 import type { MinuteCount } from "../../features/admin/queue-queries.ts";
@@ -64,7 +65,8 @@ export function countsCommand(context: CommandContext): Command {
       const { host } = context;
       // Keeping the lane index takes writes.
       const call = { context, spec: { ...COUNTS, isReadonly: options.overview !== true }, options, queue };
-      if (options.json === true) return writeJson(host, await withQueue(call, (core) => readJson(core, options)));
+      if (options.json === true)
+        return writeJson(host, await withQueue(call, (core, engine) => readJson(core, engine, options)));
       const report = await withQueue(call, async (core, engine) => ({
         ...(await readStateCounts(engine, queue)),
         ...(await readExtras(core, options)),
@@ -90,9 +92,9 @@ async function readExtras(core: QueueCore, { oldest, minutes, waits }: CountsOpt
   };
 }
 
-async function readJson(core: QueueCore, options: CountsOptions): Promise<object> {
+async function readJson(core: QueueCore, engine: Engine, options: CountsOptions): Promise<object> {
   const queue = core.name;
-  if (options.overview) return { queue, ...(await core.getOverview()) };
+  if (options.overview) return { queue, ...(await readStateCounts(engine, queue)) };
   const [counts, isPaused] = await Promise.all([core.getJobCounts(), core.isPaused()]);
   const totals = { cancelledTotal: counts.cancelled, failedCleanUpTotal: counts.failed_clean_ups };
   return { queue, isPaused, counts, ...totals, ...(await readExtras(core, options)) };

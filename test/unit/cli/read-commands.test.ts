@@ -67,6 +67,7 @@ describe("counts", () => {
     await jobs.claim("mail", 30_000);
     await jobs.retry("mail", id, 1, { delayMs: 3_600_000, maxAttempts: 2, error: "SMTP is down" });
     expect((await run(["counts", "mail"])).out).toMatch(/scheduled +2\n {2}retrying +1\n/);
+    expect((await runJson(["counts", "mail", "--overview"])).json.counts).toMatchObject({ scheduled: 2, retrying: 1 });
     expect((await run(["search", "mail", "--retrying"])).out).toMatch(/waits to retry until \S+ {2}SMTP is down\none /);
     const wait = ["result", "mail", id, "--wait", "--timeout", "1ms"];
     // The cause is left out if this thread stalls for half a second while it is read.
