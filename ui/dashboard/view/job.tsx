@@ -151,7 +151,11 @@ function Actions({ job, ...place }: Place & { job: Job }) {
         </Action>
       )}
       {state === "scheduled" && !isSuspended(job) && !waitsForPermit(job) && (
-        <Action class="primary" run={run(isBlocked(job) ? "tryBlocked" : "promote")} done="The job was promoted.">
+        <Action
+          class="primary"
+          run={run(isBlocked(job) ? "tryBlocked" : "promote")}
+          done={isBlocked(job) ? "The next free worker will try the job again." : "The job was promoted."}
+        >
           {isBlocked(job) ? "Try now" : "Run now"}
         </Action>
       )}
