@@ -10,8 +10,8 @@ import {
 } from "../../core/support/defaults.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import { readEach } from "../../features/command/job-place.ts";
 import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/flow-tree.ts";
-import { readEach } from "../../features/flow/job-place.ts";
 import { PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { wholeNumber } from "../argument/whole-number.ts";

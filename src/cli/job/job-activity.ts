@@ -1,8 +1,8 @@
 /** Adds to job reports their attempt and what they are doing. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { readEach } from "../../features/command/job-place.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
-import { readEach } from "../../features/flow/job-place.ts";
 import { activityText } from "../../features/search/activity-text.ts";
 import { readCandidate } from "../../features/search/job-summary.ts";
 import { withWait } from "../../features/search/scheduled-waits.ts";

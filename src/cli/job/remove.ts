@@ -4,7 +4,7 @@
 
 import type { Command } from "commander";
 import { findId } from "../../features/command/id-lookup.ts";
-import { readFields } from "../../features/flow/job-place.ts";
+import { readFields } from "../../features/command/job-place.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { GONE, reportOutcome } from "./outcome.ts";

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
-import { isUnfinished } from "../../features/flow/job-place.ts";
+import { isUnfinished } from "../../features/command/job-place.ts";
 import type { StoredJob } from "../../features/job/job.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { SEARCH_BUDGET_MAX } from "../../features/search/search-jobs.ts";

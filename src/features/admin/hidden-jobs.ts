@@ -11,12 +11,12 @@ import { isValidId } from "../../protocol/id.ts";
 import { implicitLanesKey, laneKey, orderedLanesKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { readIdPage } from "../command/id-page.ts";
+import { readEach, readFields } from "../command/job-place.ts";
 import { namePages } from "../command/key-pages.ts";
 import { laneNameSnapshot, ratedLanePages } from "../command/lane-names.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { memberPages } from "../doctor/pages.ts";
-import { readEach, readFields } from "../flow/job-place.ts";
 import { isExclusive } from "../job/stored-options.ts";
 import { NAME_LANE } from "../rate-limit/limits.ts";
 

@@ -13,7 +13,7 @@ import type { FlowJobOptions } from "../flow/flow-literal.ts";
 import { DEFINITION, type Definition, definitionOf, type StoreOptions } from "../job/definition.ts";
 import { Drafter } from "../job/job-draft.ts";
 import { overridingOptions, SHARED_OPTIONS, type SharedJobOptions } from "../job/job-options.ts";
-import { checkedLaneOf, checkedTagsOf, isMatchedBy, KnownNames } from "../job/job-rules.ts";
+import { checkedRule, isMatchedBy, KnownNames } from "../job/job-rules.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import { isStandardSchema, type StandardSchema } from "../payload/schema.ts";
 import { withStoredDefaults } from "../payload/stored-defaults.ts";
@@ -161,8 +161,8 @@ function storeOptions(config: QueueConfig, jobs: readonly NamedJob[]): StoreOpti
   if (jobNames.length === 0) throw new EchoMQError("invalid_option", "defineQueue needs at least one job or workflow");
   const twice = jobNames.find((name, at) => jobNames.indexOf(name) < at);
   if (twice !== undefined) throw new EchoMQError("invalid_option", `${quote(twice)} is both a job and a workflow`);
-  const laneOf = checkedLaneOf(config.lane, "lane");
-  const tagsOf = checkedTagsOf(config.tags, "tags");
+  const laneOf = checkedRule(config.lane, "lane", "lane");
+  const tagsOf = checkedRule(config.tags, "tags", "tags");
   const optionsOf = ({ result, opts }: JobDefinition) =>
     withDefaults(opts, result === undefined || defaultJobOptions?.keepResult !== undefined ? {} : RESULT_DEFAULTS);
   const store: StoreOptions = {

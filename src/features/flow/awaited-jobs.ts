@@ -9,11 +9,11 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { laneHoldKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readChildrenIn } from "./child-pages.ts";
 import { placeOf } from "./flow-children.ts";
 import { batchesByQueue, editFlow } from "./flow-steps.ts";
-import { type JobPlace, keyOf, readEach, readFields } from "./job-place.ts";
 
 /** Bytes in a job ID. */
 const ID_BYTES = 14;

@@ -9,9 +9,9 @@ import { isServerFull } from "../../core/support/server-trouble.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { childrenKey, stepsKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, pairsOf } from "../command/command-reply.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { childOf, placeOf } from "./flow-children.ts";
-import { type JobPlace, keyOf, readEach, readFields } from "./job-place.ts";
 import { isOwnChild } from "./own-child.ts";
 
 /** What is recorded of one cancelled job. */

@@ -10,10 +10,10 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { childrenKey, jobPartKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { decodeFpageReply } from "../command/reply/flow/fpage.generated.ts";
 import { type Child, childOf, readChildStates } from "./flow-children.ts";
-import type { JobPlace } from "./job-place.ts";
 
 type ChildState = Child["state"];
 

@@ -8,9 +8,9 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { ADMIT_LETTER_ALIAS, ADMIT_LETTER_DEDUP } from "../../transition/spec-names.generated.ts";
 import { deduplicationKey } from "../../transition/store/keys.ts";
 import { bytesReply } from "../command/command-reply.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type ChildOutcome, receiptNames } from "./flow-commands.ts";
-import type { JobPlace } from "./job-place.ts";
 
 /** Whether a child of this shape can join a job with another ID. */
 export function canJoin(shape: string): boolean {

@@ -8,8 +8,8 @@
 import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Jobs } from "../command/job-commands.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import { deliverAll } from "./flow-delivery.ts";
-import type { JobPlace } from "./job-place.ts";
 
 /**
  * Delivers the signal list of each queue in which one of these jobs is in `state`, and returns the jobs' prior

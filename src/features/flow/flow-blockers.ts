@@ -5,10 +5,10 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { processedKey } from "../../transition/store/keys.ts";
 import { numberReply } from "../command/command-reply.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readFirstChildren } from "./child-pages.ts";
 import type { Child } from "./flow-children.ts";
-import type { JobPlace } from "./job-place.ts";
 
 const RANKS = { failed: 0, open: 1, ignored: 2, forgotten: 2, done: 3 };
 

@@ -17,11 +17,11 @@ import {
   unsuccessfulKey,
 } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { POLICY_WORDS } from "./flow-commands.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
-import type { JobPlace } from "./job-place.ts";
 
 /** One child of a parent. */
 export interface Child {

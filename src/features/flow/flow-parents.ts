@@ -7,8 +7,8 @@ import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { jobPartKey, parentsKey } from "../../transition/store/keys.ts";
 import { bytesReply, numberReply, pairsOf } from "../command/command-reply.ts";
+import { isUnfinished, type JobPlace, keyOf, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { isUnfinished, type JobPlace, keyOf, readFields } from "./job-place.ts";
 
 /** Identifies a parent job. */
 export interface ParentName {

@@ -12,6 +12,7 @@ import { assertQueueName } from "../../protocol/key.ts";
 import { dependenciesKey } from "../../transition/store/keys.ts";
 import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
+import { keyOf, readEach } from "../command/job-place.ts";
 import { CLEANED_STATES } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { placeOf, readChildStates } from "./flow-children.ts";
@@ -19,7 +20,6 @@ import { flushSignals } from "./flow-delivery.ts";
 import { readParents, rowState } from "./flow-parents.ts";
 import { batchesByQueue } from "./flow-steps.ts";
 import { discardJobs } from "./job-actions.ts";
-import { keyOf, readEach } from "./job-place.ts";
 import { isOwnChild } from "./own-child.ts";
 
 /** Identifies a job in a flow. */

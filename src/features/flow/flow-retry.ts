@@ -9,6 +9,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../command/job-place.ts";
 import { decodeFeditRetry, type FeditRetry } from "../command/reply/flow/fedit.generated.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
 import { readChildrenIn } from "./child-pages.ts";
@@ -17,7 +18,6 @@ import { POLICY_WORDS } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { readParents, rowState } from "./flow-parents.ts";
 import { batchesByQueue, editFlow, JOBS_PER_CALL } from "./flow-steps.ts";
-import { type JobPlace, keyOf, readEach, readFields } from "./job-place.ts";
 import { isRequired, type PlannedRetry, RetryPlan, type Skipping } from "./retry-plan.ts";
 import { findStranded, resolveStranded } from "./stranded-children.ts";
 

@@ -15,12 +15,12 @@ import {
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import type { StoredJob } from "../job/job.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { readOldestChildren } from "./child-pages.ts";
 import { type Child, childResult, readResults } from "./flow-children.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
-import type { JobPlace } from "./job-place.ts";
 
 /** Limits for reading a flow. */
 export interface FlowTreeOptions {

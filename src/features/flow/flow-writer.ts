@@ -35,6 +35,7 @@ import {
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import { rethrowForQueue } from "../command/backlog-full.ts";
 import type { Jobs } from "../command/job-commands.ts";
+import { readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isOtherJob } from "../id/id-collision.ts";
 import { rowOf } from "../job/job-draft.ts";
@@ -59,7 +60,6 @@ import type { FlowIds } from "./flow-ids.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
 import { waitsFor } from "./flow-parents.ts";
 import type { FlowItem, FlowLink, FlowPlan } from "./flow-plan.ts";
-import { readFields } from "./job-place.ts";
 import { CYCLE_ERROR } from "./stranded-children.ts";
 
 /** Dependencies and options for writing a flow. */

@@ -9,11 +9,11 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { heldLanesKey, laneKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { readEach } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { decodeFeditLane } from "../command/reply/flow/fedit.generated.ts";
 import { holdKey, markAwaited } from "./awaited-jobs.ts";
 import { type FlowStep, sendSteps } from "./flow-steps.ts";
-import { readEach } from "./job-place.ts";
 
 /** Holders examined per lane. A lane has several only if awaited jobs are suspended in turn. */
 const HOLDERS_MAX = 100;

@@ -10,13 +10,13 @@ import { bytesOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { actOrRejection } from "../command/command-call.ts";
 import { numberReply } from "../command/command-reply.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import type { CleanedState } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { decodeCancelReply } from "../command/reply/job/cancel.generated.ts";
 import { decodeReleaseReply } from "../command/reply/job/release.generated.ts";
 import { decodeRescheduleReply } from "../command/reply/operator/reschedule.generated.ts";
 import { flushSignals } from "./flow-delivery.ts";
-import type { JobPlace } from "./job-place.ts";
 
 /** The argument that makes a removal fail the parents that require the job. */
 export const FAIL_PARENTS = "fail";

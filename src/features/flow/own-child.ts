@@ -4,7 +4,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { idTime } from "../../protocol/id.ts";
-import { readFields } from "./job-place.ts";
+import { readFields } from "../command/job-place.ts";
 
 /** How a parent records a child. */
 interface RecordedChild {

@@ -2,13 +2,13 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { Jobs } from "../command/job-commands.ts";
+import { type JobPlace, readEach, readFields } from "../command/job-place.ts";
 import { CancelledTree } from "./cancelled-tree.ts";
 import { readChildrenIn } from "./child-pages.ts";
 import { flushFinished } from "./finished-children.ts";
 import { type Child, placeOf, rereadChildren } from "./flow-children.ts";
 import { retryJob } from "./flow-retry.ts";
 import { discardJobs } from "./job-actions.ts";
-import { type JobPlace, readEach, readFields } from "./job-place.ts";
 
 /**
  * Retries those that the parent still counts as unfinished. One that has died since must report that instead. Returns

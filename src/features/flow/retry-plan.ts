@@ -4,10 +4,10 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../command/job-place.ts";
 import { readChildrenIn } from "./child-pages.ts";
 import { type Child, openChildren, placeOf } from "./flow-children.ts";
 import { flushSignals } from "./flow-delivery.ts";
-import { type JobPlace, keyOf, readEach, readFields } from "./job-place.ts";
 
 /** A dead job to retry. */
 export interface PlannedRetry extends JobPlace {

@@ -11,6 +11,7 @@ import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { signalListKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
+import { type JobPlace, readEach, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readFirstChildren } from "./child-pages.ts";
 import { type Child, openChildren, placeOf, rereadChildren } from "./flow-children.ts";
@@ -18,7 +19,6 @@ import { Flows, POLICY_WORDS } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { readParents, waitsFor } from "./flow-parents.ts";
 import { editFlow } from "./flow-steps.ts";
-import { type JobPlace, readEach, readFields } from "./job-place.ts";
 import { outboxEntry } from "./outbox-entry.ts";
 
 /** An unfinished child that its parent waits for in vain. */

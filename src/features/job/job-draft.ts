@@ -22,8 +22,7 @@ import {
   type PlannerContext,
 } from "./job-options.ts";
 import {
-  checkedLaneOf,
-  checkedTagsOf,
+  checkedRule,
   type JobRules,
   jobOptionEntries,
   KnownNames,
@@ -87,8 +86,8 @@ export class Drafter {
       const defaults = overridingOptions(defaultJobOptions, options);
       this.#planners.set(name, new JobPlanner(defaults, context.retryOnDisconnect, context));
     }
-    this.#laneOf = checkedLaneOf(rules.laneOf);
-    this.#tagsOf = checkedTagsOf(rules.tagsOf);
+    this.#laneOf = checkedRule(rules.laneOf, "laneOf", "lane");
+    this.#tagsOf = checkedRule(rules.tagsOf, "tagsOf", "tags");
     this.#codec = codec;
   }
 

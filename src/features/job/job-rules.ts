@@ -83,16 +83,14 @@ export class KnownNames {
   }
 }
 
-/** Validates the `laneOf` option. Throws `invalid_option`. */
-export function checkedLaneOf(laneOf: LaneOf | undefined, option = "laneOf"): LaneOf | undefined {
-  if (laneOf === undefined || typeof laneOf === "function") return laneOf;
-  throw invalidOption(option, "a function that returns a job's lane", laneOf);
-}
-
-/** Validates the `tagsOf` option. Throws `invalid_option`. */
-export function checkedTagsOf(tagsOf: TagsOf | undefined, option = "tagsOf"): TagsOf | undefined {
-  if (tagsOf === undefined || typeof tagsOf === "function") return tagsOf;
-  throw invalidOption(option, "a function that returns a job's tags", tagsOf);
+/** Validates an option that derives a job's lane or tags from its data. Throws `invalid_option`. */
+export function checkedRule<Rule extends LaneOf | TagsOf>(
+  rule: Rule | undefined,
+  option: string,
+  result: "lane" | "tags",
+): Rule | undefined {
+  if (rule === undefined || typeof rule === "function") return rule;
+  throw invalidOption(option, `a function that returns a job's ${result}`, rule);
 }
 
 /** Returns the entries of the `jobOptions` option. Their values are validated where they are used. */

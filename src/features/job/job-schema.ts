@@ -3,8 +3,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { textOf } from "../../protocol/bytes.ts";
-import { listOf } from "../command/command-reply.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
+import { readFields } from "../command/job-place.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas, type StandardSchema } from "../payload/schema.ts";
 import { storingLike, whenStorable } from "../payload/stored-defaults.ts";
@@ -27,9 +26,9 @@ export interface SchemaSource {
 export async function validUpdate(source: SchemaSource, id: string, data: unknown): Promise<unknown> {
   const { engine, queue, schemas, onValid } = source;
   if (schemas === undefined && onValid === undefined) return data;
-  const [state, name] = listOf(await engine.command(["HMGET", new QueueKeys(queue).row(id), "state", "name"]));
-  if (state === null) return data;
-  const schema = schemas?.[typeof name === "string" && name !== "" ? textOf(name) : NAME_DEFAULT];
+  const [state, name = ""] = await readFields(engine, { id, queueName: queue }, "state", "name");
+  if (state === undefined) return data;
+  const schema = schemas?.[name === "" ? NAME_DEFAULT : textOf(name)];
   const valid = await whenStorable(schema, { data }, (result) => result);
   await onValid?.(valid.output);
   return valid.data;

@@ -5,8 +5,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { quote } from "../../protocol/quote.ts";
-import { listOf } from "../command/command-reply.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
+import { readFields } from "../command/job-place.ts";
 import { impliedTags, type TagsOf } from "./job-rules.ts";
 import { decodeTags } from "./job-tags.ts";
 
@@ -29,11 +28,10 @@ export async function warnOfMissingTags({ engine, queue, tagsOf, warn }: TagChec
   }
   if (implied.length === 0) return;
   // The job's own commands report an outage.
-  const reply = await engine.command(["HMGET", new QueueKeys(queue).row(id), "state", "tags"]).catch(() => []);
-  const [state, field] = listOf(reply);
-  const stored = typeof field === "string" ? decodeTags(field) : [];
+  const [state, field] = await readFields(engine, { id, queueName: queue }, "state", "tags").catch(() => []);
+  const stored = field === undefined ? [] : decodeTags(field);
   const tag = implied.find((each) => !stored.includes(each));
-  if (typeof state !== "string" || tag === undefined) return;
+  if (state === undefined || tag === undefined) return;
   warn(
     `job ${id} lacks the tag ${quote(tag)} that its data implies, so cancelJobs and sendToJobs by that tag miss it. ` +
       "A job gets tags only when it is added: cancel it, and add it again with the queue's definition.",

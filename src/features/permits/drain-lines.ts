@@ -4,10 +4,10 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { lineJobsKey, lineLanesKey, linesKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
+import { readEach } from "../command/job-place.ts";
 import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { discardJobs } from "../flow/job-actions.ts";
-import { readEach } from "../flow/job-place.ts";
 import { readWait } from "../permits/limiter-lines.ts";
 
 /** What to drain. */

@@ -6,9 +6,9 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { laneAwayKey, lineJobsKey, lineLanesKey, lineStartedKey, linesKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { readEach, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { earlier, readReadyTime } from "../command/ready-time.ts";
-import { readEach, readFields } from "../flow/job-place.ts";
 import { lineOf, parseLine } from "../permits/limiter-keys.ts";
 import type { LinePlace } from "./limiter-host.ts";
 

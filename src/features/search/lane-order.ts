@@ -7,8 +7,8 @@
 
 import { bytesOf } from "../../protocol/bytes.ts";
 import { laneKey } from "../../transition/store/keys.ts";
+import { readEach } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { readEach } from "../flow/job-place.ts";
 import type { ScanSource } from "./job-scan.ts";
 import type { JobSummary } from "./job-summary.ts";
 

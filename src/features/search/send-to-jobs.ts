@@ -8,8 +8,8 @@
 import { assertKnownOptions, assertName } from "../../core/support/option-check.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { badOption } from "../admin/list-key.ts";
+import { isUnfinished, readEach } from "../command/job-place.ts";
 import type { ListedState } from "../command/state-names.ts";
-import { isUnfinished, readEach } from "../flow/job-place.ts";
 import { type SentMessage, StepCommands } from "../steps/journal/step-commands.ts";
 import type { MessageSender } from "../steps/messages/send-message.ts";
 import type { BulkSource } from "./bulk-actions.ts";

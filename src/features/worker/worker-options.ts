@@ -45,7 +45,7 @@ import {
 } from "../command/retention-policy.ts";
 import { FlowQueues, type QueuesOption } from "../flow/flow-queues.ts";
 import { overridesOf, type SharedJobOptions } from "../job/job-options.ts";
-import { checkedLaneOf, checkedTagsOf, jobOptionEntries, type LaneOf, type TagsOf } from "../job/job-rules.ts";
+import { checkedRule, jobOptionEntries, type LaneOf, type TagsOf } from "../job/job-rules.ts";
 import type { JobOverrides } from "../job/stored-options.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
 import { KEEP_OUTPUT_MS_DEFAULT, KEEP_OUTPUT_MS_MAX, KEEP_OUTPUT_MS_MIN } from "../output/output-entry.ts";
@@ -348,8 +348,8 @@ export function workerSettings(
     idleMs: slowsDown ? idleIntervalMs(heartbeatMs, leaseMs) : heartbeatMs,
     ...timeLimits(options),
     jobOptions: checkedJobOptions(options, engine),
-    laneOf: checkedLaneOf(options.laneOf),
-    tagsOf: checkedTagsOf(options.tagsOf),
+    laneOf: checkedRule(options.laneOf, "laneOf", "lane"),
+    tagsOf: checkedRule(options.tagsOf, "tagsOf", "tags"),
     backoff: checkedWorkerBackoff(options.backoff),
     schemas: checkedSchemas(options.schemas),
     queues: new FlowQueues(options.queues, codec, logger),

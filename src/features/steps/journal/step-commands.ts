@@ -8,6 +8,7 @@ import { assertValidId } from "../../../protocol/id.ts";
 import { stepsKey } from "../../../transition/store/keys.ts";
 import { actOrRejection } from "../../command/command-call.ts";
 import { bytesReply, listOf } from "../../command/command-reply.ts";
+import type { JobPlace } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeSparkReply } from "../../command/reply/steps/spark.generated.ts";
 import { decodeSpollReply, type SpollItems } from "../../command/reply/steps/spoll.generated.ts";
@@ -16,7 +17,6 @@ import { decodeSresetReply } from "../../command/reply/steps/sreset.generated.ts
 import { decodeSsaveReply } from "../../command/reply/steps/ssave.generated.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import type { Child } from "../../flow/flow-children.ts";
-import type { JobPlace } from "../../flow/job-place.ts";
 import { isStepChild } from "../../flow/step-child.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
 import { type Change, FROM_CLEAN_UP, type Journal, type Message, parseJournal, type StepChild } from "./journal.ts";

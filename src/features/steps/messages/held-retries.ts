@@ -3,8 +3,8 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { readEach, readFields } from "../../command/job-place.ts";
 import { aliasText } from "../../deduplication/dedup-name.ts";
-import { readEach, readFields } from "../../flow/job-place.ts";
 
 /** The queue of a retry. */
 export interface RetriedQueue {

@@ -8,8 +8,8 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { deduplicationKey } from "../../../transition/store/keys.ts";
+import { readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { readEach, readFields } from "../../flow/job-place.ts";
 import { hasMailbox } from "../../job/stored-options.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
 import { counterOf, type Journal } from "../journal/journal.ts";

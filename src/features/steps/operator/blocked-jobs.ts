@@ -7,8 +7,8 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
+import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { type JobPlace, readEach, readFields } from "../../flow/job-place.ts";
 import type { BlockedState } from "../../job/blocked-state.ts";
 import { blockedOf } from "../../job/blocked-state.ts";
 import { StepCommands } from "../journal/step-commands.ts";

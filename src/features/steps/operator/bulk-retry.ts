@@ -2,9 +2,9 @@
 
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertValidId } from "../../../protocol/id.ts";
+import { readEach } from "../../command/job-place.ts";
 import { retryLeaves, retryWithDescendants } from "../../flow/flow-retry.ts";
 import { JOBS_PER_CALL } from "../../flow/flow-steps.ts";
-import { readEach } from "../../flow/job-place.ts";
 import type { Skipping } from "../../flow/retry-plan.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../../job/job-arguments.ts";
 import { type RetriedQueue, warnOfHeld } from "../messages/held-retries.ts";

@@ -6,13 +6,13 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
+import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { CancelledTree, readAddedChildren } from "../../flow/cancelled-tree.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import { type Child, placeOf } from "../../flow/flow-children.ts";
 import { flushSignals } from "../../flow/flow-delivery.ts";
 import { hasWaitingParent, readLinks } from "../../flow/flow-parents.ts";
 import { type CancelOutcome, cancelJob } from "../../flow/job-actions.ts";
-import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import { isStepChild } from "../../flow/step-child.ts";
 import { isDeadlineReason } from "../../job/job-deadline.ts";

@@ -2,7 +2,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
-import type { JobPlace } from "../../flow/job-place.ts";
+import type { JobPlace } from "../../command/job-place.ts";
 import {
   counterOf,
   type Journal,

@@ -4,7 +4,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { JobPlace } from "../../flow/job-place.ts";
+import type { JobPlace } from "../../command/job-place.ts";
 import {
   type Journal,
   publicName,

@@ -2,7 +2,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
-import type { JobPlace } from "../../flow/job-place.ts";
+import type { JobPlace } from "../../command/job-place.ts";
 import { publicName } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readEntries } from "../journal/journal-reader.ts";

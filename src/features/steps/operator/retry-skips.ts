@@ -6,9 +6,9 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { isValidId } from "../../../protocol/id.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { readChildrenIn } from "../../flow/child-pages.ts";
 import { openChildren, placeOf } from "../../flow/flow-children.ts";
-import { type JobPlace, keyOf, readEach, readFields } from "../../flow/job-place.ts";
 import { isRequired } from "../../flow/retry-plan.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";

@@ -1,7 +1,7 @@
 /** Reads which step functions of a job are running, and adds them to a list of its stored steps. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { type JobPlace, readFields } from "../../flow/job-place.ts";
+import { type JobPlace, readFields } from "../../command/job-place.ts";
 import { publicName } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { parseRunningNote } from "../journal/running-note.ts";

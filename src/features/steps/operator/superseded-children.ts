@@ -6,9 +6,9 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
+import { readEach, readFields } from "../../command/job-place.ts";
 import { hasWaitingParent } from "../../flow/flow-parents.ts";
 import { discardJobs } from "../../flow/job-actions.ts";
-import { readEach, readFields } from "../../flow/job-place.ts";
 import { isOwnChild } from "../../flow/own-child.ts";
 import type { StepChild, StepEntry } from "../journal/journal.ts";
 

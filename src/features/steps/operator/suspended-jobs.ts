@@ -6,8 +6,8 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import { readIdPage } from "../../command/id-page.ts";
+import { readEach, readFields } from "../../command/job-place.ts";
 import type { CleanedState } from "../../command/operator-commands.ts";
-import { readEach, readFields } from "../../flow/job-place.ts";
 
 const PAGE_JOBS = 1000;
 

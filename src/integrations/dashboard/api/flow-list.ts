@@ -1,10 +1,10 @@
 /** Lists the flows that are unfinished or dead, each with the job that holds it up. */
 
 import * as v from "valibot";
+import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
 import { readBlockersFirst } from "../../../features/flow/flow-blockers.ts";
 import { placeOf } from "../../../features/flow/flow-children.ts";
 import { readParents } from "../../../features/flow/flow-parents.ts";
-import { type JobPlace, readFields } from "../../../features/flow/job-place.ts";
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { jobKey } from "../../../protocol/key.ts";
 import { childrenKey } from "../../../transition/store/keys.ts";

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { borrowed } from "../../../core/support/engine-lease.ts";
-import { type JobPlace, readFields } from "../../../features/flow/job-place.ts";
+import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
 import { cleanUpOf } from "../../../features/job/clean-up-state.ts";
 import type { JobOptions } from "../../../features/job/job-options.ts";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";

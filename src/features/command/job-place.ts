@@ -1,11 +1,11 @@
 /**
- * Identifies flow jobs across queues, and reads their fields in batches.
+ * Identifies jobs across queues, and reads their fields in batches.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { bytesReply, listOf } from "../command/command-reply.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
+import { bytesReply, listOf } from "./command-reply.ts";
+import { QueueKeys } from "./queue-keys.ts";
 
 /** Identifies a job. */
 export interface JobPlace {
