@@ -5,6 +5,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { CLOSE_FLUSH_MS_MAX } from "../../../src/features/worker/shutdown/worker-lifecycle.ts";
 import { Worker } from "../../../src/index.ts";
+import { startFaultProxy } from "../../server/fault-proxy.ts";
 import { freePort, startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
 import { until } from "../../support/until.ts";
@@ -88,6 +89,35 @@ describe("closing a worker", () => {
     },
     120_000,
   );
+
+  it("settles all jobs although a handler has blocked the event loop until long after the deadline", async () => {
+    const test = setup("blocks");
+    let render = () => {};
+    const mayRender = new Promise<void>((resolve) => {
+      render = resolve;
+    });
+    let started = 0;
+    // The worker owns its connection, which has some latency, so the close has to wait for each reply.
+    const proxy = await startFaultProxy({ path: server().socketPath });
+    onTestFinished(() => proxy.close());
+    proxy.inject({ does: "delay", ms: 10 });
+    const worker = new Worker(
+      test.name,
+      async (job) => {
+        started++;
+        await (job.name === "render" ? mayRender : new Promise(() => {}));
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, CLOSE_FLUSH_MS_MAX + 300);
+      },
+      { connection: proxy.url, concurrency: 2 },
+    );
+    await test.queue.addBulk(["render", "hang"].map((name) => ({ name, data: {} })));
+    await until(() => started === 2, "the jobs never started");
+    const closed = worker.close({ timeout: 100 });
+    render();
+    await closed;
+    const counts = await test.queue.getJobCounts("completed", "active", "pending");
+    expect(counts).toEqual({ completed: 1, active: 0, pending: 1 });
+  });
 
   it("acknowledges all of a hundred handlers that have just finished", async () => {
     const test = setup("acks");

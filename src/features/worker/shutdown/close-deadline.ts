@@ -4,7 +4,7 @@
 
 import type { Clock } from "../../../core/engine/ports.ts";
 
-/** A deadline that can only move earlier. */
+/** A deadline that can only move earlier, until it has passed. */
 export class CloseDeadline {
   readonly #clock: Clock;
   #at: number;
@@ -26,6 +26,16 @@ export class CloseDeadline {
   bringForward(ms: number): void {
     this.#at = Math.min(this.#at, this.#clock.now() + ms);
     this.#moved();
+  }
+
+  /**
+   * Moves a deadline that has passed to now, so that the time allowed after it is still ahead.
+   *
+   * A handler can block the event loop until long after the deadline, and then return. Its result still has to reach
+   * the server, or the finished job would run again.
+   */
+  catchUp(): void {
+    this.#at = Math.max(this.#at, this.#clock.now());
   }
 
   /** Resolves when `promise` settles or the deadline passes. Never rejects. */

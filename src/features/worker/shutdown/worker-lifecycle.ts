@@ -204,6 +204,7 @@ export class WorkerLifecycle {
       if (this.#lease.engine.isInMemory !== true)
         for (const { run } of this.#parts.loop.leased()) run.context?.handOver();
       await deadline.waitFor(this.#parts.loop.quiet());
+      deadline.catchUp();
       await this.#stopHandlers();
       await this.#flush({ deadlineAt: deadline.at, endAt: deadline.at + CLOSE_FLUSH_MS_MAX });
     }
