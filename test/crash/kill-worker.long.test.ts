@@ -34,7 +34,12 @@ async function setup(name: string, jobs: number) {
     await lease.release();
   });
   await lease.engine.ready();
-  const added = await queue.addBulk(Array.from({ length: jobs }, () => ({ name: "step", data: { ms: JOB_MS } })));
+  const ids: string[] = [];
+  const add = async (length: number) => {
+    const added = await queue.addBulk(Array.from({ length }, () => ({ name: "step", data: { ms: JOB_MS } })));
+    ids.push(...added.map((job) => job.id));
+  };
+  await add(jobs);
   const lines: ChildLine[] = [];
   const start = (onLine: (line: ChildLine, worker: WorkerProcess) => void = () => {}, options = {}) => {
     const worker = new WorkerProcess({
@@ -49,7 +54,7 @@ async function setup(name: string, jobs: number) {
     workers.add(worker);
     return worker;
   };
-  return { queue, engine: lease.engine, ids: added.map((job) => job.id), lines, start };
+  return { queue, engine: lease.engine, ids, lines, add, start };
 }
 
 type Setup = Awaited<ReturnType<typeof setup>>;
@@ -90,7 +95,7 @@ function expectEachSettledOnce({ ids, lines }: Setup): void {
 
 describe("a worker process that is killed", () => {
   it("loses no job and acknowledges none twice over six kills in a thousand jobs", async () => {
-    const test = await setup("killed", 1000);
+    const test = await setup("killed", 250);
     const alive = new Set<WorkerProcess>();
     let starts = 0;
     let kills = 0;
@@ -104,6 +109,11 @@ describe("a worker process that is killed", () => {
       alive.add(test.start(onLine));
     };
     for (let at = 0; at < 3; at++) alive.add(test.start(onLine));
+    // The rest follows kill by kill, so that the workers cannot finish everything while this process stalls.
+    for (let kill = 1; kill <= 6; kill++) {
+      await until(() => kills >= kill);
+      await test.add(125);
+    }
 
     await untilEmpty(test);
     await closeAll([...alive]);

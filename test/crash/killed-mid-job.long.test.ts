@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { useServer } from "../server/use-server.ts";
 import { until } from "../support/until.ts";
-import { CrashSetup, killAll } from "./setup-crash.ts";
+import { CrashSetup, killAll, LONG_LEASE } from "./setup-crash.ts";
 import type { ChildOptions } from "./worker-process.ts";
 
 const server = useServer();
@@ -31,9 +31,10 @@ describe("killing a process with jobs in flight", () => {
     await test.heard("start", 100);
     await killAll(doomed);
     const killedAt = performance.now();
-    const heirs = [test.start({ concurrency: 50 }), test.start({ concurrency: 50 })];
+    const heirs = [1, 2].map(() => test.start({ ...LONG_LEASE, concurrency: 50 }));
     const alive = new Set(await Promise.all(heirs.map((heir) => heir.ready)));
-    await test.heard("start", 200);
+    // A killed process that had stalled beyond its lease may have added starts of its own.
+    await until(() => test.lines.filter(({ event, from }) => event === "start" && heirs.includes(from)).length >= 100);
     console.log(`all hundred run again ${Math.round(performance.now() - killedAt)} ms after the kill`);
     const owners = await ownersOf(test);
     expect(owners).toHaveLength(100);
@@ -44,10 +45,10 @@ describe("killing a process with jobs in flight", () => {
   it("requeues all fifty jobs of five workers without exceeding their concurrency", async () => {
     const test = setup("five");
     await test.add(50, { ms: 500 });
-    const doomed = Array.from({ length: 5 }, () => test.start({ concurrency: 10 }));
+    const doomed = Array.from({ length: 5 }, () => test.start({ concurrency: 10, holdsJobs: true }));
     await test.heard("start", 50);
     await killAll(doomed);
-    const heirs = [test.start({ concurrency: 5 }), test.start({ concurrency: 5 })];
+    const heirs = [1, 2].map(() => test.start({ ...LONG_LEASE, concurrency: 5 }));
     const alive = new Set(await Promise.all(heirs.map((heir) => heir.ready)));
     let most = 0;
     await until(
@@ -95,8 +96,8 @@ describe("killing a process with jobs in flight", () => {
   }, 200_000);
 
   it("does not let a worker with the same host and PID adopt the jobs", async () => {
-    const test = setup("boot");
-    await test.add(5, { ms: 300_000 });
+    const test = setup("boot", LONG_LEASE);
+    const ids = await test.add(5, { ms: 300_000 });
     const first = test.start();
     await test.heard("start", 5);
     const firstId = await first.ready;
@@ -106,6 +107,8 @@ describe("killing a process with jobs in flight", () => {
     expect(secondId).not.toBe(firstId);
     expect(new Set(await ownersOf(test))).toEqual(new Set([firstId]));
     await killAll([first]);
+    // A short lease could also expire while the first still lives.
+    await server().command("ZADD", "emq:{boot}:active", "XX", ...ids.flatMap((id) => ["1", id]));
     await test.heard("start", 10);
     expect(new Set(await ownersOf(test))).toEqual(new Set([secondId]));
     // Each was claimed anew, and not carried on under the old token.

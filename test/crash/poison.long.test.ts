@@ -5,15 +5,15 @@
 import { describe, expect, it } from "vitest";
 import { useServer } from "../server/use-server.ts";
 import { until } from "../support/until.ts";
-import { CrashSetup } from "./setup-crash.ts";
-import type { ChildLine, WorkerProcess } from "./worker-process.ts";
+import { CrashSetup, LONG_LEASE } from "./setup-crash.ts";
+import type { ChildLine, ChildOptions, WorkerProcess } from "./worker-process.ts";
 
 const server = useServer();
 
 const CRASH_LIMIT = 3;
 
-function setup(name: string) {
-  return new CrashSetup(server().url, name, { lease: 1000, concurrency: 1, crashLimit: CRASH_LIMIT });
+function setup(name: string, options: ChildOptions = {}) {
+  return new CrashSetup(server().url, name, { lease: 1000, concurrency: 1, crashLimit: CRASH_LIMIT, ...options });
 }
 
 /** Kills each process that starts the job, until it was started so often; another process takes the place at once. */
@@ -23,7 +23,7 @@ function killAtStart(test: CrashSetup, { id, times }: { readonly id: string; rea
     if (line.event !== "start" || line.id !== id || kills === times) return;
     kills++;
     worker.signal("SIGKILL");
-    test.start({}, onLine);
+    test.start(kills === times ? LONG_LEASE : {}, onLine);
   };
   test.start({}, onLine);
 }
@@ -32,14 +32,14 @@ const stateOf = async (test: CrashSetup, id: string) => (await test.queue.getJob
 
 describe("a job whose process dies", () => {
   it("uses no attempt when it is killed twice and then succeeds", async () => {
-    const test = setup("twice");
+    const test = setup("twice", { holdsJobs: true });
     await test.engine.ready();
-    // Long enough for a look at it while it runs.
-    const added = await test.queue.add("step", { ms: 2000 }, { attempts: 3 });
+    const added = await test.queue.add("step", {}, { attempts: 3 });
     killAtStart(test, { id: added.id, times: 2 });
     await test.heard("start", 3);
     const running = await test.queue.getJob(added.id);
     expect([running?.failures, running?.crashes]).toEqual([0, 2]);
+    test.lines.findLast(({ event }) => event === "start")?.from.signal("SIGUSR2");
     await test.heard("settled");
     expect(test.lines.filter(({ event }) => event === "settled")).toMatchObject([{ id: added.id, token: 3 }]);
   }, 200_000);

@@ -17,6 +17,9 @@ export interface ChildData {
 /** Longest wait for what must come, in ms: far more than it takes, for machines with much else to do. */
 export const DEADLINE_MS = 90_000;
 
+/** For a process that must keep its jobs, however long it stalls. */
+export const LONG_LEASE = { lease: "10m" } as const;
+
 type OnLine = (line: ChildLine, worker: WorkerProcess) => void;
 
 export class CrashSetup {

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { useServer } from "../server/use-server.ts";
 import { until } from "../support/until.ts";
-import { CrashSetup } from "./setup-crash.ts";
+import { CrashSetup, LONG_LEASE } from "./setup-crash.ts";
 
 const server = useServer();
 
@@ -17,10 +17,10 @@ function setup(name: string) {
 /** One job of which a frozen process holds the first claim and a second process the next. */
 async function takenOver(test: CrashSetup, { ms }: { readonly ms: number }) {
   const [id = ""] = await test.add(1, { ms });
-  const first = test.start();
+  // It stops itself, because a signal from here could arrive after its job has completed.
+  const first = test.start({ freezesAt: 1 });
   await test.heard("start");
-  first.signal("SIGSTOP");
-  const second = test.start();
+  const second = test.start(LONG_LEASE);
   await test.heard("start", 2);
   return { id, first, second };
 }
@@ -34,7 +34,7 @@ describe("a process that was frozen for longer than its lease", () => {
     await test.heard("start");
     const frozenAt = performance.now();
     first.signal("SIGSTOP");
-    const second = test.start();
+    const second = test.start(LONG_LEASE);
     await test.heard("start", 2);
     // Its handler's time must be over when it thaws.
     await until(

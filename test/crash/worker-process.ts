@@ -26,6 +26,8 @@ export interface ChildOptions
   readonly poisonQueue?: string;
   /** Whether its handlers wait after their start until it has received SIGUSR2. */
   readonly holdsJobs?: boolean;
+  /** The number of the start at which it stops itself, until SIGCONT. */
+  readonly freezesAt?: number;
 }
 
 export interface WorkerProcessOptions {

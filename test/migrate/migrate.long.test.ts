@@ -13,9 +13,11 @@ import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { queueNameOf } from "../../src/integrations/bullmq/names.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import { Application, connectionTo, emitted, take } from "../bullmq/application.ts";
+import { startFaultProxy } from "../server/fault-proxy.ts";
 import { useServer } from "../server/use-server.ts";
 import { installPackages } from "../support/install-packages.ts";
 import { tempFolder } from "../support/temp-folder.ts";
+import { until } from "../support/until.ts";
 import { readText } from "../tidy/repository.ts";
 import { fill, snapshot } from "./bullmq-data.ts";
 
@@ -284,10 +286,14 @@ it("resumes after SIGKILL without duplicates, and stays paused while a copy diff
   const { queue } = open();
   await queue.addBulk(numbers.map((data) => ({ name: "job", data })));
   await queue.addJobLog("1", "once");
-  const killed = migrate();
+  // The proxy runs in this process, so the command cannot finish while this process stalls.
+  const proxy = await startFaultProxy({ path: target().socketPath });
+  onTestFinished(() => proxy.close());
+  const killed = migrate("--url", proxy.url);
   await vi.waitUntil(() => target().command("EXISTS", "emq:{main}:pending"), { interval: 1, timeout: 60_000 });
   killed.kill();
   expect((await killed).code).toBe("SIGKILL");
+  await until(() => proxy.links().length === 0);
   expect(await target().command("PEXPIRE", "{emq}:migration", "500", "LT")).toBe(1);
   const after = open(target().url).queue;
   const job = (await after.getJob("2"))!;

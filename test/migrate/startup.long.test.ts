@@ -16,6 +16,7 @@ import { QueueStore } from "../../src/integrations/bullmq/queue-store.ts";
 import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { Application, connectionTo, take } from "../bullmq/application.ts";
+import { startFaultProxy } from "../server/fault-proxy.ts";
 import { useCluster, useServer } from "../server/use-server.ts";
 import { installPackages } from "../support/install-packages.ts";
 import { tempFolder } from "../support/temp-folder.ts";
@@ -90,19 +91,22 @@ it("runs each job once when several processes start together after one was kille
   const program = `
     import { Worker } from "echomq";
     import { migrateFromBullMQ } from "echomq/bullmq";
-    const connection = ${JSON.stringify(server().url)};
+    const connection = process.argv[1];
     const { queues } = await migrateFromBullMQ({ from: connection });
     const ran = [];
     const worker = new Worker("main", async (job) => void ran.push(job.data), { connection, concurrency: 50 });
     for await (const _ of process.stdin);
     await worker.close();
     console.log(JSON.stringify({ copied: queues.length, ran }));`;
-  const boot = () => {
-    const running = promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], { cwd: root });
+  const boot = (url = server().url) => {
+    const running = promisify(execFile)(process.execPath, ["--input-type=module", "-e", program, url], { cwd: root });
     onTestFinished(() => void running.child.kill("SIGKILL"));
     return running;
   };
-  const killed = boot();
+  // The proxy runs in this process, so the migration cannot finish while this process stalls.
+  const proxy = await startFaultProxy({ path: server().socketPath });
+  onTestFinished(() => proxy.close());
+  const killed = boot(proxy.url);
   await vi.waitUntil(() => server().command("EXISTS", "emq:{main}:pending"), { interval: 1, timeout: 60_000 });
   killed.child.kill("SIGKILL");
   await expect(killed).rejects.toMatchObject({ signal: "SIGKILL" });
