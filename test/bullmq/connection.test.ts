@@ -68,15 +68,17 @@ it("holds the first calls until it has connected, even without an offline queue"
 it("stores jobs in the database of a shared client's options, as released, and warns of select()", async () => {
   const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
+  // Connections that earlier test files left in this thread use the same logger.
+  const codes = () => warn.mock.calls.flatMap(([, fields]) => String(fields?.["code"]).match(/^bullmq_.*/) ?? []);
   const client = sharedClient(server());
   await client.ping();
   await open("unselected", client).queue.waitUntilReady();
-  expect(warn).not.toHaveBeenCalled();
+  expect(codes()).toEqual([]);
   await client.select(5);
   await open("select", client).queue.add("a", {});
   await client.select(0);
   expect(await client.zcard("emq:{select:main}:pending")).toBe(1);
-  expect(warn.mock.calls).toMatchObject([[expect.any(String), { code: "bullmq_select_ignored" }]]);
+  expect(codes()).toEqual(["bullmq_select_ignored"]);
 });
 
 it("keeps a job usable after its queue has closed, until the shared client closes", async () => {

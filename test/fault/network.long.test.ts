@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { HEARTBEAT_MS_DEFAULT } from "../../src/core/support/defaults.ts";
-import { hastyPorts, WAYS } from "../integration/valkey/setup-engine.ts";
+import { hastyPorts, recordingPorts, WAYS } from "../integration/valkey/setup-engine.ts";
 import { useServer } from "../server/use-server.ts";
 import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
 import { halfOpen } from "./outage-case.ts";
@@ -19,8 +19,10 @@ describe.each(WAYS)("a broken connection, with %s", (_name, way) => {
   const server = useServer({ tcp: true });
 
   it("the worker polls when a wake-up signal is lost with the blocking socket", async () => {
+    // The first sweep comes at a random point of the heartbeat interval, and would find the jobs.
+    const ports = { ...recordingPorts(), random: () => 0.999 };
     // On a busy machine, prefetched jobs are requeued, and only a further signal would bring them back.
-    const world = await openWorld(server(), { way, worker: { ...LONG_HEARTBEAT, prefetch: 0 } });
+    const world = await openWorld(server(), { way, ports, worker: { ...LONG_HEARTBEAT, prefetch: 0 } });
     const before = await world.footprint();
     const mute = world.proxy.inject({ does: "mute", what: "wakes" });
     const ids = [...(await world.addElsewhere(5)), ...(await world.addElsewhere(3, 1))];

@@ -171,10 +171,10 @@ describe("a queue with a key of the wrong type", () => {
     const health = world.worker.health();
     expect(health).toMatchObject({ state: "running", engine: "ready", isConsuming: false });
     expect(health.notConsumingSince).toBeLessThanOrEqual(Date.now() - 1400);
-    const lines = world.troubles();
+    const lines = () => world.troubles().filter((line) => line.includes("cannot claim jobs: WRONGTYPE")).length;
     // A line when it begins and one for each longer wait: 50, 100, 200, 400, 800, 1000 ms.
-    expect(lines.filter((line) => line.includes("cannot claim jobs: WRONGTYPE")).length).toBeLessThanOrEqual(6);
-    expect(lines.filter((line) => line.includes("cannot claim jobs: WRONGTYPE")).length).toBeGreaterThan(1);
+    await expect.poll(lines, PATIENCE).toBeGreaterThan(1);
+    expect(lines()).toBeLessThanOrEqual(6);
     expect(performance.now() - startedAt).toBeGreaterThanOrEqual(1400);
     world.worker.on("error", (error) => void errors.push(error));
     await server().command("DEL", "emq:{mail}:pending");

@@ -169,14 +169,15 @@ describe("drain", () => {
   it("lets the test's own timers fire while jobs add jobs forever", async () => {
     const { world, mail } = setup();
     let isStopped = false;
+    let stop: Promise<void> | undefined;
     world.worker<Mail>("mail", async (job) => {
+      // Like a test runner's timeout, this needs a turn of the event loop. The first job sets it, and adds a second.
+      stop ??= realWork(50).then(() => {
+        isStopped = true;
+      });
       if (!isStopped) await mail.add("digest", { day: job.attempt });
     });
     await mail.add("digest", { day: 0 });
-    // What a test runner does when a test takes too long; without a turn of the event loop it would never come to it.
-    const stop = realWork(50).then(() => {
-      isStopped = true;
-    });
     const { completed } = await world.drain();
     await stop;
     expect(completed).toBeGreaterThan(1);
