@@ -85,6 +85,8 @@ export class DemoRun {
   #walk: WalkProgress = { files: 0, isCounted: false, skipped: {} };
   /** Whether this process is running the coordinating job. */
   #isWalking = false;
+  /** Whether that job was gone when its handler ended. */
+  #isLost = false;
   #workers: readonly { close(options: { timeout: number }): Promise<void> }[] = [];
 
   /** Connects. Call {@link DemoRun.close} afterwards. Throws `invalid_connection` for an invalid URL. */
@@ -198,6 +200,8 @@ export class DemoRun {
       await host.wait(this.#isAlone ? POLL_MS / 10 : POLL_MS, signal);
       this.#assertGoingOn(context);
     }
+    // The queue of a flushed server is empty too, but then this job is gone as well.
+    this.#isLost = (await this.#runs.getJob(this.#runId)) === undefined;
   }
 
   /** Throws if the scan must stop. After Ctrl-C the job is requeued for another process. */
@@ -271,7 +275,7 @@ export class DemoRun {
     const run = await this.#runs.getJob(this.#runId);
     if (run === undefined) {
       // The job vanished while its handler was running, so the server has lost data.
-      if (!this.#isWalking) return true;
+      if (!this.#isWalking && !this.#isLost) return true;
       throw new CliError("failed", "the server lost the run before it finished and may have been flushed: start again");
     }
     if (run.state === "dead") {

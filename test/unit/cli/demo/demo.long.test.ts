@@ -199,6 +199,16 @@ describe("on a server", () => {
     expect(host.stderr()).toContain("the server lost the run");
   });
 
+  it("does not take the empty queue of a flushed server for a finished run", async () => {
+    const host = fakeHost();
+    const { wait } = host;
+    // The scan pauses for 300 ms before it checks the queue. It then gets there before the next poll of the run.
+    const flush = async () => void (await server().command("FLUSHALL"));
+    Object.assign(host, { wait: (ms: number, signal?: AbortSignal) => (ms === 300 ? flush() : wait(1000, signal)) });
+    expect(await runCli(["demo", "--folder", tempFolder(FILES), "--url", server().url], host)).toBe(1);
+    expect(host.stderr()).toContain("the server lost the run");
+  });
+
   it("leaves an interrupted process's remaining jobs for the next", async () => {
     const folder = tempFolder(FILES);
     const url = server().url;
