@@ -102,7 +102,9 @@ function spread(values) {
 }
 
 async function slowestCall() {
-  const calls = (await engine.command(["SLOWLOG", "GET", "-1"])).sort((a, b) => b[2] - a[2]);
+  const logged = await engine.command(["SLOWLOG", "GET", "-1"]);
+  // The log starts with this benchmark's own reset, which is slow if it has freed many entries.
+  const calls = logged.filter(([, , , [command]]) => command !== "SLOWLOG").sort((a, b) => b[2] - a[2]);
   const [slowest] = calls;
   // Shows whether the slowest call is typical of its command or a pause of the machine.
   for (const [, , micros, parts] of calls.slice(0, 8)) console.error(`${micros} us: ${parts.slice(0, 4).join(" ")}`);
