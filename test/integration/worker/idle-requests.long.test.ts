@@ -23,7 +23,7 @@ async function requestsInNextMinute(): Promise<string[]> {
   for await (const [seconds, [name], source] of on(monitor, "monitor")) {
     endsAt ??= Number(seconds) + 60;
     if (Number(seconds) >= endsAt) break;
-    if (source !== "lua") names.push(name);
+    if (source !== "lua") names.push(String(name));
   }
   return names;
 }
