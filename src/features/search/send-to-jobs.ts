@@ -5,10 +5,11 @@
  * its work.
  */
 
+import type { Engine } from "../../core/engine/engine.ts";
 import { assertKnownOptions, assertName } from "../../core/support/option-check.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { badOption } from "../admin/list-key.ts";
-import { isUnfinished, readEach } from "../command/job-place.ts";
+import { isUnfinished, type JobPlace, readEach, readFields } from "../command/job-place.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { type SentMessage, StepCommands } from "../steps/journal/step-commands.ts";
 import type { MessageSender } from "../steps/messages/send-message.ts";
@@ -33,7 +34,7 @@ export interface SendToJobsResult {
   readonly kept: number;
   /** Jobs that already had a message with this key. */
   readonly duplicate: number;
-  /** Jobs that ended before it reached them. With `ifDead`, that includes cancelled ones. */
+  /** Jobs that ended before it reached them. With `ifDead`: cancelled ones, and dead ones with a successor. */
   readonly ended: number;
   /** Jobs that did not get it, because they have buffered 500 messages or 8 MiB. The rest is kept for `send`. */
   readonly full: number;
@@ -70,6 +71,10 @@ export async function sendToJobs(
   // The `jobId` of each unfinished job that was reached. Its successor is the same workflow, and needs no copy.
   const reached = new Set<string | undefined>();
   const sendTo = async ({ id, jobId, state }: JobSummary): Promise<void> => {
+    if (state === "dead" && jobId !== undefined && (await hasSuccessor(engine, { id, queueName }))) {
+      counts.ended += 1;
+      return;
+    }
     const outcome = await new StepCommands(engine, { id, queueName }).send(message).catch((error: unknown) => {
       if (!isEchoMQError(error, "full")) throw error;
       return "full" as const;
@@ -92,6 +97,15 @@ export async function sendToJobs(
       },
     );
   return counts;
+}
+
+/**
+ * Whether the later messages for a dead job's `jobId` have gone to another job. This one goes there too: if the dead
+ * job kept a copy, its retry would apply a payment a second time.
+ */
+async function hasSuccessor(engine: Engine, job: JobPlace): Promise<boolean> {
+  const [successor] = await readFields(engine, job, "successor");
+  return successor !== undefined;
 }
 
 function statesOf(filter: JobFilter, ifDead: "keep" | undefined): ListedState[] {

@@ -158,3 +158,27 @@ it("a retried job and the holder of its jobId each get one copy", async () => {
   await world.clock.advance("5m");
   expect(got).toEqual([first]);
 });
+
+it("gives a workflow per key one copy, although its earlier jobs are dead", async () => {
+  let isBroken = true;
+  const applied: unknown[] = [];
+  const { queue, world } = stepWorld(async (_, { step }) => {
+    for (let at = 0; ; at++) {
+      const message = await step.wait(`next-${at}`, { for: ["event", "paid"], timeout: "1s" });
+      if (message === undefined) return;
+      await step.run(`apply-${at}`, () => {
+        if (isBroken) throw new UnrecoverableError("down");
+        applied.push(message.data);
+      });
+    }
+  });
+  for (const event of ["opened", "closed"]) {
+    await queue.send("ada", "event", event, { add });
+    await world.drain();
+  }
+  expect(await pay(queue, "invoice-1", { ifDead: "keep" })).toEqual({ ...NONE, kept: 1, ended: 1 });
+  isBroken = false;
+  expect(await queue.retryJobs({ tag: "user:7" })).toBe(2);
+  await world.clock.advance("1m");
+  expect(applied).toEqual(["opened", "closed", "invoice-1"]);
+});
