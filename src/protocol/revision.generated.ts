@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "ec0fb26b083cae9c";
+export const REVISION: string = "7d6eeed874c5d71a";

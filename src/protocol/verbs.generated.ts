@@ -4648,7 +4648,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "wait_ms", kind: "integer", min: 0, max: 2147483648 },
     ],
     optional: [],
-    uses: ["de:<dedup>", "job:<id>", "job:<id>:sent"],
+    uses: ["de:<dedup>", "job:<id>", "job:<id>:sent", "job:<id>:steps"],
   },
   SCHARGE: {
     plane: "steps",
@@ -4997,6 +4997,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     uses: [
       "blocked",
       "de:<dedup>",
+      "job:<id>",
       "job:<id>:dependencies",
       "job:<id>:sent",
       "job:<id>:steps",
@@ -5021,8 +5022,9 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     optional: [
       { name: "resume", kind: "word", words: ["any", "keep", "any_passive", "keep_passive"] },
-      { name: "receipt", kind: "name" },
+      { name: "receipt", kind: "name", empty: true },
       { name: "receipt_ms", kind: "integer", min: 1, max: 9007199254740991 },
+      { name: "alias", kind: "name" },
     ],
     uses: [
       "meta",

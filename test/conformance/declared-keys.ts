@@ -167,10 +167,10 @@ class Watch {
   }
 }
 
-/** The key of an ask's message names its receipt, which has a job's ID and alias, or `t` and an ID. */
+/** The key of an ask's message names its receipt, which has a job's ID and alias, or `t` or `h` and an ID. */
 function askNamesIn(command: Command, suffix: string, values: readonly unknown[]): readonly unknown[] {
   if (command === "ZRANGEBYSCORE" && fits("job:<id>:sent", suffix)) return values;
-  return command === "GET" && suffix.startsWith("de:%ak:") ? (/^t?(.{14})(.*)$/s.exec(String(values[0])) ?? []) : [];
+  return command === "GET" && suffix.startsWith("de:%ak:") ? (/^[th]?(.{14})(.*)$/s.exec(String(values[0])) ?? []) : [];
 }
 
 /** Returns the variable part of a key of this type, or `undefined` for a key of another type. */

@@ -54,6 +54,28 @@ export const cancelScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "cancel_before_delay",
+    contract: "A marked job without a journal dies when a `TURN` would delay or requeue it.",
+    async run(t) {
+      for (const [letter, ...values] of [["d", "1000"], ["b"], ["l", "1000"]] as const) {
+        const { id } = await t.active();
+        await t.jobs.cancel(t.queue, id, "enough");
+        const [exceptions] = (await t.act("TURN", [
+          "w",
+          String(LEASE_MS),
+          "0",
+          letter,
+          "1",
+          id,
+          "1",
+          ...values,
+        ])) as unknown[];
+        same(exceptions, [0, "dead"], `the verdict for ${letter}`);
+        same([await t.field(id, "state"), await t.field(id, "last_error")], ["dead", "enough"], "the job");
+      }
+    },
+  },
+  {
     name: "cancel_over",
     contract: "Cancelling a finished or unknown job changes nothing.",
     async run(t) {

@@ -63,6 +63,25 @@ export const saskedScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "sasked_pending_retry",
+    contract: "A repeat holds the reply back until a pending retry has begun, and drops it if that discards the wait.",
+    async run(t) {
+      const id = await withStep(t);
+      await ask(t, id);
+      await t.act("SSAVE", [id, "1", "2", "m:1", "", "s:go", '{"messageNumber":1}', "a:1", "r7"]);
+      const repeatDuringRetry = async (write: string, ...changes: string[]) => {
+        await t.command("HSET", `${t.row(id)}:steps`, "retry", "dead");
+        same([await ask(t, id), await read(t)], ["duplicate", [id, ""]], "a repeat");
+        await t.act("SSAVE", [id, "1", write, ...changes, "retry", ""]);
+        return await read(t);
+      };
+      same(await repeatDuringRetry("3"), ["", "r7"], "after a retry that keeps the wait");
+      same(await repeatDuringRetry("4", "s:go", ""), [id, ""], "after a retry that discards it");
+      await t.act("SSAVE", [id, "1", "5", "m:2", "", "a:2", "r8"]);
+      same(await read(t), ["", "r8"], "the new reply");
+    },
+  },
+  {
     name: "ssave_lost_message",
     contract: "A write that takes a message is stale unless the buffered message with that number has the same time.",
     async run(t) {

@@ -3,6 +3,7 @@
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { journalOf, suspended, withStep } from "../step-world.ts";
+import { LEASE_MS } from "../trial.ts";
 
 export const ssendScenarios: readonly ScenarioDraft[] = [
   {
@@ -46,6 +47,19 @@ export const ssendScenarios: readonly ScenarioDraft[] = [
       await t.command("HSET", t.row(id), "cancel", "by hand");
       same(await t.act("SSEND", keep(id, "")), "finished", "a cancelled job");
       same(await t.act("SSEND", keep(await withStep(t), "")), "sent", "an unfinished job");
+    },
+  },
+  {
+    name: "ssend_alias",
+    contract: "With an alias, the message goes to the job that has it now, or else to the given one.",
+    async run(t) {
+      const [first, second] = [t.id(), t.id()];
+      await t.act("SSTART", ["go", "d", "", "j", "1", first, "p", "ada"]);
+      await t.jobs.claim(t.queue, LEASE_MS);
+      await t.act("SFINISH", [first, "1", second, "", "0", "0"]);
+      const send = (alias: string) => t.act("SSEND", [first, "go", "d", "", "any", "", "1", alias]);
+      same([await send("other"), await send("ada")], ["gone", "sent"], "a free and a taken alias");
+      same(await journalOf(t, second, "buffered"), ["2"], "the successor's mailbox");
     },
   },
   {

@@ -2,12 +2,13 @@
  * The order in which a bulk action takes jobs out of lanes that workers are serving.
  *
  * Waiting jobs go from the back, and the job that blocks a lane goes last. So the action never lets a match start, and
- * no match of an ordered lane runs after an earlier one was dropped.
+ * no match of an ordered lane runs after an earlier one was dropped. For the same reason, a job that waits for another
+ * one's deduplication ID or `jobId` goes first of all.
  */
 
 import { bytesOf } from "../../protocol/bytes.ts";
 import { laneKey } from "../../transition/store/keys.ts";
-import { readEach } from "../command/job-place.ts";
+import { readEach, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { ScanSource } from "./job-scan.ts";
 import type { JobSummary } from "./job-summary.ts";
@@ -15,7 +16,7 @@ import type { JobSummary } from "./job-summary.ts";
 /** What an action keeps of a match. */
 export type Match = Pick<JobSummary, "id" | "state" | "lane">;
 
-/** Returns the jobs that wait in a lane, last first, and then the others in their given order. */
+/** Returns the jobs that wait for a job, then those that wait in a lane, last first, and then the others in order. */
 export async function backToFront<Job extends Match>(
   { engine, queue }: ScanSource,
   jobs: readonly Job[],
@@ -24,6 +25,8 @@ export async function backToFront<Job extends Match>(
   // Ranks would shift with every claim.
   const places = await readEach(jobs, async (job) => {
     const { id, state, lane } = job;
+    const [follows] = state === "scheduled" ? await readFields(engine, { id, queueName: queue }, "follows") : [];
+    if (follows !== undefined) return { job, score: Number.MAX_VALUE };
     const isInLane = state === "pending" && lane !== undefined;
     return { job, score: isInLane ? await engine.command(["ZSCORE", laneKey(keys.base, bytesOf(lane)), id]) : null };
   });

@@ -204,7 +204,8 @@ export class WorkerParts {
 
   #acknowledged(attempt: Attempt, verdict: string | undefined): void {
     this.#reporter.acknowledged(attempt, verdict, this);
-    if (attempt.settlement?.reason === "permit_refused") this.lines.join(attempt, attempt.settlement.permit);
+    if (attempt.settlement?.reason === "permit_refused" && verdict !== "dead")
+      this.lines.join(attempt, attempt.settlement.permit);
     if (diesOfCrashes(attempt)) this.poison?.report([attempt.id]);
     this.deadlines.noteEnd(attempt);
     this.tagPruner.noteEnd();

@@ -86,7 +86,11 @@ export class WorkerReporter {
           this.events.emit("completed", job, settlement.value);
         return;
       case "failed": {
-        const error = settlement !== undefined && "error" in settlement ? settlement.error : undefined;
+        // Without an error, the server has made a cancelled job dead instead of delaying or requeuing it.
+        const error =
+          settlement !== undefined && "error" in settlement
+            ? settlement.error
+            : new EchoMQError("cancelled", "The job was cancelled");
         stats.record({ job, runMs, abortReason }, judgement.outcome);
         this.#handlerFailed(attempt, error, judgement.outcome === "scheduled");
         if (judgement.outcome === "dead") this.#died(attempt, { error, isByChild: false }, deaths);

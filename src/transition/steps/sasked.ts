@@ -7,10 +7,12 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSasked } from "../check/steps/sasked.generated.ts";
 import { holderOf } from "../logic/steps/alias-holder.ts";
-import { isRepeat } from "../logic/steps/message-keys.ts";
+import { hasMessage } from "../logic/steps/message-keys.ts";
+import { hasRepeats } from "../logic/steps/reopened-keys.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isAnswered, keepReceipt, TAKEN } from "../store/asks.ts";
+import { HELD, isAnswered, keepReceipt, TAKEN } from "../store/asks.ts";
 import { isUnfinished } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
 import { nameOwner } from "../store/names.ts";
 
 /** Returns the unfinished job that has taken an ask or may still take it, or an empty string. */
@@ -19,9 +21,9 @@ function findAnswerer(s: Server, base: Bytes, name: Bytes, receipt: Bytes): Byte
   const id = isTaken ? receipt.slice(1) : receipt.slice(0, 14);
   if (isUnfinished(s, base, id)) return id;
   if (isTaken || receipt.length <= 14) return "";
-  // A successor has got the message's key. A new job that has only reused the alias has not.
+  // A successor may have got the message. A new job that has only reused the alias has not.
   const holder = holderOf(s, base, receipt.slice(14));
-  return isRepeat(s, base, holder, name, "") ? holder : "";
+  return hasMessage(s, base, holder, name) ? holder : "";
 }
 
 /** Keys: base, pending. Arguments: receipt, wait_ms. Returns the job that may still reply, and the outcome. */
@@ -31,8 +33,10 @@ export function sasked(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[0];
   const receipt = nameOwner(s, base, args[0]);
   if (receipt === false) return ["", "kexpired"];
-  if (isAnswered(s, receipt)) return ["", receipt];
-  const id = findAnswerer(s, base, args[0], receipt);
+  const isHeld = s.char(receipt, 0) === HELD;
+  if (!isHeld && isAnswered(s, receipt)) return ["", receipt];
+  const id = isHeld ? receipt.slice(1, 15) : findAnswerer(s, base, args[0], receipt);
+  if (isHeld && !(isUnfinished(s, base, id) && hasRepeats(s, jobKey(base, id)))) return ["", receipt.slice(15)];
   if (id === "") return ["", s.char(receipt, 0) === TAKEN ? "kunanswered" : "kunread"];
   keepReceipt(s, base, args[0], receipt, s.num(args[1]));
   return [id, ""];

@@ -133,7 +133,7 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (ahead > 0) {
     forgiveCrashes(s, row, fields[STALLED]);
     if (!hasStarted(fields[STEPS])) writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
-    if (buffered !== false) reopenKeys(s, row, args, CHANGES_AT, stop, counters[RETRY] !== false);
+    if (buffered !== false) reopenKeys(s, keys[1], args[0], args, CHANGES_AT, stop, counters[RETRY] !== false);
     if (buffered !== false) advanceAsks(s, keys[1], row, args, stop);
     applyChanges(s, keys[1], row, args, stop);
     const notices = fields[WATCH];

@@ -14,11 +14,12 @@ import { bufferMessage, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isAsk } from "../store/asks.ts";
-import { orEmpty, readField } from "../store/job.ts";
-import { assignNameFor } from "../store/names.ts";
+import { isJobId, orEmpty, readField } from "../store/job.ts";
+import { jobKey } from "../store/keys.ts";
+import { assignNameFor, nameOwner } from "../store/names.ts";
 
 /**
- * Keys: row, base. Arguments: id, name, data, key, optionally resume, receipt and receipt_ms. Returns
+ * Keys: row, base. Arguments: id, name, data, key, optionally resume, receipt, receipt_ms and alias. Returns
  * `sent`, `kept`, `duplicate`, `finished` or `gone`.
  */
 export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
@@ -27,10 +28,12 @@ export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const receipt = args.length > 6 ? args[5] : "";
   const resume = args.length > 4 ? args[4] : "";
+  const owner = args.length > 7 ? orEmpty(nameOwner(s, keys[1], args[7])) : "";
+  const id = isJobId(owner) ? owner : args[0];
   const outcome = bufferMessage(
     s,
     keys[1],
-    args[0],
+    id,
     args[1],
     args[2],
     args[3],
@@ -40,8 +43,8 @@ export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
     resume === "any_passive" || resume === "keep_passive",
   );
   if ((outcome === "sent" || outcome === "kept") && receipt !== "") {
-    const alias = isAsk(receipt) ? orEmpty(readField(s, keys[0], "alias")) : "";
-    assignNameFor(s, keys[1], receipt, `${args[0]}${alias}`, s.num(args[6]));
+    const alias = isAsk(receipt) ? orEmpty(readField(s, jobKey(keys[1], id), "alias")) : "";
+    assignNameFor(s, keys[1], receipt, `${id}${alias}`, s.num(args[6]));
   }
   return outcome === MAILBOX_FULL ? s.error(outcome) : outcome;
 }

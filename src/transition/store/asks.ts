@@ -7,15 +7,22 @@
  * 1. A job's ID, followed by its alias if it has one: the message is buffered.
  * 2. `t` and a job's ID: that job has taken it.
  * 3. An outcome as in `RESULT`: the reply.
+ * 4. `h`, a job's ID and the reply: the ask was repeated while that job's retry is pending. The reply is held back,
+ *    because the retry may discard the wait and undo what the reply says. The receipt then returns to the first stage.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
+import { orEmpty, readField } from "./job.ts";
 import { keyOfNumber } from "./journal.ts";
-import { assignNameFor, freeName, nameOwner, nameTtl } from "./names.ts";
+import { jobKey } from "./keys.ts";
+import { assignNameFor, freeName, isNameTaken, nameOwner, nameTtl } from "./names.ts";
 
 /** The first byte of a receipt in its second stage. */
 export const TAKEN = "t";
+
+/** The first byte of a receipt in its fourth stage. */
+export const HELD = "h";
 
 /** Whether a name is that of an ask's receipt. */
 export function isAsk(name: Bytes): boolean {
@@ -32,8 +39,26 @@ export function advanceAsk(s: Server, base: Bytes, row: Bytes, number: number, v
   const name = keyOfNumber(s, row, number);
   const receipt = isAsk(name) ? nameOwner(s, base, name) : false;
   if (receipt === false || isAnswered(s, receipt)) return "";
-  assignNameFor(s, base, name, value, Math.max(1, nameTtl(s, base, name)));
+  replaceReceipt(s, base, name, value);
   return name;
+}
+
+/** Changes a receipt that exists, and keeps its expiry. */
+function replaceReceipt(s: Server, base: Bytes, name: Bytes, value: Bytes): void {
+  assignNameFor(s, base, name, value, Math.max(1, nameTtl(s, base, name)));
+}
+
+/** Holds back the reply to a message, if that is an ask with one, until job `id` has begun its retry. */
+export function holdReply(s: Server, base: Bytes, name: Bytes, id: Bytes): void {
+  const receipt = isAsk(name) ? nameOwner(s, base, name) : false;
+  if (receipt !== false && isAnswered(s, receipt) && s.char(receipt, 0) !== HELD)
+    replaceReceipt(s, base, name, `${HELD}${id}${receipt}`);
+}
+
+/** Drops the reply to a message, if that is an ask, because job `id` has buffered it again. */
+export function reopenAsk(s: Server, base: Bytes, name: Bytes, id: Bytes): void {
+  if (isAsk(name) && isNameTaken(s, base, name))
+    replaceReceipt(s, base, name, `${id}${orEmpty(readField(s, jobKey(base, id), "alias"))}`);
 }
 
 /** Makes a receipt last for at least `ms` more. The deletion comes first, so this works at `maxmemory`. */

@@ -137,7 +137,7 @@ export function moveMailbox(s: Server, from: Bytes, to: Bytes, mailbox: Mailbox)
  * Whether a job has its own copy of the message with this key, buffered or among the `taken` ones. The key alone does
  * not show that, because a job can keep the keys of messages that it has passed on.
  */
-function hasCopy(s: Server, row: Bytes, key: Bytes, taken: number[]): boolean {
+export function hasCopy(s: Server, row: Bytes, key: Bytes, taken: number[]): boolean {
   const number = numberOfKey(s, row, key);
   for (const each of taken) if (each === number) return true;
   return number > 0 && s.call("HEXISTS", stepsKey(row), `m:${s.text(number)}`) === 1;

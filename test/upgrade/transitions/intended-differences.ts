@@ -35,6 +35,17 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
   "A rate limit is not charged for a job whose name its worker has not registered": ({ args, stored, workers }) =>
     args.some((worker) => String(workers[worker]).includes('"names":[')) &&
     stored.some(({ name }) => /^(?:rate|g:.*:usage)$/s.test(name)),
+  "A cancelled job without a journal dies instead of being delayed or requeued": ({ command, stored }) =>
+    command === "TURN" &&
+    stored.some(
+      ({ before, released, current }) =>
+        "cancel" in before &&
+        !("steps" in before) &&
+        released["state"] !== "dead" &&
+        released["deferred"] !== before["deferred"] &&
+        (current["state"] ?? "dead") === "dead",
+    ),
+  "A message can follow an alias": ({ command, args }) => command === "SSEND" && args.length > 7,
   "A promotion can end only a backoff": ({ command, args }) => command === "RELEASE" && args.length > 2,
   "A completion can keep its job as history": ({ command, args }) => command === "SFINISH" && args.length > 9,
   "A suspension can list its job as retrying": ({ command, args }) => command === "SPARK" && args.length > 6,

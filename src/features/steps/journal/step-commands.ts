@@ -123,6 +123,9 @@ export interface SentMessage {
   readonly isPassive?: true;
 }
 
+/** Fills the places of a receipt's name and lifetime. */
+const NO_RECEIPT = ["", "1"];
+
 /** The result of `send`. `finished` means that the job is completed or dead, and `gone` that it does not exist. */
 export type SendOutcome = "sent" | "duplicate" | "finished" | "gone";
 
@@ -225,14 +228,15 @@ export class StepCommands {
     await this.#engine.act("SRESUME", [this.#row, this.#base], [this.#id, String(token), String(calls)]);
   }
 
-  async send(message: SentMessage): Promise<SendOutcome | "kept"> {
+  /** With the `alias` under which this job was found, the message goes to the job that has it when it arrives. */
+  async send(message: SentMessage, alias?: Bytes): Promise<SendOutcome | "kept"> {
     const args = [
       this.#id,
       bytesOf(message.name),
       message.data,
       bytesOf(message.key),
       `${message.ifDead ?? "any"}${message.isPassive ? "_passive" : ""}`,
-      ...(message.receipt ?? []),
+      ...(alias === undefined ? (message.receipt ?? []) : [...(message.receipt ?? NO_RECEIPT), alias]),
     ];
     return (await this.#engine.act("SSEND", [this.#row, this.#base], args)) as SendOutcome | "kept";
   }

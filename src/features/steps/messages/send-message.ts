@@ -9,7 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { messageKeyName } from "../../deduplication/dedup-name.ts";
+import { aliasName, isJobId, messageKeyName } from "../../deduplication/dedup-name.ts";
 import { KnownNames } from "../../job/job-rules.ts";
 import { claimAfterAdd } from "../../job/local-workers.ts";
 import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } from "../../payload/schema.ts";
@@ -97,6 +97,8 @@ export interface MessageTarget {
   readonly engine: Engine;
   /** The ID or `jobId`, as the caller gave it. */
   readonly id: string;
+  /** Replaces `id` in the name of a receipt. */
+  readonly receiptId?: string;
   /** Needed for the option `add`. */
   readonly addTarget?: AddTarget;
   /** The receipt that makes the message an ask. The defaults of `send` do not apply then. */
@@ -118,7 +120,7 @@ export class MessageSender {
   #located: Promise<unknown> = Promise.resolve();
   /** Resolves when every message that may add its job has been handed to the engine. A lookup must follow them. */
   #added: Promise<unknown> = Promise.resolve();
-  /** By job ID: resolves when its latest message has been handed to the engine, or has failed. */
+  /** By job ID or alias: resolves when its latest message has been handed to the engine, or has failed. */
   readonly #lines = new Map<string, Promise<unknown>>();
   readonly #schemas: CheckedSchemas | undefined;
   readonly #names: KnownNames;
@@ -165,7 +167,7 @@ export class MessageSender {
     const { key, add, ifDead = target.ask === undefined ? this.#defaults.ifDead : undefined } = options;
     const { keyTtl = key === undefined || add === undefined ? undefined : this.#defaults.keyTtl } = options;
     assertIfDead(ifDead);
-    const receipt = target.ask ?? receiptOf(target.id, { key, keyTtl });
+    const receipt = target.ask ?? receiptOf(target.receiptId ?? target.id, { key, keyTtl });
     const schema = this.#schemaOf(name);
     const encoding = Promise.all([value === undefined ? "" : encode(value), schema && validated(schema, value)]);
     // Its failure is reported when the message has its turn.
@@ -183,13 +185,15 @@ export class MessageSender {
     const joined = lookup.then(([found]) => {
       if (found.status === "rejected") throw found.reason;
       const job = found.value;
-      const handedOver = this.#inTurn(job.id, async () => {
+      const alias = isJobId(target.id) ? undefined : aliasName(target.id);
+      // A `jobId` has a line too, because two of its messages can find different jobs and still reach the same one.
+      const handedOver = this.#inTurn([job.id, alias ?? job.id], async () => {
         const message = await encoded();
         const commands = new StepCommands(engine, job);
-        const sending = commands.send(message).catch((error: unknown) => {
+        const sending = commands.send(message, alias).catch((error: unknown) => {
           // An older `echomq serve` cannot keep messages. A mere default must not make every `send` fail there.
           if (ifDead === options.ifDead || !isEchoMQError(error, "unsupported")) throw error;
-          return commands.send({ ...message, ifDead: undefined });
+          return commands.send({ ...message, ifDead: undefined }, alias);
         });
         return { reply: deliver(engine, job, sending) };
       });
@@ -214,13 +218,13 @@ export class MessageSender {
     return await (await handedOver).reply;
   }
 
-  #inTurn<Result>(id: string, action: () => Promise<Result>): Promise<Result> {
-    const result = (this.#lines.get(id) ?? Promise.resolve()).then(action);
+  #inTurn<Result>(ids: readonly string[], action: () => Promise<Result>): Promise<Result> {
+    const result = Promise.all(ids.flatMap((id) => this.#lines.get(id) ?? [])).then(action);
     const leave = (): void => {
-      if (this.#lines.get(id) === last) this.#lines.delete(id);
+      for (const id of ids) if (this.#lines.get(id) === last) this.#lines.delete(id);
     };
     const last: Promise<void> = result.then(leave, leave);
-    this.#lines.set(id, last);
+    for (const id of ids) this.#lines.set(id, last);
     return result;
   }
 }

@@ -44,6 +44,8 @@ export function judgeSettlement(attempt: Attempt, verdict: string | undefined, n
       if (verdict === undefined || verdict === "dead" || isOurOwn) return failed(true);
       return lost(attempt, verdict);
     default:
+      // The job was cancelled while its snooze or requeue was on its way.
+      if (verdict === "dead") return failed(true);
       // A handler that snoozed after its lease expired has lost the job like any other.
       if (attempt.run.context !== undefined && !isOurOwn && verdict !== undefined && isNotHeld(verdict)) {
         return lost(attempt, verdict);

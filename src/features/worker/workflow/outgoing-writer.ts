@@ -100,8 +100,9 @@ export class OutgoingWriter {
     const outcome = await new MessageSender(messageRulesOf(definition)).send(
       {
         engine,
-        // This only goes into the receipt's name, for which a long `jobId` would leave no room.
-        id: "",
+        id,
+        // A long `jobId` would leave no room for the key in the receipt's name.
+        receiptId: "",
         locate: async () => ({ id: await findId(new Jobs(engine), queueName, id), queueName }),
         encode: (value) => codec.encodeResult(value, resultBytesMax),
       },

@@ -52,7 +52,9 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   SSAVE: withoutReplies,
   SSEND: (given) => {
     const args = withoutTimeLimit(given);
-    return (args[4] ?? "any") !== "any" || isAsk(args[5] ?? "") ? undefined : args;
+    if ((args[4] ?? "any") !== "any" || isAsk(args[5] ?? "")) return undefined;
+    // The released server takes no alias, and no empty receipt before it.
+    return args.slice(0, args[5] === "" ? 5 : 7);
   },
   SSTART: (args) => (isAsk(args[2] ?? "") ? undefined : args),
   SWEEP: (args) => args.slice(0, 9),

@@ -41,8 +41,8 @@ import {
 } from "../../spec-names.generated.ts";
 import { type Change, nestedChange } from "../../store/change.ts";
 import { NOT_KEPT } from "../../store/destination.ts";
-import { JOB_LANE, JOB_STATE, judge, readHolder } from "../../store/holder.ts";
-import { isJobId, NO_JOB_ID } from "../../store/job.ts";
+import { JOB_CANCEL, JOB_LANE, JOB_STATE, judge, readHolder } from "../../store/holder.ts";
+import { hasField, isJobId, NO_JOB_ID, orEmpty } from "../../store/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { startBackoff, typeCheckBackoffs, typeCheckCooldowns } from "../../store/limits/cooldowns.ts";
@@ -96,6 +96,16 @@ function noteScheduled(settled: Settled, id: Bytes, holder: (Bytes | false)[], h
   if (holder[JOB_LANE] === false && holder[JOB_STATE] === "active") settled.hasMovedJobs = hadMovedJobs;
 }
 
+/**
+ * Whether a delay or requeue would let a cancelled job run again. A cancellation can arrive after the handler has
+ * snoozed, too late to abort it, and only a job with a journal would see the mark in its next run.
+ */
+function wouldMissCancel(s: Server, op: Bytes, row: Bytes, holder: (Bytes | false)[]): boolean {
+  return (
+    holder[JOB_CANCEL] !== false && op !== TURN_LETTER_KILL && op !== TURN_LETTER_FAIL && !hasField(s, row, "steps")
+  );
+}
+
 /** Delays, requeues or fails one job. Returns the verdict, or an empty string for the requested outcome. */
 function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args: Bytes[], at: number): Bytes {
   const op = run.op;
@@ -112,6 +122,8 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     if (verdict === "") run.returned[run.returned.length] = id;
     return verdict;
   }
+  if (wouldMissCancel(s, op, jobKey(base, id), holder))
+    return kill(s, change, id, holder, orEmpty(holder[JOB_CANCEL]), retentionFor(s, settled));
   if (op === TURN_LETTER_REQUEUE) {
     requeue(s, change, id, holder);
     run.returned[run.returned.length] = id;

@@ -81,7 +81,7 @@ export function bufferMessage(
   const isKnown =
     key !== "" &&
     (isPassive ? !isFirst && numberOfKey(s, row, key) > REOPENED_KEY : isRepeat(s, base, id, key, receipt));
-  if (isKnown) return isFirst || isFinished || setRepeatAside(s, row, key, message) ? "duplicate" : MAILBOX_FULL;
+  if (isKnown) return isFirst || isFinished || setRepeatAside(s, base, id, key, message) ? "duplicate" : MAILBOX_FULL;
   if (state === false) return "gone";
   const isKept = keepsIfDead && state === "dead" && !isCancelled(s, row);
   if (isFinished && !isKept) return "finished";

@@ -6,7 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { hasField, jobExists, orEmpty, readFields } from "../../store/job.ts";
+import { hasField, jobExists, orEmpty, readField, readFields } from "../../store/job.ts";
 import {
   keyOfNumber,
   numberOfKey,
@@ -17,7 +17,7 @@ import {
   writeJournal,
 } from "../../store/journal.ts";
 import { jobKey } from "../../store/keys.ts";
-import { copyMessageKeys, moveMessageKeys } from "../../store/mailbox-move.ts";
+import { copyMessageKeys, hasCopy, moveMessageKeys } from "../../store/mailbox-move.ts";
 import { isNameTaken } from "../../store/names.ts";
 import { listTaken } from "./reopened-keys.ts";
 
@@ -41,6 +41,25 @@ export function isRepeat(s: Server, base: Bytes, id: Bytes, key: Bytes, receipt:
     count += 1;
   }
   return receipt !== "" && isNameTaken(s, base, receipt);
+}
+
+/**
+ * Whether a job, or a retried one that waits for its alias, has a message itself. A successor also inherits the keys of
+ * the messages that a cancelled job has kept.
+ *
+ * @cold
+ */
+export function hasMessage(s: Server, base: Bytes, id: Bytes, key: Bytes): boolean {
+  let next = id;
+  let count = 0;
+  while (next !== "" && count < JOBS_MAX) {
+    const row = jobKey(base, next);
+    if (numberOfKey(s, row, key) > 0 && (hasCopy(s, row, key, []) || hasCopy(s, row, key, listTaken(s, row))))
+      return true;
+    next = hasField(s, row, "first_payload") ? orEmpty(readField(s, row, "next")) : "";
+    count += 1;
+  }
+  return false;
 }
 
 /** The journal's field `keys_in` has up to ten job IDs, without a separator. */

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { holdReply, reopenAsk } from "../../store/asks.ts";
 import { orEmpty, wholeOr } from "../../store/job.ts";
 import {
   appendMessage,
@@ -21,6 +22,7 @@ import {
   rememberMessageKey,
   writeJournal,
 } from "../../store/journal.ts";
+import { jobKey } from "../../store/keys.ts";
 import { readAllButMessages } from "../../store/mailbox-move.ts";
 import { integerMember } from "../options/json-member.ts";
 
@@ -31,7 +33,8 @@ const COUNT = 2;
 const FROM = 3;
 
 /** Keeps a repeated message while a retry is pending. Returns false if there is no room. @cold */
-export function setRepeatAside(s: Server, row: Bytes, messageKey: Bytes, message: Bytes): boolean {
+export function setRepeatAside(s: Server, base: Bytes, id: Bytes, messageKey: Bytes, message: Bytes): boolean {
+  const row = jobKey(base, id);
   const known = readJournalFields(s, row, ["retry", "repeat_bytes", "repeats", "from"]);
   // The retry of a blocked job sets only `from`.
   if (known[RETRY] === false && known[FROM] === false) return true;
@@ -47,11 +50,18 @@ export function setRepeatAside(s: Server, row: Bytes, messageKey: Bytes, message
     "repeat_bytes",
     s.text(bytes),
   ]);
+  holdReply(s, base, messageKey, id);
   return true;
 }
 
+/** Whether a job has repeats that wait for its retry to begin. */
+export function hasRepeats(s: Server, row: Bytes): boolean {
+  return readJournalFields(s, row, ["repeats"])[0] !== false;
+}
+
 /** Ends a retry: buffers the repeats whose keys it has reopened, and drops the others. @cold */
-function deliverRepeats(s: Server, row: Bytes): void {
+function deliverRepeats(s: Server, base: Bytes, id: Bytes): void {
+  const row = jobKey(base, id);
   const stop = Math.min(wholeOr(s, readJournalFields(s, row, ["repeats"])[0], 0), MESSAGES_MAX);
   for (let i = 0; i < stop; i += 1) {
     const field = `repeat:${s.text(i)}`;
@@ -59,8 +69,10 @@ function deliverRepeats(s: Server, row: Bytes): void {
     const split = Math.max(0, repeat.indexOf("\0"));
     const key = s.between(repeat, 0, split);
     deleteFromJournal(s, row, field);
-    if (numberOfKey(s, row, key) === REOPENED_KEY)
+    if (numberOfKey(s, row, key) === REOPENED_KEY) {
       rememberMessageKey(s, row, key, appendMessage(s, row, s.between(repeat, split + 1, repeat.length)));
+      reopenAsk(s, base, key, id);
+    }
   }
   for (const counter of ["repeats", "repeat_bytes"]) deleteFromJournal(s, row, counter);
 }
@@ -91,12 +103,14 @@ export function listTaken(s: Server, row: Bytes): number[] {
  */
 export function reopenKeys(
   s: Server,
-  row: Bytes,
+  base: Bytes,
+  id: Bytes,
   changes: Bytes[],
   from: number,
   stop: number,
   isRetry: boolean,
 ): void {
+  const row = jobKey(base, id);
   let endsRetry = false;
   for (let at = from; at < stop; at += 2) {
     const field = changes[at];
@@ -107,5 +121,5 @@ export function reopenKeys(
       if (key !== "") rememberMessageKey(s, row, key, REOPENED_KEY);
     }
   }
-  if (endsRetry) deliverRepeats(s, row);
+  if (endsRetry) deliverRepeats(s, base, id);
 }

@@ -159,12 +159,64 @@ describe("replies", () => {
     await finished(job, "scheduled");
     expect(await ask()).toBe(3);
   });
+
+  it.each([
+    ["keeps", {}, 1],
+    ["discards", { fromStep: "start" }, 2],
+  ])("wait for a pending retry, which %s the wait, if the caller asks again", async (_, how, expected) => {
+    let count = 0;
+    const { queue, started, finished, answer } = setup(async (_job, { step }) => {
+      const seat = await step.run("start", () => ++count);
+      await step.reply("reply", await step.wait("go"), seat);
+      throw new UnrecoverableError("no");
+    });
+    const job = await started();
+    const ask = () => queue.ask(job.id, "go", 1, { key: "k" });
+    expect(await ask()).toBe(1);
+    await finished(job, "dead");
+    await queue.pause();
+    await queue.retry(job.id, how);
+    const asking = Promise.all([ask(), ask()]);
+    await answer(Promise.resolve());
+    await queue.resume();
+    expect(await answer(asking, "11s")).toEqual([expected, expected]);
+    expect(await ask()).toBe(expected);
+  });
+
+  it("come from the successor that has taken over since the jobId was looked up", async () => {
+    const { queue, world, answer } = setup(once, { worker: { removeOnComplete: true } });
+    for (const data of ["slow", "slow"]) await queue.send("ada", "go", data, { add });
+    const act = world.connection.act.bind(world.connection);
+    vi.spyOn(world.connection, "act").mockImplementation(async (...call) => {
+      if (call[0] === "SSEND") await new Promise<void>((resolve) => world.clock.after(100_000, resolve));
+      return await act(...call);
+    });
+    expect(await answer(queue.ask("ada", "go", "b", { timeout: "5m" }), "200s")).toBe("b!");
+  });
 });
 
 describe("no_reply", () => {
   it.each(["ignore", "die"])("follows when the job that took the message ends: %s", async (data) => {
     const { queue, answer } = setup(once);
     expect(await answer(queue.ask("ada", "go", data, { add }), "1s")).toMatchObject(noReply("unanswered"));
+  });
+
+  it("follows if a cancelled job keeps the ask, although a later one gets it a successor", async () => {
+    const { queue, world, answer } = setup(async (_, { step }) => {
+      const message = await step.wait<{ go: string }>("go");
+      await step.run("hold", () => {}, {
+        undo: () => new Promise<void>((resolve) => world.clock.after(1000, resolve)),
+      });
+      if (message.data === "slow") await step.sleep("think", "90s");
+      await step.reply("reply", message, "ok");
+      await step.wait("never");
+    });
+    await queue.send("ada", "go", "slow", { add });
+    const unread = queue.ask("ada", "go", "queued", { add }).catch((error: unknown) => error);
+    await world.drain();
+    await queue.cancel("ada");
+    expect(await answer(queue.ask("ada", "go", "new", { add }))).toBe("ok");
+    expect(await answer(unread, "61s")).toMatchObject(noReply("unread"));
   });
 
   it.each(["cancel", "remove"] as const)("follows a %s, also just before the timeout", async (end) => {
