@@ -31,6 +31,16 @@ interface Recorders {
   readonly deaths: { reportAttempt(attempt: Attempt, cause: DeathCause, isHeard: boolean): void };
 }
 
+/**
+ * The error of a job that the server has made dead instead of delaying or requeuing it, because it was cancelled. The
+ * abort makes that death count as requested, so it is not logged. A deadline may have been the cause, and must be.
+ */
+function lateCancel({ run, hasDeadline }: Attempt): EchoMQError {
+  const error = new EchoMQError("cancelled", `The job was cancelled${hasDeadline ? " or missed its deadline" : ""}`);
+  if (!hasDeadline) run.stop(error);
+  return error;
+}
+
 /** Emits a worker's events and writes its logs. */
 export class WorkerReporter {
   /** The prefix of log lines: `worker of queue "mail"`. */
@@ -77,7 +87,7 @@ export class WorkerReporter {
     // Skip the clock read in the common case.
     const now = verdict === undefined ? 0 : this.#ports.clock.now();
     const judgement = judgeSettlement(attempt, verdict, now);
-    const { settlement, abortReason } = attempt;
+    const { settlement } = attempt;
     const { job, runMs } = attempt.run;
     switch (judgement.kind) {
       case "completed":
@@ -86,12 +96,8 @@ export class WorkerReporter {
           this.events.emit("completed", job, settlement.value);
         return;
       case "failed": {
-        // Without an error, the server has made a cancelled job dead instead of delaying or requeuing it.
-        const error =
-          settlement !== undefined && "error" in settlement
-            ? settlement.error
-            : new EchoMQError("cancelled", "The job was cancelled");
-        stats.record({ job, runMs, abortReason }, judgement.outcome);
+        const error = settlement !== undefined && "error" in settlement ? settlement.error : lateCancel(attempt);
+        stats.record({ job, runMs, abortReason: attempt.abortReason }, judgement.outcome);
         this.#handlerFailed(attempt, error, judgement.outcome === "scheduled");
         if (judgement.outcome === "dead") this.#died(attempt, { error, isByChild: false }, deaths);
         else if (job !== undefined) this.events.emit("failed", job, error, "scheduled");

@@ -4,15 +4,13 @@ import { expect, it, vi } from "vitest";
 import { RateLimitError, RequeueError, snooze } from "../../../../src/index.ts";
 import { stepWorld } from "../steps/step-world.ts";
 
-it.each([
-  ["snooze", () => snooze("1m")],
-  ["requeue", () => new RequeueError()],
-  ["rate limit", () => new RateLimitError(60_000)],
-])("a job that is cancelled while its %s is on the way is dead, also for another worker", async (_, control) => {
+/** Cancels a job after its handler has thrown `control`, before the server has heard of that. */
+async function cancelLate(control: () => Error, onDead?: () => void) {
   const handler = vi.fn(() => Promise.reject(control()));
-  const { queue, world, worker, start } = stepWorld(handler);
-  const dead = vi.fn();
-  worker.on("dead", dead);
+  const warn = vi.fn();
+  const logger = { debug() {}, info() {}, warn, error: warn };
+  const { queue, world, worker, start } = stepWorld(handler, { worker: { logger } });
+  if (onDead !== undefined) worker.on("dead", onDead);
   const act = world.connection.act.bind(world.connection);
   const spy = vi.spyOn(world.connection, "act").mockImplementation(async (...call) => {
     if (call[0] === "TURN" && handler.mock.calls.length > 0) {
@@ -26,8 +24,18 @@ it.each([
   await worker.close();
   start();
   await world.clock.advance("2m");
-  expect(handler).toHaveBeenCalledTimes(1);
-  expect(await queue.getJob("mail")).toMatchObject({ state: "dead", cancelReason: "unsubscribed" });
+  return { runs: handler.mock.calls.length, job: await queue.getJob("mail"), warnings: warn.mock.calls };
+}
+
+it.each([
+  ["snooze", () => snooze("1m")],
+  ["requeue", () => new RequeueError()],
+  ["rate limit", () => new RateLimitError(60_000)],
+])("a job that is cancelled while its %s is on the way is dead, also for another worker", async (_, control) => {
+  const job = { state: "dead", cancelReason: "unsubscribed" };
+  expect(await cancelLate(control)).toMatchObject({ runs: 1, job, warnings: [] });
+  const dead = vi.fn();
+  await cancelLate(control, dead);
   expect(dead.mock.calls).toMatchObject([[{ name: "mail" }, { reason: "cancelled" }]]);
 });
 
