@@ -42,7 +42,7 @@ it.each([
 it("cancelJobs starts no job that waits for the deduplication ID of another match", async () => {
   const started: unknown[] = [];
   const add = (name: string, at: unknown) =>
-    queue.add(name, at, { tags: ["acme"], deduplication: { id: `d${at}`, replace: true, keepLastIfActive: true } });
+    queue.add(name, at, { tags: ["acme"], deduplication: { id: String(at), replace: true, keepLastIfActive: true } });
   const { queue, world } = stepWorld(
     async ({ name, data }) => {
       if (name === "newer") return void started.push(data);
