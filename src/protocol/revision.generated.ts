@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "7d6eeed874c5d71a";
+export const REVISION: string = "e391bdb858822a24";

@@ -5022,7 +5022,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     optional: [
       { name: "resume", kind: "word", words: ["any", "keep", "any_passive", "keep_passive"] },
-      { name: "receipt", kind: "name", empty: true },
+      { name: "receipt", kind: "name" },
       { name: "receipt_ms", kind: "integer", min: 1, max: 9007199254740991 },
       { name: "alias", kind: "name" },
     ],

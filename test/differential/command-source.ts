@@ -528,7 +528,7 @@ export class CommandSource {
       [3, () => this.#act("SSEND", [this.#id(), this.#one(["go", "g"]), this.#text(), this.#one(["", "k"])])],
       [1, () => this.#act("SSEND", [this.#id(), "go", this.#text(), "k", "any", "receipt", "3600000"])],
       [1, () => this.#act("SSEND", [this.#id(), "go", this.#text(), this.#one(["", "k"]), "keep"])],
-      [1, () => this.#act("SSEND", [this.#id(), "g", this.#text(), "", "any", ...this.#one([[], ["", "1", "both"]])])],
+      [1, () => this.#act("SSEND", [this.#id(), "g", this.#text(), "", "any", ...this.#one([[], ["-", "1", "both"]])])],
       [1, () => this.#act("CANCEL", [this.#chance(0.5) ? this.#claimed() : this.#id(), this.#text(), "fail", "force"])],
       [0.5, () => this.#act("SREWIND", [this.#id(), "dead", "", "clean_up"])],
       [2, () => this.#act("SSTART", ["go", this.#text(), this.#one(["", "k"]), ...this.#run(this.#one(["j", "gje"]))])],

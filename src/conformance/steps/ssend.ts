@@ -57,9 +57,10 @@ export const ssendScenarios: readonly ScenarioDraft[] = [
       await t.act("SSTART", ["go", "d", "", "j", "1", first, "p", "ada"]);
       await t.jobs.claim(t.queue, LEASE_MS);
       await t.act("SFINISH", [first, "1", second, "", "0", "0"]);
-      const send = (alias: string) => t.act("SSEND", [first, "go", "d", "", "any", "", "1", alias]);
+      const send = (alias: string) => t.act("SSEND", [first, "go", "d", "", "any", "-", "1", alias]);
       same([await send("other"), await send("ada")], ["gone", "sent"], "a free and a taken alias");
       same(await journalOf(t, second, "buffered"), ["2"], "the successor's mailbox");
+      same(await t.command("EXISTS", t.key("de:-")), 0, "a receipt");
     },
   },
   {

@@ -126,7 +126,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["c406a2895da74db47706d7cee89a8b87201e392f", "SRESUME"],
   ["8a097963532284f5270cd68f83ea138f44eda394", "SREWIND"],
   ["3e7ca175aad446d38e30f55b81a5a43073a54840", "SSAVE"],
-  ["2072437a75daf0083bea05ce0d58df58dffd2183", "SSEND"],
+  ["a5931663e7f3d0c06f333f72fb1693ae834ed43f", "SSEND"],
   ["25c8cf1f2f58dcb13b45eea637d3ed4142a4b29f", "SSTART"],
   ["2e0de6cb78137a2eb98b314450865caa1e5dad0c", "SAPPEND"],
   ["28d934cf570f0c2e2bae3f6eff01f7caf26a30a2", "SLEAVE"],

@@ -13,7 +13,7 @@ import { checkSsend } from "../check/steps/ssend.generated.ts";
 import { bufferMessage, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isAsk } from "../store/asks.ts";
+import { isAsk, NO_RECEIPT } from "../store/asks.ts";
 import { isJobId, orEmpty, readField } from "../store/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { assignNameFor, nameOwner } from "../store/names.ts";
@@ -26,9 +26,10 @@ export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkSsend(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  const receipt = args.length > 6 ? args[5] : "";
+  const hasAlias = args.length > 7;
+  const receipt = args.length > 6 && !(hasAlias && args[5] === NO_RECEIPT) ? args[5] : "";
   const resume = args.length > 4 ? args[4] : "";
-  const owner = args.length > 7 ? orEmpty(nameOwner(s, keys[1], args[7])) : "";
+  const owner = hasAlias ? orEmpty(nameOwner(s, keys[1], args[7])) : "";
   const id = isJobId(owner) ? owner : args[0];
   const outcome = bufferMessage(
     s,

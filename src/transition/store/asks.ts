@@ -18,6 +18,9 @@ import { keyOfNumber } from "./journal.ts";
 import { jobKey } from "./keys.ts";
 import { assignNameFor, freeName, isNameTaken, nameOwner, nameTtl } from "./names.ts";
 
+/** Fills the place of the receipt in an `SSEND` that has only an alias. */
+export const NO_RECEIPT = "-";
+
 /** The first byte of a receipt in its second stage. */
 export const TAKEN = "t";
 

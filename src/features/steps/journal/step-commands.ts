@@ -123,8 +123,8 @@ export interface SentMessage {
   readonly isPassive?: true;
 }
 
-/** Fills the places of a receipt's name and lifetime. */
-const NO_RECEIPT = ["", "1"];
+/** Fills the places of a receipt's name and lifetime before an alias (spec/steps/ssend.json). */
+const NO_RECEIPT = ["-", "1"];
 
 /** The result of `send`. `finished` means that the job is completed or dead, and `gone` that it does not exist. */
 export type SendOutcome = "sent" | "duplicate" | "finished" | "gone";

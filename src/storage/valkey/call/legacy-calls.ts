@@ -14,7 +14,7 @@ import {
   TURN_LETTER_REGISTER,
   TURN_LETTER_REGISTER_LONG,
 } from "../../../transition/spec-names.generated.ts";
-import { isAsk } from "../../../transition/store/asks.ts";
+import { isAsk, NO_RECEIPT } from "../../../transition/store/asks.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -53,8 +53,8 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   SSEND: (given) => {
     const args = withoutTimeLimit(given);
     if ((args[4] ?? "any") !== "any" || isAsk(args[5] ?? "")) return undefined;
-    // The released server takes no alias, and no empty receipt before it.
-    return args.slice(0, args[5] === "" ? 5 : 7);
+    // The released server takes no alias.
+    return args.slice(0, args.length > 7 && args[5] === NO_RECEIPT ? 5 : 7);
   },
   SSTART: (args) => (isAsk(args[2] ?? "") ? undefined : args),
   SWEEP: (args) => args.slice(0, 9),

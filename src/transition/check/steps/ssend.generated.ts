@@ -19,7 +19,7 @@ export function checkSsend(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     args[4] !== "keep_passive"
   )
     return "ERR EMQ.SSEND bad argument resume";
-  if (args.length > 5 && args[5] !== "" && !s.name(args[5])) return "ERR EMQ.SSEND bad argument receipt";
+  if (args.length > 5 && !s.name(args[5])) return "ERR EMQ.SSEND bad argument receipt";
   if (args.length > 6 && !s.int(args[6], 1, 9007199254740991)) return "ERR EMQ.SSEND bad argument receipt_ms";
   if (args.length > 7 && !s.name(args[7])) return "ERR EMQ.SSEND bad argument alias";
   const base = keys[1];
