@@ -173,6 +173,17 @@ export interface Program {
 export const JOB_ATTEMPTS = 3;
 export const CRASH_LIMIT = 3;
 
+/** Whether a fault of the program needs a codec other than the built-in one. */
+export function hasOwnCodec({ rounds }: Program): boolean {
+  return rounds
+    .flatMap((round) => round.actions)
+    .some((action) =>
+      action.do === "send"
+        ? action.messages.some(({ data }) => data === "unreadable")
+        : action.do === "blip" && action.in !== "handler",
+    );
+}
+
 /** The blocks of code directly inside a node. */
 export function blocksOf(node: Node): Code[] {
   if ("branches" in node) return [...node.branches];

@@ -5,7 +5,7 @@ import type { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.
 import { SimulatedProcess } from "../guarantees/simulated-process.ts";
 import type { Stage, Target } from "../guarantees/target.ts";
 import type { Event, History, Report } from "./history.ts";
-import { type Blip, JOB_ATTEMPTS, type Program, type QueueName } from "./program.ts";
+import { type Blip, hasOwnCodec, JOB_ATTEMPTS, type Program, type QueueName } from "./program.ts";
 import { SandboxModules } from "./sandbox-modules.ts";
 import { StoreWitness } from "./store-witness.ts";
 
@@ -78,12 +78,6 @@ export class Session {
 
   /** JSON through an outside service, if the program needs one. Only workers meet its blips. */
   codecOption(user: "worker" | "operator"): { codec?: Api.Codec } {
-    const actions = this.program.rounds.flatMap((round) => round.actions);
-    const isNeeded = actions.some((action) =>
-      action.do === "send"
-        ? action.messages.some(({ data }) => data === "unreadable")
-        : action.do === "blip" && action.in !== "handler",
-    );
     const strikes = (blip: Blip) => user === "worker" && this.blips.delete(blip);
     const encode = async (value: unknown) => {
       if (strikes("encode")) throw new Error("The key service is away");
@@ -96,6 +90,6 @@ export class Session {
       if (text === '"unreadable"') throw new Error("The message is unreadable");
       return JSON.parse(text);
     };
-    return isNeeded ? { codec: { name: "remote", encode, decode } } : {};
+    return hasOwnCodec(this.program) ? { codec: { name: "remote", encode, decode } } : {};
   }
 }

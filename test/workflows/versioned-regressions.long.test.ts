@@ -262,6 +262,47 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [{ afterMs: 509, do: "deploy", ms: 200 }] }],
     versioning: { declares: [1, 2], isGuarded: true },
   },
+  "a call that missed its deadline wins against a later sleep, although the replay is slow": {
+    seed: 123000125,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run0", pauseMs: 900 },
+      {
+        kind: "Promise.race",
+        name: "race3",
+        branches: [
+          [{ kind: "sleep", name: "sleep4", ms: 800 }],
+          [{ kind: "call", name: "call5", deadline: 200, body: [{ kind: "run", name: "run6", pauseMs: 600 }] }],
+        ],
+      },
+    ],
+    rounds: [{ actions: [] }],
+    versioning: { declares: [1, 1] },
+    hasTwoWorkers: true,
+  },
+  "a closing worker lets a race go on while the codec retries another branch's result": {
+    seed: 123000110,
+    unitMs: 100,
+    code: [
+      {
+        kind: "step.race",
+        name: "race1",
+        branches: [
+          [
+            { kind: "sleep", name: "sleep10", ms: 1000 },
+            { kind: "run", name: "run11" },
+          ],
+          [{ kind: "run", name: "run17", returns: "bigint" }],
+        ],
+      },
+    ],
+    // The blip of the second round gives the program a codec of its own, whose errors are retried.
+    rounds: [
+      { actions: [{ do: "deploy", ms: 3000, overlapMs: 400 }] },
+      { retry: { by: "retry" }, actions: [{ do: "blip", in: "decode" }] },
+    ],
+    versioning: { declares: [1, 1] },
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -18,9 +18,12 @@ import {
   type Step,
   wasDiscarded,
 } from "../facts.ts";
-import { JOB_ATTEMPTS } from "../program.ts";
+import { hasOwnCodec, JOB_ATTEMPTS } from "../program.ts";
 import { mayBeCancelled } from "./cancellation.ts";
 import { nameOf, type Rule } from "./rule.ts";
+
+/** How long a worker retries a codec that throws (S6). */
+const CODEC_RETRIES_MS = 4300;
 
 /** V1 and V2. */
 export const jobsKeepTheirVersion: Rule = function* (facts) {
@@ -168,7 +171,8 @@ export const closingWorkersLetRacesGoOn: Rule = function* (facts) {
     const isClosing = facts.inRound("closing").some(({ worker, n }) => worker === run.worker && n < ask.n);
     const isBusy = step.job.allSteps
       .flatMap(({ executions }) => executions)
-      .some((other) => other.run === run && other.at <= at && (other.finish?.at ?? 0) > dueAt && !other.finish?.abort);
+      .filter((other) => other.run === run && other.at <= at && other.finish !== undefined && !other.finish.abort)
+      .some((other) => busyUntil(facts, other) > dueAt);
     const hasGoneOn = [...step.executions, ...step.gots, ...(run.end ? [run.end] : [])].some(
       (each) => each.at <= dueAt,
     );
@@ -194,7 +198,7 @@ export const onlyCalledStepsAreStored: Rule = function* (facts) {
 function isInOpenRace(facts: Facts, { job, generation, place }: Step, begun: Execution): boolean {
   const since = begun.at - facts.slackMs;
   const isRunning = (other: Execution) =>
-    other !== begun && other.run === begun.run && other.n < begun.n && (other.finish?.at ?? since) >= since;
+    other !== begun && other.run === begun.run && other.n < begun.n && busyUntil(facts, other) >= since;
   const isUndecided = ({ name }: { name: string }) =>
     !job.find(name, generation)!.gots.some((got) => got.run === begun.run && got.at < since);
   return job.allSteps.some(
@@ -202,6 +206,13 @@ function isInOpenRace(facts: Facts, { job, generation, place }: Step, begun: Exe
       [...other.executions, ...other.undos].some(isRunning) &&
       (place.races.some(isUndecided) || place.isInPromiseRace || other.place.isInPromiseRace),
   );
+}
+
+/** When a function has ended and the codec is done with its result. One that throws is retried for a while (S6). */
+function busyUntil({ program }: Facts, { finish }: Execution): number {
+  if (finish === undefined) return Number.POSITIVE_INFINITY;
+  const isRetried = "value" in finish.outcome && finish.outcome.value === "bigint" && hasOwnCodec(program);
+  return finish.at + (isRetried ? CODEC_RETRIES_MS : 0);
 }
 
 /** V4: whether an injected fault has failed the replay. In real time, a busy machine can also make it time out. */

@@ -8,7 +8,7 @@ import { captureContext } from "../../../core/engine/context-ports.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { isDeadlineReason } from "../../job/job-deadline.ts";
+import { CALL_DEADLINE_REASON, isDeadlineReason } from "../../job/job-deadline.ts";
 import { isCodecError, withCodecRetries } from "../../payload/codec-retries.ts";
 import { type Change, entryChange, entryField, publicName, type StepEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
@@ -69,8 +69,8 @@ export class StepTasks {
   count = 0;
   /** Outcomes that have their place in the order, but are not stored yet. */
   storing = 0;
-  /** Steps whose children are being added. Until then, it is unknown whether those have finished. */
-  adding = 0;
+  /** Steps whose children are being added, or stopped at a deadline. It is not yet known whether those have finished. */
+  changingChildren = 0;
   /** The steps whose function is being started or run, or whose result is being stored. */
   readonly attempting: Set<StepCall> = new Set();
   readonly #owner: TaskOwner;
@@ -216,7 +216,7 @@ export class StepTasks {
 
   /** Adds the children of a step, unless an earlier run has, and makes it wait for them. */
   async addChildren(call: StepCall, request: CallRequest | ChildrenRequest): Promise<void> {
-    this.adding += 1;
+    this.changingChildren += 1;
     try {
       if (request.kind === "call") return await this.#addChild(call, request);
       // A cancellation must find the shield in the journal, to spare these children.
@@ -230,7 +230,7 @@ export class StepTasks {
       if (request.kind === "call") throw error;
       this.#owner.onThrown(call, error);
     } finally {
-      this.adding -= 1;
+      this.changingChildren -= 1;
     }
   }
 
@@ -250,6 +250,17 @@ export class StepTasks {
     if (error !== undefined) call.entry = { ...call.entry, childError: parseChildError(error) };
     call.isStopping = true;
     this.watchChildren(call, undefined);
+  }
+
+  /** Stops the child of a call that has missed its deadline. */
+  async stopLateChild(call: StepCall): Promise<void> {
+    call.isLate = true;
+    this.changingChildren += 1;
+    try {
+      await this.stopChildren(call, CALL_DEADLINE_REASON);
+    } finally {
+      this.changingChildren -= 1;
+    }
   }
 
   /** Returns the outcome of a wait, or a failure if its value cannot be read. That value is then dropped. */

@@ -194,8 +194,14 @@ export class WaitingSteps {
     const calls = cancel === undefined ? this.#withoutLaterMessages() : [...this.calls];
     const all = calls.flatMap((call) => this.#endOf(call, outlastsCancel(call) ? undefined : cancel) ?? []);
     const ended: EndedWait[] = [];
+    let hasLateCall = false;
     for (const wait of all.sort(byTime)) {
       const { call, at, message } = wait;
+      // A call that has missed its deadline gets its outcome only from the next snapshot. Its child may have ended
+      // before a later sleep did, so that sleep waits for the snapshot too. Other late calls are stopped together.
+      const isLateCall = wait.entry.kind === "call" && wait.entry.state === "waiting" && call.isStopping !== true;
+      if (hasLateCall && !isLateCall) continue;
+      hasLateCall = isLateCall;
       const isRacing = call.scope.branch !== undefined || call.outcome.hasRival;
       const isEarly = hasTasks && this.#dueInRun(wait) > this.now;
       if (isRacing && (isStoring || isEarly || ended.length > 0)) break;
@@ -302,13 +308,16 @@ export class WaitingSteps {
   /** The entry is `completed` if a call's child completed after all, and otherwise still `waiting`. */
   #endOfStopping(call: StepCall): EndedWait | undefined {
     const { entry } = call;
-    const at = this.#serverAt;
+    const now = this.#serverAt;
     const outcome = this.#children.get(entry.child?.id ?? "");
+    // A missed deadline counts from the child's end. Suppose that the child ends too late, a rival sleep ends after it,
+    // and only then a worker resumes the job. Dated now, the call would lose a race that it had won (rule S15).
+    const at = (call.isLate === true ? outcome?.at : undefined) ?? now;
     const isAnyLeft = this.#stillStopping.has(call.name);
-    if (outcome?.isDone === true) return { call, at, entry: endedCall(entry, outcome, at) };
+    if (outcome?.isDone === true) return { call, at, entry: endedCall(entry, outcome, now) };
     const hasEnded = entry.kind === "children" ? this.#ownChildren?.openCount === 0 : outcome !== undefined;
     if ((hasEnded && !isAnyLeft) || entry.stopBy === undefined) return { call, at, entry: stoppedCall(entry, outcome) };
-    return entry.stopBy <= at ? { call, at, entry: { ...entry, abandoned: true } } : undefined;
+    return entry.stopBy <= now ? { call, at: now, entry: { ...entry, abandoned: true } } : undefined;
   }
 }
 

@@ -6,7 +6,6 @@
 import { MS_MAX } from "../../../core/support/defaults.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
-import { CALL_DEADLINE_REASON } from "../../job/job-deadline.ts";
 import type { StepTasks } from "../execution/step-tasks.ts";
 import type { EndedWait, WaitingSteps } from "../execution/waiting-steps.ts";
 import { type Change, type StepEntry, takeChanges } from "../journal/journal.ts";
@@ -289,10 +288,8 @@ export class OpenSteps {
   #goOn(call: StepCall): void {
     const { tasks } = this.#source;
     if (call.entry.kind === "children") this.releasing = call;
-    else if (call.entry.kind === "call") {
-      call.isLate = true;
-      tasks.spawn(tasks.stopChildren(call, CALL_DEADLINE_REASON));
-    } else {
+    else if (call.entry.kind === "call") tasks.spawn(tasks.stopLateChild(call));
+    else {
       call.entry = { ...call.entry, dueAt: tasks.charges.heldUntil(call.entry), throttled: undefined };
       this.add(call);
     }

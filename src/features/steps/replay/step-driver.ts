@@ -97,9 +97,10 @@ export class StepDriver {
 
     // 8. End the waits that are over. A wait that has lost a `Promise.race` is set aside first, or it would take a
     // message that is meant for a later wait (rule S17). While children are being added, a snapshot could show none
-    // that is unfinished and end their wait too early.
+    // that is unfinished and end their wait too early. While a call's child is being stopped at its deadline, it is not
+    // yet known whether that call ended before the other waits.
     open.setLosersAside();
-    const work = this.#waiting.calls.size > 0 && tasks.adding === 0 && this.#endWaits(isCancelDue);
+    const work = this.#waiting.calls.size > 0 && tasks.changingChildren === 0 && this.#endWaits(isCancelDue);
     if (work !== false) return await work;
 
     // 9. Every wait that ended before the cancellation has been delivered by now, so the cancellation is next (rule
@@ -177,7 +178,7 @@ export class StepDriver {
    * too.
    */
   async #wouldDeadlock(): Promise<boolean> {
-    if (this.#parts.tasks.adding > 0) return false;
+    if (this.#parts.tasks.changingChildren > 0) return false;
     for (const { request, isStopping } of this.#waiting.calls) {
       if (request.kind === "children" && isStopping !== true) return (await request.wouldDeadlock?.()) === true;
     }
@@ -246,7 +247,7 @@ export class StepDriver {
 
   /** Waits for the next change: as a suspended job if nothing is running. */
   async #rest(): Promise<void> {
-    if (this.#waiting.calls.size === 0 || this.#parts.tasks.adding > 0) return await this.#owner.idle(NEVER);
+    if (this.#waiting.calls.size === 0 || this.#parts.tasks.changingChildren > 0) return await this.#owner.idle(NEVER);
     const { pollInMs } = this.#waiting;
     if (pollInMs === 0 || this.#waiting.isStale) return await this.#poll();
     if (this.#parts.tasks.count > 0 || this.#parts.sideCalls.isBusy || this.#lingerMs() > 0)

@@ -172,6 +172,30 @@ describe("a worker that comes late takes the same branch", () => {
     await queue.resume();
     expect(await result(job)).toBe(winner);
   });
+
+  it.each([
+    ["completes", 40_000, "step_deadline"],
+    ["dies", 40_000, "step_deadline"],
+    ["completes", 90_000, "late"],
+    ["dies", 90_000, "late"],
+  ])("with a child that misses its deadline and %s after %i ms", async (ending, ms, winner) => {
+    const { world, queue, started, result } = timedWorld("1m", (_job, { step }) => {
+      const call = (own: Step) => own.call("pay", { queueName: "c", name: "pay" }, { deadline: "10s" });
+      return step.race("decision", { call, late }).then(
+        (race) => race.winner,
+        ({ cause }: { cause: { code: string } }) => cause.code,
+      );
+    });
+    world.worker("c", async () => {
+      await new Promise<void>((resolve) => world.clock.after(ms, resolve));
+      if (ending === "dies") throw new UnrecoverableError("declined");
+    });
+    const job = await started();
+    await queue.pause();
+    await world.clock.advance("5m");
+    await queue.resume();
+    expect(await result(job)).toBe(winner);
+  });
 });
 
 it("a replay keeps the winner of a Promise.race whose branch awaits something other than a step", async () => {
