@@ -303,6 +303,37 @@ const PROGRAMS: Record<string, Program> = {
     ],
     versioning: { declares: [1, 1] },
   },
+  "a defined job that was cancelled before its first write starts on the version that retries it": {
+    seed: 59131400118,
+    unitMs: 100,
+    code: [{ kind: "wait", name: "wait2", for: ["a"] }],
+    rounds: [
+      {
+        actions: [
+          { do: "deploy", ms: 0, overlapMs: 2800 },
+          { do: "cancel", force: true },
+        ],
+      },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+    versioning: { declares: [1, 2], isDefined: true },
+  },
+  "a sleep that a suspended run calls starts in the next run": {
+    seed: 59131400311,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run0", pauseMs: 800 },
+      {
+        kind: "Promise.race",
+        name: "race1",
+        branches: [[{ kind: "sleep", name: "sleep2", ms: 1100 }], [{ kind: "run", name: "run4" }]],
+      },
+      { kind: "sleep", name: "sleep5", ms: 700, pauseMs: 1100 },
+    ],
+    rounds: [{ actions: [] }],
+    versioning: { declares: [1, 1] },
+    deadline: 3600,
+  },
 };
 
 it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {

@@ -59,12 +59,16 @@ export const cancellationsKeepTheirPlace: Rule = function* (facts) {
     return;
   const hasShield = facts.root.allSteps.some(({ node }) => node.kind === "shield");
   for (const [step, got] of decisions(facts)) {
-    const { job, place, asks, node } = step;
+    const { job, place, node } = step;
     if (job !== facts.root || place.isInPromiseRace || place.races.length > 0) continue;
-    if (errorIn(got) === "cancelled" && asks[0]!.n < cancel.n && dueAt(facts, step, got) + facts.slackMs < cancel.at) {
+    if (
+      errorIn(got) === "cancelled" &&
+      startOf(step).n < cancel.n &&
+      dueAt(facts, step, got) + facts.slackMs < cancel.at
+    ) {
       yield `${nameOf(step)} ended before the cancellation, but was cancelled`;
     }
-    const wasWaiting = (node.kind === "sleep" || node.kind === "wait") && asks[0]!.n < cancel.n && !hasShield;
+    const wasWaiting = (node.kind === "sleep" || node.kind === "wait") && startOf(step).n < cancel.n && !hasShield;
     if (wasWaiting && isValue(got) && earliest(facts, step)! > cancel.reply!.at + facts.slackMs) {
       yield `${nameOf(step)} was waiting when the cancellation came, but went on`;
     }
@@ -91,11 +95,17 @@ function isEmpty({ outcome }: Got): boolean {
   return "value" in outcome && outcome.value === null;
 }
 
+/** The call that started a step. One from a run that is already suspended stores nothing, and only resumes the job. */
+function startOf({ asks }: Step): Step["asks"][number] {
+  return asks.find(({ run, n }) => run.suspend === undefined || n < run.suspend.n) ?? asks[0]!;
+}
+
 /** When its sleep, timeout or deadline ends. */
-function limitOf({ node, asks }: Step): number | undefined {
+function limitOf(step: Step): number | undefined {
+  const { node } = step;
   const ms =
     node.kind === "sleep" ? node.ms : "timeout" in node ? node.timeout : "deadline" in node ? node.deadline : undefined;
-  return ms === undefined ? undefined : asks[0]!.at + ms;
+  return ms === undefined ? undefined : startOf(step).at + ms;
 }
 
 /** The earliest time at which the step's value can count as having happened. */
@@ -111,7 +121,7 @@ function earliest(facts: Facts, step: Step): number | undefined {
 
 /** The time by which the step's result or message was there, if it ever was. */
 function arrivalAt(facts: Facts, step: Step, decision: Got): number {
-  const { node, executions, children, asks } = step;
+  const { node, executions, children } = step;
   const never = Number.POSITIVE_INFINITY;
   if ("returns" in node && node.returns === "bigint") return never;
   if (node.kind === "run")
@@ -119,7 +129,7 @@ function arrivalAt(facts: Facts, step: Step, decision: Got): number {
   if (node.kind === "call")
     return (children[0]?.sighting.state === "completed" ? children[0].finished?.at : undefined) ?? never;
   const [sent] = node.kind === "wait" ? unclaimedBy(facts, step, decision) : [];
-  return sent === undefined ? never : Math.max(sent.reply!.at, asks[0]!.at);
+  return sent === undefined ? never : Math.max(sent.reply!.at, startOf(step).at);
 }
 
 function dueAt(facts: Facts, step: Step, decision: Got): number {

@@ -30,11 +30,11 @@ export const jobsKeepTheirVersion: Rule = function* (facts) {
   const { declares } = facts.program.versioning ?? {};
   if (declares === undefined) return;
   for (const job of facts.jobs.values()) {
-    for (const run of facts.recent(job.runs).filter((each) => hasGoneOn(each))) {
+    for (const run of facts.recent(job.runs).filter((each) => hasGoneOn(facts, each))) {
       const { startedOn = 0, declared, generation } = run;
       const earlier = job.runs.filter((other) => other.generation === generation && other.n <= run.n);
       // Code without a version stores nothing until a step has ended.
-      const first = earlier.find((other) => hasGoneOn(other))!;
+      const first = earlier.find((other) => hasGoneOn(facts, other))!;
       if (startedOn !== (first.startedOn ?? 0) || !earlier.some((other) => other.declared === startedOn))
         yield `${nameOf(job)} started on version ${first.startedOn ?? 0}, but run ${run.run} took it for ${startedOn}`;
       if (declared < startedOn) yield `version ${declared} ran ${nameOf(job)}, which started on ${startedOn}`;
@@ -222,7 +222,15 @@ function isFaultOnLastAttempt(facts: Facts, { reason, text, ends, n }: Seen<"blo
   return (hasBlip || !facts.history.hasExactTiming) && /is away|codec|timeout|timed out/.test(text);
 }
 
-function hasGoneOn({ startedOn, gots }: Run): boolean {
+function hasGoneOn(facts: Facts, run: Run): boolean {
+  const { startedOn, gots, declared, job, suspend } = run;
+  // A definition's version is stored by the first step, without a reply to the handler. A run that throws, crashes or
+  // loses its job before then has stored nothing, so only what follows that write shows that it happened.
+  if (declared === 1 && facts.program.versioning?.isDefined) {
+    const hasLostJob = facts.all("lease lost").some((lost) => lost.job === job.id && lost.worker === run.worker);
+    const hasBegun = job.allSteps.some(({ executions }) => executions.some((begun) => begun.run === run));
+    return gots.length > 0 || hasBegun || (suspend !== undefined && !hasLostJob);
+  }
   return startedOn !== undefined || gots.some((got) => /^(run|sleep|wait|call)/.test(got.step) && isValue(got));
 }
 
