@@ -318,6 +318,15 @@ const PROGRAMS: Record<string, Program> = {
     ],
     versioning: { declares: [1, 2], isDefined: true },
   },
+  "a definition's first version that reaches no step does not take over a newer job": {
+    seed: 45002500048,
+    unitMs: 100,
+    code: [{ kind: "stall", name: "stall11" }],
+    rounds: [{ actions: [{ afterMs: 500, do: "deploy", ms: 0, isRollback: true }] }],
+    versioning: { declares: [1, 2], isGuarded: true, isDefined: true },
+    timeout: 3000,
+    startsOn: 2,
+  },
   "a sleep that a suspended run calls starts in the next run": {
     seed: 59131400311,
     unitMs: 100,

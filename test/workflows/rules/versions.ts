@@ -228,8 +228,11 @@ function hasGoneOn(facts: Facts, run: Run): boolean {
   // loses its job before then has stored nothing, so only what follows that write shows that it happened.
   if (declared === 1 && facts.program.versioning?.isDefined) {
     const hasLostJob = facts.all("lease lost").some((lost) => lost.job === job.id && lost.worker === run.worker);
-    const hasBegun = job.allSteps.some(({ executions }) => executions.some((begun) => begun.run === run));
-    return gots.length > 0 || hasBegun || (suspend !== undefined && !hasLostJob);
+    const isSuspended = suspend !== undefined && !hasLostJob;
+    return job.allSteps
+      .filter(({ node }) => isLeaf(node))
+      .flatMap((step) => [...step.gots, ...step.executions, ...(isSuspended ? step.asks : [])])
+      .some((event) => event.run === run);
   }
   return startedOn !== undefined || gots.some((got) => /^(run|sleep|wait|call)/.test(got.step) && isValue(got));
 }
