@@ -69,7 +69,7 @@ export class StepTasks {
   count = 0;
   /** Outcomes that have their place in the order, but are not stored yet. */
   storing = 0;
-  /** Steps whose children are being added, or stopped at a deadline. It is not yet known whether those have finished. */
+  /** Steps whose children are being added, or stopped at a deadline. Whether those have finished is not known yet. */
   changingChildren = 0;
   /** The steps whose function is being started or run, or whose result is being stored. */
   readonly attempting: Set<StepCall> = new Set();
