@@ -13,6 +13,7 @@ export const COMMITS = {
   "0.3.0": "149746c498299f1f8f56a7b942ca5d803a476c1c",
   "0.4.0": "1fbc6a556d8a3bb95ac56554b1e3cdc2fd4156a8",
   "0.5.0": "a1b5df072317c4461ae9176ebf5807797919ecce",
+  "0.6.0": "50903b358e79a98b367308aecb0445ae2ead18b5",
 };
 
 const root = fileURLToPath(new URL("../..", import.meta.url));

@@ -7,6 +7,7 @@ import { expect } from "vitest";
 import { type Build, RELEASES, type Release } from "./release.ts";
 import { PATIENCE, startValkey, tempFolder } from "./resources.ts";
 import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-data.ts";
+import { expectDefinitionsRun, writeDefinitions } from "./sample-definitions.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectRecordsUsable, writeRecords } from "./sample-records.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
@@ -20,6 +21,7 @@ const ADDITIONS = [
   { since: "0.3.0", write: writeTenants, expectUsable: expectTenantsRun },
   { since: "0.4.0", write: writeOrders, expectUsable: expectOrdersFinish },
   { since: "0.5.0", write: writeVersions, expectUsable: expectVersionsFinish },
+  { since: "0.6.0", write: writeDefinitions, expectUsable: expectDefinitionsRun },
 ] as const;
 
 function additionsOf(release: Release) {
