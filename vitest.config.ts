@@ -24,18 +24,18 @@ const LONG = ["test/**/*.long.test.ts"];
  * `ECHOMQ_REPEATS=skip` leaves them out and `only` selects them, so that `.ci/run` can run them last.
  */
 const REPEATS = [
-  "**/*-stress",
+  "*-stress",
   "conformance/{redis,server-versions,serve,serve-clients,native-resp2}",
   "differential/served",
   "package/{release,toolchains}",
   "simulation/wake-model-large",
   "soak/soak",
   "unit/cli/server/conformance-full",
-].map((name) => `test/${name}.long.test.ts`);
+].map((name) => `test/**/${name}.long.test.ts`);
 const repeats = process.env["ECHOMQ_REPEATS"];
 
 /** The slow tests of outside packages, which only `npm run test:newest` runs. */
-const NEWEST_ONLY = process.env["ECHOMQ_NEWEST"] === "1" ? [] : ["test/newest/**"];
+const NEWEST_ONLY = process.env["ECHOMQ_NEWEST"] === "1" ? [] : ["test/ecosystem/newest/**"];
 
 /**
  * The files that take minutes, in the order in which they start. The longest come first. Those that mostly wait are
@@ -139,12 +139,12 @@ export default defineConfig({
     hookTimeout: 180_000,
     teardownTimeout: 20_000,
     expect: { poll: { timeout: 60_000 } },
-    globalSetup: ["test/server/global-setup.ts"],
-    setupFiles: ["test/random/setup.ts"],
+    globalSetup: ["test/support/server/global-setup.ts"],
+    setupFiles: ["test/support/random/setup.ts"],
     typecheck: {
       enabled: !long,
-      include: ["test/types/**/*.test-d.ts"],
-      tsconfig: "test/types/tsconfig.json",
+      include: ["test/project/types/**/*.test-d.ts"],
+      tsconfig: "test/project/types/tsconfig.json",
       checker: "tsc",
     },
   },

@@ -4,7 +4,7 @@
  * - `--seconds N`: the duration (default: 1800).
  * - `--seed N`: selects the faults and their order (default: random, and printed).
  *
- * The soak is a test in `test/soak/`. This script sets its duration.
+ * The soak is a test in `test/servers/soak/`. This script sets its duration.
  */
 
 import { spawn } from "node:child_process";
@@ -25,7 +25,7 @@ const seed = whole(values.seed ?? String(randomInt(1, SEED_MAX)), "seed", SEED_M
 
 console.log(`soak of ${seconds} s; to repeat it: npm run soak -- --seconds ${seconds} --seed ${seed}`);
 await run(join(root, "node_modules", "typescript", "bin", "tsc"), ["-b"]);
-await run(join(root, "node_modules", "vitest", "vitest.mjs"), ["run", "test/soak/soak.long.test.ts"], {
+await run(join(root, "node_modules", "vitest", "vitest.mjs"), ["run", "test/servers/soak/soak.long.test.ts"], {
   ECHOMQ_LONG: "1",
   ECHOMQ_SOAK_SECONDS: String(seconds),
   ECHOMQ_SOAK_SEED: String(seed),

@@ -13,13 +13,13 @@ import { runVitest } from "./test/vitest.mjs";
 const root = fileURLToPath(new URL("..", import.meta.url));
 
 const FILES = [
-  "test/newest/",
-  "test/ai/",
-  "test/web/examples",
-  "test/web/frameworks",
-  "test/web/recipes",
-  "test/web/send-watch",
-  "test/package/release",
+  "test/ecosystem/newest/",
+  "test/ecosystem/ai/",
+  "test/ecosystem/web/examples",
+  "test/ecosystem/web/frameworks",
+  "test/ecosystem/web/recipes",
+  "test/ecosystem/web/send-watch",
+  "test/project/package/release",
 ];
 
 const prefix = join(root, "node_modules/.cache/echomq/newest-npm");

@@ -29,8 +29,8 @@ export function checkVersions(read) {
   const series = version.split(".", 2).join(".");
   const notes = "docs/operate/upgrading.md";
   if (!read(notes).includes(`## Upgrade to ${series}\n`)) problems.push(`${notes} has no steps for ${series}`);
-  if (read(`test/upgrade/fixtures/${version}/names.txt`) !== "") {
-    problems.push(`${version} is already released: test/upgrade has its fixtures`);
+  if (read(`test/servers/upgrade/fixtures/${version}/names.txt`) !== "") {
+    problems.push(`${version} is already released: test/servers/upgrade has its fixtures`);
   }
   return { version, isDated: date !== "Unreleased", problems };
 }

@@ -1,8 +1,8 @@
 /**
  * Defaults and limits for job, queue and worker options.
  *
- * Precedence: the job, `defaultJobOptions`, the worker, then these. `test/docs/defaults.test.ts` checks the docs
- * against this file.
+ * Precedence: the job, `defaultJobOptions`, the worker, then these. `test/project/docs/defaults.test.ts` checks the
+ * docs against this file.
  */
 
 /** Failures after which a job is dead. */

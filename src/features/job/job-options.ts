@@ -143,7 +143,8 @@ interface OptionRow<Name extends keyof JobOptions> {
 
 /**
  * Every job option. The type requires a row for each member of {@link JobOptions}, and the lists of accepted and stored
- * options are derived from it. Places that cannot derive theirs are compared with it by test/tidy/job-options.test.ts.
+ * options are derived from it. Places that cannot derive theirs are compared with it by
+ * test/project/tidy/job-options.test.ts.
  *
  * The order of the rows is the order of the members of `opts`, so add new rows at the end.
  */

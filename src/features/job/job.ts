@@ -263,7 +263,7 @@ async function decoded(read: () => unknown): Promise<Decoded<unknown>> {
   }
 }
 
-/** The getters that {@link StoredJob.toJSON} includes. test/tidy/job-options.test.ts reports one that is missing. */
+/** The getters that {@link StoredJob.toJSON} includes. tidy/job-options.test.ts reports one that is missing. */
 const JSON_GETTERS = [
   "data",
   "progress",

@@ -10,7 +10,7 @@ import { checkPut } from "../../../src/transition/check/job/put.generated.ts";
 import { runCycle } from "../../../src/transition/job/cycle.ts";
 import { generalPut } from "../../../src/transition/job/put.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
-import { BatchSource } from "../../differential/batch-source.ts";
+import { BatchSource } from "../../checkers/differential/batch-source.ts";
 import { BASE, commandsOf, SAMPLES } from "./feature-samples.ts";
 
 const GENERAL: typeof TRANSITIONS = {

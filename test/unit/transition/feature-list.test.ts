@@ -8,7 +8,7 @@ import {
   RATED_PREFETCH_FIELDS,
 } from "../../../src/transition/logic/claim/feature-list.ts";
 import { resolveFeatures } from "../../../tools/claim/read-list.mjs";
-import { readJson } from "../../tidy/repository.ts";
+import { readJson } from "../../project/tidy/repository.ts";
 
 const spec = { keys: readJson("spec/keys.json"), record: readJson("spec/record.json") };
 const VALID = { name: "new", file: "../store/wake.ts", meta: { META_NEW: "importing" }, restrictsClaims: true };

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
 import type { DemoSummary } from "../../../../src/cli/demo/summary.ts";
-import { useServer } from "../../../server/use-server.ts";
+import { useServer } from "../../../support/server/use-server.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { type FakeHost, fakeHost } from "../fake-host.ts";
 import { run, runJson } from "../run.ts";

@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import { type Handler, type StepInfo, UnrecoverableError, type WorkerOptions } from "../../../../src/index.ts";
-import { writeModule } from "../../../integration/sandbox/sandboxed.ts";
+import { writeModule } from "../../../servers/integration/sandbox/sandboxed.ts";
 import { until } from "../../../support/until.ts";
 import { setupStore } from "../store.ts";
 

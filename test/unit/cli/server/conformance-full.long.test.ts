@@ -2,8 +2,8 @@
 
 import { expect, it } from "vitest";
 import { SCENARIOS } from "../../../../src/conformance/scenarios.ts";
-import type { TestServer } from "../../../server/start-server.ts";
-import { useServer } from "../../../server/use-server.ts";
+import type { TestServer } from "../../../support/server/start-server.ts";
+import { useServer } from "../../../support/server/use-server.ts";
 import { runJson } from "../run.ts";
 
 /** The scenarios that need a command which the server does not have. */

@@ -1,4 +1,4 @@
-/** The times that cases of outages name, each on virtual time; `test/fault/` has the same on real servers. */
+/** The times that cases of outages name, each on virtual time; `test/servers/fault/` has the same on real servers. */
 
 import { describe, expect, test } from "vitest";
 import { RecordingLogger } from "../../../../src/integrations/testing/test-ports.ts";

@@ -1,6 +1,6 @@
 /**
  * A small application stays short and works with the defaults, and its ordinary mistakes are noticed.
- * test/types/ordinary-mistakes.test-d.ts has the mistakes that do not compile, under the remaining numbers.
+ * test/project/types/ordinary-mistakes.test-d.ts has the mistakes that do not compile, under the remaining numbers.
  */
 
 import { readFileSync } from "node:fs";

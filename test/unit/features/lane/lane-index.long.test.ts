@@ -5,7 +5,7 @@ import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { refreshLaneIndex } from "../../../../src/features/command/lane-index.ts";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import { CommandSource } from "../../../differential/command-source.ts";
+import { CommandSource } from "../../../checkers/differential/command-source.ts";
 import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
 
 const KEYS = new QueueKeys(QUEUE);

@@ -3,7 +3,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { root } from "../../../tidy/repository.ts";
+import { root } from "../../../project/tidy/repository.ts";
 
 const FILES = ["cron/cron-pattern", "recurrence", "schedule-input"].map(
   (name) => `test/unit/features/scheduler/${name}.test.ts`,

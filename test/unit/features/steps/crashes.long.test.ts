@@ -1,7 +1,7 @@
 /** A workflow's result does not depend on where its worker dies, and no stored step runs again. */
 
 import { expect, it } from "vitest";
-import { rounds } from "../../../random/rounds.ts";
+import { rounds } from "../../../support/random/rounds.ts";
 import { differencesUnderKills, randomWorkflow } from "./crashes.ts";
 
 it.each(Array.from({ length: rounds(45) }, (_, at) => at + 1))(

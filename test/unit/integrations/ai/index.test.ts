@@ -1,4 +1,4 @@
-/** The AI SDK glue on its own. test/ai/ runs it with the SDK. */
+/** The AI SDK glue on its own. test/ecosystem/ai/ runs it with the SDK. */
 
 import { expect, it } from "vitest";
 import { type SentEvent, watchResponse } from "../../../../src/api/watch-response.ts";

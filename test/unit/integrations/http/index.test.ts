@@ -1,4 +1,4 @@
-/** The HTTP API through its Fetch handler. test/web/http.long.test.ts has real servers and clients. */
+/** The HTTP API through its Fetch handler. test/ecosystem/web/http.long.test.ts has real servers and clients. */
 
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";

@@ -1,4 +1,4 @@
-/** Validation at the call. Real databases are covered in test/outbox/. */
+/** Validation at the call. Real databases are covered in test/ecosystem/outbox/. */
 
 import { expect, it, vi } from "vitest";
 import { z } from "zod";

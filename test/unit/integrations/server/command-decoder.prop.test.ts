@@ -3,7 +3,7 @@
 import { array, assert, constantFrom, integer, oneof, property, string, uint8Array } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { CommandDecoder, ProtocolError } from "../../../../src/integrations/server/command-decoder.ts";
-import { commandFrame } from "../../../server/wire-frame.ts";
+import { commandFrame } from "../../../support/server/wire-frame.ts";
 
 const LIMITS = { bulkBytesMax: 1024, commandBytesMax: 4096 };
 

@@ -1,4 +1,4 @@
-/** Closing at a signal; processes that get real ones are in test/integration/worker/. */
+/** Closing at a signal; processes that get real ones are in test/servers/integration/worker/. */
 
 import { execFile } from "node:child_process";
 import { once } from "node:events";
@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { closeOnSignal } from "../../../../src/runtime/platform/close-on-signal.ts";
 import { endAtShutdown } from "../../../../src/runtime/platform/open-streams.ts";
-import { root } from "../../../tidy/repository.ts";
+import { root } from "../../../project/tidy/repository.ts";
 
 const SIGNAL = "SIGUSR2";
 

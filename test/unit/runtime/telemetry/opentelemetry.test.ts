@@ -17,7 +17,7 @@ import {
   openTelemetry,
   type Telemetry,
 } from "../../../../src/runtime/telemetry/opentelemetry.ts";
-import { closing, ownServer } from "../../../integration/connection/everyday-use.ts";
+import { closing, ownServer } from "../../../servers/integration/connection/everyday-use.ts";
 
 /** The SDK as a program sets it up, until the test ends. */
 function sdk() {

@@ -4,7 +4,7 @@
 
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
-import { rounds } from "../../../../random/rounds.ts";
+import { rounds } from "../../../../support/random/rounds.ts";
 import { breakEverywhere } from "./broken-runs.ts";
 import { DISK_FAULTS, sweepFaults } from "./fault-sweep.ts";
 import { WORKLOAD } from "./workload.ts";

@@ -1,0 +1,229 @@
+/**
+ * The handler of every job. It follows the script in the job's data and reports what it sees. Sandboxes load a compiled
+ * copy of this file, so it imports only types.
+ */
+
+import type * as Api from "../../../src/index.ts";
+import type { Outcome, Report } from "./history.ts";
+import type { JobSpec, Misstep } from "./program.ts";
+
+export type JobData = JobSpec & { readonly work?: string; readonly isParent?: boolean };
+
+export type Job = Api.WorkerJob<JobData>;
+
+export interface HandlerHost {
+  readonly api: typeof Api;
+  readonly worker: string;
+  /** Put before `a` and `b` to get the real queue names. */
+  readonly prefix: string;
+  readonly limiter?: Api.Limiter | undefined;
+  readonly report: (report: Report) => void;
+  readonly after: (ms: number, action: () => void) => { cancel(): void };
+  /** Called when a handler starts to ignore its aborted signal. It ignores it until the promise resolves. */
+  readonly onHang: (run: string, job: Job) => Promise<void>;
+}
+
+interface Run {
+  readonly run: string;
+  readonly job: Job;
+  readonly context: Api.Context;
+  readonly host: HandlerHost;
+  readonly isBatch: boolean;
+}
+
+interface Ending {
+  readonly outcome: Outcome;
+  readonly error?: unknown;
+}
+
+/** A job as the flow API takes it. */
+export function flowJobOf(
+  job: JobSpec,
+  prefix: string,
+  extra: { isParent?: boolean; spawner?: string } = {},
+): Api.FlowJob {
+  const { children = [], ...data } = job;
+  const { spawner, isParent = children.length > 0 } = extra;
+  const below = spawner === undefined ? {} : { spawner };
+  return {
+    name: job.name ?? "plain",
+    queueName: prefix + job.queue,
+    data: { ...data, isParent, ...(spawner === undefined ? {} : { work: `${job.label} of ${spawner}` }) },
+    opts: job.opts ?? {},
+    ...(children.length > 0 ? { children: children.map((child) => flowJobOf(child, prefix, below)) } : {}),
+  };
+}
+
+export function createHandlers(host: HandlerHost) {
+  // Sandboxes share a worker's name, so a counter alone would not be unique.
+  const salt = crypto.randomUUID().slice(0, 8);
+  let count = 0;
+  const begin = (job: Job, context: Api.Context, isBatch = false) =>
+    start({ run: `${salt}${++count}`, job, context, host, isBatch });
+  return {
+    async single(job: Job, context: Api.Context): Promise<string> {
+      const { ending, finish } = begin(job, context);
+      const ended = await ending;
+      finish(ended);
+      if (ended.outcome !== "returned") throw ended.error;
+      return job.id;
+    },
+    async batch(jobs: readonly Job[], context: Api.BatchContext): Promise<Api.BatchVerdicts> {
+      const runs = jobs.map((job) => ({ job, ...begin(job, context.of(job), true) }));
+      const endings = await Promise.all(
+        runs.map(async ({ ending, finish }) => {
+          const ended = await ending;
+          // A job is suspended at once. All other outcomes wait for the end of the batch.
+          if (ended.outcome === "suspended") finish(ended);
+          return ended;
+        }),
+      );
+      const verdicts = new Map<string, Api.BatchVerdict>();
+      for (const [at, { job, finish }] of runs.entries()) {
+        const ended = endings[at]!;
+        if (ended.outcome !== "suspended") finish(ended);
+        verdicts.set(job.id, ended.outcome === "returned" ? { result: job.id } : { error: ended.error });
+      }
+      return verdicts;
+    },
+  };
+}
+
+function start(current: Run): { ending: Promise<Ending>; finish: (ending: Ending) => void } {
+  const { run, job, context, host } = current;
+  // An operator's invalid update replaces all of the data.
+  const { label = "unknown", queue = "a", isInvalid = false } = job.data as Partial<JobData>;
+  const work = job.data.work ?? (job.slotAt === undefined ? label : `${label} at ${Number(job.slotAt)}`);
+  const { id, name, lane, failures } = job;
+  const { token, signal } = context;
+  host.report({
+    type: "start",
+    run,
+    worker: host.worker,
+    queue,
+    id,
+    token,
+    label,
+    work,
+    name,
+    lane,
+    failures,
+    isInvalid,
+  });
+  const onAbort = () => host.report({ type: "abort", run, code: codeOf(signal.reason) ?? "unknown" });
+  if (signal.aborted) onAbort();
+  else signal.addEventListener("abort", onAbort);
+  return {
+    ending: perform(current).catch((error: unknown) => ({ outcome: outcomeOf(error, signal), error })),
+    finish({ outcome, error }) {
+      signal.removeEventListener("abort", onAbort);
+      host.report({ type: "end", run, outcome, code: codeOf(error) });
+    },
+  };
+}
+
+async function perform(current: Run): Promise<Ending> {
+  const { run, job, context, host } = current;
+  const { isParent, checkpoints, ms = 0, misstep, spawns = [] } = job.data;
+  if (isParent) {
+    const ids = (await context.children.results()).map(({ result }) => String(result));
+    host.report({ type: "results", run, of: "children", ids });
+  }
+  if (job.data.writes) await Promise.all([0, 1, 2].map((at) => context.output(`${run} ${at}`)));
+  if (checkpoints) await job.updateData({ ...job.data });
+  if (job.data.permit !== undefined && host.limiter !== undefined) await underPermit(current, host.limiter, ms);
+  else if (ms > 0) await sleep(current, ms);
+  context.signal.throwIfAborted();
+  if (spawns.length > 0) await spawn(current, spawns);
+  if (misstep !== undefined && context.token <= misstep.times) return await stumble(current, misstep);
+  if (job.data.workflow !== undefined && !current.isBatch) await followSteps(current, job.data.workflow);
+  return { outcome: "returned" };
+}
+
+function underPermit(current: Run, limiter: Api.Limiter, ms: number): Promise<void> {
+  const { run, job, context, host } = current;
+  const key = job.data.permit?.key;
+  const work = async () => {
+    host.report({ type: "permit", run, key: key ?? "" });
+    await sleep(current, ms);
+    host.report({ type: "release", run, key: key ?? "" });
+  };
+  return limiter.run(context, work, job.data.permit);
+}
+
+/** A handler never learns that a step suspended it, so its run counts as suspended until it reports another end. */
+async function followSteps({ run, context, host }: Run, workflow: NonNullable<JobSpec["workflow"]>): Promise<void> {
+  const { step } = context;
+  const received = (name: string, value: unknown) =>
+    host.report({ type: "step value", run, step: name, value: JSON.stringify(value ?? null) });
+  const work = ({ key, attempt }: Api.StepContext) => {
+    host.report({ type: "step ran", run, step: "work", key });
+    if (attempt <= workflow.failures) throw new Error("scripted failure");
+    return run;
+  };
+  host.report({ type: "end", run, outcome: "suspended" });
+  const { paddingBytes } = workflow;
+  if (paddingBytes !== undefined) await step.run("padding", () => "x".repeat(paddingBytes));
+  const [result] = await Promise.all([step.run("work", work, workflow.run), step.sleep("rest", workflow.sleepMs)]);
+  received("work", result);
+  for (const name of ["first", "second"]) received(name, await step.wait(name, { timeout: 1, ...workflow.wait }));
+}
+
+async function spawn({ run, job, context, host }: Run, spawns: readonly JobSpec[]): Promise<void> {
+  const keyed = Object.fromEntries(
+    spawns.map((spec) => [spec.label, flowJobOf(spec, host.prefix, { spawner: job.id })]),
+  );
+  await context.children.add(keyed);
+  for (const { key, id } of await context.children.pending()) {
+    if (key !== undefined && key in keyed) host.report({ type: "stored", label: key, id, outcome: "spawned" });
+  }
+  const results = Object.values(await context.children.run(keyed, job.data.wait));
+  host.report({ type: "results", run, of: "spawns", ids: results.filter((id) => typeof id === "string") });
+}
+
+async function stumble(current: Run, { does, ms = 1 }: Misstep): Promise<Ending> {
+  const { api } = current.host;
+  switch (does) {
+    case "fail":
+      return { outcome: "threw", error: new Error("scripted failure") };
+    case "give up":
+      return { outcome: "threw", error: new api.UnrecoverableError("scripted failure") };
+    case "snooze":
+      return { outcome: "postponed", error: api.snooze(ms) };
+    case "give back":
+      return { outcome: "postponed", error: new api.GiveBackError() };
+    case "rate limit":
+      return { outcome: "postponed", error: new api.RateLimitError(ms) };
+    case "lane back-off":
+      return { outcome: "postponed", error: new api.RateLimitError(ms, { scope: "lane" }) };
+    case "hang":
+      await sleep(current, ms);
+      if (current.context.signal.aborted) await current.host.onHang(current.run, current.job);
+      return { outcome: "returned" };
+  }
+}
+
+/** Resolves after `ms`, or when the signal aborts. */
+function sleep({ host, context: { signal } }: Run, ms: number): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve();
+    const timer = host.after(ms, resolve);
+    signal.addEventListener("abort", () => {
+      timer.cancel();
+      resolve();
+    });
+  });
+}
+
+function outcomeOf(error: unknown, signal: AbortSignal): Outcome {
+  if ((error as Error).name === "ParkedError") return "suspended";
+  if ((error as Error).name === "DelayedError") return "postponed";
+  if (signal.aborted && error === signal.reason) return "aborted";
+  return /^(?:disconnected|timeout|server_busy|not_durable|lease_lost|closed)$/.test(codeOf(error) ?? "")
+    ? "trouble"
+    : "threw";
+}
+
+function codeOf(error: unknown): string | undefined {
+  return (error as { code?: string } | undefined)?.code;
+}

@@ -1,0 +1,53 @@
+/** The guarantees hold on the embedded engine, and every pair of features has met in a program. */
+
+import { expect, it } from "vitest";
+import { currentBuild } from "../../servers/upgrade/release.ts";
+import { checkAll, featuresOf, programFor, type Result } from "./checker.ts";
+import { randomPrograms } from "./current-build.ts";
+import { Facts } from "./facts.ts";
+import { memoryTarget } from "./target.ts";
+
+/** Programs aimed at the pairs that random ones missed, and the pairs that each aims at. */
+const AIMED_MAX = 300;
+const PAIRS_PER_PROGRAM = 16;
+
+it("random programs keep the guarantees and exercise every pair of features", { timeout: 7_200_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const features = featuresOf(target);
+  const missing = new Set(features.flatMap((one, at) => features.slice(at + 1).map((other) => `${one}|${other}`)));
+  const note = ({ program, history: { events } }: Result) => {
+    // A feature counts only if a call that it shaped was made and accepted.
+    const accepted = new Set(events.flatMap((event) => (event.type === "reply" && !event.error ? [event.call] : [])));
+    const steps = events.flatMap((event) => (event.type === "call" && accepted.has(event.call) ? [event.step] : []));
+    const used = new Set([program, ...steps].flatMap((part) => part.features ?? []));
+    for (const one of used) for (const other of used) missing.delete(`${one}|${other}`);
+  };
+  function* aimed() {
+    for (let seed = 1; seed <= AIMED_MAX && missing.size > 0; seed++) {
+      const pairs = [...missing].slice(0, PAIRS_PER_PROGRAM);
+      yield programFor(
+        target,
+        seed,
+        pairs.flatMap((pair) => pair.split("|")),
+      );
+    }
+  }
+  await checkAll(randomPrograms(target, 100), target, note);
+  await checkAll(aimed(), target, note);
+  expect([...missing]).toEqual([]);
+});
+
+it("a job expires while it waits for its first permit, and never after it", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const programs = Array.from({ length: 40 }, (_, seed) =>
+    programFor(target, seed, ["expiry", "limiter", "limiterCost"]),
+  );
+  let expired = 0;
+  await checkAll(programs, target, ({ program, history }) => {
+    const facts = new Facts(program, history);
+    expired += facts.final.filter(
+      ({ id, deathReason }) => deathReason === "expired" && facts.runsOf(id).length > 0,
+    ).length;
+  });
+  expect(expired).toBeGreaterThan(0);
+});

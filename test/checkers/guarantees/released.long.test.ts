@@ -1,0 +1,28 @@
+/** The checker has teeth: it finds the known faults of 0.2.0 by itself, and shrinks them. */
+
+import { expect, it } from "vitest";
+import { releasedBuild } from "../../servers/upgrade/release.ts";
+import { check, programFor, type Result, shrunk } from "./checker.ts";
+import { memoryTarget } from "./target.ts";
+
+const FAULTS = [
+  "requiredChildrenCompleteFirst",
+  "everyJobFinishes",
+  "exclusivityLastsBetweenRuns",
+  "timeoutsStartWithTheHandler",
+  "onlyHandlersUseAttempts",
+  "expiryRunsUntilTheStart",
+];
+
+it("finds the faults of 0.2.0 under guarantees 1 to 3, and shrinks one to a few steps", async () => {
+  const target = memoryTarget(await releasedBuild("0.2.0"));
+  const found = new Map<string, Result>();
+  for (let seed = 1; seed <= 2000 && !FAULTS.every((rule) => found.has(rule)); seed++) {
+    const result = await check(programFor(target, seed), target);
+    for (const { rule } of result.violations) found.set(rule, result);
+  }
+  expect([...found.keys()]).toEqual(expect.arrayContaining(FAULTS));
+
+  const { program } = await shrunk(found.get(FAULTS[0]!)!, target, FAULTS[0]);
+  expect(program.steps.length).toBeLessThanOrEqual(6);
+});

@@ -1,0 +1,141 @@
+/** What the parts of the runner share while one program runs: the clock, the history and the caller's objects. */
+
+import type * as Api from "../../../src/index.ts";
+import type { JobData } from "./handler.ts";
+import type { Event, Report, Sighting } from "./history.ts";
+import { JOB_NAMES, type Options, type Program, QUEUES, type QueueName } from "./program.ts";
+import { SimulatedProcess } from "./simulated-process.ts";
+import { SILENT, type Stage, type Target } from "./target.ts";
+
+export const UNFINISHED = "pending active scheduled awaiting_children";
+
+const SCHEMA: Api.StandardSchema = {
+  "~standard": {
+    version: 1,
+    vendor: "checker",
+    validate: (value) => ((value as JobData).isInvalid ? { issues: [{ message: "invalid" }] } : { value }),
+  },
+};
+
+/** Its default makes a definition store other data than the caller has passed. */
+const SCHEMA_WITH_DEFAULT: Api.StandardSchema = {
+  "~standard": {
+    ...SCHEMA["~standard"],
+    validate(value) {
+      const { filled = true } = value as { readonly filled?: boolean };
+      return SCHEMA["~standard"].validate({ ...(value as object), filled });
+    },
+  },
+};
+
+export class Session {
+  readonly program: Program;
+  readonly target: Target;
+  readonly stage: Stage;
+  readonly api: typeof Api;
+  readonly events: Event[] = [];
+  /** The process that adds jobs and acts as the operator. */
+  readonly caller: SimulatedProcess;
+  readonly queues: Record<QueueName, Api.Queue>;
+  readonly flows: Api.FlowProducer;
+  /** The same queues, without injected faults or latency. */
+  readonly observers: Record<QueueName, Api.Queue>;
+  /** The `queues` option of whatever adds flows. */
+  readonly flowQueues: Record<string, Api.FlowQueueOptions>;
+  #processCount = 0;
+
+  constructor(program: Program, target: Target) {
+    this.program = program;
+    this.target = target;
+    this.stage = target.open(program.seed);
+    this.api = target.build.api;
+    this.caller = this.newProcess();
+    const options: Options = { ...program.queueOptions };
+    if (options["schemas"]) options["schemas"] = Object.fromEntries(JOB_NAMES.map((name) => [name, SCHEMA]));
+    if (options["messageSchemas"]) options["messageSchemas"] = { go: SCHEMA };
+    const { schemas, defaultJobOptions, retryOnDisconnect } = options;
+    const { connection } = this.caller;
+    this.queues = program.isDefined
+      ? this.#openDefined({ ...options, connection })
+      : this.#openQueues({ ...options, connection });
+    this.observers = this.#openQueues({ connection: this.stage.engine });
+    const shared = { schemas, defaultJobOptions } as Api.FlowQueueOptions;
+    this.flowQueues = Object.fromEntries(QUEUES.map((queue) => [this.stage.prefix + queue, shared]));
+    const producer = { connection, logger: SILENT, queues: this.flowQueues, retryOnDisconnect };
+    this.flows = new this.api.FlowProducer(producer as Api.FlowProducerOptions);
+  }
+
+  /** Whether the program runs through an outage or a failover. */
+  get isDisrupted(): boolean {
+    return this.stage.onSetUp !== undefined;
+  }
+
+  /** Whether calls take a known time, so that deadlines can be checked. */
+  get hasExactTiming(): boolean {
+    return this.target.isVirtual && !this.isDisrupted;
+  }
+
+  /** Whether its definitions have a lane function. With one, they would refuse limits by name. */
+  get derivesLanes(): boolean {
+    return this.program.isDefined === true && !JSON.stringify(this.program.setup).includes('"names"');
+  }
+
+  newProcess(): SimulatedProcess {
+    const { latencyMs = 0 } = this.program;
+    return new SimulatedProcess({ api: this.api, engine: this.stage.engine, latencyMs, number: this.#processCount++ });
+  }
+
+  readonly report = (report: Report): void => {
+    this.events.push({ ...report, at: this.stage.now() });
+  };
+
+  /** Timers of abandoned handlers must not keep the test process alive. */
+  readonly after = (ms: number, action: () => void): Api.Timer =>
+    this.stage.engine.ports.clock.after(ms, action, { background: true });
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.stage.engine.ports.clock.after(ms, resolve));
+  }
+
+  /** Lists the jobs in the space-separated `states`. */
+  async list(queue: QueueName, states: string): Promise<Sighting[]> {
+    const state = states.split(" ") as Api.ListedState[];
+    const { jobs } = await this.observers[queue].searchJobs({ state }, { limit: 1000 });
+    return jobs.map(({ id, state }) => ({ id, queue, state }));
+  }
+
+  async close(): Promise<void> {
+    const all = [this.flows, ...Object.values(this.queues), ...Object.values(this.observers)];
+    await Promise.all(all.map((each) => each.close({ timeout: 0 })));
+  }
+
+  /** The definition for workers. It has no workflow, so that batch workers can use it too. */
+  definitionOf(queue: QueueName, more: Options = {}): Api.QueueDefinition {
+    const job = this.program.queueOptions?.["schemas"] ? { data: SCHEMA_WITH_DEFAULT } : {};
+    const jobs = Object.fromEntries(JOB_NAMES.map((name) => [name, job]));
+    const lane = (data: unknown) => (data as JobData).opts?.["lane"] as string | undefined;
+    const tags = (data: unknown) => (data as JobData).opts?.["tags"] as string[] | undefined;
+    const lanes = this.derivesLanes ? { lane } : {};
+    return this.api.defineQueue(this.stage.prefix + queue, { jobs, ...lanes, tags, ...more }) as never;
+  }
+
+  #openDefined({
+    schemas: _,
+    messageSchemas,
+    defaultJobOptions = {},
+    ...options
+  }: Options): Record<QueueName, Api.Queue> {
+    const workflows = { unused: { messages: { go: messageSchemas ? SCHEMA : this.api.typed() } } };
+    const open = (queue: QueueName) =>
+      new this.api.Queue(this.definitionOf(queue, { workflows, defaultJobOptions }), {
+        ...options,
+        logger: SILENT,
+      }) as Api.Queue;
+    return { a: open("a"), b: open("b") };
+  }
+
+  #openQueues(options: Api.QueueOptions): Record<QueueName, Api.Queue> {
+    const open = (queue: QueueName) => new this.api.Queue(this.stage.prefix + queue, { ...options, logger: SILENT });
+    return { a: open("a"), b: open("b") };
+  }
+}

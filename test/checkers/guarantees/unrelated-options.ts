@@ -1,0 +1,31 @@
+/** The public options that programs do not set, by reason. `Type.*` and `*.option` match several. */
+
+export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
+  "only reports what happens": `*.logger *.telemetry *.onProgress *.onSkip *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
+    JobOptions.keepLogs *.silenceWarnings WorkerOptions.laneOf`,
+  "belongs to workflows, and test/checkers/workflows/generator.ts sets it":
+    "StepCallOptions.* AskOptions.* CancelOptions.force RetryOptions.cleanUp *.ifDead WorkerOptions.workflowHistory",
+  "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.* WatchOptions.*
+    FlowTreeOptions.* ListQueuesOptions.* ExportOptions.* CheckReplayOptions.* *.dryRun`,
+  "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*
+    FileConnectionOptions.*`,
+  "matters only when a server loses power; failover/table.ts has the other settings": "DurabilityOptions.fsync",
+  "changes the encoding of data, not the state of a job": "*.codec",
+  "only rejects input before anything is stored": "*.sizeLimit *.maxDepth *.maxPending",
+  "narrows a bulk action to fewer jobs": "JobFilter.* CleanOptions.lane",
+  "changes when an occurrence is due, not what happens then": `RepeatOptions.pattern RepeatOptions.tz RepeatOptions.dst
+    RepeatOptions.startDate RepeatOptions.endDate RepeatOptions.offset DeduplicationOptions.maxWait`,
+  "is another spelling of onFailure": `*.failParentOnFailure *.ignoreDependencyOnFailure *.continueParentOnFailure
+    *.removeDependencyOnFailure`,
+  "is set by its released name, so that programs also run on 0.2.0": `Rate.algorithm
+    WorkerOptions.prefetch *.heartbeatInterval *.flowRelay`,
+  "chooses a job's ID, which the rules treat as opaque": "*.node JobOptions.id",
+  "is the same as constructing the object later": "*.autorun",
+  "turns data that the queue accepted into a dead job": "WorkerOptions.schemas",
+  "sizes a sandbox": `SandboxOptions.recycleAboveMb SandboxOptions.heapLimitMb SandboxOptions.startTimeout
+    SandboxOptions.idleTimeout SandboxOptions.execArgv`,
+  "needs real signals, and has tests with real processes": "CloseOnSignalOptions.*",
+  "reads or trims a stream; the guarantee is about writers": "StreamConsumerOptions.* EventStreamOptions.*",
+  "repairs, deletes or replaces a whole queue, which its producers must not use meanwhile": `DoctorOptions.*
+    InspectOptions.* ObliterateOptions.* ImportOptions.*`,
+};

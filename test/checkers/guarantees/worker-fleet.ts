@@ -1,0 +1,147 @@
+/** Starts, crashes and closes the workers of one program. */
+
+import type * as Api from "../../../src/index.ts";
+import { createHandlers, type Job } from "./handler.ts";
+import type { Event, Report } from "./history.ts";
+import { QUEUES, type QueueName, type WorkerStep } from "./program.ts";
+import { SandboxModules } from "./sandbox-module.ts";
+import type { Session } from "./session.ts";
+import type { SimulatedProcess } from "./simulated-process.ts";
+import { isAtLeast, SILENT } from "./target.ts";
+
+interface Member {
+  readonly step: WorkerStep;
+  readonly worker: Api.Worker;
+  readonly process: SimulatedProcess;
+  /** Crashed, or closing. */
+  isGone: boolean;
+}
+
+/** Defaults that keep a program short, in its units of time. */
+export const WORKER_UNITS = { lease: 40, beat: 10, stopGrace: 4, backoff: 3 };
+
+/** How long a batch hangs. Its other jobs may have no timeout, so it cannot hang forever. */
+const BATCH_HANG_UNITS = 60;
+
+export class WorkerFleet {
+  readonly #session: Session;
+  readonly #members = new Map<string, Member>();
+  readonly #helpers: { close(): Promise<void> }[] = [];
+  #sandboxes: SandboxModules | undefined;
+  #pool: Api.WorkerPool | undefined;
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  get reportsDeaths(): boolean {
+    return isAtLeast(this.#session.target, "0.5.0");
+  }
+
+  get(name: string): Member | undefined {
+    const member = this.#members.get(name);
+    return member?.isGone ? undefined : member;
+  }
+
+  start(step: WorkerStep): void {
+    const { api, stage, program, flowQueues } = this.#session;
+    const process = this.#session.newProcess();
+    const name = stage.prefix + step.queue;
+    const times = Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * program.unitMs] as const);
+    const options = { ...Object.fromEntries(times), ...step.options, connection: process.connection, logger: SILENT };
+    if (program.features?.includes("child schema")) Object.assign(options, { queues: flowQueues });
+    if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
+    const handler = this.#handlerOf(step, process) as never;
+    const isDefined = program.isDefined && step.names === undefined && !("sandbox" in options);
+    const queue = (isDefined ? this.#session.definitionOf(step.queue) : name) as string;
+    // A definition's ten attempts would make programs long, and the rules expect three and no history.
+    const all = isDefined ? { attempts: 3, workflowHistory: false as const, ...options } : options;
+    const worker = (
+      step.isBatch ? new api.BatchWorker(queue, handler, all) : new api.Worker(queue, handler, all)
+    ) as Api.Worker;
+    this.#members.set(step.worker, { step, worker, process, isGone: false });
+    const report = (report: Report) => process.isCrashed || this.#session.report(report);
+    worker.on("completed", ({ id }) => report({ type: "completed", worker: step.worker, id }));
+    if (this.reportsDeaths)
+      worker.on("dead", ({ id }, { reason }) => report({ type: "dead", worker: step.worker, id, reason }));
+    worker.on("lease-lost", (_job, { id }) => report({ type: "lease-lost", worker: step.worker, id }));
+    worker.on("error", (error) => {
+      if (worker.health().reason === "failed") report({ type: "fatal", worker: step.worker, message: String(error) });
+    });
+    // What a worker leaves undone, the standalone classes take over.
+    const standalone = { connection: stage.engine, logger: SILENT, beat: WORKER_UNITS.beat * program.unitMs };
+    if (step.options?.["pump"] === false) this.#helpers.push(new api.FlowPump([name], standalone));
+    if (step.options?.["schedulers"] === false) this.#helpers.push(new api.Scheduler([name], standalone));
+  }
+
+  crash(name: string, afterCalls: number): void {
+    const member = this.get(name);
+    member?.process.crashAfter(afterCalls, () => {
+      member.isGone = true;
+      this.#session.report({ type: "crash", worker: name });
+      // Only stops its timers and sandboxes: no command reaches the server any more.
+      void member.worker.close({ timeout: 0 }).catch(() => {});
+    });
+  }
+
+  /** Ends the injected faults, and returns the workers that are still open. */
+  heal(): WorkerStep[] {
+    const members = [...this.#members.values()];
+    for (const { process } of members) process.heal();
+    return members.filter(({ isGone }) => !isGone).map(({ step }) => step);
+  }
+
+  /** Starts a worker only where none is left, so that it cannot hide a worker that has stopped claiming. */
+  replaceMissing(): void {
+    const open = this.heal();
+    const isServed = (queue: QueueName) => open.some((step) => step.queue === queue && step.names === undefined);
+    const used = JSON.stringify(this.#session.program.steps);
+    for (const queue of QUEUES) {
+      if (isServed(queue) || !used.includes(`"queue":"${queue}"`)) continue;
+      this.start({ do: "work", worker: `spare-${queue}${this.#members.size}`, queue, options: { concurrency: 2 } });
+    }
+  }
+
+  sandboxEvents(): Event[] {
+    return this.#sandboxes?.events() ?? [];
+  }
+
+  /** Returns the reports of the sandboxes. */
+  async close(): Promise<Event[]> {
+    const workers = [...this.#members.values()].filter(({ process }) => !process.isCrashed);
+    await Promise.all([
+      ...workers.map(({ worker }) => worker.close({ timeout: 0 })),
+      ...this.#helpers.map((each) => each.close()),
+    ]);
+    const events = this.sandboxEvents();
+    this.#sandboxes?.remove();
+    return events;
+  }
+
+  #handlerOf(step: WorkerStep, { connection }: SimulatedProcess): unknown {
+    const { api, program, stage, target, report, after } = this.#session;
+    const { worker, names } = step;
+    const { prefix } = stage;
+    if (step.options?.["sandbox"] !== undefined) {
+      this.#sandboxes ??= new SandboxModules();
+      return this.#sandboxes.write({ packageFolder: target.build.folder, worker, prefix });
+    }
+    const onHang = (run: string, _job: Job) => this.#hang(step, run);
+    const limiter =
+      program.limiter && new api.Limiter(`${prefix}api`, { ...program.limiter, connection, logger: SILENT });
+    if (limiter !== undefined) this.#helpers.push(limiter);
+    const { single, batch } = createHandlers({ limiter, api, worker, prefix, report, after, onHang });
+    if (step.isBatch) return batch;
+    return names === undefined ? single : Object.fromEntries(names.map((name) => [name, single]));
+  }
+
+  #hang(step: WorkerStep, run: string): Promise<void> {
+    const { program, after, report } = this.#session;
+    const graceMs = Number(step.options?.["stopGrace"] ?? WORKER_UNITS.stopGrace * program.unitMs);
+    after(graceMs + 1, () => {
+      const stuck = this.get(step.worker)?.worker.health().stuck;
+      if (stuck !== undefined) report({ type: "health", run, stuck });
+    });
+    return new Promise((resolve) => step.isBatch && after(BATCH_HANG_UNITS * program.unitMs, resolve));
+  }
+}

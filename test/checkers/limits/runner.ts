@@ -1,0 +1,227 @@
+/** Runs a program against the public API of a build under virtual time, and records its history. */
+
+import type * as Api from "../../../src/index.ts";
+import { SILENT, type Stage, type Target } from "../guarantees/target.ts";
+import type { Event, Happening, History } from "./history.ts";
+import {
+  type Action,
+  type Add,
+  callsOf,
+  GRACE_MS,
+  type Need,
+  ORDERED_LANE,
+  type Program,
+  raised,
+  type Work,
+} from "./program.ts";
+
+/** A program ends this long after its last step, with or without unfinished jobs. */
+const PATIENCE_MS = 400_000;
+
+/** It ends earlier if it has made this many calls, because its jobs are then in a loop. */
+const CALLS_MAX = 600;
+
+const LATEST = {
+  debounce: { debounce: { id: "document", wait: 200 } },
+  keepLast: { deduplication: { id: "document", replace: true, keepLastIfActive: true } },
+};
+
+interface Data {
+  readonly job: string;
+  readonly work: Work;
+}
+
+/** The workers and limiters of one deploy. */
+interface Fleet {
+  readonly limiters: Readonly<Record<string, Api.Limiter>>;
+  readonly workers: readonly Api.Worker<Data>[];
+}
+
+export async function runProgram(program: Program, target: Target): Promise<History> {
+  const stage = target.open(program.seed);
+  const session = new Session(program, target.build.api, stage);
+  await stage.drive(session.play());
+  return session.events;
+}
+
+class Session {
+  readonly events: Event[] = [];
+  readonly #program: Program;
+  readonly #api: typeof Api;
+  readonly #stage: Stage;
+  readonly #startAt: number;
+  readonly #connected: { connection: Api.Engine; logger: Api.Logger };
+  readonly #queues = new Map<string, Api.Queue<Data>>();
+  readonly #jobs = new Map<string, { queue: Api.Queue<Data>; id: string }>();
+  readonly #closings: Promise<unknown>[] = [];
+  #fleet: Fleet = { limiters: {}, workers: [] };
+  #factor = 1;
+  #runs = 0;
+  #calls = 0;
+  #isOver = false;
+
+  constructor(program: Program, api: typeof Api, stage: Stage) {
+    this.#program = program;
+    this.#api = api;
+    this.#stage = stage;
+    this.#startAt = stage.now();
+    this.#connected = { connection: stage.engine, logger: SILENT };
+  }
+
+  async play(): Promise<void> {
+    const { workers, laneCap, steps } = this.#program;
+    for (const name of Object.keys(workers)) {
+      const queue = new this.#api.Queue<Data>(name, this.#connected);
+      await queue.lane(ORDERED_LANE).ordered(true);
+      if (laneCap !== undefined) await queue.setLimits({ lanes: { maxWaiting: laneCap } });
+      this.#queues.set(name, queue);
+    }
+    this.#deploy();
+    for (const step of steps) {
+      await this.#sleep(step.at - this.#now());
+      await this.#act(step);
+    }
+    const end = this.#now() + PATIENCE_MS;
+    while (this.#now() < end && this.#calls < CALLS_MAX && (await this.#hasJobs())) await this.#sleep(1000);
+    this.#isOver = true;
+    this.#retire();
+    await Promise.all([...this.#closings, ...[...this.#queues.values()].map((queue) => queue.close())]);
+  }
+
+  async #act(action: Action): Promise<void> {
+    if (action.do === "add") return await this.#add(action);
+    if (action.do === "deploy") {
+      this.#factor = Math.max(this.#factor, action.factor);
+      this.#retire();
+      this.#deploy();
+      return this.#record({ type: "deployed", factor: this.#factor });
+    }
+    if (action.do === "pause") {
+      await this.#fleet.limiters[action.limiter]!.pauseFor(action.ms);
+      return this.#record({ type: "paused", limiter: action.limiter, ms: action.ms });
+    }
+    const added = this.#jobs.get(action.job);
+    if (added === undefined) return;
+    const outcome = await added.queue[action.do](added.id);
+    if (outcome !== "gone" && outcome !== "locked") this.#record({ type: "withdrawn", job: action.job });
+  }
+
+  async #add({ name, count, queue: queueName, lane, priority, latest, work }: Add): Promise<void> {
+    const queue = this.#queues.get(queueName)!;
+    // One attempt and a tight timeout, so that a wait that uses either kills the job.
+    const limits = { attempts: 1, timeout: callsOf(work) * work.callMs + (work.setupMs ?? 0) + GRACE_MS };
+    for (let at = 0; at < count; at++) {
+      const job = `${name}-${at}`;
+      try {
+        const { id } = await queue.add(
+          "call",
+          { job, work },
+          { lane, priority, ...limits, ...(latest && LATEST[latest]) },
+        );
+        this.#jobs.set(job, { queue, id });
+        this.#record({ type: "added", job });
+      } catch (error) {
+        if ((error as { code?: string }).code !== "backlog_full") throw error;
+        this.#record({ type: "refused", job });
+      }
+    }
+  }
+
+  #deploy(): void {
+    const { Limiter, Worker } = this.#api;
+    const limiters = Object.fromEntries(
+      Object.entries(this.#program.limiters).map(([name, limits]) => [
+        name,
+        new Limiter(name, { ...raised(limits, this.#factor), ...this.#connected }),
+      ]),
+    );
+    const workers = Object.entries(this.#program.workers).map(([queue, concurrency]) => {
+      const options = { concurrency, stopGrace: GRACE_MS, ...this.#connected };
+      const worker = new Worker<Data>(queue, ({ data }, context) => this.#handle(data, context, limiters), options);
+      worker.on("completed", ({ data }) => this.#record({ type: "completed", job: data.job }));
+      // Every failure is final, because jobs have one attempt.
+      worker.on("failed", ({ data }) => this.#record({ type: "dead", job: data.job }));
+      return worker;
+    });
+    this.#fleet = { limiters, workers };
+  }
+
+  /** Starts a graceful shutdown of the current fleet. */
+  #retire(): void {
+    const { limiters, workers } = this.#fleet;
+    const closed = Promise.all(workers.map((worker) => worker.close({ timeout: 2000 })));
+    this.#closings.push(closed.then(() => Promise.all(Object.values(limiters).map((limiter) => limiter.close()))));
+  }
+
+  async #handle({ job, work }: Data, context: Api.Context, limiters: Fleet["limiters"]): Promise<void> {
+    const run = ++this.#runs;
+    // What a run holds ends with it, also if it is suspended or abandoned and so runs no `finally` block.
+    const open = new Set<Happening>([{ type: "stop", job, run }]);
+    const end = (): void => {
+      for (const happening of [...open].toReversed()) if (open.delete(happening)) this.#record(happening);
+    };
+    // A step without a permit suspends its job.
+    const suspend = (error: unknown): never => {
+      end();
+      throw error;
+    };
+    const call = async (): Promise<void> => {
+      this.#calls += 1;
+      this.#record({ type: "call", job, run });
+      if (!work.hangs) return await this.#sleep(work.callMs);
+      // Just before the worker abandons the handler, so that the release precedes the next permit.
+      await new Promise(() => context.signal.addEventListener("abort", () => void this.#sleep(GRACE_MS - 1).then(end)));
+    };
+    const limited = async (needs: readonly Need[], action: () => Promise<void>): Promise<void> => {
+      const release: Happening = { type: "release", job, run, needs };
+      const permitted = async (): Promise<void> => {
+        this.#record({ type: "permit", job, run, needs });
+        open.add(release);
+        try {
+          await action();
+        } finally {
+          if (open.delete(release)) this.#record(release);
+        }
+      };
+      const parts = needs.map((need) => ({ ...need, limiter: limiters[need.limiter]! }));
+      const { limiter, ...options } = parts[0]!;
+      this.#record({ type: "ask", job, run, needs });
+      if (parts.length > 1) await this.#api.Limiter.runAll(context, parts, permitted);
+      else await limiter.run(context, permitted, options);
+    };
+    const { needs, how } = work;
+    const tasks =
+      how === "in turn"
+        ? needs.map((need) => () => limited([need], call))
+        : [() => (how === "together" ? limited(needs, call) : limited([needs[0]!], () => limited([needs[1]!], call)))];
+    this.#record({ type: "start", job, run });
+    try {
+      if (work.setupMs !== undefined) await this.#sleep(work.setupMs);
+      for (const [at, task] of (needs.length === 0 ? [call] : tasks).entries()) {
+        await (work.inStep ? context.step.run(`call-${at}`, () => task().catch(suspend)) : task());
+      }
+    } finally {
+      end();
+    }
+  }
+
+  async #hasJobs(): Promise<boolean> {
+    for (const queue of this.#queues.values()) {
+      const { pending, lanes, active, scheduled } = await queue.getJobCounts();
+      if (pending + lanes + active + scheduled > 0) return true;
+    }
+    return false;
+  }
+
+  #record(happening: Happening): void {
+    if (!this.#isOver) this.events.push({ ...happening, at: this.#now() });
+  }
+
+  #now(): number {
+    return this.#stage.now() - this.#startAt;
+  }
+
+  async #sleep(ms: number): Promise<void> {
+    if (ms > 0) await new Promise<void>((resolve) => this.#stage.engine.ports.clock.after(ms, resolve));
+  }
+}

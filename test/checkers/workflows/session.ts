@@ -1,0 +1,95 @@
+/** What the parts of the runner share while one program runs: the clock, the history, counters and the codec. */
+
+import type * as Api from "../../../src/index.ts";
+import type { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
+import { SimulatedProcess } from "../guarantees/simulated-process.ts";
+import type { Stage, Target } from "../guarantees/target.ts";
+import type { Event, History, Report } from "./history.ts";
+import { type Blip, hasOwnCodec, JOB_ATTEMPTS, type Program, type QueueName } from "./program.ts";
+import { SandboxModules } from "./sandbox-modules.ts";
+import { StoreWitness } from "./store-witness.ts";
+
+export class Session {
+  readonly program: Program;
+  readonly target: Target;
+  readonly stage: Stage;
+  readonly api: typeof Api;
+  readonly jobOptions: Api.JobOptions;
+  readonly queueNames: readonly QueueName[];
+  readonly sandboxes: SandboxModules | undefined;
+  /** The blips that have not struck yet. */
+  readonly blips = new Set<Blip>();
+  readonly #witness: StoreWitness | undefined;
+  readonly #events: Event[] = [];
+  readonly #counts = new Map<string, number>();
+
+  constructor(program: Program, target: Target) {
+    this.program = program;
+    this.target = target;
+    this.stage = target.open(program.seed);
+    this.api = target.build.api;
+    const { unitMs, timeout = 0 } = program;
+    // A definition keeps completed workflows by default.
+    const kept = program.versioning?.isDefined ? {} : { removeOnComplete: false };
+    this.jobOptions = { attempts: JOB_ATTEMPTS, backoff: unitMs, timeout, ...kept };
+    this.queueNames = program.hasOneQueue ? ["main"] : ["main", "side"];
+    this.sandboxes = program.sandbox && new SandboxModules();
+    this.#witness = program.hasReplica ? new StoreWitness(this.store) : undefined;
+  }
+
+  get store(): EmbeddedEngine["adapter"] {
+    return (this.stage.engine as EmbeddedEngine).adapter;
+  }
+
+  get sinkQueue(): string {
+    return `${this.stage.prefix}sink`;
+  }
+
+  history(): History {
+    const fromSandboxes = this.sandboxes?.takeEvents() ?? [];
+    this.#events.push(...fromSandboxes);
+    if (fromSandboxes.length > 0) this.#events.sort((one, other) => one.at - other.at);
+    const isDisrupted = this.stage.onSetUp !== undefined;
+    return { events: this.#events, hasExactTiming: this.target.isVirtual && !isDisrupted, isDisrupted };
+  }
+
+  readonly report = (report: Report): void => {
+    this.#events.push({ ...(this.#witness?.annotate(report) ?? report), at: this.stage.now() });
+  };
+
+  readonly count = (name: string): number => {
+    const count = (this.#counts.get(name) ?? 0) + 1;
+    this.#counts.set(name, count);
+    return count;
+  };
+
+  /** Timers of abandoned handlers must not keep the test process alive. */
+  readonly after = (ms: number, action: () => void): Api.Timer =>
+    this.stage.engine.ports.clock.after(ms, action, { background: true });
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.stage.engine.ports.clock.after(ms, resolve));
+  }
+
+  newProcess(): SimulatedProcess {
+    const { latencyMs = 0 } = this.program;
+    return new SimulatedProcess({ api: this.api, engine: this.stage.engine, latencyMs, number: this.count("process") });
+  }
+
+  /** JSON through an outside service, if the program needs one. Only workers meet its blips. */
+  codecOption(user: "worker" | "operator"): { codec?: Api.Codec } {
+    const strikes = (blip: Blip) => user === "worker" && this.blips.delete(blip);
+    const encode = async (value: unknown) => {
+      if (strikes("encode")) throw new Error("The key service is away");
+      return JSON.stringify(value ?? null);
+    };
+    const decode = async (bytes: Uint8Array): Promise<unknown> => {
+      if (strikes("stalled decode")) await new Promise(() => {});
+      if (strikes("decode")) throw new Error("The key service is away");
+      const text = new TextDecoder().decode(bytes);
+      if (text === '"unreadable"') throw new Error("The message is unreadable");
+      return JSON.parse(text);
+    };
+    return hasOwnCodec(this.program) ? { codec: { name: "remote", encode, decode } } : {};
+  }
+}

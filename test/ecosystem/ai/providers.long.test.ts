@@ -1,0 +1,31 @@
+/** Runs `packages/differential.mjs` for each provider package. It is a program, because the AI SDK needs Node.js 22. */
+
+import { join } from "node:path";
+import { beforeAll, expect, it } from "vitest";
+import { BUILD_MS_MAX, releasedBuild, run } from "../../servers/upgrade/release.ts";
+import { installPackages } from "../../support/install-packages.ts";
+import { condaProgram } from "../../support/server/conda-server.ts";
+
+const folder = join(import.meta.dirname, "packages");
+let node: string;
+
+beforeAll(async () => {
+  installPackages(folder, "npm run link");
+  node = await condaProgram({ name: "nodejs", version: "24.16.0", program: "node" });
+}, BUILD_MS_MAX);
+
+/** The program gets no environment, so it cannot find a real API key or address. */
+async function compare(...args: string[]): Promise<string> {
+  return (await run(node, [join(folder, "differential.mjs"), ...args], { env: {}, timeout: 600_000 })).stdout;
+}
+
+it.each(["openai-chat", "openai-responses", "anthropic", "google"])(
+  "a page gets the SDK's own messages from %s, also with a retry, a reload or a stop at every chunk",
+  async (provider) => {
+    expect(await compare(provider)).toMatch(/^\d{3,} comparisons\n$/);
+  },
+);
+
+it("pages and workers of release 0.5.0 share an answer with current ones", async () => {
+  expect(await compare("anthropic", (await releasedBuild("0.5.0")).folder)).toBe("4 comparisons\n");
+});

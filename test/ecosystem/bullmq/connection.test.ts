@@ -1,0 +1,105 @@
+/** Connection options and shared clients. */
+
+import { Valkey } from "iovalkey";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { connectionOf, withTimeouts } from "../../../src/integrations/bullmq/connection-options.ts";
+import { createBackend } from "../../../src/integrations/bullmq/index.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { startFaultProxy } from "../../support/server/fault-proxy.ts";
+import { useServer } from "../../support/server/use-server.ts";
+import { Application, connectionTo } from "./application.ts";
+
+const server = useServer({ tcp: true });
+
+function open(prefix: string, connection: object): Application {
+  const app = new Application(createBackend(), { prefix, connection });
+  onTestFinished(() => app.close());
+  return app;
+}
+
+async function openProxy() {
+  const proxy = await startFaultProxy({ port: connectionTo(server()).port });
+  onTestFinished(() => proxy.close());
+  return proxy;
+}
+
+function sharedClient(target: { readonly port: number | undefined }): Valkey {
+  const client = new Valkey(connectionTo(target));
+  onTestFinished(() => client.disconnect());
+  return client;
+}
+
+it("translates ioredis options and clients", () => {
+  const client = { duplicate: () => client, options: { host: "a", port: "7000", db: 2, password: null, name: null } };
+  expect(connectionOf(client)).toEqual({ host: "a", port: 7000, db: 2 });
+  const cluster = {
+    ...client,
+    isCluster: true,
+    startupNodes: ["b:7001"],
+    options: { redisOptions: { password: "p" } },
+  };
+  expect(connectionOf(cluster)).toEqual({ cluster: [{ host: "b", port: 7001 }], password: "p" });
+  expect(() => connectionOf({ host: "a", keyPrefix: "p" })).toThrow("keyPrefix");
+});
+
+it.each([
+  [{}, 120_000],
+  [{ maxRetriesPerRequest: null }, 120_000],
+  [{ maxRetriesPerRequest: 0 }, 5000],
+  [{ maxRetriesPerRequest: 3 }, 15_000],
+  [{ maxRetriesPerRequest: 1000 }, 120_000],
+  [{ maxRetriesPerRequest: 3, commandTimeout: 700 }, 700],
+  [{ url: "redis://a?commandTimeoutMs=700" }, 700],
+])("gives a producer with %j a timeout of %i ms", (options, commandTimeoutMs) => {
+  expect(withTimeouts(connectionOf(options), { isWorker: false })).toMatchObject({ commandTimeoutMs });
+});
+
+it("does not let a worker's calls fail fast", () => {
+  const connection = connectionOf({ host: "a", commandTimeout: 700, enableOfflineQueue: false });
+  expect(withTimeouts(connection, { isWorker: true })).toEqual({ host: "a", port: 6379, commandTimeoutMs: 120_000 });
+});
+
+it("holds the first calls until it has connected, even without an offline queue", async () => {
+  const { queue } = open("first", { ...connectionTo(server()), enableOfflineQueue: false });
+  const [one, two] = await Promise.all([queue.add("a", {}), queue.add("b", {}), queue.setGlobalConcurrency(1)]);
+  expect([one.id, two.id, await queue.getGlobalConcurrency()]).toEqual(["1", "2", 1]);
+});
+
+it("stores jobs in the database of a shared client's options, as released, and warns of select()", async () => {
+  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  // Connections that earlier test files left in this thread use the same logger.
+  const codes = () => warn.mock.calls.flatMap(([, fields]) => String(fields?.["code"]).match(/^bullmq_.*/) ?? []);
+  const client = sharedClient(server());
+  await client.ping();
+  await open("unselected", client).queue.waitUntilReady();
+  expect(codes()).toEqual([]);
+  await client.select(5);
+  await open("select", client).queue.add("a", {});
+  await client.select(0);
+  expect(await client.zcard("emq:{select:main}:pending")).toBe(1);
+  expect(codes()).toEqual(["bullmq_select_ignored"]);
+});
+
+it("keeps a job usable after its queue has closed, until the shared client closes", async () => {
+  const proxy = await openProxy();
+  const client = sharedClient(proxy);
+  const app = open("closed", client);
+  const job = await app.queue.add("a", {});
+  await app.close();
+  for (const progress of [1, 2]) {
+    await job.updateProgress(progress);
+    expect(await job.getState()).toBe("waiting");
+    // Only the application's client stays connected, so the process can exit.
+    await vi.waitUntil(() => proxy.links().length === 1, { timeout: 60_000 });
+  }
+  await Promise.all([new Promise((resolve) => client.once("end", resolve)), client.quit()]);
+  await expect(job.getState()).rejects.toThrow("Connection is closed.");
+});
+
+it("passes the error of a closed queue to the caller of waitUntilFinished", async () => {
+  const app = open("waiting", connectionTo(server()));
+  const job = await app.queue.add("a", {});
+  await app.queue.close();
+  await expect(job.waitUntilFinished(app.events())).rejects.toThrow("Connection is closed.");
+});

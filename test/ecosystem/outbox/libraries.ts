@@ -1,0 +1,42 @@
+/** Installs and loads the database libraries, which are kept out of the main package. */
+
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { installPackages } from "../../support/install-packages.ts";
+
+export const LIBRARIES = fileURLToPath(new URL("libraries", import.meta.url));
+
+/** The later major versions of some of those libraries. */
+export const NEXT_LIBRARIES = join(LIBRARIES, "next");
+
+/** Compiles better-sqlite3 against the local Node.js headers, unoptimized to save time. */
+const BUILD = {
+  npm_config_build_from_source: "true",
+  npm_config_nodedir: join(process.execPath, "../.."),
+  CFLAGS: "-O0",
+  CXXFLAGS: "-O0",
+};
+
+export async function loadLibraries() {
+  installPackages(LIBRARIES, "npm rebuild better-sqlite3", BUILD);
+  // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after this install
+  return await import(join(LIBRARIES, "clients.mjs"));
+}
+
+/** Generates the Prisma client and loads the larger libraries. Call {@link loadLibraries} first. */
+export async function loadOrms() {
+  // Prisma neither reports usage nor downloads its migration engine, which `generate` does not run.
+  const env = { ...process.env, CHECKPOINT_DISABLE: "1", PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
+  const args = ["node_modules/prisma/build/index.js", "generate", "--no-hints"];
+  execFileSync(process.execPath, args, { cwd: LIBRARIES, env, stdio: "pipe" });
+  // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after the install
+  return await import(join(LIBRARIES, "orms.mjs"));
+}
+
+/** Loads Prisma 8 and Drizzle 1.0. Call {@link loadLibraries} first, because they use its drivers. */
+export async function loadNextOrms() {
+  installPackages(NEXT_LIBRARIES);
+  // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after the install
+  return await import(join(NEXT_LIBRARIES, "orms.mjs"));
+}

@@ -1,0 +1,41 @@
+/** The recipes that need outside tools, run as they are printed. */
+
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { readText, root } from "../../project/tidy/repository.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
+import { installFrameworks } from "./frameworks.ts";
+import { startProgram } from "./start-program.ts";
+
+function startRecipe(name: string, nodeArguments: readonly string[]) {
+  const [folder, packages] = [tempFolder(), join(installFrameworks(), "node_modules")];
+  const code = /^```(?:ts|typescript)\n(.*?)^```/ms.exec(readText(`docs/recipes/${name}.md`))![1]!;
+  const save = (text: string) => writeFileSync(join(folder, "main.mts"), text);
+  mkdirSync(join(folder, "node_modules"));
+  symlinkSync(root, join(folder, "node_modules/echomq"));
+  for (const one of ["@nestjs", "reflect-metadata", "tsx"])
+    symlinkSync(join(packages, one), join(folder, "node_modules", one));
+  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions: { experimentalDecorators: true } }));
+  save(code);
+  return {
+    code,
+    save,
+    ...startProgram([process.execPath, ...nodeArguments, "main.mts"], { ECHOMQ_URL: "file:.echomq" }, folder),
+  };
+}
+
+describe("recipes", { timeout: 240_000 }, () => {
+  it("NestJS finishes a running job before it closes the job's service", async () => {
+    const { prints, stop } = startRecipe("nestjs", ["--import", "tsx"]);
+    await prints(/sending to ada@example.com\n/);
+    expect([await stop("SIGTERM"), await prints(/.*/s)]).toEqual([0, "sent\nmailer closed\n"]);
+  });
+
+  it("tsx watch continues a job with the saved code, without waiting for its lease", async () => {
+    const { code, save, prints } = startRecipe("dev-loop", ["node_modules/tsx/dist/cli.mjs", "watch"]);
+    await prints(/loaded\nrendering in blue.*/);
+    save(code.replace("blue", "green"));
+    expect(await prints(/loaded|rendering in green.*/)).toBe("rendering in green, after 0 crashes");
+  });
+});

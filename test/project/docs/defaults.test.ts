@@ -1,0 +1,160 @@
+/**
+ * The defaults and limits in pages and docstrings match `src/core/support/defaults.ts`.
+ *
+ * A number that is typed twice drifts, and readers see only the copy.
+ */
+
+import { describe, expect, it } from "vitest";
+import {
+  ADD_RETRY_MS_DEFAULT,
+  ADMIT_LANES_MAX,
+  ADMIT_ROWS_MAX,
+  ATTEMPTS_DEFAULT,
+  ATTEMPTS_MAX,
+  BACKOFF_MS_DEFAULT,
+  CLOSE_TIMEOUT_MS_DEFAULT,
+  CONCURRENCY_DEFAULT,
+  CONCURRENCY_MAX,
+  CRASH_LIMIT_DEFAULT,
+  HEARTBEAT_MS_DEFAULT,
+  HEARTBEAT_MS_MAX,
+  HEARTBEAT_MS_MIN,
+  KEEP_LOGS_DEFAULT,
+  KEEP_LOGS_MAX,
+  LEASE_MS_DEFAULT,
+  LEASE_MS_MAX,
+  LEASE_MS_MIN,
+  MS_MAX,
+  NAME_BYTES_MAX,
+  PAGE_JOBS_DEFAULT,
+  PAGE_JOBS_MAX,
+  PAYLOAD_BYTES_MAX,
+  PAYLOAD_BYTES_MAX_DEFAULT,
+  PENDING_ADDS_MAX_DEFAULT,
+  PREFETCH_MAX,
+  PRIORITY_MAX,
+  SWEEP_LIMIT_DEFAULT,
+  WORKER_CLOSE_MS_DEFAULT,
+} from "../../../src/core/support/defaults.ts";
+import { readJson, readText } from "../tidy/repository.ts";
+
+/** As the pages write them: a comma from five digits on. */
+const count = (value: number) => (value < 10_000 ? String(value) : value.toLocaleString("en-US"));
+const seconds = (ms: number) => `${ms / 1000} s`;
+const mebibytes = (bytes: number) => `${bytes / 2 ** 20} MiB`;
+
+const attempts = count(ATTEMPTS_DEFAULT);
+const backoff = `fixed, ${seconds(BACKOFF_MS_DEFAULT)}`;
+const sizeLimit = mebibytes(PAYLOAD_BYTES_MAX_DEFAULT);
+const maxPending = count(PENDING_ADDS_MAX_DEFAULT);
+const concurrency = count(CONCURRENCY_DEFAULT);
+
+/** By page, the rows of its tables: a part of the cells that name the option, and the cell that has the number. */
+const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: string])[]>> = {
+  "docs/reference/bullmq-api.md": [
+    ["`attempts`", attempts],
+    ["`backoff`", backoff],
+    ["`sizeLimit`", sizeLimit],
+    ["`keepLogs`", count(KEEP_LOGS_DEFAULT)],
+    ["`crashLimit`", count(CRASH_LIMIT_DEFAULT)],
+  ],
+  "docs/guide/adding-jobs.md": [
+    ["`attempts`", attempts],
+    ["`backoff`", backoff],
+    ["`keepLogs`", count(KEEP_LOGS_DEFAULT)],
+    ["`retryOnDisconnect`", "`false`"],
+    ["`priority`", "0"],
+    ["`priority`", `0 is first, then 1 to ${PRIORITY_MAX}`],
+  ],
+  "docs/guide/error-handling.md": [["`true`", seconds(ADD_RETRY_MS_DEFAULT)]],
+  "docs/guide/workers.md": [
+    ["`lease`", seconds(LEASE_MS_DEFAULT)],
+    ["`heartbeatInterval`", seconds(HEARTBEAT_MS_DEFAULT)],
+    ["`crashLimit`", count(CRASH_LIMIT_DEFAULT)],
+  ],
+  "docs/reference/limits.md": [
+    ["job `sizeLimit`", sizeLimit],
+    ["worker `sizeLimit`", sizeLimit],
+    ["queue `maxPending`", maxPending],
+    ["`concurrency`", `${concurrency}, at most ${count(CONCURRENCY_MAX)}`],
+    ["`prefetch`", `at most ${count(PREFETCH_MAX)}`],
+    ["Jobs or lanes per page", `${count(PAGE_JOBS_DEFAULT)}, at most ${count(PAGE_JOBS_MAX)}`],
+    ["Queue, job or lane name", `${count(NAME_BYTES_MAX)} bytes`],
+    ["Jobs per atomic add", `${count(ADMIT_ROWS_MAX)} in ${ADMIT_LANES_MAX} lanes, and 1 MiB unless one job is larger`],
+    ["attempts", `${attempts}, at most 2^31`],
+  ],
+};
+
+describe.each(Object.entries(PAGES))("%s", (page, rows) => {
+  const table = readText(page)
+    .split("\n")
+    .filter((line) => line.startsWith("|"));
+  const tableRows = table.map((line) => line.split(/(?<!\\)\|/).map((cell) => cell.trim()));
+
+  it.each(rows)("%s: %s", (name, cell) => {
+    const named = tableRows.filter((cells) => cells.some((text) => text.includes(name)));
+    expect(named.map((cells) => cells.filter((text) => text === cell).length)).toContain(1);
+  });
+});
+
+describe("command limits", () => {
+  const spec = (command: string) => readJson(`spec/job/${command}.json`) as { args: { name: string; max?: number }[] };
+  const maximum = (command: string, name: string) => spec(command).args.find((arg) => arg.name === name)?.max;
+
+  it("bound the options that are sent with a command", () => {
+    expect(LEASE_MS_MAX).toBe(maximum("turn", "lease_ms"));
+    expect(ATTEMPTS_MAX).toBe(maximum("retry", "max_attempts"));
+    expect(MS_MAX).toBe(maximum("retry", "delay_ms"));
+    expect(ATTEMPTS_MAX).toBe(maximum("sweep", "max_stalled"));
+  });
+});
+
+/** The documented members of each file, and the text that each docstring must contain. */
+const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, words: string])[]>> = {
+  "src/features/worker/worker-options.ts": [
+    ["concurrency?", `1 to ${count(CONCURRENCY_MAX)}. Default ${concurrency}, or the pool's.`],
+    ["lease?", `${LEASE_MS_MIN} ms to 2^31 ms. Default ${seconds(LEASE_MS_DEFAULT)}.`],
+    [
+      "heartbeatInterval?",
+      `${HEARTBEAT_MS_MIN} ms to ${seconds(HEARTBEAT_MS_MAX)}. Default ${seconds(HEARTBEAT_MS_DEFAULT)}.`,
+    ],
+    ["crashLimit?", `Default ${count(CRASH_LIMIT_DEFAULT)}.`],
+    ["attempts?", `Default ${attempts}.`],
+    ["backoff?", `Default ${seconds(BACKOFF_MS_DEFAULT)}.`],
+    ["prefetch?", `0 to ${PREFETCH_MAX}. Default ${PREFETCH_MAX},`],
+    ["sizeLimit?", `1 to ${mebibytes(PAYLOAD_BYTES_MAX)}. Default ${sizeLimit}.`],
+  ],
+  "src/features/job/job-options.ts": [
+    ["priority?", `then 1 to ${PRIORITY_MAX}.`],
+    ["attempts?", `Default ${attempts}.`],
+    ["backoff?", `Default: ${backoff}.`],
+    ["sizeLimit?", `Default ${sizeLimit}.`],
+    ["keepLogs?", `Default ${count(KEEP_LOGS_DEFAULT)}.`],
+  ],
+  "src/features/queue/queue-options.ts": [["maxPending?", `Default ${maxPending}.`]],
+  "src/features/queue/queue.ts": [
+    ["getJobs(", `at most ${count(PAGE_JOBS_MAX)}`],
+    ["log(", `(1 to ${count(KEEP_LOGS_MAX)})`],
+    ["log(", `else ${count(KEEP_LOGS_DEFAULT)}.`],
+    ["close(", `default ${seconds(CLOSE_TIMEOUT_MS_DEFAULT)}`],
+  ],
+  "src/features/command/job-commands.ts": [
+    ["reap(", `default ${count(SWEEP_LIMIT_DEFAULT)})`],
+    ["sweep(", `default ${count(SWEEP_LIMIT_DEFAULT)})`],
+    ["sweep(", `default ${count(CRASH_LIMIT_DEFAULT)})`],
+  ],
+  "src/features/worker/worker.ts": [["close(", `default ${seconds(WORKER_CLOSE_MS_DEFAULT)}`]],
+};
+
+describe.each(Object.entries(DOCSTRINGS))("%s", (file, members) => {
+  const text = readText(file);
+
+  it.each(members)("%s %s", (member, words) => {
+    const line = new RegExp(`^ {2}(?:readonly |async )*${member.replaceAll(/[?(]/g, "\\$&")}`, "m");
+    const [before, after] = text.split(line, 2);
+    expect(after).toBeDefined();
+    const [docstring, gap] = before!.slice(before!.lastIndexOf("/**")).split("*/");
+    expect(gap?.trim()).toBe("");
+    expect(docstring!.replaceAll(/\s+(?:\* )?/g, " ")).toContain(words);
+  });
+});

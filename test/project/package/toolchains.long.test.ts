@@ -1,0 +1,260 @@
+/**
+ * Runs jobs from the packed tarball with real tools in their default settings. Each group of tests is a row in
+ * docs/operate/compatibility.md. Set `ECHOMQ_TOOLS_DIR` to a folder to keep the tools installed between runs.
+ */
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, existsSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { packedOf } from "../../../scripts/release/npm-pack.mjs";
+import { useServer } from "../../support/server/use-server.ts";
+import { suiteFolder, uniqueFolder } from "../../support/temp-folder.ts";
+import { readJson, readText, root } from "../tidy/repository.ts";
+import { ConsumerProject } from "./consumer-project.ts";
+import { gitUrl, installFromGit } from "./git-install.ts";
+
+const node = process.execPath;
+
+/** The job's result in memory, in a folder and on the server. */
+const RESULTS = [42, 42, 42];
+/** In a sandbox process and in a sandbox thread. */
+const TIMED_OUT = [expect.stringContaining("job_timeout"), expect.stringContaining("job_timeout")];
+const MOUNTED = { hasScript: true, isPaused: true };
+const WITH_PEERS = { jobs: RESULTS, ioredis: 42, tracing: 42, metrics: true };
+const WITHOUT_PEERS = {
+  jobs: RESULTS,
+  ioredis: "invalid_connection",
+  tracing: "missing_peer",
+  metrics: "missing_peer",
+};
+
+const server = useServer({ tcp: true });
+const folder = suiteFolder();
+let tarball: string;
+/** Has the package, the tools and the optional peers. */
+let full: ConsumerProject;
+/** Has only the package. */
+let bare: ConsumerProject;
+
+const url = () => `redis://127.0.0.1:${server().port}`;
+const emptyProject = () => new ConsumerProject(uniqueFolder(folder), { url: url() });
+
+beforeAll(async () => {
+  bare = emptyProject();
+  const packed = packedOf(await bare.run("npm", "pack", root, "--ignore-scripts", "--json"));
+  tarball = join(bare.folder, packed.filename);
+  await bare.run("npm", "install", tarball);
+  full = new ConsumerProject(process.env["ECHOMQ_TOOLS_DIR"] ?? join(folder, "full"), { url: url(), hasTools: true });
+  if (!existsSync(full.bin("tsc"))) await full.run("npm", "ci");
+  await full.run("npm", "install", "--no-save", tarball);
+}, 600_000);
+
+describe("npm", () => {
+  it.for(["app.mjs", "app.cjs"])("runs %s", async (file) => {
+    expect(await bare.json(node, "--no-experimental-require-module", file)).toEqual(RESULTS);
+  });
+
+  it("loads the optional peers only if they are installed", async () => {
+    expect(await bare.json(node, "peers.mjs")).toEqual(WITHOUT_PEERS);
+    expect(await full.json(node, "peers.mjs")).toEqual(WITH_PEERS);
+  });
+
+  it("installs from a git URL", async () => {
+    const project = emptyProject();
+    await installFromGit(project, await gitUrl(project, folder));
+    expect(await project.json(node, "app.cjs")).toEqual(RESULTS);
+  });
+});
+
+describe("pnpm", () => {
+  it("installs the tarball", async () => {
+    const project = emptyProject();
+    await project.run(full.bin("pnpm"), "add", `--store-dir=${join(folder, "store")}`, tarball);
+    expect(await project.json(node, "app.mjs")).toEqual(RESULTS);
+    expect(await project.run(project.bin("echomq"), "--help")).toContain("echomq");
+  });
+
+  it("installs from a git URL with the allow-list entry in the guide", async () => {
+    const project = emptyProject();
+    const url = await gitUrl(project, folder);
+    const [, settings] = /^```yaml\n([^`]+)/m.exec(readText("docs/operate/compatibility.md"))!;
+    project.write("pnpm-workspace.yaml", settings!.replace("git+URL#COMMIT", url));
+    await project.run(full.bin("pnpm"), "add", `--store-dir=${join(folder, "store")}`, url);
+    expect(await project.json(node, "app.mjs")).toEqual(RESULTS);
+  });
+});
+
+describe("Bun", () => {
+  it("runs jobs", async () => {
+    expect(await full.json(full.bin("bun"), "peers.mjs")).toEqual(WITH_PEERS);
+  });
+
+  it("times out a sandboxed handler that never yields", async () => {
+    expect(await full.json(full.bin("bun"), "looping-sandbox.mjs")).toEqual(TIMED_OUT);
+  });
+
+  it("does not fail a sandboxed job for an earlier job's rejection", async () => {
+    expect(await full.json(full.bin("bun"), "sandbox.mjs")).toBe(1);
+  });
+});
+
+describe("Deno", () => {
+  it("runs jobs", async () => {
+    expect(await full.json(full.bin("deno"), "run", "--allow-all", "peers.mjs")).toEqual(WITH_PEERS);
+  });
+
+  it("times out a sandboxed handler that never yields", async () => {
+    expect(await full.json(full.bin("deno"), "run", "--allow-all", "looping-sandbox.mjs")).toEqual(TIMED_OUT);
+  });
+
+  it("ends the endless loop of a thread sandbox by giving it a process, and warns", async () => {
+    expect(await full.json(full.bin("deno"), "run", "--allow-all", "thread-sandbox.mjs")).toEqual({
+      isLoopRunning: false,
+      crash: expect.stringContaining("exited with code 3"),
+      isMainThread: false,
+      warnings: ["sandbox_thread_in_process"],
+    });
+  });
+});
+
+describe("TypeScript", () => {
+  const subpaths = Object.keys((readJson("package.json") as { exports: object }).exports);
+  const program = `
+    ${subpaths
+      .filter((subpath) => subpath !== "./package.json")
+      .map((subpath, index) => `export * as entry${index} from "${subpath.replace(".", "echomq")}";`)
+      .join("\n")}
+    import { Queue, Worker } from "echomq";
+    type Jobs = { double: { n: number } };
+    const options = { connection: process.env.VALKEY_URL! };
+    const queue = new Queue<Jobs>("typed", options);
+    const worker = new Worker<Jobs, number>("typed", (job) => job.data.n * 2, options);
+    worker.once("completed", (_job, result) => {
+      console.log(result.toFixed());
+      worker.close().then(() => queue.close());
+    });
+    queue.add("double", { n: 21 });
+    // @ts-expect-error n must be a number
+    () => queue.add("double", { n: "21" });
+  `;
+
+  it.for([
+    ["node10", "commonjs", ["typed.ts"]],
+    ["node16", "node16", ["typed.cts", "typed.mts"]],
+    ["bundler", "esnext", ["typed.mts"]],
+  ] as const)("compiles every entry point with %s resolution", async ([resolution, module, files]) => {
+    for (const file of files) full.write(file, program);
+    const flags = `--strict --target es2021 --types node --module ${module} --moduleResolution ${resolution}`;
+    await full.run(full.bin("tsc"), ...flags.split(" "), ...files);
+    for (const file of files) expect(await full.json(node, file.replace(/ts$/, "js"))).toBe(42);
+  });
+
+  it("passes the tests of the workflow types", async () => {
+    const assertions = JSON.stringify(join(root, "node_modules/expect-type/dist/index.js"));
+    const header = `import { expectTypeOf } from ${assertions}; declare function test(...parts: unknown[]): void;`;
+    const tests = readText("test/project/types/workflow.test-d.ts")
+      .replace(/^import .* from "vitest";$/m, header)
+      .replace("../../../src/index.ts", "echomq")
+      .replace("../../../src/integrations/testing/index.ts", "echomq/testing");
+    full.write("workflow.ts", tests);
+    const flags = "--noEmit --strict --target es2021 --types node --module node16";
+    expect(await full.run(full.bin("tsc"), ...flags.split(" "), "workflow.ts")).toBe("");
+  });
+});
+
+describe("Jest", () => {
+  it("runs jobs with real and fake timers", async () => {
+    const report = await full.json(full.bin("jest"), "--json", "--testTimeout=30000");
+    expect(report).toMatchObject({ success: true, numPassedTests: 6 });
+  });
+});
+
+const ESBUILD_FLAGS = ["--bundle", "--minify", "--platform=node"];
+
+/** Bundles are written to an empty project, where they cannot fall back on `node_modules`. */
+describe.for([
+  ["esbuild", (to: string) => ["peers.mjs", ...ESBUILD_FLAGS, `--outfile=${to}/main.js`]],
+  ["webpack", (to: string) => ["./peers.mjs", "--mode=production", "--target=node", `--output-path=${to}`]],
+] as const)("%s", ([tool, argsFor]) => {
+  it.for(["with", "without"])("makes a minified bundle %s the optional peers", async (peers) => {
+    const target = emptyProject();
+    await (peers === "with" ? full : bare).run(full.bin(tool), ...argsFor(target.folder));
+    expect(await target.json(node, "main.js")).toEqual(peers === "with" ? WITH_PEERS : WITHOUT_PEERS);
+  });
+});
+
+describe("esbuild with ESM output", () => {
+  const args = ["app.mjs", ...ESBUILD_FLAGS, "--format=esm"];
+
+  it("needs no external package", async () => {
+    const target = emptyProject();
+    await bare.run(full.bin("esbuild"), ...args, `--outfile=${target.folder}/main.mjs`);
+    expect(await target.json(node, "main.mjs")).toEqual(RESULTS);
+  });
+});
+
+describe("Express", () => {
+  it("mounts the dashboard", async () => {
+    expect(await full.json(node, "dashboard.mjs", "express")).toEqual(MOUNTED);
+  });
+});
+
+describe("Fastify", () => {
+  it("mounts the dashboard", async () => {
+    expect(await full.json(node, "dashboard.mjs", "fastify")).toEqual(MOUNTED);
+  });
+});
+
+describe("Next.js", () => {
+  it("runs a route's jobs on workers started in instrumentation", async () => {
+    // `agentUpgrade` would check for updates.
+    full.write("next/next.config.mjs", "export default { experimental: { agentUpgrade: false } };");
+    await full.run(full.bin("next"), "build", "next");
+    const args = ["start", "next", "--hostname=127.0.0.1", "--port=0"];
+    const child = spawn(full.bin("next"), args, {
+      cwd: full.folder,
+      env: full.env,
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    const exited = once(child, "exit");
+    onTestFinished(async () => {
+      child.kill("SIGKILL");
+      await exited;
+    });
+    const origin = await new Promise<string>((resolve, reject) => {
+      let output = "";
+      child.stdout.on("data", (chunk) => {
+        output += String(chunk);
+        const match = /(http:\/\/127\.0\.0\.1:\d+).*Ready/s.exec(output);
+        if (match !== null) resolve(match[1]!);
+      });
+      child.once("exit", () => reject(new Error(`next start exited: ${output}`)));
+    });
+    const response = await fetch(`${origin}/job`, { method: "POST", signal: AbortSignal.timeout(60_000) });
+    expect(await response.json()).toEqual(RESULTS);
+    expect(await full.json(node, "dashboard.mjs", origin)).toEqual(MOUNTED);
+  });
+});
+
+describe("Two copies of EchoMQ", () => {
+  it("share stores and recognise each other's errors", async () => {
+    const installed = join(bare.folder, "node_modules", "echomq");
+    cpSync(installed, `${installed}-copy`, { recursive: true });
+    expect(await bare.json(node, "copies.mjs")).toEqual({
+      isSeparate: true,
+      isRequireSame: true,
+      jobs: RESULTS,
+      served: 42,
+      errors: [true, true, true, false],
+    });
+  });
+});
+
+describe("OpenTelemetry ioredis instrumentation", () => {
+  it("traces borrowed and owned clients without recording job data", async () => {
+    const expected = { result: 42, isTraced: true, hasPayload: false };
+    expect(await full.json(node, "traced.cjs")).toEqual([expected, expected]);
+  });
+});

@@ -1,0 +1,71 @@
+/** Logins that change while a program runs. */
+
+import { describe, expect, it, onTestFinished } from "vitest";
+import { startServer } from "../../../support/server/start-server.ts";
+import { until } from "../../../support/until.ts";
+import { openEngine, WAYS } from "../valkey/setup-engine.ts";
+
+async function setup() {
+  const server = await startServer();
+  onTestFinished(() => server.stop());
+  const setPassword = (password: string) =>
+    server.command("ACL", "SETUSER", "app", "on", "resetpass", `>${password}`, "~*", "&*", "+@all");
+  await setPassword("first");
+  return {
+    user: { url: server.url, username: "app" },
+    setPassword,
+    disconnect: () => server.command("CLIENT", "KILL", "USER", "app"),
+    untilRefused: () => until(async () => String(await server.command("ACL", "LOG")).includes("auth")),
+  };
+}
+
+describe("a rejected login", () => {
+  it("is retried on a reconnect", async () => {
+    const { user, setPassword, disconnect } = await setup();
+    const engine = openEngine({ connection: { ...user, password: "first" } });
+    await engine.ready();
+    await setPassword("other");
+    await disconnect();
+    await until(() => String(engine.whyDown).includes("WRONGPASS"));
+    await setPassword("first");
+    expect(await engine.command(["PING"])).toBe("PONG");
+  });
+
+  it("is retried on a socket that opens later than the first", async () => {
+    const { user, setPassword, untilRefused: untilRejected } = await setup();
+    const engine = openEngine({ connection: { ...user, password: "first" } });
+    await engine.ready();
+    await setPassword("other");
+    const subscribing = engine.subscribe("news", () => {});
+    await untilRejected();
+    await setPassword("first");
+    await subscribing;
+    expect(await engine.command(["PUBLISH", "news", "x"])).toBe(1);
+  });
+});
+
+describe("a credentials function", () => {
+  it.each(WAYS)("supplies a fresh token for each socket with %s", async (_name, way) => {
+    const { user, setPassword, disconnect } = await setup();
+    const tokens = ["first", "second"];
+    const credentials = () => Promise.resolve({ password: tokens.shift() ?? "" });
+    const engine = openEngine({ connection: { ...user, ...way, credentials } });
+    await engine.ready();
+    await setPassword("second");
+    await disconnect();
+    await until(() => tokens.length === 0);
+    expect(await engine.command(["ACL", "WHOAMI"])).toBe("app");
+  });
+
+  it("is retried after an error or a malformed result, which is never printed", async () => {
+    const { user } = await setup();
+    let next = (): unknown => Promise.reject(new Error("token service down"));
+    const engine = openEngine({ connection: { url: user.url, credentials: () => next() as never } });
+    await until(() => String(engine.whyDown).includes("token service down"));
+    next = () => "sesame";
+    await until(() => String(engine.whyDown).includes("must return"));
+    expect(String(engine.whyDown)).not.toContain("sesame");
+    next = () => ({ username: "app", password: "first" });
+    expect(await engine.command(["ACL", "WHOAMI"])).toBe("app");
+  });
+});

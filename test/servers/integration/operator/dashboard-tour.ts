@@ -1,0 +1,105 @@
+/** Calls every endpoint of the dashboard's API, for the engines that the browser tests do not use. */
+
+import { expect, onTestFinished } from "vitest";
+import { EventStream, FlowProducer, type Handler, Queue, Worker } from "../../../../src/index.ts";
+import { ACTIONS, READS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
+import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
+
+/** In a cluster of three, each of these queues is on another primary. */
+const NAMES = ["a", "b", "c"];
+
+function own<Thing extends { close(): Promise<unknown> }>(thing: Thing): Thing {
+  onTestFinished(async () => void (await thing.close()));
+  return thing;
+}
+
+async function seed(connection: string) {
+  const [queue] = NAMES.map((name) => own(new Queue(name, { connection }))) as [Queue];
+  const { id } = await queue.add("broken", { n: 1 });
+  await queue.jobs.claim("a", 30_000);
+  await queue.jobs.retry("a", id, 1, { delayMs: 0, maxAttempts: 1, error: "Error: no" });
+  await queue.addBulk(Array.from({ length: 1100 }, (_, n) => ({ name: "bulk", data: n, opts: { lane: `l${n}` } })));
+  await queue.upsertJobScheduler("yearly", { pattern: "0 9 1 1 *" });
+  const children = [{ name: "child", queueName: "b", data: {} }];
+  await own(new FlowProducer({ connection })).add({ name: "parent", queueName: "a", data: {}, children });
+  for (const name of NAMES) await own(new EventStream(name, "ledger", { connection })).append({ n: "1" });
+  const handlers: Record<string, Handler> = {
+    register() {},
+    nap: (_, { step }) => Promise.all([step.sleep("nap", "1d"), step.wait("go")]),
+    once: (_, { step }) => step.run("only", () => 1),
+  };
+  own(new Worker("c", handlers, { connection, removeOnComplete: false }));
+  const served = own(new Queue("c", { connection }));
+  await served.addAndWait("register", {});
+  await expect.poll(() => served.workers(), { timeout: 30_000 }).toHaveLength(1);
+  const [napping, done] = [await served.add("nap", {}), await served.add("once", {})];
+  await expect.poll(() => napping.getState(), { timeout: 30_000 }).toBe("scheduled");
+  await expect.poll(() => done.getState(), { timeout: 30_000 }).toBe("completed");
+  const [parent] = (await queue.listIds("awaiting_children")).ids;
+  return { queue, id, parent, napping: napping.id, done: done.id, worker: (await served.workers())[0]!.id };
+}
+
+export async function tourDashboard(connection: string): Promise<void> {
+  const { queue, id, parent, napping, done, worker } = await seed(connection);
+  const dashboard = own(createDashboard({ connection, authorize: () => true, onAction() {} }));
+  const all = { queue: undefined };
+  const some = (...items: object[]): unknown =>
+    expect.arrayContaining(items.map((item): unknown => expect.objectContaining(item)));
+  const calls: Record<keyof typeof READS | keyof typeof ACTIONS, [input: object, output?: object]> = {
+    workers: [all, { rows: some({ id: worker }) }],
+    overview: [all, { queues: some(...NAMES.map((name) => ({ name }))) }],
+    queue: [{}, { counts: { pending: 1100, dead: 1, awaiting_children: 1 } }],
+    stats: [{ last: "1h" }, { stepMs: 60_000 }],
+    jobs: [{ state: "pending" }, { jobs: some({ lane: "l0" }, { lane: "l1000" }) }],
+    count: [{ payload: "1099" }, { count: 1 }],
+    job: [{ id }, { state: "dead" }],
+    findJob: [{ ...all, id }, [{ queue: "a", id }]],
+    content: [{ id, field: "payload" }, { preview: { kind: "json", bytes: 7 } }],
+    progress: [{ id, field: "progress" }],
+    steps: [{ queue: "c", id: napping }, { rows: [{ name: "nap" }, { name: "go" }] }],
+    redoneSteps: [{ queue: "c", id: done, step: "only" }, { names: ["only"] }],
+    stepCounts: [{ queue: "c" }, { rows: some({ step: "go" }) }],
+    waitCounts: [{ queue: "c" }, { message: 1 }],
+    limiters: [{}, []],
+    output: [{ id }, { rows: [] }],
+    failures: [{}, { groups: [{ cause: "Error: no" }] }],
+    flows: [all, { roots: some({ id: parent }) }],
+    flow: [{ id: parent }, { nodes: [{ queue: "a" }, { queue: "b" }] }],
+    lanes: [{ sort: "turn" }, { lanes: some({ lane: "l0" }) }],
+    schedulers: [all, { rows: some({ id: "yearly" }) }],
+    streams: [all, { rows: some(...NAMES.map((name) => ({ queue: name, length: 1 }))) }],
+    addJob: [{ name: "new", payload: "{}" }],
+    editJob: [{ id, payload: "2", retry: false }],
+    changeJob: [{ id, change: "retry" }],
+    sendMessage: [{ queue: "c", id: napping, name: "other" }],
+    endSleep: [{ queue: "c", id: napping, step: "nap" }],
+    retryFromStep: [{ queue: "c", id: done, step: "only", state: "completed" }],
+    bulk: [{ change: "remove", state: "pending", name: "bulk", limit: 50 }, { count: 50 }],
+    cancelCount: [{ lane: "l999" }, { count: 1 }],
+    cancelJobs: [{ lane: "l999" }, { count: 1 }],
+    changeQueue: [{ change: "pause" }],
+    keepCompleted: [{ count: 5 }],
+    setLimits: [{ concurrency: 3, rate: null }],
+    setLane: [{ lane: "l7", concurrency: 2, weight: null, rate: null, isOrdered: false }],
+    changeScheduler: [{ id: "yearly", change: "remove" }],
+    changeWorker: [{ queue: "c", id: worker, change: "pause" }],
+    repair: [{ queue: "b", destroy: false }, { isClean: true }],
+    doctor: [{}, { findings: [] }],
+    activity: [
+      all,
+      Object.keys(ACTIONS)
+        .toReversed()
+        .map((action) => ({ action, outcome: "ok" })),
+    ],
+  };
+  for (const [name, [input, output = {}]] of Object.entries(calls)) {
+    const body = JSON.stringify({ queue: "a", ...input });
+    const init =
+      name in READS ? {} : { method: "POST", body, headers: { "Content-Type": "application/vnd.echomq+json" } };
+    const response = await dashboard.fetch(
+      new Request(`http://localhost/_api/${name}?input=${encodeURIComponent(body)}`, init),
+    );
+    expect([response.status, await response.json()], name).toMatchObject([200, output]);
+  }
+  expect(await queue.getOverview()).toMatchObject({ isPaused: true, counts: { pending: 1051, dead: 0 } });
+}

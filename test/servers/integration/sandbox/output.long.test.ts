@@ -1,0 +1,46 @@
+/** Output from a sandbox behaves like that from the worker's thread. */
+
+import { expect, it } from "vitest";
+import { collect, lines, shown } from "../../../unit/features/output/watcher.ts";
+import { chat, chatWith } from "../worker/live-workflows.ts";
+import { MODES, sandboxed, writeModule } from "./sandboxed.ts";
+
+const HANDLER = `
+export default async (job, { step, output }) => {
+  void output("start");
+  await step.run("draft", async ({ attempt }) => {
+    await output("try " + attempt);
+    if (attempt === 1) throw new Error("once");
+  }, { attempts: 2 });
+  await step.wait("go");
+  void output(await output(() => {}).catch(({ code }) => code));
+};`;
+
+it.each(MODES)("a %s writes output, resets a step and replays silently", async (sandbox) => {
+  const { queue } = sandboxed(writeModule(HANDLER), { sandbox, backoff: 1 });
+  const { id } = await queue.add("flow", {});
+  for await (const event of queue.watch(id)) if (event.type === "step" && event.name === "go") break;
+  await queue.send(id, "go");
+  const events = await collect(queue.watch(id)).done;
+  expect(lines(events, "output", "reset")).toEqual(["start", "try 1", "reset draft", "try 2", "invalid_payload"]);
+  expect(shown(events)).toHaveLength(3);
+});
+
+const FAILING_ANSWER = `
+import { writeAnswer } from "echomq/ai";
+
+let first;
+export default async (job, { signal, output }) => {
+  if (first !== undefined) return first.reason?.code;
+  first = signal;
+  await writeAnswer(output, new ReadableStream({ start: (chunks) => chunks.enqueue({ type: "error" }) }));
+};`;
+
+it.each(MODES)("a %s aborts the signal of a handler without steps that writeAnswer fails", async (sandbox) => {
+  const { run } = sandboxed(writeModule(FAILING_ANSWER), { sandbox, attempts: 2, backoff: 1, concurrency: 1 });
+  expect(await run("ask")).toBe("cancelled");
+});
+
+it.each(MODES)("a %s watches, cancels and restarts workflows", async (sandbox) => {
+  await chatWith(sandboxed(writeModule(`export default ${String(chat)}`), { sandbox }).queue);
+});

@@ -1,0 +1,58 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { PGlite } from "@electric-sql/pglite";
+import { describe, expect, it } from "vitest";
+import { createProgram } from "../../../src/cli/program.ts";
+import { expectOutboxRelayed, outboxOf } from "./outbox-tables.ts";
+import { publicNames } from "./public-names.ts";
+import { currentBuild, fixturesOf, RELEASES } from "./release.ts";
+import { closing } from "./resources.ts";
+import { expectStatistics } from "./sample-records.ts";
+import { expectOpensWhole, STORES } from "./stores.ts";
+
+function eachName(line: string): string[] {
+  const [owner, names = ""] = line.split(": ");
+  return names.split(" ").map((name) => `${owner}: ${name}`);
+}
+
+/** `names.txt` lists whole prototypes, so it includes this protected hook, which was never part of the API. */
+const PROTECTED_MEMBER = /: tellAdded$/;
+
+describe.each(RELEASES)("after an upgrade from %s", (release) => {
+  const fixtures = fixturesOf(release);
+
+  it.each(STORES)("the %s has every key, and every job runs", async (store) => {
+    await expectOpensWhole(currentBuild(), fixtures, store, release);
+  });
+
+  it("every export, method, CLI flag, error code and protocol command still exists", () => {
+    const released = readFileSync(join(fixtures, "names.txt"), "utf8").trim().split("\n").flatMap(eachName);
+    const current = new Set(publicNames(currentBuild(), createProgram).flatMap(eachName));
+    expect(released).toEqual(
+      expect.arrayContaining(["echomq Queue: add", "error codes: fence", "cli echomq add: --delay"]),
+    );
+    expect(released.filter((name) => !current.has(name) && !PROTECTED_MEMBER.test(name))).toEqual([]);
+  });
+});
+
+describe.each(RELEASES.slice(1))("data of %s that 0.1.0 did not have", (release) => {
+  const read = (name: string) => readFileSync(join(fixturesOf(release), name), "utf8");
+
+  it("statistics are readable at the time when they were written", async () => {
+    const build = currentBuild();
+    const text = read("export.ndjson");
+    const { exportedAt } = JSON.parse(text.slice(0, text.indexOf("\n"))) as { exportedAt: number };
+    const { connection } = closing(build.testing.createTestWorld({ now: exportedAt }));
+    await build.api.importQueues(() => Readable.from([Buffer.from(text)]), { connection });
+    await expectStatistics(build, connection);
+  });
+
+  it.each(["as they are", "after the current migration"])("PostgreSQL outbox rows are relayed %s", async (how) => {
+    const build = currentBuild();
+    const database = closing(new PGlite());
+    await database.exec(read("outbox-postgres.sql"));
+    if (how !== "as they are") await database.exec(outboxOf(build).outboxMigration("postgres"));
+    await expectOutboxRelayed(build, database);
+  });
+});

@@ -1,0 +1,206 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { beforeAll, describe, expect, it } from "vitest";
+import { nativeModule, whyNoNative } from "../../support/server/native-module.ts";
+import { withReason } from "../../support/skip-reason.ts";
+import { expectJobsManageable } from "./management-workload.ts";
+import { expectFleetWorks } from "./mixed-workload.ts";
+import {
+  BUILD_MS_MAX,
+  type Build,
+  currentBuild,
+  LATEST_RELEASE,
+  releasedBuild,
+  releasedModule,
+  run,
+} from "./release.ts";
+import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resources.ts";
+import { expectReadable, expectRunnable, writeSample } from "./sample-data.ts";
+import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
+import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
+import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
+
+const hasNoModule = whyNoNative() !== undefined;
+const current = currentBuild();
+
+/** Prints each job that it finishes, and dies in the 200th, when it also holds prefetched jobs. */
+const CRASHING_WORKER = `
+  let count = 0;
+  new (require("echomq").Worker)("mail", ({ data }) => {
+    if (++count === 200) process.kill(process.pid, "SIGKILL");
+    require("node:fs").writeSync(1, data + " ");
+  }, { connection: process.argv[1], concurrency: 4, lease: "2s" });
+`;
+
+const withModule = (path: string) => startValkey({ args: ["--loadmodule", path] });
+
+describe(`beside release ${LATEST_RELEASE}`, () => {
+  let old: Build;
+
+  beforeAll(async () => {
+    old = await releasedBuild(LATEST_RELEASE);
+  }, BUILD_MS_MAX);
+
+  const SERVERS = {
+    Lua: () => startValkey(),
+    "the old module": async () => await withModule(await releasedModule(LATEST_RELEASE)),
+    "the new module": () => withModule(nativeModule()),
+    "the old serve": () => startServe(old),
+    "the new serve": () => startServe(current),
+  };
+
+  describe("old and new clients share a queue", () => {
+    it.for([
+      ["Lua", "auto"],
+      ["the old module", "auto"],
+      ["the new module", "auto"],
+      ["the old serve", "auto"],
+      ["the old serve", "off"],
+      ["the new serve", "auto"],
+      ["the new serve", "off"],
+    ] as const)("on %s with native: %s", async ([server, native], { skip }) => {
+      skip(hasNoModule && server.endsWith("module"), whyNoNative());
+      const connection = { url: (await SERVERS[server]()).url, native };
+      await Promise.all([
+        expectFleetWorks({ name: "old-to-new", connection, producers: [old], workers: [current] }),
+        expectFleetWorks({ name: "new-to-old", connection, producers: [current], workers: [old] }),
+        expectFleetWorks({ name: "both", connection, producers: [old, current], workers: [old, current] }),
+      ]);
+    });
+  });
+
+  describe.skipIf(whyNoNative())(withReason("the native module", whyNoNative()), () => {
+    it.each([
+      { client: "new", server: "the old module", native: "auto", command: "evalsha" },
+      { client: "new", server: "the old module", native: "require", command: "evalsha" },
+      { client: "new", server: "the new module", native: "auto", command: "emq.admit" },
+      { client: "old", server: "the new module", native: "require", command: "evalsha" },
+    ] as const)(
+      "$client client, $server, native: $native sends $command",
+      async ({ client, server, native, command }) => {
+        const valkey = await SERVERS[server]();
+        const { Queue } = (client === "old" ? old : current).api;
+        await closing(new Queue("mail", { connection: { url: valkey.url, native } })).add("welcome", 1);
+        const stats = String(await valkey.command("INFO", "commandstats"));
+        expect(stats.match(/(?<=cmdstat_)(?:evalsha|emq\.admit)(?=:)/g)).toEqual([command]);
+      },
+    );
+  });
+
+  it.each([
+    ["new", "the old serve"],
+    ["old", "the new serve"],
+  ] as const)("%s clients can use the released features on %s", async (client, server) => {
+    const build = client === "old" ? old : current;
+    const { url } = await SERVERS[server]();
+    await writeSample(build, url);
+    await expectReadable(build, url);
+    await expectRunnable(build, url);
+    await expectJobsManageable(build, url);
+  });
+
+  it("old clients read and run what new clients stored with released features", async () => {
+    const { url } = await startValkey();
+    await writeSample(current, url);
+    await expectReadable(old, url);
+    await expectRunnable(old, url);
+  });
+
+  it.each(["Lua", "the old serve"] as const)(
+    "an old listener hears of each start once while old and new workers share a limited backlog on %s",
+    async (server) => {
+      const { url: connection } = await SERVERS[server]();
+      const queue = closing(new old.api.Queue("mail", { connection }));
+      await queue.setLimits({ rate: { max: 1_000_000, duration: 1000 } });
+      await queue.addBulk(Array.from({ length: 600 }, (_, data) => ({ name: "send", data })));
+      const heard = new Map<string, string>();
+      const events = closing(new old.api.QueueEvents("mail", { connection }));
+      for (const name of ["active", "completed"] as const)
+        events.on(name, ({ id }) => heard.set(id, `${heard.get(id) ?? ""} ${name}`));
+      await events.waitUntilReady();
+      const handler = ({ data }: { data: number }) => pause(10 + ((data * 7) % 21));
+      closing(new current.api.Worker("mail", handler, { connection, concurrency: 20 }));
+      closing(new old.api.Worker("mail", handler, { connection, concurrency: 4 }));
+      await expect
+        .poll(() => [...heard.values()].filter((all) => all.endsWith("completed")), PATIENCE)
+        .toHaveLength(600);
+      expect(new Set(heard.values())).toEqual(new Set([" active completed"]));
+      expect((await queue.doctor()).findings).toEqual([]);
+    },
+  );
+
+  it.each(["old", "new"])("the other release finishes the jobs of a crashed %s worker", async (crashed) => {
+    const [first, second] = crashed === "old" ? [old, current] : [current, old];
+    const { url: connection } = await startValkey();
+    const queue = closing(new current.api.Queue("mail", { connection }));
+    await queue.addBulk(Array.from({ length: 400 }, (_, data) => ({ name: "send", data })));
+    const exit = await run(process.execPath, ["-e", CRASHING_WORKER, connection], { cwd: first.folder }).catch(
+      (error: { stdout: string }) => error,
+    );
+    expect(exit).toMatchObject({ signal: "SIGKILL" });
+    const finished = new Set<unknown>(exit.stdout.trim().split(" ").map(Number));
+    closing(new second.api.Worker("mail", ({ data }) => void finished.add(data), { connection, concurrency: 4 }));
+    const counts = () => queue.getJobCounts("pending", "active", "schedule", "dead");
+    await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0, schedule: 0, dead: 0 });
+    expect(finished.size).toBe(400);
+    expect((await queue.doctor()).findings).toEqual([]);
+  });
+
+  it.each([
+    ["old", "Lua"],
+    ["new", "Lua"],
+    ["old", "the old serve"],
+    ["new", "the old serve"],
+    ["old", "the new serve"],
+    ["new", "the new serve"],
+  ] as const)("the other release finishes the workflows and lanes that %s clients leave on %s", async (by, server) => {
+    const [first, second] = by === "old" ? [old, current] : [current, old];
+    const { url } = await SERVERS[server]();
+    await writeWorkflows(first, url);
+    await expectWorkflowsFinish(second, url);
+    await writeOrders(first, url);
+    await expectOrdersFinish(second, url);
+    await writeTenants(first, url);
+    await expectTenantsRun(second, url);
+  });
+
+  it("new clients refuse the serve of an earlier release", async () => {
+    const { url } = await startServe(await releasedBuild("0.4.0"));
+    const queue = closing(new current.api.Queue("mail", { connection: url }));
+    await expect(queue.add("welcome", 1)).rejects.toMatchObject({ code: "unsuitable_server" });
+  });
+
+  it("the new serve accepts every script of the release", async () => {
+    const { url } = await startServe(current);
+    const lease = old.api.connect(url);
+    closing({ close: () => lease.release() });
+    const folder = join(old.folder, "lua");
+    const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".lua"));
+    const loads = paths.map((path) =>
+      lease.engine.command(["SCRIPT", "LOAD", readFileSync(join(folder, path), "latin1")]),
+    );
+    const { VERBS } = old.load("echomq/protocol") as { VERBS: object };
+    expect(new Set(await Promise.all(loads)).size).toBe(Object.keys(VERBS).length);
+  });
+
+  it("connected clients keep working when serve is upgraded on its folder", async () => {
+    const folder = tempFolder();
+    const before = await startServe(old, folder);
+    const connection = before.url;
+    const queues = [old, current].map(({ api }) => closing(new api.Queue("mail", { connection })));
+    const ran: unknown[] = [];
+    await queues[0]?.pause();
+    for (const { api } of [old, current])
+      closing(new api.Worker("mail", (job) => void ran.push(job.data), { connection }));
+    for (const [at, queue] of queues.entries()) await queue.add("before", at);
+    await before.stop();
+    await startServe(current, folder);
+    for (const [at, queue] of queues.entries()) {
+      await queue.waitUntilReady();
+      await queue.add("after", at + 2);
+    }
+    await queues[1]?.resume();
+    await expect.poll(() => ran.map(String).toSorted(), PATIENCE).toEqual(["0", "1", "2", "3"]);
+  });
+});

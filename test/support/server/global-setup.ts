@@ -1,0 +1,17 @@
+/**
+ * Downloads missing servers once, before any test needs one. A failure is ignored here: the affected tests report it,
+ * and unit tests need no server. Only the long suite uses Redis.
+ */
+
+import { findRedis, findServer } from "../../../scripts/server/find-server.mjs";
+
+/** Vitest calls it before the first file. */
+export function setup(): void {
+  for (const find of process.env["ECHOMQ_LONG"] === "1" ? [findServer, findRedis] : [findServer]) {
+    try {
+      find();
+    } catch {
+      // The test that starts this server reports the reason.
+    }
+  }
+}
