@@ -89,6 +89,18 @@ describe("around a job", () => {
   ])("fails the job if it %s", async (text, middleware) => {
     expect(await run([middleware])).toContain(text);
   });
+
+  it("cannot start the handler after it has returned", async () => {
+    let calls = 0;
+    let lateNext = (): unknown => undefined;
+    const keepNext: Middleware = async (_job, _context, next) => {
+      lateNext = next;
+      return undefined as never;
+    };
+    await run([keepNext], () => ++calls);
+    expect(lateNext).toThrow("must call next once, before it returns");
+    expect(calls).toBe(0);
+  });
 });
 
 describe("around a workflow", () => {
@@ -111,6 +123,21 @@ describe("around a workflow", () => {
     world.worker(billing, handlers);
     await world.waitForState((await world.queue(billing).add("trial")).id, "dead");
     expect(trace).toEqual(["run in", "charge acme", "run suspended", "run in", "refund acme", "run failed"]);
+  });
+
+  it("does not start the handler of a job that a shutdown requeued while middleware prepared it", async () => {
+    const world = openWorld();
+    const trace: string[] = [];
+    const slow: Middleware = async (_job, _context, next) => {
+      await new Promise<void>((resolve) => world.clock.after(2000, resolve));
+      return await next();
+    };
+    const handlers = billing.handlers({ trial: () => void trace.push("handler") }, { use: [tracing(trace), slow] });
+    const worker = world.worker(billing, handlers);
+    await world.queue(billing).add("trial");
+    await world.clock.advance("1s");
+    await Promise.all([worker.close({ timeout: 0 }), world.clock.advance("3s")]);
+    expect(trace).toEqual(["run in", "run stopped"]);
   });
 
   it("runs in checkReplay, and sees a cancellation as no failure", async () => {
@@ -203,6 +230,8 @@ it("isFailure is false for errors that only control a job", () => {
     new RateLimitError("1s"),
     new EchoMQError("closing", ""),
     new EchoMQError("cancelled", ""),
+    new EchoMQError("lease_lost", ""),
+    new Error("The query was aborted", { cause: new EchoMQError("lease_lost", "") }),
   ];
   const failures = [new Error("down"), new UnrecoverableError(), new EchoMQError("job_timeout", ""), "text", undefined];
   expect([controls.some(isFailure), failures.every(isFailure)]).toEqual([false, true]);
