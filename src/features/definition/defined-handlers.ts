@@ -10,15 +10,14 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { DEFINITION, type Definition, definitionFor } from "../job/definition.ts";
 import { KnownNames } from "../job/job-rules.ts";
-import { ParkedError } from "../retry/control-error.ts";
 import type { Ending } from "../steps/execution/running-step.ts";
 import { messageRulesOf } from "../steps/outgoing/outgoing.ts";
-import { isInterruption } from "../steps/step-errors.ts";
 import type { Context } from "../worker/handler/context.ts";
 import { type AnyHandler, HandlerTable } from "../worker/handler/handler-table.ts";
 import type { WorkerJob } from "../worker/handler/worker-job.ts";
 import { START_WORKFLOW, type StartsWorkflow } from "../worker/workflow/context-steps.ts";
 import { type AnyMiddleware, runMiddleware } from "./middleware.ts";
+import { wrapWorkflow } from "./wrap-workflow.ts";
 
 /** The version of a workflow whose handler declares none. */
 const VERSION_DEFAULT = 1;
@@ -80,54 +79,12 @@ function unwrap(ending: Ending | undefined): unknown {
   return ending?.value;
 }
 
-/**
- * A workflow's run does not end with its handler: undos may follow it, and at a suspension the handler never returns.
- * So the worker gets the handler's outcome as usual, while the middleware waits for the end of the whole run.
- */
 function runWorkflow(handler: AnyHandler, use: readonly AnyMiddleware[], call: Call, messages: KnownNames): unknown {
   const workflow = (call.context as Partial<StartsWorkflow>)[START_WORKFLOW]?.(VERSION_DEFAULT, messages);
   // A unit test may call a handler with a context of its own.
   if (workflow === undefined) return runJob(handler, use, call);
   if (use.length === 0) return handler(call.job, call.context);
-  return new Promise<Ending>((settle) => {
-    let handlerEnding: Ending | undefined;
-    let isCalled = false;
-    let hasExited = false;
-    let exit: (ending: Ending | undefined) => void = () => {};
-    const exited = new Promise<Ending | undefined>((done) => {
-      exit = done;
-    });
-    const run = (): Promise<Ending | undefined> => {
-      // The run can end while middleware is still preparing it, for example by a timeout.
-      isCalled = !hasExited;
-      if (isCalled)
-        void endingOf(handler, call).then((ending) => {
-          handlerEnding = ending;
-          settle(ending);
-        });
-      return exited;
-    };
-    const outer = runMiddleware(use, { ...call, run });
-    // An error from before the handler's end, such as one from before `next`, ends the run in the handler's place.
-    // The worker then reports it, for example as the reason why the job is blocked.
-    let earlyEnding: Ending | undefined;
-    void outer.then((ending) => {
-      if (!hasExited && handlerEnding === undefined) earlyEnding = ending;
-      if (ending !== undefined && (!hasExited || !isCalled)) settle(ending);
-    });
-    workflow.beforeExit(async (ending) => {
-      hasExited = true;
-      const isSuspended = "error" in ending ? ending.error instanceof ParkedError : handlerEnding === undefined;
-      exit(isSuspended ? undefined : ending);
-      if (!isSuspended && !("error" in ending && isInterruption(ending.error))) return (await outer) ?? ending;
-      // The job is back in its queue, or on its way there. Another run may start, so this one cannot wait or fail.
-      void outer.then((last) => {
-        if (last === undefined || last === earlyEnding || !("error" in last)) return;
-        if (!("error" in ending && last.error === ending.error)) workflow.report(last.error);
-      });
-      return ending;
-    });
-  }).then(unwrap);
+  return wrapWorkflow(workflow, use, { ...call, run: () => endingOf(handler, call) }).then(unwrap);
 }
 
 async function endingOf(handler: AnyHandler, { job, context }: Call): Promise<Ending> {

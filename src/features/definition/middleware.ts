@@ -30,8 +30,8 @@ export interface RunEnd {
  * throws. `Adds` is what the middleware adds to the context, and `Data` what it needs of a job's data.
  *
  * @example
- * const withLogger: Middleware<{ logger: Logger }> = (job, _context, next) => next({ logger: root.child({ id: job.id })
- * });
+ * const withLogger: Middleware<{ logger: Logger }> = (job, _context, next) =>
+ *   next({ logger: root.child({ id: job.id }) });
  */
 export type Middleware<Adds = void, Data = unknown> = (
   job: WorkerJob<Data>,
