@@ -171,10 +171,8 @@ async function promoteAll(run: Run): Promise<number> {
     if (run.isBlocked) return blocked !== undefined && (run.dryRun || (await tryBlockedJob(engine, { id, queueName })));
     if (run.isRetrying ? !isRetrying : isSuspended && !run.suspended) return false;
     if (run.dryRun) return true;
-    // An outdated server cannot end only a backoff.
-    if (run.isRetrying && engine.outdatedServer === undefined)
-      return await endBackoff(engine, { id, queueName }, token);
-    return (!isSuspended || run.suspended) && (await promoteJob(engine, { id, queueName })) === "ok";
+    if (run.isRetrying) return await endBackoff(engine, { id, queueName }, token);
+    return (await promoteJob(engine, { id, queueName })) === "ok";
   };
   let done = 0;
   for await (const jobs of chunksOf(run, () => done)) {

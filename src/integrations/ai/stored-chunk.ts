@@ -1,8 +1,7 @@
 /**
  * How `writeAnswer` stores the SDK's chunks in a job's output.
  *
- * A page of release 0.5.0 hands every stored chunk to the SDK unchanged. So whatever else is stored takes the form of
- * a chunk that has the right effect on such a page.
+ * Whatever is stored has the form of an SDK chunk, which a reader can hand to the SDK unchanged.
  */
 
 import { clientJson } from "../../api/client-json.ts";

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
-import { BUILD_MS_MAX, releasedBuild, run } from "../../servers/upgrade/release.ts";
+import { BUILD_MS_MAX, LATEST_RELEASE, releasedBuild, run } from "../../servers/upgrade/release.ts";
 import { installPackages } from "../../support/install-packages.ts";
 import { condaProgram } from "../../support/server/conda-server.ts";
 
@@ -26,6 +26,6 @@ it.each(["openai-chat", "openai-responses", "anthropic", "google"])(
   },
 );
 
-it("pages and workers of release 0.5.0 share an answer with current ones", async () => {
-  expect(await compare("anthropic", (await releasedBuild("0.5.0")).folder)).toBe("4 comparisons\n");
+it("pages and workers of the latest release share an answer with current ones", async () => {
+  expect(await compare("anthropic", (await releasedBuild(LATEST_RELEASE)).folder)).toBe("6 comparisons\n");
 });

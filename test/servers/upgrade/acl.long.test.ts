@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import type { Handler } from "../../../src/index.ts";
 import { currentBuild, RELEASES, releasedBuild } from "./release.ts";
 import { closing, PATIENCE, startValkey } from "./resources.ts";
 
@@ -45,6 +46,40 @@ it("the users of 0.5.0 add, find, message, cancel and prune tagged jobs", async 
   // A stale entry counts towards what a search has examined.
   const examined = async () => (await reader.searchJobs({ tag: "user:8" }, { budget: 1 })).cursor;
   await expect.poll(examined, PATIENCE).toBeUndefined();
+});
+
+it("the rules of 0.5.0 let a sender and an operator ask, and a worker reply", async () => {
+  const { folder } = await releasedBuild("0.5.0");
+  const { Queue, Worker } = currentBuild().api;
+  const add = { name: "flow", data: {} };
+  const doubling: Handler = async (_, { step }) => {
+    await step.version(1);
+    const message = await step.wait<{ go: number }>("go");
+    await step.reply("reply", message, message.data * 2);
+    return "done";
+  };
+  const server = await startValkey({ tcp: true });
+  const read = (path: string) => readFileSync(join(folder, path), "utf8");
+  const sender = read("acl/producer.txt").replaceAll("SETUSER producer", "SETUSER sender");
+  const page = read("docs/operate/access.md").match(/^ACL SETUSER sender .*/gm) ?? [];
+  for (const line of [sender, ...page, read("acl/worker.txt"), read("acl/operator.txt")]
+    .join("\n")
+    .match(/^ACL .*/gm) ?? [])
+    await server.command(...[...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word));
+  const as = (user: string) => ({ connection: server.url.replace("//", `//${user}:PASSWORD@`) });
+  const [asSender, asOperator] = [closing(new Queue("mail", as("sender"))), closing(new Queue("mail", as("operator")))];
+  await expect(asSender.ask("ada", "go", 1, { add, key: "k", timeout: 0 })).rejects.toMatchObject({
+    code: "result_timeout",
+  });
+  await asSender.add("flow", {}, { jobId: "bob" });
+  // These waits outlast their receipts, which they must extend.
+  const options = { key: "k", keyTtl: "10s", timeout: "2m" } as const;
+  const asks = [asSender.ask("ada", "go", 1, options), asOperator.ask("bob", "go", 2, options)];
+  await expect
+    .poll(async () => Number(await server.command("PTTL", "emq:{mail}:de:%ak:bob%00k")), { timeout: 20_000 })
+    .toBeGreaterThan(60_000);
+  closing(new Worker("mail", doubling, as("worker")));
+  expect(await Promise.all(asks)).toEqual([2, 4]);
 });
 
 it.each(RELEASES)("current clients work with the ACL users that %s documented", async (release) => {

@@ -17,8 +17,10 @@ import {
 } from "./release.ts";
 import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resources.ts";
 import { expectReadable, expectRunnable, writeSample } from "./sample-data.ts";
+import { expectDefinitionsRun, writeDefinitions } from "./sample-definitions.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
+import { expectVersionsFinish, writeVersions } from "./sample-versions.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
 
 const hasNoModule = whyNoNative() !== undefined;
@@ -163,10 +165,14 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     await expectOrdersFinish(second, url);
     await writeTenants(first, url);
     await expectTenantsRun(second, url);
+    await writeVersions(first, url);
+    await expectVersionsFinish(second, url);
+    await writeDefinitions(first, url);
+    await expectDefinitionsRun(second, url);
   });
 
   it("new clients refuse the serve of an earlier release", async () => {
-    const { url } = await startServe(await releasedBuild("0.4.0"));
+    const { url } = await startServe(await releasedBuild("0.5.0"));
     const queue = closing(new current.api.Queue("mail", { connection: url }));
     await expect(queue.add("welcome", 1)).rejects.toMatchObject({ code: "unsuitable_server" });
   });

@@ -189,12 +189,7 @@ export class MessageSender {
       // A `jobId` has a line too, because two of its messages can find different jobs and still reach the same one.
       const handedOver = this.#inTurn([job.id, alias ?? job.id], async () => {
         const message = await encoded();
-        const commands = new StepCommands(engine, job);
-        const sending = commands.send(message, alias).catch((error: unknown) => {
-          // An older `echomq serve` cannot keep messages. A mere default must not make every `send` fail there.
-          if (ifDead === options.ifDead || !isEchoMQError(error, "unsupported")) throw error;
-          return commands.send({ ...message, ifDead: undefined }, alias);
-        });
+        const sending = new StepCommands(engine, job).send(message, alias);
         return { reply: deliver(engine, job, sending) };
       });
       return { handedOver };

@@ -241,7 +241,7 @@ class AttemptOutput implements PendingOutput {
         this.#entries.trim(part);
       }
     } catch (error) {
-      // The ACL or the `echomq serve` of an earlier release refuses it. The output is intact, and only has less room.
+      // The ACL of an earlier release refuses it. The output is intact, and only has less room.
       if (parts.length === 0 || isEchoMQError(error, "lease_lost")) return;
       const message = `could not free the discarded output of job ${this.#attempt.id}: ${causeText(error)}`;
       this.#source.log.warn("output", message, { error });

@@ -4,9 +4,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { isServerFull } from "../../../core/support/server-trouble.ts";
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import { jobPartKey, unsuccessfulKey } from "../../../transition/store/keys.ts";
 import { readEach, readFields } from "../../command/job-place.ts";
-import { QueueKeys } from "../../command/queue-keys.ts";
 import { CancelledTree } from "../../flow/cancelled-tree.ts";
 import { CHILD_STATES } from "../../flow/child-pages.ts";
 import { type Child, placeOf } from "../../flow/flow-children.ts";
@@ -115,24 +113,12 @@ export class StepChildren {
     const { queue } = this.#source;
     // Its old failure must not arrive after it has been erased.
     await flushSignals(this.#engine, child.queueName);
-    await this.#forgetFailure(child.id);
+    const { id, token } = this.#attempt.claimed;
+    await editFlow(this.#engine, queue, ["forget", id, child.id, String(token)]);
     const childQueue = child.queueName === queue ? "" : bytesOf(child.queueName);
     const { key, substituteId } = child;
     const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key, substituteId };
     await expectChildren(this.#source, this.#attempt, [link]);
-  }
-
-  async #forgetFailure(childId: string): Promise<void> {
-    const { engine, queue } = this.#source;
-    const { id, token } = this.#attempt.claimed;
-    if (engine.outdatedServer === undefined) {
-      await editFlow(this.#engine, queue, ["forget", id, childId, String(token)]);
-      return;
-    }
-    // An outdated server lacks that step, so these writes are not fenced.
-    const row = new QueueKeys(queue).row(id);
-    if ((await engine.command(["HEXISTS", unsuccessfulKey(row), childId])) === 0) return;
-    for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", jobPartKey(row, side), childId]);
   }
 
   /** Removes the finished children of the calls that a retry discards. */

@@ -1,6 +1,6 @@
 /**
  * Compares what a page shows through EchoMQ with what it shows from the SDK's own stream, for one provider. It exits
- * with an error at the first difference. Given the folder of release 0.5.0, it compares mixed releases instead.
+ * with an error at the first difference. Given the folder of a release, it compares mixed releases instead.
  *
  *   node differential.mjs PROVIDER [FOLDER]
  */
@@ -202,7 +202,7 @@ async function checkLargeFile() {
   same([page.shown, reloaded.shown], [shown, shown], "a file of 7.5 MB with two retries");
 }
 
-/** With 0.5.0 on one side, a page shows what it shows with 0.5.0 on both, also after a retry. */
+/** With a release on one side, a page shows what it shows with that release on both, also after a retry. */
 async function checkMixedReleases(root) {
   const old = await import(pathToFileURL(`${root}/dist/entry/ai.js`));
   const partsOf = async (scenario, writer, read) => {
@@ -215,13 +215,12 @@ async function checkMixedReleases(root) {
   };
   const newWriter = (output, stream) => writeAnswer(output, stream, toUIMessageStream);
   const oldWriter = (output, stream) => old.writeAnswer(output, toUIMessageStream({ stream }));
-  for (const name of ["text with metadata", "a request for approval in a second call"]) {
+  for (const name of ["text with metadata", "a request for approval in a second call", "a file of 3 MB"]) {
     const expected = await partsOf(SCENARIOS[name], oldWriter, old.readAnswer);
     assert.equal(expected.status, "ready");
     same(await partsOf(SCENARIOS[name], newWriter, old.readAnswer), expected, `${name}, on an old page`);
     same(await partsOf(SCENARIOS[name], oldWriter, readAnswer), expected, `${name}, from an old worker`);
   }
-  assert.match((await partsOf(SCENARIOS["a file of 3 MB"], newWriter, old.readAnswer)).error, /Reload the page/);
 }
 
 async function checkProvider() {

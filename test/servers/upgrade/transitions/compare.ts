@@ -68,8 +68,7 @@ class Comparison {
     );
     const stored = await this.#differences([...written]);
     const changed = stored.filter((key) => !isNewData(key));
-    const workers = changed.length === 0 ? {} : (await readKey(released, `${BASE}workers`)).entries;
-    const difference: Difference = { ...operation, outcomes, stored: changed, workers };
+    const difference: Difference = { ...operation, outcomes, stored: changed };
     const isEqual = outcomes.length + difference.stored.length === 0;
     if (isEqual || Object.values(CHANGED_RULES).some((accepts) => accepts(difference))) {
       for (const { name } of stored) await copyKey(released, current, BASE + name);

@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { REVISION } from "../../../../../src/protocol/revision.generated.ts";
@@ -15,7 +15,7 @@ const PLAIN: Server = { "INFO server": "server_name:valkey\r\n" };
 const OLD_MODULE: Server = { ...PLAIN, [FENCE]: "OK" };
 const MODULE: Server = { ...OLD_MODULE, "EMQ.REVISION": REVISION };
 const FIRST_SERVE: Server = { [FENCE]: "OK", "INFO server": "server_name:echomq\r\n" };
-const OLD_SERVE: Server = { ...FIRST_SERVE, "EMQ.REVISION": RELEASED.revision };
+const OLD_SERVE: Server = { ...FIRST_SERVE, "EMQ.REVISION": "released" };
 
 function setup(mode: NativeMode = "auto", { isCluster = false } = {}) {
   const ports = createTestPorts();
@@ -53,6 +53,13 @@ function setDowngrade(rewrite: NonNullable<typeof DOWNGRADES.STATE>) {
   DOWNGRADES.STATE = rewrite;
   onTestFinished(() => void delete DOWNGRADES.STATE);
 }
+
+// Until a transition changes, the release has the current revision, and its server is not outdated.
+beforeAll(() => {
+  const { revision } = RELEASED;
+  Object.assign(RELEASED, { revision: "released" });
+  return () => Object.assign(RELEASED, { revision });
+});
 
 describe("choosing between native commands and Lua", () => {
   it.each<[string, NativeMode, string, Server, string[]]>([
@@ -93,6 +100,7 @@ describe("choosing between native commands and Lua", () => {
     ["0.1.0", "auto", FIRST_SERVE],
     ["0.2.0", "off", { ...FIRST_SERVE, "EMQ.REVISION": "9ea59f2bf9b0d632" }],
     ["0.3.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "062a20470df3ae48" }],
+    ["0.5.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "75c8ad6c966869b2" }],
   ])("refuses serve %s in mode %s", async (_, mode, server) => {
     await expect(setup(mode).connect(server)).rejects.toMatchObject({ code: "unsuitable_server" });
   });
@@ -157,14 +165,4 @@ it("a downgrade can replace the keys and the command", () => {
   setDowngrade((_, keys) => ({ command: "EXPLAIN", keys: keys.slice(0, 1) }));
   const operation = { command: "STATE", keys: ["k", "new"], args: ["a"] } as const;
   expect(downgrade(operation)).toEqual({ command: "EXPLAIN", keys: ["k"], args: ["a"] });
-});
-
-it.each([
-  ["without the details", 1000, (names: string) => names],
-  ["as handling all names", 2000, () => 'null,"active":0,"version":"0.6.0"'],
-])("the released serve registers a worker with a long entry %s", (_how, bytes, expected) => {
-  const names = `["${"n]".repeat(bytes / 2)}"]`;
-  const turn = (letter: string, entry: string) => ["worker", "1", "0", letter, "1", "1000", "1", entry, "h"];
-  const args = turn("v", `${names},"active":0,"version":"0.6.0"`);
-  expect(downgrade({ command: "TURN", keys: [], args })?.args).toEqual(turn("w", expected(names)));
 });
