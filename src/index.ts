@@ -76,6 +76,9 @@ export {
 export type { EventKeeping, EventsOption } from "./features/event/event-storage.ts";
 export type { AnyQueueEvent, JobEvent, QueueEventMap, QueueEventName } from "./features/event/event-types.ts";
 export type { QueueEventListener, QueueEventsMap } from "./features/event/queue-events.ts";
+export type { FlowRemoval } from "./features/flow/actions/flow-removal.ts";
+export type { FlowRetry } from "./features/flow/actions/flow-retry.ts";
+export type { CancelOutcome } from "./features/flow/actions/job-actions.ts";
 export type {
   AnyQueues,
   BatchCallback,
@@ -87,13 +90,10 @@ export type {
   FlowJob,
   FlowJobOptions,
   FlowNodeLiteral,
-} from "./features/flow/flow-literal.ts";
-export type { FlowProgress } from "./features/flow/flow-progress.ts";
-export type { FlowQueueOptions } from "./features/flow/flow-queues.ts";
-export type { FlowRemoval } from "./features/flow/flow-removal.ts";
-export type { FlowRetry } from "./features/flow/flow-retry.ts";
-export type { FlowTree, FlowTreeOptions } from "./features/flow/flow-tree.ts";
-export type { CancelOutcome } from "./features/flow/job-actions.ts";
+} from "./features/flow/add/flow-literal.ts";
+export type { FlowQueueOptions } from "./features/flow/add/flow-queues.ts";
+export type { FlowProgress } from "./features/flow/read/flow-progress.ts";
+export type { FlowTree, FlowTreeOptions } from "./features/flow/read/flow-tree.ts";
 export type { BlockedState, Mismatch } from "./features/job/blocked-state.ts";
 export type { CleanUpState } from "./features/job/clean-up-state.ts";
 export type { DefinedQueue, QueueSource } from "./features/job/definition.ts";

@@ -22,7 +22,7 @@ export {
   type KnownChild,
   type ParentLink,
   type Parked,
-} from "./features/flow/flow-commands.ts";
+} from "./features/flow/commands/flow-commands.ts";
 export {
   type DueRepeat,
   type DueRepeats,

@@ -1,8 +1,8 @@
 /** The public flow classes, bound to a connection. */
 
-import type { AnyQueues } from "../features/flow/flow-literal.ts";
-import { FlowRelayCore, type FlowRelayOptions as FlowRelayCoreOptions } from "../features/flow/flow-relay.ts";
-import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
+import type { AnyQueues } from "../features/flow/add/flow-literal.ts";
+import type { AddedFlowJob } from "../features/flow/add/flow-writer.ts";
+import { FlowRelayCore, type FlowRelayOptions as FlowRelayCoreOptions } from "../features/flow/relay/flow-relay.ts";
 import { type QueueSource, queueNamesOf } from "../features/job/definition.ts";
 import {
   FlowProducerCore,

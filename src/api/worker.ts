@@ -1,6 +1,6 @@
 /** The public worker classes, bound to a connection and to the diagnostics channels. */
 
-import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
+import type { AddedFlowJob } from "../features/flow/add/flow-writer.ts";
 import type { QueueSource } from "../features/job/definition.ts";
 import type { RequiredResult } from "../features/job/result-types.ts";
 import {

@@ -1,9 +1,9 @@
 /** Helpers for flow scenarios: add job trees and inspect parents. */
 
 import type { Reply } from "../core/engine/engine.ts";
-import { Flows } from "../features/flow/flow-commands.ts";
-import { deliverSignals } from "../features/flow/flow-delivery.ts";
-import { type FlowStep, stepArguments } from "../features/flow/flow-steps.ts";
+import { Flows } from "../features/flow/commands/flow-commands.ts";
+import { type FlowStep, stepArguments } from "../features/flow/commands/flow-steps.ts";
+import { deliverSignals } from "../features/flow/relay/flow-delivery.ts";
 import type { Bytes } from "../protocol/bytes.ts";
 import { bytesOf } from "../protocol/bytes.ts";
 import { baseKey } from "../protocol/key.ts";

@@ -21,7 +21,7 @@ const STORE = {
   isOpen: "../store/settings.ts",
   readAllSettings: "../store/settings.ts",
   readSetting: "../store/settings.ts",
-  readFields: "../store/job.ts",
+  readFields: "../store/jobs/job.ts",
   queueKey: "../store/keys.ts",
   countFeatureKeys: FEATURE_KEYS,
 };

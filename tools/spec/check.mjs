@@ -10,9 +10,9 @@ import { HEADER, pascal } from "./text.mjs";
 const REST = {
   admit: { module: "../../logic/enqueue/admit-rows.ts", name: "badAdmitRow" },
   settle: { module: "../../logic/finish/settlement-syntax.ts", name: "badSettlement" },
-  put: { module: "../../logic/batch/step-syntax.ts", name: "badPut" },
-  edit: { module: "../../logic/batch/step-syntax.ts", name: "badEdit" },
-  cycle: { module: "../../logic/batch/step-syntax.ts", name: "badCycle" },
+  put: { module: "../../logic/bullmq/step-syntax.ts", name: "badPut" },
+  edit: { module: "../../logic/bullmq/step-syntax.ts", name: "badEdit" },
+  cycle: { module: "../../logic/bullmq/step-syntax.ts", name: "badCycle" },
   pairs: { module: "../../logic/pairs.ts", name: "badPair" },
   rates: { module: "../../logic/limiter/rate-syntax.ts", name: "badRates" },
   flow: { module: "../../logic/flow/flow-args.ts", name: "badFlow" },

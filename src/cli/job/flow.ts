@@ -11,7 +11,7 @@ import {
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { readEach } from "../../features/command/job-place.ts";
-import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/flow-tree.ts";
+import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/read/flow-tree.ts";
 import { PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { wholeNumber } from "../argument/whole-number.ts";

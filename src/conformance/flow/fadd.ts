@@ -1,6 +1,6 @@
 /** `FADD` scenarios: several `CHILD` and `HOLD` calls in one. */
 
-import { stepArguments } from "../../features/flow/flow-steps.ts";
+import { stepArguments } from "../../features/flow/commands/flow-steps.ts";
 import { same } from "../expectation.ts";
 import { FlowWorld } from "../flow-world.ts";
 import type { ScenarioDraft } from "../scenario.ts";

@@ -1,6 +1,6 @@
 /** Scenarios for the time limit of the commands with which a running job changes other jobs. */
 
-import { stepArguments } from "../../features/flow/flow-steps.ts";
+import { stepArguments } from "../../features/flow/commands/flow-steps.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import { callKeys } from "../call-keys.ts";

@@ -1,6 +1,6 @@
 /** `SFINISH` scenarios: an end that passes unread messages on. */
 
-import { stepArguments } from "../../features/flow/flow-steps.ts";
+import { stepArguments } from "../../features/flow/commands/flow-steps.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { journalOf, NEVER } from "../step-world.ts";

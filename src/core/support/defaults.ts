@@ -130,7 +130,7 @@ export const ADMIT_BYTES_MAX = 2 ** 20;
 /** Default window of `throughput`. */
 export const THROUGHPUT_MINUTES_DEFAULT = 60;
 
-/** Per-minute counters cover four hours (src/transition/store/counters.ts). */
+/** Per-minute counters cover four hours (src/transition/store/finished/counters.ts). */
 export const THROUGHPUT_MINUTES_MAX = 240;
 
 /** Maximum page size of `getJobs`. */

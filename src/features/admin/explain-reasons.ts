@@ -1,6 +1,6 @@
 /** Diagnoses why a job is not running, from facts that were already read. Pure. */
 
-import type { ParentName } from "../flow/flow-parents.ts";
+import type { ParentName } from "../flow/read/flow-parents.ts";
 import type { BlockedState } from "../job/blocked-state.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import type { AwaitedLimiter } from "../permits/queue-limiters.ts";

@@ -10,9 +10,9 @@ import { bytesReply, numberReply } from "../command/command-reply.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import type { ExplainReply } from "../command/reply/read/explain.generated.ts";
-import { readFirstChildren } from "../flow/child-pages.ts";
-import { openChildren, placeOf } from "../flow/flow-children.ts";
-import type { ParentName } from "../flow/flow-parents.ts";
+import { readFirstChildren } from "../flow/read/child-pages.ts";
+import { openChildren, placeOf } from "../flow/read/flow-children.ts";
+import type { ParentName } from "../flow/read/flow-parents.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
 
 /** Maximum names, children or parents listed in an explanation. */

@@ -2,7 +2,7 @@
 
 import { ERROR_MARKS } from "../../core/support/error-text.ts";
 import { quote } from "../../protocol/quote.ts";
-import type { ParentName } from "../flow/flow-parents.ts";
+import type { ParentName } from "../flow/read/flow-parents.ts";
 import { limitsText } from "../permits/reported-limits.ts";
 import type { Reason } from "./explain-reasons.ts";
 

@@ -9,7 +9,7 @@ import { withDefaults } from "../../core/support/with-defaults.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
-import type { FlowJobOptions } from "../flow/flow-literal.ts";
+import type { FlowJobOptions } from "../flow/add/flow-literal.ts";
 import { DEFINITION, type Definition, definitionOf, type StoreOptions } from "../job/definition.ts";
 import { Drafter } from "../job/job-draft.ts";
 import { overridingOptions, SHARED_OPTIONS, type SharedJobOptions } from "../job/job-options.ts";

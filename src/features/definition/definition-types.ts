@@ -6,7 +6,7 @@
  * them.
  */
 
-import type { DefinedJob, FlowJobOptions } from "../flow/flow-literal.ts";
+import type { DefinedJob, FlowJobOptions } from "../flow/add/flow-literal.ts";
 import type { DefinedQueue } from "../job/definition.ts";
 import type { SharedJobOptions } from "../job/job-options.ts";
 import type { ProgressTag } from "../job/progress-types.ts";

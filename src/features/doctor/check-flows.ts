@@ -10,8 +10,13 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { awaitingKey } from "../../transition/store/keys.ts";
 import { readEach, readFields } from "../command/job-place.ts";
-import { heldLanesOf, readHolders, repairHolds } from "../flow/held-lanes.ts";
-import { describeStranded, findStranded, resolveStranded, type StrandedChild } from "../flow/stranded-children.ts";
+import { heldLanesOf, readHolders, repairHolds } from "../flow/lanes/held-lanes.ts";
+import {
+  describeStranded,
+  findStranded,
+  resolveStranded,
+  type StrandedChild,
+} from "../flow/relay/stranded-children.ts";
 import { isLaneName } from "./check-job.ts";
 import type { JobEvidence } from "./evidence.ts";
 import type { FaultList } from "./fault-list.ts";

@@ -15,9 +15,9 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { awaitingKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { heldLanesOf, repairHolds } from "./held-lanes.ts";
-import { cancelJob } from "./job-actions.ts";
-import { describeStranded, findStranded, isAbandoned, resolveStranded } from "./stranded-children.ts";
+import { cancelJob } from "./actions/job-actions.ts";
+import { heldLanesOf, repairHolds } from "./lanes/held-lanes.ts";
+import { describeStranded, findStranded, isAbandoned, resolveStranded } from "./relay/stranded-children.ts";
 
 /** The rest after a round, for each started {@link JOBS_PER_REST} jobs that it examined, and its maximum. */
 export const WATCH_REST_MS = 10_000;

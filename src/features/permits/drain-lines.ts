@@ -7,7 +7,7 @@ import { bytesReply, listOf } from "../command/command-reply.ts";
 import { readEach } from "../command/job-place.ts";
 import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { discardJobs } from "../flow/job-actions.ts";
+import { discardJobs } from "../flow/actions/job-actions.ts";
 import { readWait } from "../permits/limiter-lines.ts";
 
 /** What to drain. */

@@ -21,9 +21,9 @@ import { quote } from "../../protocol/quote.ts";
 import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { NamedQueues } from "../command/queue-names.ts";
-import { BatchingFlows } from "../flow/batching-flows.ts";
-import type { Flows } from "../flow/flow-commands.ts";
-import { FlowIds } from "../flow/flow-ids.ts";
+import { type FlowRemoval, removeFlow } from "../flow/actions/flow-removal.ts";
+import { type FlowRetry, retryFlow } from "../flow/actions/flow-retry.ts";
+import { FlowIds } from "../flow/add/flow-ids.ts";
 import type {
   AnyQueues,
   BatchCallback,
@@ -32,15 +32,21 @@ import type {
   FlowGraph,
   FlowJob,
   FlowNodeLiteral,
-} from "../flow/flow-literal.ts";
-import { type FlowItem, type FlowPlan, FlowPlanner, withIds } from "../flow/flow-plan.ts";
-import { type FlowProgress, readProgress } from "../flow/flow-progress.ts";
-import { type ConfiguredQueue, FlowQueues, type QueuesOption } from "../flow/flow-queues.ts";
-import { type FlowRemoval, removeFlow } from "../flow/flow-removal.ts";
-import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
-import { warnOfIgnoredFlowOptions } from "../flow/flow-shared-mode.ts";
-import { type FlowReader, type FlowSource, type FlowTree, type FlowTreeOptions, readFlow } from "../flow/flow-tree.ts";
-import { type AddedFlowJob, FlowWriter, type WriteOutcome } from "../flow/flow-writer.ts";
+} from "../flow/add/flow-literal.ts";
+import { type FlowItem, type FlowPlan, FlowPlanner, withIds } from "../flow/add/flow-plan.ts";
+import { type ConfiguredQueue, FlowQueues, type QueuesOption } from "../flow/add/flow-queues.ts";
+import { warnOfIgnoredFlowOptions } from "../flow/add/flow-shared-mode.ts";
+import { type AddedFlowJob, FlowWriter, type WriteOutcome } from "../flow/add/flow-writer.ts";
+import { BatchingFlows } from "../flow/commands/batching-flows.ts";
+import type { Flows } from "../flow/commands/flow-commands.ts";
+import { type FlowProgress, readProgress } from "../flow/read/flow-progress.ts";
+import {
+  type FlowReader,
+  type FlowSource,
+  type FlowTree,
+  type FlowTreeOptions,
+  readFlow,
+} from "../flow/read/flow-tree.ts";
 import { generateThroughOutage, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import { AddedJob } from "../job/job.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";

@@ -20,8 +20,8 @@ import { recallPrefetched } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { decodeObliterateReply } from "../command/reply/operator/obliterate.generated.ts";
 import { isForeignType } from "../doctor/inspector.ts";
-import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
-import { FAIL_PARENTS } from "../flow/job-actions.ts";
+import { FAIL_PARENTS } from "../flow/actions/job-actions.ts";
+import { deliverSignals, flushSignals } from "../flow/relay/flow-delivery.ts";
 import { checkOptions } from "../search/missing-values.ts";
 
 /** Maximum key scans before {@link Operator.obliterate} gives up on keys that producers keep writing. */

@@ -37,9 +37,9 @@ import { ALL_COUNT_WORDS, type CountName, type ListedState } from "../command/st
 import { dedupName } from "../deduplication/dedup-name.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
 import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
-import { removeJob } from "../flow/flow-removal.ts";
-import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
-import { type CancelOutcome, delayJob, promoteJob } from "../flow/job-actions.ts";
+import { removeJob } from "../flow/actions/flow-removal.ts";
+import { type FlowRetry, retryFlow } from "../flow/actions/flow-retry.ts";
+import { type CancelOutcome, delayJob, promoteJob } from "../flow/actions/job-actions.ts";
 import { definitionOf, type QueueSource, queueNameOf, withDefinition } from "../job/definition.ts";
 import { type AddedJob, type JobActions, storedJob } from "../job/job.ts";
 import type { UncheckedItem } from "../job/job-adder.ts";

@@ -2,7 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { type Child, childResult, readResults } from "../flow/flow-children.ts";
+import { type Child, childResult, readResults } from "../flow/read/flow-children.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";

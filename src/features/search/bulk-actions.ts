@@ -10,7 +10,7 @@ import { progressHook, type SliceOptions } from "../../core/support/slice-option
 import { badOption } from "../admin/list-key.ts";
 import { isUnfinished } from "../command/job-place.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
-import { discardJobs, endBackoff, promoteJob } from "../flow/job-actions.ts";
+import { discardJobs, endBackoff, promoteJob } from "../flow/actions/job-actions.ts";
 import { tryBlockedJob } from "../steps/operator/blocked-jobs.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
 import { BulkScan, type MatchPages } from "./bulk-scan.ts";

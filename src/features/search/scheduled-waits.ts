@@ -5,7 +5,7 @@ import { PARKED_AT } from "../../protocol/score.ts";
 import { stepsKey } from "../../transition/store/keys.ts";
 import { numberReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
-import { openChildren } from "../flow/flow-children.ts";
+import { openChildren } from "../flow/read/flow-children.ts";
 import type { JobSummary, WaitKind } from "./job-summary.ts";
 
 /** Adds `dueAt` and `waitKind` to a scheduled job. */

@@ -4,7 +4,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import type { FlowJob } from "../flow/flow-literal.ts";
+import type { FlowJob } from "../flow/add/flow-literal.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
 import type { AttemptFailure } from "../retry/attempt-failure.ts";
 import type { Change, Journal, StepChild, StepEntry } from "./journal/journal.ts";

@@ -7,7 +7,7 @@ import { checkedDelayMs, type Duration, durationMs } from "../../core/support/du
 import { assertKnownOptions, assertName, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { type FlowJob, splitOptions } from "../flow/flow-literal.ts";
+import { type FlowJob, splitOptions } from "../flow/add/flow-literal.ts";
 import { type CheckedBackoff, checkedBackoff } from "../retry/backoff.ts";
 import { hasImpossibleDay } from "../scheduler/schedule-date.ts";
 import type { StepCallOptions, StepContext, StepRunOptions, StepWaitOptions, Undo } from "./step.ts";

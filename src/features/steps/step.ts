@@ -4,7 +4,7 @@
 
 import type { Duration } from "../../core/support/duration.ts";
 import type { Signal } from "../../core/support/signal.ts";
-import type { FlowJob, FlowNodeLiteral, Returning } from "../flow/flow-literal.ts";
+import type { FlowJob, FlowNodeLiteral, Returning } from "../flow/add/flow-literal.ts";
 import type { DefinedQueue, QueueSource } from "../job/definition.ts";
 import type { JobBackoff } from "../retry/backoff.ts";
 import type { SendArguments } from "./messages/send-message.ts";

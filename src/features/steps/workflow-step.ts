@@ -13,7 +13,7 @@ import type {
   FlowJobOptions,
   FlowNodeLiteral,
   Returning,
-} from "../flow/flow-literal.ts";
+} from "../flow/add/flow-literal.ts";
 import type { AddedJob } from "../job/job.ts";
 import type { ResultOf, Untagged } from "../job/result-types.ts";
 import type { StorableReturn } from "../payload/storable.ts";

@@ -12,7 +12,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { Jobs } from "../command/job-commands.ts";
 import type { PriorityOptions } from "../command/queue-order.ts";
-import { removeJob } from "../flow/flow-removal.ts";
+import { removeJob } from "../flow/actions/flow-removal.ts";
 import type { JobActions } from "../job/job.ts";
 import {
   checkedRetry,

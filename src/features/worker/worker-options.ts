@@ -43,7 +43,7 @@ import {
   type Keep,
   type Retention,
 } from "../command/retention-policy.ts";
-import { FlowQueues, type QueuesOption } from "../flow/flow-queues.ts";
+import { FlowQueues, type QueuesOption } from "../flow/add/flow-queues.ts";
 import { overridesOf, type SharedJobOptions } from "../job/job-options.ts";
 import { checkedRule, jobOptionEntries, type LaneOf, type TagsOf } from "../job/job-rules.ts";
 import type { JobOverrides } from "../job/stored-options.ts";

@@ -13,7 +13,7 @@ import type { Emitter } from "../../core/support/emitter.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import { assertQueueName } from "../../protocol/key.ts";
-import type { AddedFlowJob } from "../flow/flow-writer.ts";
+import type { AddedFlowJob } from "../flow/add/flow-writer.ts";
 import { definitionFor, type QueueSource, queueNameOf, withDefinition } from "../job/definition.ts";
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { assertLeaseOutlastsConfirmation } from "./claim/claim-recovery.ts";

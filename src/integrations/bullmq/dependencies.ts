@@ -8,7 +8,7 @@
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
-import { CHILD_STATES, readIndexed, UNINDEXED_MAX } from "../../features/flow/child-pages.ts";
+import { CHILD_STATES, readIndexed, UNINDEXED_MAX } from "../../features/flow/read/child-pages.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { readByRef } from "./job-reads.ts";
 import { fullIdOf, isShortened } from "./long-ids.ts";

@@ -3,7 +3,7 @@
 import type { Reply } from "../../core/engine/engine.ts";
 import { decodeEditReply } from "../../features/command/reply/job/edit.generated.ts";
 import { decodePutReply } from "../../features/command/reply/job/put.generated.ts";
-import { outboxEntry } from "../../features/flow/outbox-entry.ts";
+import { outboxEntry } from "../../features/flow/relay/outbox-entry.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertQueueName, baseKey } from "../../protocol/key.ts";
 import { metaKey, pendingKey, signalListKey } from "../../transition/store/keys.ts";

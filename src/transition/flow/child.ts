@@ -23,10 +23,10 @@ import {
   CHILD_DUPLICATE,
   CHILD_TAKEN,
 } from "../spec-names.generated.ts";
-import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
-import { isJobId, jobExists, NO_JOB_ID, readField } from "../store/job.ts";
+import { isJobId, jobExists, NO_JOB_ID, readField } from "../store/jobs/job.ts";
+import { assignName, assignNameFor, nameOwner } from "../store/jobs/names.ts";
 import { jobKey } from "../store/keys.ts";
-import { assignName, assignNameFor, nameOwner } from "../store/names.ts";
+import { beginChange, endChange, hasListeners, noteClaimable } from "../store/states/change.ts";
 
 /** The job's position in the arguments. */
 const JOB_AT = 3;

@@ -33,8 +33,8 @@ import {
   typeCheckOutcomes,
   writeOpenCount,
 } from "../store/flows/children.ts";
-import { hasOtherOwner, isCurrent } from "../store/holder.ts";
-import { allowAtMaxmemory, readFields, writeField } from "../store/job.ts";
+import { allowAtMaxmemory, readFields, writeField } from "../store/jobs/job.ts";
+import { hasOtherOwner, isCurrent } from "../store/states/acknowledgement.ts";
 
 /** Registers the child at `at`. Returns 0 if finished, 1 if unfinished, or 2 if unfinished and new. */
 function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number): number {

@@ -10,7 +10,7 @@ import { stepValues } from "../logic/flow/flow-steps.ts";
 import { addSiblings, countSiblings } from "../logic/flow/siblings.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { allowAtMaxmemory } from "../store/job.ts";
+import { allowAtMaxmemory } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { addChild } from "./child.ts";
 import { addParentJob } from "./hold.ts";

@@ -12,14 +12,14 @@ import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, type Change, endChange, noteClaimable, noteDue } from "../store/change.ts";
 import { clearIgnoredError, isChildIgnored, openChildCount, unregisterChild } from "../store/flows/children.ts";
-import { isCurrent } from "../store/holder.ts";
-import { readField, readFields, replaceField } from "../store/job.ts";
-import { CALLS_NOTE, markJournal, resumesSteps } from "../store/journal.ts";
+import { readField, readFields, replaceField } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { allowPass, reopenLane, verifyHold } from "../store/lanes/lane-hold.ts";
-import { scheduleJob, unscheduleJob } from "../store/schedule.ts";
+import { isCurrent } from "../store/states/acknowledgement.ts";
+import { beginChange, type Change, endChange, noteClaimable, noteDue } from "../store/states/change.ts";
+import { scheduleJob, unscheduleJob } from "../store/states/schedule.ts";
+import { CALLS_NOTE, markJournal, resumesSteps } from "../store/steps/journal.ts";
 import { deliverFailure } from "./ffail.ts";
 
 /** Positions in the fields of an awaited job. */

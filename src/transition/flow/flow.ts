@@ -19,16 +19,16 @@ import {
 } from "../logic/flow/flow-job.ts";
 import { linkFields } from "../logic/flow/link.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { typeCheckAwaiting } from "../store/awaiting.ts";
-import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
-import { typeCheckDeadlines } from "../store/deadlines.ts";
 import { indexNewParent } from "../store/flows/child-index.ts";
 import { registerChildren } from "../store/flows/children.ts";
-import { countJobs, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
+import { countJobs, isJobId, jobExists, NO_JOB_ID } from "../store/jobs/job.ts";
+import { typeCheckTtls } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
 import { readLanes } from "../store/lanes/lane.ts";
-import { typeCheckPending } from "../store/ready.ts";
-import { typeCheckSchedule } from "../store/schedule.ts";
+import { typeCheckAwaiting } from "../store/states/awaiting.ts";
+import { beginChange, endChange, hasListeners, noteClaimable } from "../store/states/change.ts";
+import { typeCheckPending } from "../store/states/ready.ts";
+import { typeCheckSchedule } from "../store/states/schedule.ts";
 
 /** The children's keys follow this one. */
 const ROWS_AT = 3;
@@ -97,7 +97,7 @@ function readPlaces(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void
   typeCheckPending(s, base);
   typeCheckSchedule(s, base);
   typeCheckAwaiting(s, base);
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   readLanes(s, base, lanes, 1);
 }
 

@@ -14,13 +14,13 @@ import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/lin
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { HOLD_ADDED, HOLD_DUPLICATE, HOLD_TAKEN } from "../spec-names.generated.ts";
-import { typeCheckAwaiting } from "../store/awaiting.ts";
-import { typeCheckDeadlines } from "../store/deadlines.ts";
-import { findAudience } from "../store/events.ts";
+import { findAudience } from "../store/events/events.ts";
 import { indexNewParent } from "../store/flows/child-index.ts";
 import { registerChildren } from "../store/flows/children.ts";
-import { isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
+import { isJobId, jobExists, NO_JOB_ID } from "../store/jobs/job.ts";
+import { typeCheckTtls } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
+import { typeCheckAwaiting } from "../store/states/awaiting.ts";
 
 /** The positions of parent links, starting at `from`. */
 function linksOf(args: Bytes[], from: number): number[] {
@@ -66,7 +66,7 @@ export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: bool
     return full === "" ? HOLD_DUPLICATE : rejection(s, full, isStep);
   }
   typeCheckAwaiting(s, base);
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   if (findAudience(s, base) > 0) emitAdded(s, base, args, 1, "awaiting_children");
   const childId = known === id ? "" : known;
   const first: Bytes[] = links.length > 0 ? linkFields(base, args, links[0], childId) : [];

@@ -10,17 +10,17 @@ import { kill } from "../logic/retry/requeue.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { PARK_OPEN, PARK_PARKED } from "../spec-names.generated.ts";
-import { beginChange, type Change, endChange, noteDue } from "../store/change.ts";
-import { toAwaiting } from "../store/destination.ts";
 import { FAILED_CHILD, FAILED_ERROR, firstChildFailure, openChildCount } from "../store/flows/children.ts";
-import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readHolder } from "../store/holder.ts";
-import { clearField, countOf, readField, writeField } from "../store/job.ts";
-import { hasStarted, hasUnseenCancel } from "../store/journal.ts";
+import { clearField, countOf, readField, writeField } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { holdLane } from "../store/lanes/lane-hold.ts";
-import { fromLease } from "../store/origin.ts";
-import { scheduleJob, typeCheckSchedule } from "../store/schedule.ts";
-import { changeState } from "../store/state.ts";
+import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readJobFields } from "../store/states/acknowledgement.ts";
+import { beginChange, type Change, endChange, noteDue } from "../store/states/change.ts";
+import { toAwaiting } from "../store/states/destination.ts";
+import { fromLease } from "../store/states/origin.ts";
+import { scheduleJob, typeCheckSchedule } from "../store/states/schedule.ts";
+import { changeState } from "../store/states/state.ts";
+import { hasStarted, hasUnseenCancel } from "../store/steps/journal.ts";
 
 /** Ends a parent's wait after `timeout` ms; 0 for no limit. */
 function limitWait(s: Server, change: Change, id: Bytes, timeout: number): void {
@@ -43,14 +43,14 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const id = args[0];
   const row = keys[1];
   const base = keys[2];
-  const holder = readHolder(s, row);
-  const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE park token mismatch");
+  const jobFields = readJobFields(s, row);
+  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE park token mismatch");
   if (verdict !== "") return s.error(verdict);
   const change = beginChange(s, base);
   const failure = firstChildFailure(s, row);
   if (failure.length > 0) {
     const policy = deadPolicy(s, args, 3);
-    const isDead = kill(s, change, id, holder, failure[FAILED_ERROR], policy) === "dead";
+    const isDead = kill(s, change, id, jobFields, failure[FAILED_ERROR], policy) === "dead";
     if (policy.deadCount !== 0 || !isDead) writeField(s, row, "failed_child", failure[FAILED_CHILD]);
     endChange(s, change);
     return isDead ? "dead" : PARK_PARKED;
@@ -64,18 +64,18 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     return PARK_OPEN;
   }
   typeCheckSchedule(s, base);
-  changeState(s, change, fromLease(id, holder, false), toAwaiting(s.now()), [
+  changeState(s, change, fromLease(id, jobFields, false), toAwaiting(s.now()), [
     "deferred",
-    countOf(s, holder[JOB_DEFERRED]) + 1,
+    countOf(s, jobFields[JOB_DEFERRED]) + 1,
   ]);
   limitWait(s, change, id, s.num(args[2]));
   if (args.length > 6) {
-    const lane = holder[JOB_LANE];
+    const lane = jobFields[JOB_LANE];
     writeField(s, row, "suspended", "1");
     if (lane !== false) holdLane(s, base, id, lane);
   }
   // A cancellation that arrived just before would otherwise wait for the children.
-  if (holder[JOB_CANCEL] !== false && hasStarted(readField(s, row, "steps")) && hasUnseenCancel(s, row)) {
+  if (jobFields[JOB_CANCEL] !== false && hasStarted(readField(s, row, "steps")) && hasUnseenCancel(s, row)) {
     resumeNow(s, change.base, id, change.isQueueOpen);
   }
   endChange(s, change);

@@ -17,15 +17,15 @@ import { beginCleanUp, CLEANING_UP, hasUndos } from "../logic/steps/clean-up.ts"
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { CANCEL_DEAD, CANCEL_GONE, CANCEL_MARKED, CANCEL_REMOVED } from "../spec-names.generated.ts";
-import { beginChange, beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
-import { leaveToSweep } from "../store/deadlines.ts";
-import { emitJobEvent, findAudience } from "../store/events.ts";
-import { readHolder } from "../store/holder.ts";
-import { readField, readFields } from "../store/job.ts";
-import { hasStarted } from "../store/journal.ts";
+import { emitJobEvent, findAudience } from "../store/events/events.ts";
+import { readField, readFields } from "../store/jobs/job.ts";
+import { leaveToSweep } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
 import { endHold } from "../store/lanes/lane-hold.ts";
 import { isOpen } from "../store/settings.ts";
+import { readJobFields } from "../store/states/acknowledgement.ts";
+import { beginChange, beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { hasStarted } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -42,7 +42,7 @@ function killAtOnce(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
   if (hasUndos(s, row)) beginCleanUp(s, row, error);
   const isCutShort = readField(s, row, "clean_up") === CLEANING_UP;
   const text = isCutShort ? `the job was cancelled by force: ${error}` : error;
-  kill(s, change, id, readHolder(s, row), text, defaultPolicy());
+  kill(s, change, id, readJobFields(s, row), text, defaultPolicy());
   leaveToSweep(s, base, id);
   if (lane !== false) endHold(s, base, id, lane);
   endChange(s, change);

@@ -12,12 +12,12 @@ import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { COMPLETE_GONE, COMPLETE_OK } from "../spec-names.generated.ts";
-import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
-import { findAudience } from "../store/events.ts";
-import { dropOldest, findOldest } from "../store/finished.ts";
-import { JOB_LANE, readHolder } from "../store/holder.ts";
-import { dropLease } from "../store/leases.ts";
+import { findAudience } from "../store/events/events.ts";
+import { dropOldest, findOldest } from "../store/finished/finished.ts";
 import { hasSettingsOrListeners, isOpen } from "../store/settings.ts";
+import { JOB_LANE, readJobFields } from "../store/states/acknowledgement.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { dropLease } from "../store/states/leases.ts";
 
 /**
  * Reads queue settings and subscribers for a completion. Returns whether finishing any job can unblock another.
@@ -40,13 +40,13 @@ export function completeWith(
 ): TransitionReply {
   const id = args[0];
 
-  const holder = readHolder(s, row);
+  const jobFields = readJobFields(s, row);
   const isConfigured = hasSettingsOrListeners(s, base);
   const isCapped = isConfigured && readForCompletion(s, base, policy);
-  const frees = isCapped || holder[JOB_LANE] !== false;
+  const frees = isCapped || jobFields[JOB_LANE] !== false;
   const open = !isConfigured || !frees || isOpen(s, base);
   const oldest = policy.doneCount > 0 ? findOldest(s, base, policy.doneCount) : false;
-  const verdict = completeOne(s, base, id, args[1], holder, args.length > 2 ? args[2] : false, policy);
+  const verdict = completeOne(s, base, id, args[1], jobFields, args.length > 2 ? args[2] : false, policy);
   const isGone = verdict === "0";
   if (!isGone && verdict !== "") return s.error(verdict);
   if (!isGone && oldest !== false) dropOldest(s, base, "completed", oldest);

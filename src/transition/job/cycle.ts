@@ -2,15 +2,15 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCycle } from "../check/job/cycle.generated.ts";
-import { endBatch, logChange, startBatch } from "../logic/batch/batch.ts";
-import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } from "../logic/batch/cycle-finish.ts";
-import { type Taking, takeJobs } from "../logic/batch/cycle-take.ts";
-import { cycleWidth } from "../logic/batch/step-syntax.ts";
+import { endBatch, logChange, startBatch } from "../logic/bullmq/batch.ts";
+import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } from "../logic/bullmq/cycle-finish.ts";
+import { type Taking, takeJobs } from "../logic/bullmq/cycle-take.ts";
+import { cycleWidth } from "../logic/bullmq/step-syntax.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
-import { ALL } from "../store/finished.ts";
-import { hasReadyOrActiveJobs } from "../store/ready.ts";
+import { ALL } from "../store/finished/finished.ts";
 import { isOpen } from "../store/settings.ts";
+import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/states/change.ts";
+import { hasReadyOrActiveJobs } from "../store/states/ready.ts";
 import { hasSignal } from "../store/wake.ts";
 
 /** Leaves the remaining work to another worker. */

@@ -7,9 +7,9 @@ import { dueIn } from "../bound.ts";
 import { checkDelay } from "../check/job/delay.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange } from "../store/change.ts";
-import { judge, readHolder } from "../store/holder.ts";
-import { isJobId, NO_JOB_ID } from "../store/job.ts";
+import { isJobId, NO_JOB_ID } from "../store/jobs/job.ts";
+import { judge, readJobFields } from "../store/states/acknowledgement.ts";
+import { beginChange, endChange } from "../store/states/change.ts";
 
 /** Keys: row, active, schedule, base. Arguments: id, token, in or at, ms. Returns 1. */
 export function delay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -18,12 +18,12 @@ export function delay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const id = args[0];
   const base = keys[3];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  const holder = readHolder(s, keys[0]);
-  const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE delay token mismatch");
+  const jobFields = readJobFields(s, keys[0]);
+  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE delay token mismatch");
   if (verdict !== "") return s.error(verdict);
   const ms = s.num(args[3]);
   const change = beginChange(s, base);
-  defer(s, change, id, holder, args[2] === "in" ? dueIn(s, ms) : ms);
+  defer(s, change, id, jobFields, args[2] === "in" ? dueIn(s, ms) : ms);
   endChange(s, change);
   return 1;
 }

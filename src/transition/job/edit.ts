@@ -2,12 +2,12 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkEdit } from "../check/job/edit.generated.ts";
-import { endBatch, startBatch } from "../logic/batch/batch.ts";
-import { REPLY_STATUS, runStep, startGroup } from "../logic/batch/edit-steps.ts";
-import { putSignature } from "../logic/batch/step-syntax.ts";
+import { endBatch, startBatch } from "../logic/bullmq/batch.ts";
+import { REPLY_STATUS, runStep, startGroup } from "../logic/bullmq/edit-steps.ts";
+import { putSignature } from "../logic/bullmq/step-syntax.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
 import { isOpen } from "../store/settings.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Keys: base, pending. Arguments: the caller's time, then steps. */
 export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

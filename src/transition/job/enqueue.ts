@@ -9,8 +9,8 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkEnqueue } from "../check/job/enqueue.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ENQUEUE_DUPLICATE, ENQUEUE_ENQUEUED } from "../spec-names.generated.ts";
-import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
-import { placeFewNewJobs } from "../store/ready.ts";
+import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/jobs/job.ts";
+import { placeFewNewJobs } from "../store/states/ready.ts";
 
 /** Keys: row, pending. Arguments: id, payload. Returns 1, or 0 for a duplicate. */
 export function enqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -8,9 +8,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtend } from "../check/job/extend.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { EXTEND_CANCEL, EXTEND_GONE, EXTEND_OK } from "../spec-names.generated.ts";
-import { isCurrent } from "../store/holder.ts";
-import { readFields } from "../store/job.ts";
-import { renewLeaseIn } from "../store/leases.ts";
+import { readFields } from "../store/jobs/job.ts";
+import { isCurrent } from "../store/states/acknowledgement.ts";
+import { renewLeaseIn } from "../store/states/leases.ts";
 
 /** Positions in the fields that {@link extend} reads. */
 const ATTEMPTS = 0;

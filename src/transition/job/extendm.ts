@@ -7,10 +7,10 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtendm } from "../check/job/extendm.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isCurrent } from "../store/holder.ts";
-import { readFields } from "../store/job.ts";
+import { readFields } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
-import { readLeaseEnd, renewLeases } from "../store/leases.ts";
+import { isCurrent } from "../store/states/acknowledgement.ts";
+import { readLeaseEnd, renewLeases } from "../store/states/leases.ts";
 
 /** Positions in the fields that {@link extendm} reads. */
 const ATTEMPTS = 0;

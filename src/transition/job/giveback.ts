@@ -6,18 +6,18 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGiveback } from "../check/job/giveback.generated.ts";
 import { requeue } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange } from "../store/change.ts";
-import { judge, readHolder } from "../store/holder.ts";
+import { judge, readJobFields } from "../store/states/acknowledgement.ts";
+import { beginChange, endChange } from "../store/states/change.ts";
 
 /** Keys: active, row, pending, base. Arguments: id, token. Returns 1. */
 export function giveback(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGiveback(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const holder = readHolder(s, keys[1]);
-  const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE giveback token mismatch");
+  const jobFields = readJobFields(s, keys[1]);
+  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE giveback token mismatch");
   if (verdict !== "") return s.error(verdict);
   const change = beginChange(s, keys[3]);
-  requeue(s, change, args[0], holder);
+  requeue(s, change, args[0], jobFields);
   endChange(s, change);
   return 1;
 }

@@ -6,9 +6,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLog } from "../check/job/log.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { LOG_GONE } from "../spec-names.generated.ts";
-import { isCurrent } from "../store/holder.ts";
-import { readFields } from "../store/job.ts";
-import { appendLog, stampLine } from "../store/logs.ts";
+import { readFields } from "../store/jobs/job.ts";
+import { appendLog, stampLine } from "../store/jobs/logs.ts";
+import { isCurrent } from "../store/states/acknowledgement.ts";
 
 /** Positions in the fields that {@link log} reads. */
 const ATTEMPTS = 0;

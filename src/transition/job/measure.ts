@@ -5,7 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMeasure } from "../check/job/measure.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { addStatistics, isQueueInUse } from "../store/statistics.ts";
+import { addStatistics, isQueueInUse } from "../store/finished/statistics.ts";
 
 const STATS_MINUTE_MS = 60000;
 const STATS_HOUR_MS = 3600000;

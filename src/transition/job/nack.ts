@@ -6,8 +6,8 @@ import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import { attemptLimit, retryDelay } from "../logic/options/retry-policy.ts";
 import { failureNumber } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { JOB_CANCEL, readHolder } from "../store/holder.ts";
 import { jobKey } from "../store/keys.ts";
+import { JOB_CANCEL, readJobFields } from "../store/states/acknowledgement.ts";
 import { failWith } from "./retry.ts";
 
 /** Keys: base, pending. Arguments: id, token, error, optionally a mode. Returns `scheduled` or `dead`. */
@@ -17,12 +17,12 @@ export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const base = keys[0];
   const id = args[0];
   const row = jobKey(base, id);
-  const holder = readHolder(s, row);
+  const jobFields = readJobFields(s, row);
   const opts = readOptions(s, row);
   const policy = jobPolicy(s, opts);
-  const reason = holder[JOB_CANCEL];
+  const reason = jobFields[JOB_CANCEL];
   const limit = args.length > 3 && args[3] === "final" ? 0 : attemptLimit(s, opts);
-  const delay = retryDelay(s, opts, id, failureNumber(s, holder));
+  const delay = retryDelay(s, opts, id, failureNumber(s, jobFields));
   const error = reason === false || reason === "" ? args[2] : reason;
-  return failWith(s, base, id, args[1], holder, delay, limit, error, policy);
+  return failWith(s, base, id, args[1], jobFields, delay, limit, error, policy);
 }

@@ -6,9 +6,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOopen } from "../check/job/oopen.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { OOPEN_NO_OUTPUT } from "../spec-names.generated.ts";
-import { isCurrent } from "../store/holder.ts";
-import { readFields } from "../store/job.ts";
-import { countEntries, holdOutput, readGeneration, readLastEntry, readParts } from "../store/output.ts";
+import { readFields } from "../store/jobs/job.ts";
+import { countEntries, holdOutput, readGeneration, readLastEntry, readParts } from "../store/jobs/output.ts";
+import { isCurrent } from "../store/states/acknowledgement.ts";
 
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;

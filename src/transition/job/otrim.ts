@@ -8,9 +8,9 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOtrim } from "../check/job/otrim.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isCurrent } from "../store/holder.ts";
-import { allowJobWrites, readFields } from "../store/job.ts";
-import { readEntry, readTrimmedBytes, readTrimmedChunks, replaceEntry, writeTrimmed } from "../store/output.ts";
+import { allowJobWrites, readFields } from "../store/jobs/job.ts";
+import { readEntry, readTrimmedBytes, readTrimmedChunks, replaceEntry, writeTrimmed } from "../store/jobs/output.ts";
+import { isCurrent } from "../store/states/acknowledgement.ts";
 
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;

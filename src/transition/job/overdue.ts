@@ -16,22 +16,22 @@ import { keepResultOf, ownDeadPolicy, readOptions } from "../logic/options/job-p
 import { readDeaths, trimDead } from "../logic/retry/dead-trim.ts";
 import { CLEANING_UP } from "../logic/steps/clean-up.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
-import { DEADLINE_REASON } from "../store/counters.ts";
-import { replaceDeadline } from "../store/deadlines.ts";
-import { emitJobEvent, findAudience } from "../store/events.ts";
-import { readFields, wholeOr, writeFields } from "../store/job.ts";
+import { emitJobEvent, findAudience } from "../store/events/events.ts";
+import { DEADLINE_REASON } from "../store/finished/counters.ts";
+import { readFields, wholeOr, writeFields } from "../store/jobs/job.ts";
 import {
   findDueJobDeadlines,
-  listJobDeadline,
+  indexJobDeadline,
   nextJobDeadlineIn,
   sampleJobDeadlines,
-  unlistJobDeadline,
-} from "../store/job-deadlines.ts";
-import { hasStarted } from "../store/journal.ts";
+  unindexJobDeadline,
+} from "../store/jobs/job-deadlines.ts";
+import { replaceTtl } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
 import { endHold } from "../store/lanes/lane-hold.ts";
 import { isOpen } from "../store/settings.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { hasStarted } from "../store/steps/journal.ts";
 
 /** Jobs ended per call. As many in as many lanes block the server for a few milliseconds. */
 const DUE_MAX = 25;
@@ -68,7 +68,7 @@ function killWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, arg
   if (lane !== false) lanes[0] = lane;
   typeCheckWaiting(s, base, lanes);
   const oldest = readDeaths(s, base, policy, 1, []);
-  replaceDeadline(s, base, id, s.now());
+  replaceTtl(s, base, id, s.now());
   writeFields(s, row, ["doomed", DEADLINE_REASON, "cancel", DEADLINE_REASON]);
   endWaiting(s, base, readOverdue(s, base, id, readTimed(s, base, id), policy, startNotified()));
   if (oldest !== false) trimDead(s, base, oldest);
@@ -87,13 +87,13 @@ function review(s: Server, base: Bytes, id: Bytes, mayEnd: boolean, args: Bytes[
   const at = wholeOr(s, job[DEADLINE_AT], -1);
   const isOver = state === false || state === "dead" || state === "completed";
   if (isOver || at < 0 || job[CANCEL] !== false || job[CLEAN_UP] === CLEANING_UP) {
-    unlistJobDeadline(s, base, id);
+    unindexJobDeadline(s, base, id);
     return isOver || job[CANCEL] === false ? DROPPED : CANCELLED;
   }
   if (!mayEnd) return IN_TIME;
   if (at > s.now()) {
-    unlistJobDeadline(s, base, id);
-    listJobDeadline(s, base, id, at);
+    unindexJobDeadline(s, base, id);
+    indexJobDeadline(s, base, id, at);
     return IN_TIME;
   }
   if (findAudience(s, base) > 0)
@@ -101,7 +101,7 @@ function review(s: Server, base: Bytes, id: Bytes, mayEnd: boolean, args: Bytes[
   const isMarked = state === "active" || hasStarted(job[STEPS]);
   if (isMarked) markCancelled(s, base, id, state, DEADLINE_REASON, isOpen(s, base));
   else killWaiting(s, base, id, job[LANE], args);
-  unlistJobDeadline(s, base, id);
+  unindexJobDeadline(s, base, id);
   return isMarked ? CANCELLED : KILLED;
 }
 

@@ -6,11 +6,11 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwatch } from "../check/job/owatch.generated.ts";
 import { stepHeaders } from "../logic/output/step-headers.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { orEmpty, readFields, wholeOr } from "../store/job.ts";
-import { readJournal } from "../store/journal.ts";
-import { countEntries, readEnding, readEntries, readGeneration } from "../store/output.ts";
-import { readOutcome } from "../store/results.ts";
-import { markWatched } from "../store/watchers.ts";
+import { markWatched } from "../store/events/watchers.ts";
+import { readOutcome } from "../store/finished/results.ts";
+import { orEmpty, readFields, wholeOr } from "../store/jobs/job.ts";
+import { countEntries, readEnding, readEntries, readGeneration } from "../store/jobs/output.ts";
+import { readJournal } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;

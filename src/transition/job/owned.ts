@@ -9,9 +9,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwned } from "../check/job/owned.generated.ts";
 import { PAYLOAD_MAX } from "../logic/claim/claim-state.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readField, readFields } from "../store/job.ts";
+import { readField, readFields } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
-import { renewLeases, sampleLeases } from "../store/leases.ts";
+import { renewLeases, sampleLeases } from "../store/states/leases.ts";
 
 /** Maximum leases examined from either end. */
 const FROM_EITHER_END = 500;

@@ -8,11 +8,18 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwrite } from "../check/job/owrite.generated.ts";
 import { WRITE_ENTRY, WRITE_GENERATION, WRITE_LENGTH, WRITE_TOKEN, WRITE_WIDTH } from "../logic/output/entry-syntax.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { hasOtherOwner, isCurrent } from "../store/holder.ts";
-import { allowJobWrites, readField, readFields } from "../store/job.ts";
+import { markObserved, publishEntry } from "../store/events/watchers.ts";
+import { allowJobWrites, readField, readFields } from "../store/jobs/job.ts";
+import {
+  appendEntry,
+  beginOutput,
+  deleteOutput,
+  dropLastEntry,
+  markPart,
+  readGeneration,
+} from "../store/jobs/output.ts";
 import { jobKey } from "../store/keys.ts";
-import { appendEntry, beginOutput, deleteOutput, dropLastEntry, markPart, readGeneration } from "../store/output.ts";
-import { markObserved, publishEntry } from "../store/watchers.ts";
+import { hasOtherOwner, isCurrent } from "../store/states/acknowledgement.ts";
 
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;

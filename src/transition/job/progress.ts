@@ -8,10 +8,10 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkProgress } from "../check/job/progress.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { PROGRESS_GONE, PROGRESS_OK } from "../spec-names.generated.ts";
-import { publishProgress } from "../store/events.ts";
-import { isCurrent } from "../store/holder.ts";
-import { readFields, writeField } from "../store/job.ts";
-import { countNotice, publishNotice } from "../store/watchers.ts";
+import { publishProgress } from "../store/events/events.ts";
+import { countNotice, publishNotice } from "../store/events/watchers.ts";
+import { readFields, writeField } from "../store/jobs/job.ts";
+import { isCurrent } from "../store/states/acknowledgement.ts";
 
 /** Positions in the fields that {@link progress} reads. */
 const ATTEMPTS = 0;

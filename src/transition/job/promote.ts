@@ -6,7 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPromote } from "../check/job/promote.generated.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Maximum members examined per call. */
 const SCANS_MAX = 1000;

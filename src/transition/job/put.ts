@@ -2,16 +2,16 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPut } from "../check/job/put.generated.ts";
-import { type Batch, endBatch, startBatch } from "../logic/batch/batch.ts";
-import { REPLY_REF, REPLY_STATUS, runStep, type StepGroup, startGroup } from "../logic/batch/edit-steps.ts";
-import { plainPut } from "../logic/batch/plain-put.ts";
-import { flushTail, type Putting, putJob } from "../logic/batch/put-job.ts";
-import { isBareAdd, putSignature } from "../logic/batch/step-syntax.ts";
+import { type Batch, endBatch, startBatch } from "../logic/bullmq/batch.ts";
+import { REPLY_REF, REPLY_STATUS, runStep, type StepGroup, startGroup } from "../logic/bullmq/edit-steps.ts";
+import { plainPut } from "../logic/bullmq/plain-put.ts";
+import { flushTail, type Putting, putJob } from "../logic/bullmq/put-job.ts";
+import { isBareAdd, putSignature } from "../logic/bullmq/step-syntax.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
-import { wholeOr } from "../store/job.ts";
-import { typeCheckPending } from "../store/ready.ts";
+import { wholeOr } from "../store/jobs/job.ts";
 import { readSettings, writeSettings } from "../store/settings.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { typeCheckPending } from "../store/states/ready.ts";
 
 /** @cold */
 function runOtherStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): Bytes {

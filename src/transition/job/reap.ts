@@ -9,7 +9,7 @@ import { defaultPolicy } from "../logic/finish/retention.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Keys: active, pending, base. Arguments: limit. Returns the number of jobs requeued. */
 export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

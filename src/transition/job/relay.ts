@@ -8,9 +8,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelay } from "../check/job/relay.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { countJobs } from "../store/job.ts";
+import { countJobs } from "../store/jobs/job.ts";
+import { checkReceiptAccess, readReceipt, writeReceipt } from "../store/jobs/names.ts";
 import { jobKey } from "../store/keys.ts";
-import { checkReceiptAccess, readReceipt, writeReceipt } from "../store/names.ts";
 
 /** Whether a job exists with one of the IDs in `runs`. */
 function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {

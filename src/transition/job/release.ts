@@ -7,12 +7,12 @@ import { checkRelease } from "../check/job/release.generated.ts";
 import { isFollower } from "../logic/deduplication/follower.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RELEASE_GONE, RELEASE_OK } from "../spec-names.generated.ts";
-import { beginChange, endChange } from "../store/change.ts";
-import { toReadyWhenDue } from "../store/destination.ts";
-import { clearField, readFields } from "../store/job.ts";
-import { endBackoffs, isSuspended, moveSleeps } from "../store/journal.ts";
-import { fromSchedule } from "../store/origin.ts";
-import { changeState } from "../store/state.ts";
+import { clearField, readFields } from "../store/jobs/job.ts";
+import { beginChange, endChange } from "../store/states/change.ts";
+import { toReadyWhenDue } from "../store/states/destination.ts";
+import { fromSchedule } from "../store/states/origin.ts";
+import { changeState } from "../store/states/state.ts";
+import { endBackoffs, isSuspended, moveSleeps } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;

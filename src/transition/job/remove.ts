@@ -9,11 +9,11 @@ import { checkRemove } from "../check/job/remove.generated.ts";
 import { erase } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { REMOVE_GONE, REMOVE_OK } from "../spec-names.generated.ts";
-import { beginChange, endChange, noteFreeSlot } from "../store/change.ts";
-import { emitRemoved, findAudience, notifyWorkers } from "../store/events.ts";
-import { hasLockKey, jobExists, orEmpty, readFields } from "../store/job.ts";
-import { freeHeldName, heldDedup } from "../store/names.ts";
-import { deleteLeftOutput } from "../store/output.ts";
+import { emitRemoved, findAudience, notifyWorkers } from "../store/events/events.ts";
+import { hasLockKey, jobExists, orEmpty, readFields } from "../store/jobs/job.ts";
+import { freeHeldName, heldDedup } from "../store/jobs/names.ts";
+import { deleteLeftOutput } from "../store/jobs/output.ts";
+import { beginChange, endChange, noteFreeSlot } from "../store/states/change.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;

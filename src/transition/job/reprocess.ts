@@ -7,10 +7,10 @@ import { checkReprocess } from "../check/job/reprocess.generated.ts";
 import { FINISHED_ATTEMPTS, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { REPROCESS_GONE, REPROCESS_OK } from "../spec-names.generated.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
-import { isFinished, unlistFinished } from "../store/finished.ts";
-import { clearField } from "../store/job.ts";
-import { deleteOutcome } from "../store/results.ts";
+import { isFinished, removeFromFinished } from "../store/finished/finished.ts";
+import { deleteOutcome } from "../store/finished/results.ts";
+import { clearField } from "../store/jobs/job.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Keys: row, dead, pending, base. Arguments: id, optionally `completed`. Returns 1, or -1 when the job is gone. */
 export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -25,7 +25,7 @@ export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   const change = beginChange(s, keys[3]);
   reviveDead(s, keys[3], id, fields);
   if (isRerun) {
-    unlistFinished(s, keys[3], "completed", id);
+    removeFromFinished(s, keys[3], "completed", id);
     clearField(s, keys[0], "result");
   }
   deleteOutcome(s, keys[0]);

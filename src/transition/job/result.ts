@@ -8,8 +8,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkResult } from "../check/job/result.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { clearField, orEmpty, readFields, writeField } from "../store/job.ts";
-import { addWaiter, readOutcome, waitedUntil } from "../store/results.ts";
+import { addWaiter, readOutcome, waitedUntil } from "../store/finished/results.ts";
+import { clearField, orEmpty, readFields, writeField } from "../store/jobs/job.ts";
 
 /** Positions of the job's fields, as they are read below. */
 const STATE = 0;

@@ -8,8 +8,8 @@ import { deadPolicy, type RetentionPolicy } from "../logic/finish/retention.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { fail } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange } from "../store/change.ts";
-import { judge, readHolder } from "../store/holder.ts";
+import { judge, readJobFields } from "../store/states/acknowledgement.ts";
+import { beginChange, endChange } from "../store/states/change.ts";
 
 /** Checks the fencing token, then fails the attempt as `fail` describes. */
 export function failWith(
@@ -17,16 +17,16 @@ export function failWith(
   base: Bytes,
   id: Bytes,
   token: Bytes,
-  holder: (Bytes | false)[],
+  jobFields: (Bytes | false)[],
   delay: number,
   max: number,
   error: Bytes,
   policy: RetentionPolicy,
 ): TransitionReply {
-  const verdict = judge(holder, token, "EMQSTALE job gone", "EMQSTALE retry token mismatch");
+  const verdict = judge(jobFields, token, "EMQSTALE job gone", "EMQSTALE retry token mismatch");
   if (verdict !== "") return s.error(verdict);
   const change = beginChange(s, base);
-  const state = fail(s, change, id, holder, delay, max, error, policy);
+  const state = fail(s, change, id, jobFields, delay, max, error, policy);
   endChange(s, change);
   return state === "dead" ? state : "scheduled";
 }
@@ -40,6 +40,6 @@ export function retry(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (rejection !== "") return s.error(rejection);
   const policy = deadPolicy(s, args, 5);
   if (args.length < 8) policy.resultMs = keepResultOf(s, readOptions(s, keys[3]));
-  const holder = readHolder(s, keys[3]);
-  return failWith(s, keys[4], args[0], args[1], holder, s.num(args[2]), s.num(args[3]), args[4], policy);
+  const jobFields = readJobFields(s, keys[3]);
+  return failWith(s, keys[4], args[0], args[1], jobFields, s.num(args[2]), s.num(args[3]), args[4], policy);
 }

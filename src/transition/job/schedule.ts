@@ -10,8 +10,8 @@ import { dueIn } from "../bound.ts";
 import { checkSchedule } from "../check/job/schedule.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { SCHEDULE_DUPLICATE, SCHEDULE_SCHEDULED } from "../spec-names.generated.ts";
-import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
-import { scheduleNewJob } from "../store/schedule.ts";
+import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/jobs/job.ts";
+import { scheduleNewJob } from "../store/states/schedule.ts";
 
 /** Keys: row, schedule. Arguments: id, payload, at or in, ms. Returns 1, or 0 for a duplicate. */
 export function schedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -26,15 +26,15 @@ import {
   SWEEP_ITEM_QUIET_MS,
   SWEEP_ITEM_UPKEEP,
 } from "../spec-names.generated.ts";
-import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
-import { countDeadlines } from "../store/deadlines.ts";
-import { dropExpired, findExpired } from "../store/finished.ts";
+import { dropExpired, findExpired } from "../store/finished/finished.ts";
+import { countTtls } from "../store/jobs/ttl.ts";
 import { hasLaneIndex, reviewIndexExpiry } from "../store/lanes/lane-index.ts";
-import { countExpiredLeases } from "../store/leases.ts";
 import { countThrottled } from "../store/limits/cooldowns.ts";
 import { hasLines } from "../store/limits/lines.ts";
 import { hasSchedulers, repeatIn } from "../store/schedulers.ts";
 import { isOpen } from "../store/settings.ts";
+import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/states/change.ts";
+import { countExpiredLeases } from "../store/states/leases.ts";
 import { hasSweptKeys } from "../store/swept-keys.generated.ts";
 import {
   findSignals,
@@ -48,7 +48,7 @@ import {
 
 /** How much of `limit` expired leases use first. Counted only if other work needs the remainder. */
 function stalledCount(s: Server, base: Bytes, limit: number): number {
-  if (countDeadlines(s, base) === 0) return limit;
+  if (countTtls(s, base) === 0) return limit;
   return Math.min(limit, countExpiredLeases(s, base));
 }
 

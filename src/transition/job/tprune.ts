@@ -7,8 +7,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkTprune } from "../check/job/tprune.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { dropStaleTagEntries, sampleTagEntries } from "../store/jobs/tags.ts";
 import { isOpen } from "../store/settings.ts";
-import { dropStaleTagEntries, sampleTagEntries } from "../store/tags.ts";
 
 /** Keys: base, pending. Arguments: run_length. Returns how many entries it has checked and dropped. */
 export function tprune(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -39,13 +39,13 @@ import {
   TURN_WORKER_PAUSED,
   TURN_WORKER_UNKNOWN,
 } from "../spec-names.generated.ts";
-import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/change.ts";
-import { NO_AUDIENCE } from "../store/events.ts";
+import { NO_AUDIENCE } from "../store/events/events.ts";
 import { clearCursor } from "../store/lanes/cursor.ts";
 import { countLaneKeysAndPending } from "../store/lanes/lane-settings.ts";
 import { RING_MAX, ringLength } from "../store/lanes/ring.ts";
-import { countActive, typeCheckLeases, unpackLeases } from "../store/leases.ts";
-import { peekReady } from "../store/ready.ts";
+import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/states/change.ts";
+import { countActive, typeCheckLeases, unpackLeases } from "../store/states/leases.ts";
+import { peekReady } from "../store/states/ready.ts";
 
 /** Positions of the keys and of the fixed arguments. */
 const PENDING = 0;

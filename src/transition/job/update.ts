@@ -6,8 +6,8 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkUpdate } from "../check/job/update.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { UPDATE_GONE, UPDATE_OK } from "../spec-names.generated.ts";
-import { isCurrent } from "../store/holder.ts";
-import { allowJobWrites, readField, writeField } from "../store/job.ts";
+import { allowJobWrites, readField, writeField } from "../store/jobs/job.ts";
+import { isCurrent } from "../store/states/acknowledgement.ts";
 
 /** Keys: row. Arguments: payload and optionally a token. Returns 1, or -1 when the job is gone. */
 export function update(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

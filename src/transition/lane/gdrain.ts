@@ -9,20 +9,20 @@ import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
 import { aheadOfWorkflows } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { typeCheckDeadlines, unlistDeadlines } from "../store/deadlines.ts";
-import { emitRemoved, findAudience } from "../store/events.ts";
-import { deleteRow, readFields } from "../store/job.ts";
+import { emitRemoved, findAudience } from "../store/events/events.ts";
+import { announceRemoval } from "../store/events/watchers.ts";
+import { notifyWaiters, waitedUntil } from "../store/finished/results.ts";
+import { deleteRow, readFields } from "../store/jobs/job.ts";
+import { type Names, readNames, releaseNames } from "../store/jobs/name-release.ts";
+import { deleteOutputs } from "../store/jobs/output.ts";
+import { lastToken, rememberTokens } from "../store/jobs/tokens.ts";
+import { typeCheckTtls, unindexTtls } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
 import { laneChanged } from "../store/lanes/lane-index.ts";
 import { firstInLane, laneDepth } from "../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../store/lanes/lane-settings.ts";
 import { leaveRing, typeCheckRing } from "../store/lanes/ring.ts";
-import { unlistAllFromState } from "../store/membership.ts";
-import { type Names, readNames, releaseNames } from "../store/name-release.ts";
-import { deleteOutputs } from "../store/output.ts";
-import { notifyWaiters, waitedUntil } from "../store/results.ts";
-import { lastToken, rememberTokens } from "../store/tokens.ts";
-import { announceRemoval } from "../store/watchers.ts";
+import { removeAllFromState } from "../store/states/membership.ts";
 
 /** Positions in a job's fields. */
 const STATE = 0;
@@ -75,12 +75,12 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
       announceRemoval(s, base, id, fields[WAIT], observed);
     }
   }
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   for (const id of waited) notifyWaiters(s, base, id);
   // Remove by member: the operator ACL omits removal by rank to prevent claiming.
-  unlistAllFromState(s, base, "pending", lane, ids);
+  removeAllFromState(s, base, "pending", lane, ids);
   laneChanged(s, base, lane);
-  unlistDeadlines(s, base, ids);
+  unindexTtls(s, base, ids);
   for (const id of gone) deleteRow(s, jobKey(base, id));
   deleteOutputs(s, base, observed);
   rememberTokens(s, base, gone, tokens);

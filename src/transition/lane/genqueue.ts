@@ -10,7 +10,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGenqueue } from "../check/lane/genqueue.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { GENQUEUE_DUPLICATE, GENQUEUE_ENQUEUED } from "../spec-names.generated.ts";
-import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/job.ts";
+import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/jobs/job.ts";
 import { addToLaneOnly } from "../store/lanes/lane.ts";
 import { laneDepth } from "../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../store/lanes/lane-settings.ts";

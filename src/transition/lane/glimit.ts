@@ -6,12 +6,12 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { isLimitImplicit, keepLimit } from "../store/lanes/implicit-lanes.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
 import { readLanes, setLimit } from "../store/lanes/lane.ts";
 import { DEDUPLICATION_LANE, EXEMPT_CONCURRENCY, isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { hasOwnOrder, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Keys: glimit, gactive, ring, paused, wake, base. Arguments: group, limit or 0, optionally `exempt`. Returns 1. */
 export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

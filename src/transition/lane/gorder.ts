@@ -8,7 +8,6 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
 import { readLanes, setLimit } from "../store/lanes/lane.ts";
 import { EXEMPT_ORDER, hasFlag, isExemptionFull, setFlag, storedFlags } from "../store/lanes/lane-defaults.ts";
@@ -22,6 +21,7 @@ import {
   unmarkLaneOrdered,
 } from "../store/lanes/lane-settings.ts";
 import { hasSetting } from "../store/settings.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /**
  * Keys: gordered, glimit, gactive, ring, paused, wake, base. Arguments: group, on or off, optionally `inherit`. Returns

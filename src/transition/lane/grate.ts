@@ -9,13 +9,13 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGrate } from "../check/lane/grate.generated.ts";
 import { endLaneCooldown } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { readLanes } from "../store/lanes/lane.ts";
 import { EXEMPT_RATE, isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { typeCheckBackoffs } from "../store/limits/cooldowns.ts";
 import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
 import { countRateFields, countRoutedName, forgetSpent, readLaneRateRule, setLaneRate } from "../store/limits/rates.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Maximum fields in `rate`. A lane needs three before any usage, and six in a sliding window. */
 const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;

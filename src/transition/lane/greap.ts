@@ -6,7 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreap } from "../check/lane/greap.generated.ts";
 import { takeBackLane } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Keys: active, base. Arguments: group, limit. Returns the number of jobs requeued. */
 export function greap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -12,11 +12,11 @@ import {
   GREASSIGN_NOT_PENDING,
   GREASSIGN_REASSIGNED,
 } from "../spec-names.generated.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
-import { clearField, readFields, writeField } from "../store/job.ts";
+import { clearField, readFields, writeField } from "../store/jobs/job.ts";
 import { leaveLane, readLanes } from "../store/lanes/lane.ts";
 import { scoreInLane } from "../store/lanes/lane-jobs.ts";
-import { placeReady } from "../store/ready.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { placeReady } from "../store/states/ready.ts";
 
 /** Positions in the fields that {@link greassign} reads. */
 const LANE = 0;

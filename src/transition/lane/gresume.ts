@@ -3,12 +3,12 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGresume } from "../check/lane/gresume.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { isServable } from "../store/lanes/lane.ts";
 import { laneDepth } from "../store/lanes/lane-jobs.ts";
 import { typeCheckLaneLimit, unmarkLanePaused } from "../store/lanes/lane-settings.ts";
 import { joinRing, typeCheckRing } from "../store/lanes/ring.ts";
 import { typeCheckCooldowns } from "../store/limits/cooldowns.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Keys: paused, ring, glimit, gactive, wake, base. Arguments: group. Returns 1. */
 export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

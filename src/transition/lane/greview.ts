@@ -6,13 +6,13 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreview } from "../check/lane/greview.generated.ts";
 import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { readLanes } from "../store/lanes/lane.ts";
 import { isListedAsHeld, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
 import { scanLanes } from "../store/lanes/lane-scan.ts";
 import { overflowSize } from "../store/lanes/overflow.ts";
 import { isBackingOff, throttledLanes } from "../store/limits/cooldowns.ts";
 import { hasOwnRate } from "../store/limits/rates.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Cooldowns examined per call. */
 const PAGE = 100;

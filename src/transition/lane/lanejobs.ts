@@ -8,7 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanejobs } from "../check/lane/lanejobs.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { LANEJOBS_TOO_MANY } from "../spec-names.generated.ts";
-import { firstInState } from "../store/membership.ts";
+import { firstInState } from "../store/states/membership.ts";
 
 /** Keys: active, base. Arguments: group, most. Returns the IDs, or -1 if there are more. */
 export function lanejobs(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

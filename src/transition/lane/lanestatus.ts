@@ -9,7 +9,7 @@ import { capOf, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
 import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readField } from "../store/job.ts";
+import { readField } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { countDelayed, countLimited, firstLimited } from "../store/lanes/away-jobs.ts";
 import { storedInheritedLimit } from "../store/lanes/inherited-limits.ts";

@@ -13,6 +13,7 @@ import { chargeWindows, readWindows, windowsAllow, windowsWaitMs } from "../logi
 import type { Server, TransitionReply } from "../server.ts";
 import {
   AVERAGE_HOLD_MS,
+  addDeferred,
   countDeferredAhead,
   countHeldPermits,
   countPermitWaiters,
@@ -28,13 +29,12 @@ import {
   leasePermit,
   leaveLine,
   limiterOf,
-  listDeferred,
   noteFullFromNow,
   noteJobReturned,
   noteNotFull,
   RETURN_GRACE_MS,
   readEstimates,
-  unlistDeferred,
+  removeDeferred,
 } from "../store/limits/permits.ts";
 import type { Quota } from "../store/limits/quota.ts";
 import { RATE_MS_MAX } from "../store/limits/rate-arithmetic.ts";
@@ -97,7 +97,7 @@ function jobOf(args: Bytes[]): Bytes {
 /** Takes a returning job out of the deferred ones. Returns whether the caller is new and deferred jobs come first. */
 function noteArrival(s: Server, limiter: Limiter, args: Bytes[], lastReturnAt: number): boolean {
   // This deletion is the first write, so that jobs can still finish at `maxmemory`.
-  const isReturning = unlistDeferred(s, limiter, jobOf(args)) || args[JOB] === "";
+  const isReturning = removeDeferred(s, limiter, jobOf(args)) || args[JOB] === "";
   forgetOverdue(s, limiter, isReturning ? s.now() : lastReturnAt);
   if (!hasDeferredJobs(s, limiter)) return false;
   if (!isReturning) return true;
@@ -119,7 +119,7 @@ function deferJob(s: Server, limiter: Limiter, job: Bytes, supply: Supply, waiti
     backlogMs = scattered - Math.floor(scattered / BACKLOG_MS_MAX) * BACKLOG_MS_MAX;
   }
   const ms = Math.max(RETURN_MS_MIN, firstMs + backlogMs);
-  if (ahead < DEFERRED_MAX) listDeferred(s, limiter, job, ms);
+  if (ahead < DEFERRED_MAX) addDeferred(s, limiter, job, ms);
   return ms;
 }
 

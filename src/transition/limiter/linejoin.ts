@@ -10,10 +10,9 @@ import { NUMBER_MAX } from "../bound.ts";
 import { checkLinejoin } from "../check/limiter/linejoin.generated.ts";
 import { laneWeight } from "../logic/lane/serve-lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { replaceDeadline, typeCheckDeadlines } from "../store/deadlines.ts";
-import { orEmpty, readFields, replaceField } from "../store/job.ts";
-import { hasStarted } from "../store/journal.ts";
-import { listLimited, typeCheckAway } from "../store/lanes/away-jobs.ts";
+import { orEmpty, readFields, replaceField } from "../store/jobs/job.ts";
+import { replaceTtl, typeCheckTtls } from "../store/jobs/ttl.ts";
+import { indexLimited, typeCheckAway } from "../store/lanes/away-jobs.ts";
 import { keepsLane } from "../store/lanes/lane-hold.ts";
 import {
   enterLine,
@@ -27,7 +26,8 @@ import {
   writeLimiterWait,
 } from "../store/limits/lines.ts";
 import { parseWords } from "../store/limits/words.ts";
-import { readDueTime, scheduleJob } from "../store/schedule.ts";
+import { readDueTime, scheduleJob } from "../store/states/schedule.ts";
+import { hasStarted } from "../store/steps/journal.ts";
 
 /** Positions in the arguments. */
 const ID = 0;
@@ -67,7 +67,7 @@ function returnTurn(s: Server, base: Bytes, lane: Bytes, offering: Bytes | false
 function restoreTtl(s: Server, base: Bytes, id: Bytes, token: number, claimed: Bytes | false): void {
   const words = parseWords(s, claimed, 1);
   if (words !== false && words.numbers[0] === token && s.int(words.tail, 0, NUMBER_MAX))
-    replaceDeadline(s, base, id, words.tail);
+    replaceTtl(s, base, id, words.tail);
 }
 
 /** Keys: row, base. Arguments: id, token, line, limiter, level, cost, latest, mode. Returns 1 if the job joined. */
@@ -90,7 +90,7 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const isScheduled = job[STATE] === "scheduled" && readDueTime(s, base, id) !== false;
   const hasSteps = hasStarted(job[STEPS]);
   typeCheckLine(s, base, args[LINE]);
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   // A job that blocks its lane counts as active there, and does not leave `away` when it returns.
   const isInBacklog = !keepsLane(s, base, id, lane);
   if (lane !== false) typeCheckAway(s, base, lane);
@@ -112,7 +112,7 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
     returnTurn(s, base, orEmpty(lane), offeringLine(s, job[LIMITER_WAIT], wait), wait.line);
   planCheck(s, base, wait.line, s.now());
   scheduleJob(s, base, id, wait.waitDue);
-  if (lane !== false && isInBacklog) listLimited(s, base, id, lane);
+  if (lane !== false && isInBacklog) indexLimited(s, base, id, lane);
   if (wait.waitLevel === 0 && !hasSteps) restoreTtl(s, base, id, wait.waitToken, job[CLAIM_EXPIRES]);
   return 1;
 }

@@ -9,8 +9,7 @@ import { checkLinenext } from "../check/limiter/linenext.generated.ts";
 import { laneWeight } from "../logic/lane/serve-lane.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginSilentChange, endChange, noteClaimable } from "../store/change.ts";
-import { readField, readFields, wholeOr } from "../store/job.ts";
+import { readField, readFields, wholeOr } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { keepsLane } from "../store/lanes/lane-hold.ts";
 import { isLanePaused } from "../store/lanes/lane-settings.ts";
@@ -32,8 +31,9 @@ import {
   writeLimiterWait,
 } from "../store/limits/lines.ts";
 import { noteReleased } from "../store/limits/resumed.ts";
-import { peekReady, placeReturned, restoreOrder, waitingKey } from "../store/ready.ts";
 import { isOpen } from "../store/settings.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { peekReady, placeReturned, restoreOrder, waitingKey } from "../store/states/ready.ts";
 
 /** Positions in the arguments. */
 const LINE = 0;

@@ -11,12 +11,12 @@ import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, hasListeners, noteClaimable } from "../store/change.ts";
-import { emitRemoved } from "../store/events.ts";
-import { hasLockKey, readFields } from "../store/job.ts";
-import { hasStarted } from "../store/journal.ts";
+import { emitRemoved } from "../store/events/events.ts";
+import { hasLockKey, readFields } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
-import { scoreInState } from "../store/membership.ts";
+import { beginChange, endChange, hasListeners, noteClaimable } from "../store/states/change.ts";
+import { scoreInState } from "../store/states/membership.ts";
+import { hasStarted } from "../store/steps/journal.ts";
 
 /** Positions in a job's fields. */
 const STATE = 0;

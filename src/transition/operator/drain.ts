@@ -11,13 +11,13 @@ import { markDrained } from "../logic/claim/reservation.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
-import { findAudience } from "../store/events.ts";
+import { findAudience } from "../store/events/events.ts";
 import { laneChanged } from "../store/lanes/lane-index.ts";
 import { hasLaneJobs } from "../store/lanes/lane-jobs.ts";
 import { type LaneSettings, scanLanes } from "../store/lanes/lane-scan.ts";
 import { dropFirstOnRing, fillRing, firstOnRing, ringLength } from "../store/lanes/ring.ts";
-import { hasPendingJobs } from "../store/ready.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { hasPendingJobs } from "../store/states/ready.ts";
 
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
 function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {

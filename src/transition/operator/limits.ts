@@ -9,12 +9,12 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLimits } from "../check/operator/limits.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
-import { typeCheckLeases } from "../store/leases.ts";
 import { clearBackoff, clearCooldown, typeCheckBackoffs, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
 import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
 import { clearWindowCount, forgetSpent, typeCheckRates } from "../store/limits/rates.ts";
 import { clearSetting, clearSettings, readSettings, writeSettings } from "../store/settings.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { typeCheckLeases } from "../store/states/leases.ts";
 
 /** The position of `max` in the stored rate. */
 const MAX = 2;

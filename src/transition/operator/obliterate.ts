@@ -13,15 +13,15 @@ import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { signalRemoved, startNotified } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { OBLITERATE_MORE, OBLITERATE_OK } from "../spec-names.generated.ts";
-import { isReadableJob, readFields, unlinkJobs } from "../store/job.ts";
+import { isReadableJob, readFields, unlinkJobs } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { deleteIndex } from "../store/lanes/lane-index.ts";
 import { hasLaneJobs } from "../store/lanes/lane-jobs.ts";
 import { deleteLaneEntry, type LaneSettings, scanLanes } from "../store/lanes/lane-scan.ts";
 import { dropFirstOnRing, firstOnRing } from "../store/lanes/ring.ts";
-import { countActive } from "../store/leases.ts";
-import { firstInState, unlistAllFromState } from "../store/membership.ts";
 import { isOpen } from "../store/settings.ts";
+import { countActive } from "../store/states/leases.ts";
+import { firstInState, removeAllFromState } from "../store/states/membership.ts";
 
 /** Keys that name lanes which may not be on the ring. */
 const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate", "rest"];
@@ -53,7 +53,7 @@ function wipe(s: Server, base: Bytes, state: Bytes, lane: Bytes | false, most: n
   const ids = firstInState(s, base, state, lane, most);
   const notices = noteGone(s, base, ids, failure);
   unlinkJobs(s, base, ids);
-  unlistAllFromState(s, base, state, lane, ids);
+  removeAllFromState(s, base, state, lane, ids);
   for (const notice of notices) signalRemoved(s, base, notice.links, notice.failure);
   return ids.length;
 }

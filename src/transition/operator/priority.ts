@@ -8,10 +8,10 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { PRIORITY_GONE, PRIORITY_OK } from "../spec-names.generated.ts";
-import { clearField, orEmpty, readFields, writeField } from "../store/job.ts";
+import { clearField, orEmpty, readFields, writeField } from "../store/jobs/job.ts";
 import { moveInLine } from "../store/limits/lines.ts";
-import { scoreInState } from "../store/membership.ts";
-import { FRONT, orderOf, placeOne, sideOf } from "../store/ready.ts";
+import { scoreInState } from "../store/states/membership.ts";
+import { FRONT, orderOf, placeOne, sideOf } from "../store/states/ready.ts";
 
 /** Positions in the fields that {@link priority} reads. */
 const STATE = 0;

@@ -5,8 +5,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkQresume } from "../check/operator/qresume.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginSilentChange, endChange, noteWorkerNeeded } from "../store/change.ts";
 import { clearSetting } from "../store/settings.ts";
+import { beginSilentChange, endChange, noteWorkerNeeded } from "../store/states/change.ts";
 
 /** Keys: meta, wake. No arguments. Returns 1. */
 export function qresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -18,8 +18,8 @@ import {
 } from "../logic/repair/repair-key.ts";
 import { repairLane } from "../logic/repair/repair-lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
 import { deleteStrayKey, hasType } from "../store/declared-keys.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Arguments before the ids or fields. */
 const FIXED = 4;

@@ -11,13 +11,13 @@ import { checkReschedule } from "../check/operator/reschedule.generated.ts";
 import { isFollower } from "../logic/deduplication/follower.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RESCHEDULE_GONE, RESCHEDULE_OK } from "../spec-names.generated.ts";
-import { beginSilentChange, endChange, noteDue } from "../store/change.ts";
-import { moveTime, typeCheckDeadlines } from "../store/deadlines.ts";
-import { type Attribute, readFields, replaceField } from "../store/job.ts";
-import { isSuspended, moveSleeps } from "../store/journal.ts";
+import { type Attribute, readFields, replaceField } from "../store/jobs/job.ts";
+import { shiftTtl, typeCheckTtls } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
-import { isListedAsLimited, relistAsDelayed } from "../store/lanes/away-jobs.ts";
-import { readDueTime, scheduleJob, unscheduleJob } from "../store/schedule.ts";
+import { isListedAsLimited, reindexAsDelayed } from "../store/lanes/away-jobs.ts";
+import { beginSilentChange, endChange, noteDue } from "../store/states/change.ts";
+import { readDueTime, scheduleJob, unscheduleJob } from "../store/states/schedule.ts";
+import { isSuspended, moveSleeps } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -41,9 +41,9 @@ function moveStart(
   const before = fields[field === "due" ? DUE : FOLLOW_AT];
   const expires = fields[EXPIRES];
   const from = before !== false && s.int(before, 0, NUMBER_MAX) ? s.num(before) : s.now();
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   replaceField(s, jobKey(base, id), field, due);
-  if (expires !== false) moveTime(s, base, id, expires, due - from);
+  if (expires !== false) shiftTtl(s, base, id, expires, due - from);
   return 1;
 }
 
@@ -74,7 +74,7 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const before = readDueTime(s, base, id);
   if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
   if (keepsTurn && isFollower(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
-  if (expires !== false) typeCheckDeadlines(s, base);
+  if (expires !== false) typeCheckTtls(s, base);
   const lane = fields[LANE];
   const isLimited = fields[LIMITER_WAIT] !== false && lane !== false && isListedAsLimited(s, base, id, lane);
   unscheduleJob(s, base, id);
@@ -84,8 +84,8 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const at = isAtStep ? Math.min(due, s.num(before)) : due;
   scheduleJob(s, base, id, at);
   // A new due time takes a job out of a limiter's line.
-  if (isLimited && at !== s.num(before)) relistAsDelayed(s, base, id, lane, at);
-  if (expires !== false) moveTime(s, base, id, expires, due - s.num(before));
+  if (isLimited && at !== s.num(before)) reindexAsDelayed(s, base, id, lane, at);
+  if (expires !== false) shiftTtl(s, base, id, expires, due - s.num(before));
   const change = beginSilentChange(base, false);
   noteDue(change, id);
   endChange(s, change);

@@ -9,9 +9,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRevive } from "../check/operator/revive.generated.ts";
 import { FINISHED_ATTEMPTS, FINISHED_STATE, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange, noteClaimable } from "../store/change.ts";
-import { isFinished, unlistFinished } from "../store/finished.ts";
+import { isFinished, removeFromFinished } from "../store/finished/finished.ts";
 import { jobKey } from "../store/keys.ts";
+import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
 /** Keys: dead, pending, base. Arguments: ids. Returns the number of jobs requeued. */
 export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -27,7 +27,7 @@ export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
         reviveDead(s, base, id, fields);
         revived += 1;
       } else {
-        unlistFinished(s, base, "dead", id);
+        removeFromFinished(s, base, "dead", id);
       }
     }
   }

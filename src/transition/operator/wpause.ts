@@ -8,7 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkWpause } from "../check/operator/wpause.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { WPAUSE_GONE, WPAUSE_OK, WPAUSE_UNCHANGED } from "../spec-names.generated.ts";
-import { notifyWorkers } from "../store/events.ts";
+import { notifyWorkers } from "../store/events/events.ts";
 import { isPausedEntry, pausedEntry, readWorkerEntry, replaceWorkerEntry } from "../store/workers.ts";
 
 /** Keys: workers, base. Arguments: worker, on or off. Returns 1, 0 if unchanged, or -1 for an unknown worker. */

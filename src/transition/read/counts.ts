@@ -5,10 +5,10 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCounts } from "../check/read/counts.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readTally } from "../store/counters.ts";
-import { countOf } from "../store/job.ts";
+import { readTally } from "../store/finished/counters.ts";
+import { countOf } from "../store/jobs/job.ts";
 import { countJobsInLanes } from "../store/lanes/lane-scan.ts";
-import { countDeclaredSet } from "../store/membership.ts";
+import { countDeclaredSet } from "../store/states/membership.ts";
 
 /** Keys: base, pending, further sets. Arguments: counters. Returns one number each, in this order. */
 export function counts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -5,10 +5,10 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExplain } from "../check/read/explain.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readFields } from "../store/job.ts";
-import { countActive } from "../store/leases.ts";
-import { rankInState, scoreInState } from "../store/membership.ts";
+import { readFields } from "../store/jobs/job.ts";
 import { isOpen } from "../store/settings.ts";
+import { countActive } from "../store/states/leases.ts";
+import { rankInState, scoreInState } from "../store/states/membership.ts";
 
 /** Where a job is. */
 interface Place {

@@ -5,9 +5,9 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaxed } from "../check/read/maxed.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { countOf } from "../store/job.ts";
-import { countActive } from "../store/leases.ts";
+import { countOf } from "../store/jobs/job.ts";
 import { readSetting } from "../store/settings.ts";
+import { countActive } from "../store/states/leases.ts";
 
 /** Keys: meta, active. No arguments. Returns 0, or an error at the concurrency limit. */
 export function maxed(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

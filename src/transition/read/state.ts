@@ -5,10 +5,10 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkState } from "../check/read/state.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isFinished } from "../store/finished.ts";
-import { readFields } from "../store/job.ts";
+import { isFinished } from "../store/finished/finished.ts";
+import { readFields } from "../store/jobs/job.ts";
 import { scoreInLane } from "../store/lanes/lane-jobs.ts";
-import { scoreInState } from "../store/membership.ts";
+import { scoreInState } from "../store/states/membership.ts";
 
 /** Positions in the fields that {@link state} reads. */
 const STATE = 0;

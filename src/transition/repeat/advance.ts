@@ -8,7 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAdvance } from "../check/repeat/advance.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ADVANCE_ABSENT, ADVANCE_ADVANCED } from "../spec-names.generated.ts";
-import { hasRecord, unlistScheduler, writeNextRun } from "../store/schedulers.ts";
+import { hasRecord, unindexScheduler, writeNextRun } from "../store/schedulers.ts";
 
 /** Keys: set, record. Arguments: name, next_at. Returns 1, or 0 when there is no record. */
 export function advance(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -17,7 +17,7 @@ export function advance(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const set = keys[0];
   const record = keys[1];
   const exists = hasRecord(s, record);
-  unlistScheduler(s, set, args[0]);
+  unindexScheduler(s, set, args[0]);
   if (!exists) return ADVANCE_ABSENT;
   writeNextRun(s, set, args[0], args[1]);
   return ADVANCE_ADVANCED;

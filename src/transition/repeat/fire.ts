@@ -19,8 +19,8 @@ import {
 } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { FIRE_GONE, FIRE_NOT_DUE } from "../spec-names.generated.ts";
-import { findAudience, NO_AUDIENCE } from "../store/events.ts";
-import { isJobId, NO_JOB_ID } from "../store/job.ts";
+import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
+import { isJobId, NO_JOB_ID } from "../store/jobs/job.ts";
 import {
   clearRecordFields,
   EARLIER_FIELD,
@@ -35,7 +35,7 @@ import {
   readRecord,
   SKIPPED_FIELD,
   TEMPLATE_FIELD,
-  unlistScheduler,
+  unindexScheduler,
   withinEnd,
   writeNextRun,
   writeRecordFields,
@@ -79,7 +79,7 @@ export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const score = readNextRun(s, set, name);
   const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false) {
-    unlistScheduler(s, set, name);
+    unindexScheduler(s, set, name);
     return FIRE_GONE;
   }
   const due = s.num(args[2]);

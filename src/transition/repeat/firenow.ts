@@ -16,7 +16,7 @@ import {
 } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { FIRENOW_GONE } from "../spec-names.generated.ts";
-import { isJobId, NO_JOB_ID } from "../store/job.ts";
+import { isJobId, NO_JOB_ID } from "../store/jobs/job.ts";
 import { LANE_FIELD, readNextRun, readRecord, TEMPLATE_FIELD, writeRecordFields } from "../store/schedulers.ts";
 
 /** Keys: set, record, row, base. Arguments: name, id. Returns 1, 2, 3, 0 or -1. */

@@ -11,7 +11,7 @@ import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import { pairOf } from "../logic/scheduler/repeat-pairs.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { REPEAT_ADDED, REPEAT_REPLACED, REPEAT_UNCHANGED } from "../spec-names.generated.ts";
-import { notifyWorkers } from "../store/events.ts";
+import { notifyWorkers } from "../store/events/events.ts";
 import {
   clearRecordFields,
   countSchedulers,

@@ -8,7 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRpause } from "../check/repeat/rpause.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RPAUSE_CHANGED, RPAUSE_DONE, RPAUSE_GONE } from "../spec-names.generated.ts";
-import { notifyWorkers } from "../store/events.ts";
+import { notifyWorkers } from "../store/events/events.ts";
 import {
   clearRecordFields,
   ENDED_AT,

@@ -9,7 +9,7 @@ import { checkSkip } from "../check/repeat/skip.generated.ts";
 import { emitSkipped } from "../logic/scheduler/occurrence.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { SKIP_CHANGED, SKIP_GONE, SKIP_SKIPPED } from "../spec-names.generated.ts";
-import { findAudience, NO_AUDIENCE } from "../store/events.ts";
+import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
 import {
   FIRED_FIELD,
   isNextAt,
@@ -21,7 +21,7 @@ import {
   readRecord,
   SKIPPED_FIELD,
   TEMPLATE_FIELD,
-  unlistScheduler,
+  unindexScheduler,
   withinEnd,
 } from "../store/schedulers.ts";
 
@@ -35,7 +35,7 @@ export function skip(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const score = readNextRun(s, set, name);
   const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false) {
-    unlistScheduler(s, set, name);
+    unindexScheduler(s, set, name);
     return SKIP_GONE;
   }
   if (!isNextAt(s, score, args[1]) || !isOfRevision(s, fields, args[2])) return SKIP_CHANGED;

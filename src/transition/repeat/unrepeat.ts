@@ -12,7 +12,7 @@ import {
   OVERLAP_FIELD,
   readRecord,
   typeCheckSchedulers,
-  unlistScheduler,
+  unindexScheduler,
 } from "../store/schedulers.ts";
 
 /** Keys: set, record, base. Argument: name. Returns 1, or 0 if it was not in the set. */
@@ -26,7 +26,7 @@ export function unrepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   typeCheckSchedulers(s, set);
   const lane = fields[LANE_FIELD];
   const hasLane = mayFreeLane(s, base, fields[OVERLAP_FIELD], lane);
-  const removed = unlistScheduler(s, set, args[0]);
+  const removed = unindexScheduler(s, set, args[0]);
   deleteRecord(s, record);
   // After the deletions, so that it works at `maxmemory`.
   if (hasLane && lane !== false) freeLane(s, base, lane);

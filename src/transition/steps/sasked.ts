@@ -10,10 +10,10 @@ import { holderOf } from "../logic/steps/alias-holder.ts";
 import { hasMessage } from "../logic/steps/message-keys.ts";
 import { hasRepeats } from "../logic/steps/reopened-keys.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { HELD, isAnswered, keepReceipt, TAKEN } from "../store/asks.ts";
-import { isUnfinished } from "../store/job.ts";
+import { isUnfinished } from "../store/jobs/job.ts";
+import { nameOwner } from "../store/jobs/names.ts";
 import { jobKey } from "../store/keys.ts";
-import { nameOwner } from "../store/names.ts";
+import { HELD, isAnswered, keepReceipt, TAKEN } from "../store/steps/asks.ts";
 
 /** Returns the unfinished job that has taken an ask or may still take it, or an empty string. */
 function findAnswerer(s: Server, base: Bytes, name: Bytes, receipt: Bytes): Bytes {

@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkScharge } from "../check/steps/scharge.generated.ts";
 import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { clearField, orEmpty, readFields, replaceField } from "../store/job.ts";
+import { clearField, orEmpty, readFields, replaceField } from "../store/jobs/job.ts";
 import { readLaneDefaults } from "../store/lanes/lane-defaults.ts";
 import { backoffEnd } from "../store/limits/cooldowns.ts";
 import { freeAt, priceOf, type Rate } from "../store/limits/rate-arithmetic.ts";

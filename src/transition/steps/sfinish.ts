@@ -22,11 +22,8 @@ import { passMessageKeys } from "../logic/steps/message-keys.ts";
 import { resumeSoon, SOON_MS } from "../logic/steps/resume.ts";
 import { FIRST_MARK, hasUnread, mailboxMark, readLeftMessages } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, endChange } from "../store/change.ts";
-import { ONLY_JOURNAL_KEPT } from "../store/destination.ts";
-import { ALL, dropOldest, type Leavers } from "../store/finished.ts";
-import { findHistoryExcess, listHistory } from "../store/history-index.ts";
-import { judge, readHolder } from "../store/holder.ts";
+import { ALL, dropOldest, type Leavers } from "../store/finished/finished.ts";
+import { addToHistory, findHistoryExcess } from "../store/finished/history-index.ts";
 import {
   deleteRareKeys,
   isJobId,
@@ -36,13 +33,16 @@ import {
   readField,
   readFields,
   writeFields,
-} from "../store/job.ts";
+} from "../store/jobs/job.ts";
+import { aliasesOf } from "../store/jobs/name-release.ts";
+import { freeName, heldDedup } from "../store/jobs/names.ts";
 import { jobKey } from "../store/keys.ts";
-import { type Mailbox, moveMailbox } from "../store/mailbox-move.ts";
-import { aliasesOf } from "../store/name-release.ts";
-import { freeName, heldDedup } from "../store/names.ts";
-import { waitingKey } from "../store/ready.ts";
 import { readSettings } from "../store/settings.ts";
+import { judge, readJobFields } from "../store/states/acknowledgement.ts";
+import { beginChange, endChange } from "../store/states/change.ts";
+import { ONLY_JOURNAL_KEPT } from "../store/states/destination.ts";
+import { waitingKey } from "../store/states/ready.ts";
+import { type Mailbox, moveMailbox } from "../store/steps/mailbox-move.ts";
 
 /** The columns of an `ADMIT` run (docs/protocol/jobs.md). */
 const NAME_COLUMN = "n";
@@ -145,7 +145,7 @@ function completeAsHistory(
   // The completion may have passed the alias on to a job that waited for it.
   if (isOwner && heldDedup(s, base, alias, id) !== "") freeName(s, base, orEmpty(alias));
   dropOldest(s, base, "completed", leavers);
-  listHistory(s, base, id, policy.doneMs, excess);
+  addToHistory(s, base, id, policy.doneMs, excess);
 }
 
 /** Ends the attempt. Returns `completed`, or the reply of {@link fail}. */
@@ -164,7 +164,16 @@ function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[], leavesMes
   }
   const delay = args.length > DELAY_MS ? s.num(args[DELAY_MS]) : 0;
   const change = beginChange(s, base);
-  const state = fail(s, change, args[0], readHolder(s, row), delay, s.num(args[MAX_ATTEMPTS]), args[OUTCOME], policy);
+  const state = fail(
+    s,
+    change,
+    args[0],
+    readJobFields(s, row),
+    delay,
+    s.num(args[MAX_ATTEMPTS]),
+    args[OUTCOME],
+    policy,
+  );
   endChange(s, change);
   return state;
 }
@@ -206,7 +215,7 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const row = keys[0];
   const base = keys[1];
   const next = args[NEXT_ID];
-  const verdict = judge(readHolder(s, row), args[1], "gone", "EMQSTALE complete token mismatch");
+  const verdict = judge(readJobFields(s, row), args[1], "gone", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict === "gone" ? verdict : s.error(verdict);
   const job = readFields(s, row, ["steps", "first_payload", "inherited", "next", "alias", "successor"]);
   const isUnread = job[STEPS] !== false && hasUnread(s, row);

@@ -7,8 +7,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSnote } from "../check/steps/snote.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readFields } from "../store/job.ts";
-import { hasStarted, markJournal } from "../store/journal.ts";
+import { readFields } from "../store/jobs/job.ts";
+import { hasStarted, markJournal } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;

@@ -9,25 +9,32 @@ import { checkSpark } from "../check/steps/spark.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { recallMessages } from "../logic/steps/alias-holder.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { beginChange, type Change, endChange, nestedChange, noteDue, noteFreeSlot } from "../store/change.ts";
-import { toSchedule } from "../store/destination.ts";
-import { findAudience, NO_AUDIENCE } from "../store/events.ts";
-import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readHolder } from "../store/holder.ts";
-import { countOf, hasField, readField, wholeOr, writeField } from "../store/job.ts";
-import { hasStarted, hasUnseenCancel, markJournal, readJournalFields } from "../store/journal.ts";
+import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
+import { countOf, hasField, readField, wholeOr, writeField } from "../store/jobs/job.ts";
+import { PARKED_AT } from "../store/jobs/name-release.ts";
 import { addBarrier, blocksStartedJob, holdLane } from "../store/lanes/lane-hold.ts";
-import { PARKED_AT } from "../store/name-release.ts";
-import { fromLease } from "../store/origin.ts";
-import { readPlace } from "../store/ready.ts";
-import { listRetry } from "../store/retry-index.ts";
-import { changeState } from "../store/state.ts";
+import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readJobFields } from "../store/states/acknowledgement.ts";
+import { beginChange, type Change, endChange, nestedChange, noteDue, noteFreeSlot } from "../store/states/change.ts";
+import { toSchedule } from "../store/states/destination.ts";
+import { fromLease } from "../store/states/origin.ts";
+import { readPlace } from "../store/states/ready.ts";
+import { indexRetry } from "../store/states/retry-index.ts";
+import { changeState } from "../store/states/state.ts";
+import { hasStarted, hasUnseenCancel, markJournal, readJournalFields } from "../store/steps/journal.ts";
 
 /** Schedules a job as a holder of its ordered lane, which leaves the lane's slot free for jobs that may pass. @cold */
-function deferHolder(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], group: Bytes, due: number): void {
+function deferHolder(
+  s: Server,
+  change: Change,
+  id: Bytes,
+  jobFields: (Bytes | false)[],
+  group: Bytes,
+  due: number,
+): void {
   const base = change.base;
-  const deferred = countOf(s, holder[JOB_DEFERRED]) + 1;
+  const deferred = countOf(s, jobFields[JOB_DEFERRED]) + 1;
   readPlace(s, base, group);
-  changeState(s, change, fromLease(id, holder, false), toSchedule(due), ["deferred", deferred]);
+  changeState(s, change, fromLease(id, jobFields, false), toSchedule(due), ["deferred", deferred]);
   holdLane(s, base, id, group);
 }
 
@@ -41,25 +48,25 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const row = keys[0];
   const base = keys[1];
   const id = args[0];
-  const holder = readHolder(s, row);
-  const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE step token mismatch");
+  const jobFields = readJobFields(s, row);
+  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE step token mismatch");
   if (verdict !== "") return s.error(verdict);
   if (!hasStarted(readField(s, row, "steps"))) return s.error("EMQSTATE job has no steps");
   if (wholeOr(s, readJournalFields(s, row, ["version"])[0], 0) !== s.num(args[2])) return 0;
-  if (holder[JOB_CANCEL] !== false && hasUnseenCancel(s, row)) return 0;
+  if (jobFields[JOB_CANCEL] !== false && hasUnseenCancel(s, row)) return 0;
   const due = s.num(args[3]);
   const needsMessage = due >= PARKED_AT && args[4] !== "1" && args[5] !== "";
   if (needsMessage && hasField(s, row, "successor") && recallMessages(s, base, id)) return 0;
   const change = beginChange(s, base);
-  const group = holder[JOB_LANE];
-  if (group !== false && args[4] === "1") deferHolder(s, nestedChange(base, NO_AUDIENCE), id, holder, group, due);
+  const group = jobFields[JOB_LANE];
+  if (group !== false && args[4] === "1") deferHolder(s, nestedChange(base, NO_AUDIENCE), id, jobFields, group, due);
   else if (group !== false && blocksStartedJob(s, base, id, group)) {
-    deferHolder(s, nestedChange(base, findAudience(s, base)), id, holder, group, due);
+    deferHolder(s, nestedChange(base, findAudience(s, base)), id, jobFields, group, due);
     addBarrier(s, base, id, group, args[1]);
-  } else defer(s, nestedChange(base, findAudience(s, base)), id, holder, due);
+  } else defer(s, nestedChange(base, findAudience(s, base)), id, jobFields, due);
   writeField(s, row, "steps", args[1]);
   markJournal(s, row, "awaits", args[5]);
-  if (args.length > 6) listRetry(s, base, id, s.num(args[6]));
+  if (args.length > 6) indexRetry(s, base, id, s.num(args[6]));
   noteFreeSlot(change, group);
   if (due < PARKED_AT) noteDue(change, id);
   endChange(s, change);

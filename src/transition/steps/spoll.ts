@@ -7,8 +7,8 @@ import { checkSpoll } from "../check/steps/spoll.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { SPOLL_GONE } from "../spec-names.generated.ts";
 import { readChildResult, readIgnoredError } from "../store/flows/children.ts";
-import { readFields, wholeOr } from "../store/job.ts";
-import { readJournalFields, readMessagesAfter } from "../store/journal.ts";
+import { readFields, wholeOr } from "../store/jobs/job.ts";
+import { readJournalFields, readMessagesAfter } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;

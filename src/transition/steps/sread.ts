@@ -6,8 +6,8 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSread } from "../check/steps/sread.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { SREAD_GONE } from "../spec-names.generated.ts";
-import { readFields } from "../store/job.ts";
-import { isLargeJournal, readJournal, readJournalHeaders, readJournalMarks } from "../store/journal.ts";
+import { readFields } from "../store/jobs/job.ts";
+import { isLargeJournal, readJournal, readJournalHeaders, readJournalMarks } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;

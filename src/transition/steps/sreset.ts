@@ -7,14 +7,14 @@ import { checkSreset } from "../check/steps/sreset.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { nestedChange } from "../store/change.ts";
-import { NO_AUDIENCE } from "../store/events.ts";
+import { NO_AUDIENCE } from "../store/events/events.ts";
 import { forgetChildren } from "../store/flows/children.ts";
-import { preserveLastError } from "../store/history.ts";
-import { JOB_CANCEL, judge, readHolder } from "../store/holder.ts";
-import { clearFields, hasField, writeField, writeFields } from "../store/job.ts";
-import { createJournal, readLastingFields, resetJournal } from "../store/journal.ts";
+import { preserveLastError } from "../store/jobs/failed-attempts.ts";
+import { clearFields, hasField, writeField, writeFields } from "../store/jobs/job.ts";
 import { isOpen } from "../store/settings.ts";
+import { JOB_CANCEL, judge, readJobFields } from "../store/states/acknowledgement.ts";
+import { nestedChange } from "../store/states/change.ts";
+import { createJournal, readLastingFields, resetJournal } from "../store/steps/journal.ts";
 
 /** Keys: row, base. Arguments: id, token, optionally the new payload. Returns 1, or 0 if the job was cancelled. */
 export function sreset(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -22,14 +22,14 @@ export function sreset(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const row = keys[0];
   const base = keys[1];
-  const holder = readHolder(s, row);
-  const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE step token mismatch");
+  const jobFields = readJobFields(s, row);
+  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE step token mismatch");
   if (verdict !== "") return s.error(verdict);
-  if (holder[JOB_CANCEL] !== false) return 0;
+  if (jobFields[JOB_CANCEL] !== false) return 0;
   const open = isOpen(s, base);
   if (!hasField(s, row, "steps")) createJournal(s, row);
   const kept = readLastingFields(s, row);
-  defer(s, nestedChange(base, NO_AUDIENCE), args[0], holder, s.now());
+  defer(s, nestedChange(base, NO_AUDIENCE), args[0], jobFields, s.now());
   forgetChildren(s, row);
   resetJournal(s, row, kept);
   preserveLastError(s, row, "");

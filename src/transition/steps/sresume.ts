@@ -6,9 +6,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSresume } from "../check/steps/sresume.generated.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readField } from "../store/job.ts";
-import { markJournal } from "../store/journal.ts";
+import { readField } from "../store/jobs/job.ts";
 import { isOpen } from "../store/settings.ts";
+import { markJournal } from "../store/steps/journal.ts";
 
 /** Keys: row, base. Arguments: id, token, calls. Returns 1, or 0 if that token did not make the latest suspension. */
 export function sresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

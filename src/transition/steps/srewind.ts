@@ -5,8 +5,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSrewind } from "../check/steps/srewind.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readFields } from "../store/job.ts";
-import { hasStarted, hasStep, markJournal } from "../store/journal.ts";
+import { readFields } from "../store/jobs/job.ts";
+import { hasStarted, hasStep, markJournal } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;

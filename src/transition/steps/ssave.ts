@@ -11,9 +11,11 @@ import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { forgiveCrashes } from "../logic/steps/clean-up.ts";
 import { reopenKeys } from "../logic/steps/reopened-keys.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { advanceAsk, TAKEN } from "../store/asks.ts";
-import { hasOtherOwner, isCurrent } from "../store/holder.ts";
-import { noteInOptions, orEmpty, readFields, wholeOr, writeField, writeFields } from "../store/job.ts";
+import { countNotice, publishNotice } from "../store/events/watchers.ts";
+import { notifyWaiters } from "../store/finished/results.ts";
+import { noteInOptions, orEmpty, readFields, wholeOr, writeField, writeFields } from "../store/jobs/job.ts";
+import { hasOtherOwner, isCurrent } from "../store/states/acknowledgement.ts";
+import { advanceAsk, TAKEN } from "../store/steps/asks.ts";
 import {
   createJournal,
   deleteFromJournal,
@@ -23,9 +25,7 @@ import {
   readJournalFields,
   STARTED,
   writeJournal,
-} from "../store/journal.ts";
-import { notifyWaiters } from "../store/results.ts";
-import { countNotice, publishNotice } from "../store/watchers.ts";
+} from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;

@@ -13,10 +13,10 @@ import { checkSsend } from "../check/steps/ssend.generated.ts";
 import { bufferMessage, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isAsk, NO_RECEIPT } from "../store/asks.ts";
-import { isJobId, orEmpty, readField } from "../store/job.ts";
+import { isJobId, orEmpty, readField } from "../store/jobs/job.ts";
+import { assignNameFor, nameOwner } from "../store/jobs/names.ts";
 import { jobKey } from "../store/keys.ts";
-import { assignNameFor, nameOwner } from "../store/names.ts";
+import { isAsk, NO_RECEIPT } from "../store/steps/asks.ts";
 
 /**
  * Keys: row, base. Arguments: id, name, data, key, optionally resume, receipt, receipt_ms and alias. Returns

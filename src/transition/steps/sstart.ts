@@ -14,13 +14,13 @@ import { isKeyHeldElsewhere, isRepeat, passMessageKeys } from "../logic/steps/me
 import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ADMIT_BACKLOG_FULL, ADMIT_LETTER_ALIAS } from "../spec-names.generated.ts";
-import { isAsk } from "../store/asks.ts";
-import { clearField, hasField, isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/job.ts";
-import { numberOfKey, UNKNOWN_KEY } from "../store/journal.ts";
+import { clearField, hasField, isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/jobs/job.ts";
+import { assignName, assignNameFor, nameOwner } from "../store/jobs/names.ts";
 import { jobKey } from "../store/keys.ts";
-import { moveMailbox } from "../store/mailbox-move.ts";
-import { assignName, assignNameFor, nameOwner } from "../store/names.ts";
-import { waitingKey } from "../store/ready.ts";
+import { waitingKey } from "../store/states/ready.ts";
+import { isAsk } from "../store/steps/asks.ts";
+import { numberOfKey, UNKNOWN_KEY } from "../store/steps/journal.ts";
+import { moveMailbox } from "../store/steps/mailbox-move.ts";
 
 /** The position of the job's run in the arguments, and positions in that run. */
 const RUN_AT = 3;

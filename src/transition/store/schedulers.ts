@@ -137,7 +137,7 @@ export function moveNextRun(s: Server, set: Bytes, name: Bytes, at: Argument): v
 }
 
 /** Returns 1 if the scheduler was listed. */
-export function unlistScheduler(s: Server, set: Bytes, name: Bytes): number {
+export function unindexScheduler(s: Server, set: Bytes, name: Bytes): number {
   return s.call("ZREM", set, name);
 }
 

@@ -18,7 +18,7 @@ import {
   tagIndexKey,
   wakeKey,
 } from "./keys.ts";
-import { findDueJobs } from "./schedule.ts";
+import { findDueJobs } from "./states/schedule.ts";
 
 /** Whether a scheduled job or the end of a cooldown is due. */
 export function isAnythingDue(s: Server, base: Bytes): boolean {

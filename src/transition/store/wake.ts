@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
 import { isLimited, mayBeLimited, needsSignal } from "./blocked.generated.ts";
 import { pendingKey, ringKey, wakeKey } from "./keys.ts";
-import { firstScheduledJob } from "./schedule.ts";
+import { firstScheduledJob } from "./states/schedule.ts";
 
 /** Clients of protocol 3 expect at most 64 signals, so the list is trimmed to this last index before a push. */
 const LAST_KEPT = 62;

@@ -8,7 +8,7 @@
 
 import { callKeys } from "../../../src/conformance/call-keys.ts";
 import type { Reply } from "../../../src/core/engine/engine.ts";
-import { type FlowStep, stepArguments } from "../../../src/features/flow/flow-steps.ts";
+import { type FlowStep, stepArguments } from "../../../src/features/flow/commands/flow-steps.ts";
 import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import { recordIdOf } from "../../../src/protocol/record-id.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";

@@ -3,7 +3,7 @@
  */
 
 import type { Engine } from "../../../src/core/engine/engine.ts";
-import { readChildStates } from "../../../src/features/flow/flow-children.ts";
+import { readChildStates } from "../../../src/features/flow/read/flow-children.ts";
 
 /** What is known of the jobs of a storm. */
 export interface StormJobs {

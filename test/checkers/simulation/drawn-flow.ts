@@ -5,7 +5,7 @@
  * follows from the flow alone, whatever goes wrong while it runs.
  */
 
-import type { ChildPolicy, FlowGraph, FlowJob } from "../../../src/features/flow/flow-literal.ts";
+import type { ChildPolicy, FlowGraph, FlowJob } from "../../../src/features/flow/add/flow-literal.ts";
 
 /** How a job can end. */
 export type End = "ok" | "dead";

@@ -7,7 +7,7 @@
  * must have an outcome that its children allow, none may have run again after finishing, and no flow key may remain.
  */
 
-import { FlowRelayCore } from "../../../src/features/flow/flow-relay.ts";
+import { FlowRelayCore } from "../../../src/features/flow/relay/flow-relay.ts";
 import { FlowProducerCore } from "../../../src/features/queue/flow-producer.ts";
 import { ParkedError, UnrecoverableError } from "../../../src/features/retry/control-error.ts";
 import type { Context } from "../../../src/features/worker/handler/context.ts";

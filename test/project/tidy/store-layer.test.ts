@@ -58,7 +58,7 @@ it("the only key that a transition asks for is a job's, which identifies the job
 });
 
 it("only job.ts, which creates jobs, and state.ts write a job's state", () => {
-  expect(filesMatching(files, STATE_WRITE)).toEqual(["store/job.ts", "store/state.ts"]);
+  expect(filesMatching(files, STATE_WRITE)).toEqual(["store/jobs/job.ts", "store/states/state.ts"]);
 });
 
 it("only endChange wakes workers, apart from the push that protocol 3 requires of GENQUEUE", () => {
@@ -66,7 +66,7 @@ it("only endChange wakes workers, apart from the push that protocol 3 requires o
   expect(filesMatching(others, /"[LR]PUSH", wake/g)).toEqual([]);
   expect(filesMatching(others, /import \{[^}]*\bwake\w+[^}]*\} from "[^"]*\/wake\.ts"/g)).toEqual([
     "lane/genqueue.ts",
-    "store/change.ts",
+    "store/states/change.ts",
   ]);
   expect(importedFrom("wake").filter((name) => !/Signals?$/.test(name))).toEqual(["wakeUnconditionally"]);
 });

@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { EngineLease } from "../../../src/core/support/engine-lease.ts";
 import { QueueEventsCore } from "../../../src/features/event/queue-events.ts";
-import { FlowRelayCore } from "../../../src/features/flow/flow-relay.ts";
+import { FlowRelayCore } from "../../../src/features/flow/relay/flow-relay.ts";
 import { SchedulerCore } from "../../../src/features/scheduler/scheduler.ts";
 import { StreamConsumerCore } from "../../../src/features/stream/stream-consumer.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";

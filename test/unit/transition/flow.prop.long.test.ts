@@ -7,8 +7,8 @@
 
 import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
-import { Flows } from "../../../src/features/flow/flow-commands.ts";
-import { deliverSignals } from "../../../src/features/flow/flow-delivery.ts";
+import { Flows } from "../../../src/features/flow/commands/flow-commands.ts";
+import { deliverSignals } from "../../../src/features/flow/relay/flow-delivery.ts";
 import { checkInvariants, violationText } from "../../../src/integrations/testing/invariants.ts";
 import { createRandom, createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { createIdGenerator } from "../../../src/protocol/id-generator.ts";

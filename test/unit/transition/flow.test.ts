@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
-import { Flows } from "../../../src/features/flow/flow-commands.ts";
+import { Flows } from "../../../src/features/flow/commands/flow-commands.ts";
 import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";

@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import type { Server } from "../../../src/transition/server.ts";
-import { deleteRow, deleteRows, gatherRow } from "../../../src/transition/store/job.ts";
+import { deleteRow, deleteRows, gatherRow } from "../../../src/transition/store/jobs/job.ts";
 
 it.each([
   ["deleteRow", (server: Server) => deleteRow(server, "job")],

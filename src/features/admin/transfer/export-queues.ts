@@ -19,7 +19,7 @@ import { assertQueueExists, readQueueNames } from "../../command/queue-names.ts"
 import { readServerNow } from "../../command/server-clock.ts";
 import { COUNT_WORDS } from "../../command/state-names.ts";
 import { inspectQueue } from "../../doctor/doctor.ts";
-import { outboxEntry } from "../../flow/outbox-entry.ts";
+import { outboxEntry } from "../../flow/relay/outbox-entry.ts";
 import { chunkOf, joinChunks } from "./chunk.ts";
 import {
   EXPORT_FORMAT,

@@ -15,9 +15,9 @@ import { decodeSpollReply, type SpollItems } from "../../command/reply/steps/spo
 import { decodeSreadItems, decodeSreadReply, type SreadItems } from "../../command/reply/steps/sread.generated.ts";
 import { decodeSresetReply } from "../../command/reply/steps/sreset.generated.ts";
 import { decodeSsaveReply } from "../../command/reply/steps/ssave.generated.ts";
-import { readChildrenIn } from "../../flow/child-pages.ts";
-import type { Child } from "../../flow/flow-children.ts";
-import { isStepChild } from "../../flow/step-child.ts";
+import { readChildrenIn } from "../../flow/read/child-pages.ts";
+import type { Child } from "../../flow/read/flow-children.ts";
+import { isStepChild } from "../../flow/read/step-child.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
 import { type Change, FROM_CLEAN_UP, type Journal, type Message, parseJournal, type StepChild } from "./journal.ts";
 import { FIELD, PREFIX } from "./journal-fields.ts";

@@ -3,9 +3,9 @@
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertValidId } from "../../../protocol/id.ts";
 import { readEach } from "../../command/job-place.ts";
-import { retryLeaves, retryWithDescendants } from "../../flow/flow-retry.ts";
-import { JOBS_PER_CALL } from "../../flow/flow-steps.ts";
-import type { Skipping } from "../../flow/retry-plan.ts";
+import { retryLeaves, retryWithDescendants } from "../../flow/actions/flow-retry.ts";
+import type { Skipping } from "../../flow/actions/retry-plan.ts";
+import { JOBS_PER_CALL } from "../../flow/commands/flow-steps.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../../job/job-arguments.ts";
 import { type RetriedQueue, warnOfHeld } from "../messages/held-retries.ts";
 import { MessageOrder } from "../messages/message-order.ts";

@@ -6,7 +6,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { type JobPlace, readFields } from "../../command/job-place.ts";
-import { retryJob, retryWithoutChildren } from "../../flow/flow-retry.ts";
+import { retryJob, retryWithoutChildren } from "../../flow/actions/flow-retry.ts";
 import { blockedOf } from "../../job/blocked-state.ts";
 import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
 import { FROM_CLEAN_UP, mayNeedUndo, owesUndo } from "../journal/journal.ts";

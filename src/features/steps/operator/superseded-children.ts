@@ -7,9 +7,9 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { readEach, readFields } from "../../command/job-place.ts";
-import { hasWaitingParent } from "../../flow/flow-parents.ts";
-import { discardJobs } from "../../flow/job-actions.ts";
-import { isOwnChild } from "../../flow/own-child.ts";
+import { discardJobs } from "../../flow/actions/job-actions.ts";
+import { hasWaitingParent } from "../../flow/read/flow-parents.ts";
+import { isOwnChild } from "../../flow/read/own-child.ts";
 import type { StepChild, StepEntry } from "../journal/journal.ts";
 
 /** The children that only `before` has. */

@@ -4,8 +4,8 @@ import { assertKnownOptions, assertName } from "../../../core/support/option-che
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { assertQueueName } from "../../../protocol/key.ts";
 import { quote } from "../../../protocol/quote.ts";
-import type { FlowNodeLiteral } from "../../flow/flow-literal.ts";
-import { portableJob, portableMessage } from "../../flow/portable-job.ts";
+import type { FlowNodeLiteral } from "../../flow/add/flow-literal.ts";
+import { portableJob, portableMessage } from "../../flow/add/portable-job.ts";
 import { DEFINITION, type Definition, definitionOf, type QueueSource, queueNameOf } from "../../job/definition.ts";
 import { isCodecError } from "../../payload/codec-retries.ts";
 import { type MessageRules, MessageSender } from "../messages/send-message.ts";

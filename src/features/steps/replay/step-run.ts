@@ -12,7 +12,7 @@ import type { Ports } from "../../../core/engine/ports.ts";
 import { tolerateRejection } from "../../../core/engine/rejection-ports.ts";
 import { assertWhole } from "../../../core/support/option-check.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import type { FlowJob } from "../../flow/flow-literal.ts";
+import type { FlowJob } from "../../flow/add/flow-literal.ts";
 import { ParkedError } from "../../retry/control-error.ts";
 import { Cancellation } from "../clean-up/cancellation.ts";
 import { endBehind, endJob, resumeCleanUp } from "../clean-up/job-ending.ts";

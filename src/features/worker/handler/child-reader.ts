@@ -9,8 +9,8 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { type JobPlace, readFields } from "../../command/job-place.ts";
-import { readChildrenIn } from "../../flow/child-pages.ts";
-import { byKey, type Child, readChildStates, readResults, rereadChildren } from "../../flow/flow-children.ts";
+import { readChildrenIn } from "../../flow/read/child-pages.ts";
+import { byKey, type Child, readChildStates, readResults, rereadChildren } from "../../flow/read/flow-children.ts";
 
 /** The children of one claim. Every method throws `lease_lost` once the claim has ended. */
 export class ChildReader {

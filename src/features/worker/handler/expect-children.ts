@@ -6,7 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
+import type { Flows, KnownChild } from "../../flow/commands/flow-commands.ts";
 import type { Attempt } from "../attempt.ts";
 import { leaseLost } from "./child-reader.ts";
 

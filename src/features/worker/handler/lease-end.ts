@@ -1,6 +1,6 @@
 /** The time limit for an attempt's writes to other jobs (rule F7 in docs/reference/flow-rules.md). */
 
-import type { LeaseEnd } from "../../flow/within-lease.ts";
+import type { LeaseEnd } from "../../flow/commands/within-lease.ts";
 import type { Attempt } from "../attempt.ts";
 import { leaseLost } from "./child-reader.ts";
 

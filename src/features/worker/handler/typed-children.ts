@@ -1,6 +1,6 @@
 /** Checks a handler's children against the same map of queues as a `FlowProducer`. */
 
-import type { FlowData, FlowJob } from "../../flow/flow-literal.ts";
+import type { FlowData, FlowJob } from "../../flow/add/flow-literal.ts";
 import type { ResultOf } from "../../job/result-types.ts";
 import type { Children, WaitOptions } from "./children.ts";
 

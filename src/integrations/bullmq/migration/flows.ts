@@ -3,7 +3,7 @@
  * apply failure policies a second time and move parents.
  */
 
-import { CHILD_STATES, UNINDEXED_MAX } from "../../../features/flow/child-pages.ts";
+import { CHILD_STATES, UNINDEXED_MAX } from "../../../features/flow/read/child-pages.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { childrenKey, childStatesKey, dependenciesKey, jobPartKey } from "../../../transition/store/keys.ts";
 import { jobJsonOf, policyOf } from "../job-record.ts";

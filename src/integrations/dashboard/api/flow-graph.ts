@@ -1,9 +1,9 @@
 /** Reads a flow as a graph. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { readBlockersFirst } from "../../../features/flow/flow-blockers.ts";
-import { type ParentName, readParents } from "../../../features/flow/flow-parents.ts";
-import { isStepChild } from "../../../features/flow/step-child.ts";
+import { readBlockersFirst } from "../../../features/flow/read/flow-blockers.ts";
+import { type ParentName, readParents } from "../../../features/flow/read/flow-parents.ts";
+import { isStepChild } from "../../../features/flow/read/step-child.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";

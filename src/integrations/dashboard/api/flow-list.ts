@@ -2,9 +2,9 @@
 
 import * as v from "valibot";
 import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
-import { readBlockersFirst } from "../../../features/flow/flow-blockers.ts";
-import { placeOf } from "../../../features/flow/flow-children.ts";
-import { readParents } from "../../../features/flow/flow-parents.ts";
+import { readBlockersFirst } from "../../../features/flow/read/flow-blockers.ts";
+import { placeOf } from "../../../features/flow/read/flow-children.ts";
+import { readParents } from "../../../features/flow/read/flow-parents.ts";
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { jobKey } from "../../../protocol/key.ts";
 import { childrenKey } from "../../../transition/store/keys.ts";

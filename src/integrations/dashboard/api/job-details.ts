@@ -7,7 +7,7 @@ import { wordsOf } from "../../../features/admin/explain-text.ts";
 import { listOf } from "../../../features/command/command-reply.ts";
 import { readFields } from "../../../features/command/job-place.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
-import type { ParentName } from "../../../features/flow/flow-parents.ts";
+import type { ParentName } from "../../../features/flow/read/flow-parents.ts";
 import { definitionOf } from "../../../features/job/definition.ts";
 import { StoredJob } from "../../../features/job/job.ts";
 import { PayloadCodec } from "../../../features/payload/payload-codec.ts";

@@ -1,6 +1,6 @@
 /** The job and context inside a sandbox: the ordinary classes, with their server calls forwarded to the worker. */
 
-import { portableJob } from "../../../features/flow/portable-job.ts";
+import { portableJob } from "../../../features/flow/add/portable-job.ts";
 import { readOverrides } from "../../../features/job/stored-options.ts";
 import type { OutputHost } from "../../../features/output/output-host.ts";
 import type { LimiterHost, LinePlace } from "../../../features/permits/limiter-host.ts";

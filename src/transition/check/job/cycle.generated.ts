@@ -3,7 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { badCycle } from "../../logic/batch/step-syntax.ts";
+import { badCycle } from "../../logic/bullmq/step-syntax.ts";
 import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.CYCLE`. Returns the error, or an empty string. */

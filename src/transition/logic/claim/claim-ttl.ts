@@ -5,9 +5,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { replaceDeadline, unlistDeadlines } from "../../store/deadlines.ts";
-import { typeCheckFinished } from "../../store/finished.ts";
-import { clearField, hasField, readField, writeField } from "../../store/job.ts";
+import { typeCheckFinished } from "../../store/finished/finished.ts";
+import { clearField, hasField, readField, writeField } from "../../store/jobs/job.ts";
+import { replaceTtl, unindexTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { startNotified } from "../flow/parent-links.ts";
@@ -93,7 +93,7 @@ function clearDeadlines(s: Server, claim: Claim, started: (Bytes | number)[]): v
     clearField(s, row, "expires");
     if (hasOwner) writeField(s, row, "claim_expires", `${token === 1 ? "1" : s.text(token)} ${expires}`);
   }
-  unlistDeadlines(s, claim.base, ids);
+  unindexTtls(s, claim.base, ids);
 }
 
 /**
@@ -107,6 +107,6 @@ export function restoreDeadlines(s: Server, base: Bytes, args: Bytes[], from: nu
     const row = jobKey(base, args[at]);
     const isLeased = readField(s, row, "attempts") === args[at + 1] && readField(s, row, "state") === "active";
     // A cancelled job is not requeued, and a later retry must not find its old deadline.
-    if (isLeased && !hasField(s, row, "cancel")) replaceDeadline(s, base, args[at], args[at + 2]);
+    if (isLeased && !hasField(s, row, "cancel")) replaceTtl(s, base, args[at], args[at + 2]);
   }
 }

@@ -10,10 +10,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readFields } from "../../store/job.ts";
+import { readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { occupyLane, readLanes } from "../../store/lanes/lane.ts";
-import { isReadySetEmpty, mayHaveYielded, peekReady, popReady, takeTurns } from "../../store/ready.ts";
+import { isReadySetEmpty, mayHaveYielded, peekReady, popReady, takeTurns } from "../../store/states/ready.ts";
 import {
   BUDGET_SPENT,
   CLAIMED_DEFERRED,

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readFields } from "../../store/job.ts";
+import { readFields } from "../../store/jobs/job.ts";
 import { emitActive, noteAlias } from "../event/claim-event.ts";
 import { delayJobs, noteDelayed } from "../lane/delayed-job.ts";
 import { chargeJob, roomUnderRate, saveQueueUsage } from "../rate-limit/claim-limits.ts";

@@ -118,7 +118,7 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
   },
   {
     name: "order",
-    file: "../store/position.ts",
+    file: "../store/states/position.ts",
     meta: { META_ORDER: "order" },
     flag: "hasOrder",
     restrictsClaims: false,
@@ -133,7 +133,7 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
   },
   {
     name: "event stream",
-    file: "../store/event-stream.ts",
+    file: "../store/events/event-stream.ts",
     meta: { META_EVENT_STREAM: "events_bytes" },
     restrictsClaims: false,
     allows: ["prefetch", "takeFresh"],
@@ -179,7 +179,7 @@ export const CLAIM_FEATURES: readonly ClaimFeature[] = [
     restrictsClaims: false,
     // `CYCLE` publishes its own events.
     allows: ["takeFresh"],
-    state: { audience: ["number", "The subscription level (store/events.ts)."] },
+    state: { audience: ["number", "The subscription level (store/events/events.ts)."] },
     passState: { aliases: ["Bytes[] | false", "The aliases of the jobs to lease, if there are subscribers."] },
     hooks: { startJob: "noteAlias", beforeRemoval: "emitActive" },
   },

@@ -61,7 +61,7 @@ export interface Features {
   hasReadCounts: boolean;
   /** The fields of `cursor`, if a round has begun. */
   cursor: (Bytes | false)[] | false;
-  /** The subscription level (store/events.ts). */
+  /** The subscription level (store/events/events.ts). */
   audience: number;
   /** The first scheduled job; empty for none. */
   firstScheduled: Bytes;

@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { clearField, writeField } from "../../store/job.ts";
+import { clearField, writeField } from "../../store/jobs/job.ts";
 import { addActiveInLane } from "../../store/lanes/active-counts.ts";
-import { addLeases } from "../../store/leases.ts";
-import { markActive } from "../../store/state.ts";
+import { addLeases } from "../../store/states/leases.ts";
+import { markActive } from "../../store/states/state.ts";
 import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "./claim-state.ts";
 import type { Pass } from "./pass.generated.ts";
 

@@ -8,9 +8,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { LIVE_ONLY, NO_AUDIENCE } from "../../store/events.ts";
+import { LIVE_ONLY, NO_AUDIENCE } from "../../store/events/events.ts";
 import { hasBusyLanes } from "../../store/lanes/active-counts.ts";
-import { peekReady } from "../../store/ready.ts";
+import { peekReady } from "../../store/states/ready.ts";
 import { chargePrefetched, isOnlyLimited, NO_PREFETCH, spareUnderLimits } from "../rate-limit/spare-capacity.ts";
 import { claimFrom, PASS_MAX } from "./claim.ts";
 import { type Claim, JOB_BLOCKED, RUNNING } from "./claim-state.ts";

@@ -7,17 +7,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
-import { nestedChange } from "../../store/change.ts";
-import { toReadyWhenDue } from "../../store/destination.ts";
-import { NO_AUDIENCE } from "../../store/events.ts";
-import { clearField, readFields } from "../../store/job.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
+import { clearField, readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
-import { fromNoSet } from "../../store/origin.ts";
-import { typeCheckPending } from "../../store/ready.ts";
-import { findDueJobs, unscheduleJobs } from "../../store/schedule.ts";
-import { changeState } from "../../store/state.ts";
+import { removeFromAwaiting, typeCheckAwaiting } from "../../store/states/awaiting.ts";
+import { nestedChange } from "../../store/states/change.ts";
+import { toReadyWhenDue } from "../../store/states/destination.ts";
+import { fromNoSet } from "../../store/states/origin.ts";
+import { typeCheckPending } from "../../store/states/ready.ts";
+import { findDueJobs, unscheduleJobs } from "../../store/states/schedule.ts";
+import { changeState } from "../../store/states/state.ts";
 
 /** A promotion's result and the budget it used. */
 export interface Promoted {
@@ -72,7 +72,7 @@ export function promoteDue(s: Server, base: Bytes, count: number, most: number):
     unscheduleJobs(s, base, due);
     for (let i = 0; i < stop; i += 1) {
       const isParent = rows[i][STATE] === "awaiting_children";
-      if (isParent) unlistAwaiting(s, base, due[i]);
+      if (isParent) removeFromAwaiting(s, base, due[i]);
       if (isParent || rows[i][STATE] === "scheduled") {
         promoteJob(s, base, due[i], rows[i]);
         promoted.moved += 1;

@@ -1,12 +1,12 @@
 /**
- * Continues the fencing tokens of removed jobs (store/tokens.ts) when their IDs are claimed again.
+ * Continues the fencing tokens of removed jobs (store/jobs/tokens.ts) when their IDs are claimed again.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { writeField } from "../../store/job.ts";
+import { writeField } from "../../store/jobs/job.ts";
+import { takeSavedToken } from "../../store/jobs/tokens.ts";
 import { jobKey } from "../../store/keys.ts";
-import { takeSavedToken } from "../../store/tokens.ts";
 import { CLAIMED_DEFERRED, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "./claim-state.ts";
 import type { Pass } from "./pass.generated.ts";
 

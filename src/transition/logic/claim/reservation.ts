@@ -7,19 +7,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { type Change, hasListeners } from "../../store/change.ts";
-import { DEADLINE_REASON } from "../../store/counters.ts";
-import { leaveToSweep, typeCheckDeadlines } from "../../store/deadlines.ts";
-import { emitRemoved, NO_AUDIENCE } from "../../store/events.ts";
-import {
-  JOB_CANCEL,
-  JOB_DEDUP,
-  JOB_DEFERRED,
-  JOB_LANE,
-  JOB_OWNER,
-  JOB_RESERVED,
-  JOB_TOKEN,
-} from "../../store/holder.ts";
+import { emitRemoved, NO_AUDIENCE } from "../../store/events/events.ts";
+import { DEADLINE_REASON } from "../../store/finished/counters.ts";
 import {
   clearField,
   clearFields,
@@ -31,10 +20,21 @@ import {
   replaceField,
   setCount,
   writeField,
-} from "../../store/job.ts";
-import { hasStarted } from "../../store/journal.ts";
+} from "../../store/jobs/job.ts";
+import { leaveToSweep, typeCheckTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
-import { listNewestLeases } from "../../store/leases.ts";
+import {
+  JOB_CANCEL,
+  JOB_DEDUP,
+  JOB_DEFERRED,
+  JOB_LANE,
+  JOB_OWNER,
+  JOB_RESERVED,
+  JOB_TOKEN,
+} from "../../store/states/acknowledgement.ts";
+import { type Change, hasListeners } from "../../store/states/change.ts";
+import { listNewestLeases } from "../../store/states/leases.ts";
+import { hasStarted } from "../../store/steps/journal.ts";
 import { emitStart } from "../event/claim-event.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { DISCARDED_ERROR } from "../flow/parent.ts";
@@ -109,11 +109,11 @@ export function announceStarts(
 }
 
 /** Fails a reserved job whose deadline has passed. @cold */
-function killReserved(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[]): void {
+function killReserved(s: Server, change: Change, id: Bytes, jobFields: (Bytes | false)[]): void {
   const policy = defaultPolicy();
   policy.resultMs = keepResultOf(s, readOptions(s, jobKey(change.base, id)));
-  typeCheckDeadlines(s, change.base);
-  kill(s, change, id, holder, DEADLINE_REASON, policy);
+  typeCheckTtls(s, change.base);
+  kill(s, change, id, jobFields, DEADLINE_REASON, policy);
   leaveToSweep(s, change.base, id);
 }
 
@@ -122,29 +122,29 @@ function killReserved(s: Server, change: Change, id: Bytes, holder: (Bytes | fal
  * cancelled or drained meanwhile is deleted, and one that has missed its deadline is dead, as it would have been while
  * waiting.
  */
-export function unclaim(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], worker: Bytes): Bytes {
+export function unclaim(s: Server, change: Change, id: Bytes, jobFields: (Bytes | false)[], worker: Bytes): Bytes {
   const base = change.base;
   const row = jobKey(base, id);
-  const token = holder[JOB_TOKEN];
+  const token = jobFields[JOB_TOKEN];
   // The next claim gets the same token again, so the token alone does not identify the caller.
-  const isOwner = holder[JOB_OWNER] === worker || holder[JOB_OWNER] === "";
-  if (!isOwner || holder[JOB_RESERVED] !== token) return "EMQSTATE job is not reserved";
+  const isOwner = jobFields[JOB_OWNER] === worker || jobFields[JOB_OWNER] === "";
+  if (!isOwner || jobFields[JOB_RESERVED] !== token) return "EMQSTATE job is not reserved";
   // A job with steps must still run its clean-up.
-  const isCancelled = holder[JOB_CANCEL] !== false && !hasStarted(readField(s, row, "steps"));
+  const isCancelled = jobFields[JOB_CANCEL] !== false && !hasStarted(readField(s, row, "steps"));
   const isDrained = readField(s, row, "drained") === token;
-  if (isCancelled && !isDrained && holder[JOB_CANCEL] === DEADLINE_REASON) {
-    killReserved(s, change, id, holder);
+  if (isCancelled && !isDrained && jobFields[JOB_CANCEL] === DEADLINE_REASON) {
+    killReserved(s, change, id, jobFields);
     return "";
   }
   if (isCancelled || isDrained) {
-    if (!isCancelled && hasListeners(s, change)) emitRemoved(s, base, id, holder[JOB_DEDUP], "pending");
-    discard(s, base, id, holder[JOB_LANE], holder[JOB_DEDUP], DISCARDED_ERROR);
+    if (!isCancelled && hasListeners(s, change)) emitRemoved(s, base, id, jobFields[JOB_DEDUP], "pending");
+    discard(s, base, id, jobFields[JOB_LANE], jobFields[JOB_DEDUP], DISCARDED_ERROR);
     return "";
   }
-  requeue(s, change, id, holder);
+  requeue(s, change, id, jobFields);
   clearField(s, row, "started_at");
   writeField(s, row, "attempts", countOf(s, token) - 1);
-  setCount(s, row, "deferred", countOf(s, holder[JOB_DEFERRED]));
+  setCount(s, row, "deferred", countOf(s, jobFields[JOB_DEFERRED]));
   return "";
 }
 

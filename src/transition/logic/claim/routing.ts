@@ -7,13 +7,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import type { Change } from "../../store/change.ts";
-import { notifyWorkers } from "../../store/events.ts";
-import { JOB_LANE, JOB_PRIORITY } from "../../store/holder.ts";
-import { readField, scoreOf } from "../../store/job.ts";
+import { notifyWorkers } from "../../store/events/events.ts";
+import { readField, scoreOf } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { headOfLane } from "../../store/lanes/lane-jobs.ts";
-import { moveToLanes, readPlace, stopWaiting } from "../../store/ready.ts";
+import { JOB_LANE, JOB_PRIORITY } from "../../store/states/acknowledgement.ts";
+import type { Change } from "../../store/states/change.ts";
+import { moveToLanes, readPlace, stopWaiting } from "../../store/states/ready.ts";
 import {
   findWorkerNames,
   isPausedEntry,
@@ -89,17 +89,23 @@ export function isLaneForOthers(s: Server, routing: Routing, lane: Bytes): boole
  *
  * @cold
  */
-export function handOver(s: Server, change: Change, routing: Routing, id: Bytes, holder: (Bytes | false)[]): boolean {
+export function handOver(
+  s: Server,
+  change: Change,
+  routing: Routing,
+  id: Bytes,
+  jobFields: (Bytes | false)[],
+): boolean {
   const base = routing.base;
   const name = readJobName(s, base, id);
   const lane = `@${name}`;
-  const needsLane = holder[JOB_LANE] === false;
+  const needsLane = jobFields[JOB_LANE] === false;
   if (!isForOthers(s, routing, name) || (needsLane && !s.name(lane))) return false;
   if (needsLane) readPlace(s, base, lane);
-  requeue(s, change, id, holder);
+  requeue(s, change, id, jobFields);
   if (needsLane) {
     stopWaiting(s, base, id, false);
-    moveToLanes(s, base, [id], [lane], [scoreOf(s, holder[JOB_PRIORITY])]);
+    moveToLanes(s, base, [id], [lane], [scoreOf(s, jobFields[JOB_PRIORITY])]);
   }
   return true;
 }

@@ -6,17 +6,17 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
-import { findDueDeadlines, leaveToSweep, listDeadline, unlistDeadlines } from "../../store/deadlines.ts";
-import { expireAfter, isFinished, unlistFinished } from "../../store/finished.ts";
-import { deleteKept, orEmpty, readField } from "../../store/job.ts";
+import { expireAfter, isFinished, removeFromFinished } from "../../store/finished/finished.ts";
+import { deleteKept, orEmpty, readField } from "../../store/jobs/job.ts";
+import { aliasesOf, readNames } from "../../store/jobs/name-release.ts";
+import { freeHeldNames } from "../../store/jobs/names.ts";
+import { lastToken, rememberTokens } from "../../store/jobs/tokens.ts";
+import { findDueTtls, indexTtl, leaveToSweep, unindexTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
-import { aliasesOf, readNames } from "../../store/name-release.ts";
-import { freeHeldNames } from "../../store/names.ts";
-import { stopWaiting, typeCheckPending } from "../../store/ready.ts";
-import { typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
-import { lastToken, rememberTokens } from "../../store/tokens.ts";
+import { removeFromAwaiting, typeCheckAwaiting } from "../../store/states/awaiting.ts";
+import { stopWaiting, typeCheckPending } from "../../store/states/ready.ts";
+import { typeCheckSchedule, unscheduleJob } from "../../store/states/schedule.ts";
 import { deadLimit, defaultPolicy, type RetentionPolicy } from "../finish/retention.ts";
 import type { Notified } from "../flow/parent-links.ts";
 import { ownDeadPolicy } from "../options/job-policy.ts";
@@ -91,7 +91,7 @@ export function findOverdue(
   notified: Notified,
 ): OverdueEntries {
   const none: Bytes[] = [];
-  const ids = limit > 0 ? findDueDeadlines(s, base, limit) : none;
+  const ids = limit > 0 ? findDueTtls(s, base, limit) : none;
   const overdue: Overdue[] = [];
   const ended: Bytes[] = [];
   const later: Bytes[] = [];
@@ -139,7 +139,7 @@ function retainEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy,
   markKept(s, base, id, policy);
   if (policy.deadCount === 0) {
     const token = lastToken(s, base, readField(s, jobKey(base, id), "attempts"));
-    unlistFinished(s, base, "dead", id);
+    removeFromFinished(s, base, "dead", id);
     deleteKept(s, jobKey(base, id));
     rememberTokens(s, base, [id], [token]);
   } else if (policy.deadMs > 0 && isFinished(s, base, "dead", id)) {
@@ -155,9 +155,9 @@ function currentState(s: Server, base: Bytes, job: Overdue): Bytes | false {
 /** Applies the findings of {@link findOverdue} and returns the IDs of the newly dead jobs. */
 export function applyOverdue(s: Server, base: Bytes, found: OverdueEntries, reports: DeathReports): Bytes[] {
   const dead: Bytes[] = [];
-  unlistDeadlines(s, base, found.ids);
+  unindexTtls(s, base, found.ids);
   const stop = found.later.length;
-  for (let i = 0; i < stop; i += 1) listDeadline(s, base, found.later[i], found.laterDeadlines[i]);
+  for (let i = 0; i < stop; i += 1) indexTtl(s, base, found.later[i], found.laterDeadlines[i]);
   for (const job of found.overdue) {
     // A child that died earlier in this sweep may have failed it.
     if (currentState(s, base, job) === "dead") leaveToSweep(s, base, job.id);
@@ -177,7 +177,7 @@ export function applyOverdue(s: Server, base: Bytes, found: OverdueEntries, repo
 /** Takes a job out of the place in which it waits, and fails it. */
 export function endWaiting(s: Server, base: Bytes, job: Overdue): void {
   const state = currentState(s, base, job);
-  if (state === "awaiting_children") unlistAwaiting(s, base, job.id);
+  if (state === "awaiting_children") removeFromAwaiting(s, base, job.id);
   if (state === "scheduled" || state === "awaiting_children") unscheduleJob(s, base, job.id);
   else stopWaiting(s, base, job.id, job.group);
   // Read again: its predecessor may have finished and passed it a name.

@@ -10,15 +10,15 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { DEADLINE_REASON } from "../../store/counters.ts";
-import { limitTime } from "../../store/deadlines.ts";
-import { emitDead, emitJobEvent, findAudience } from "../../store/events.ts";
-import { clearFields, readField, readFields, writeField } from "../../store/job.ts";
+import { emitDead, emitJobEvent, findAudience } from "../../store/events/events.ts";
+import { DEADLINE_REASON } from "../../store/finished/counters.ts";
+import { notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
+import { clearFields, readField, readFields, writeField } from "../../store/jobs/job.ts";
+import { type Names, readNames, releaseNames } from "../../store/jobs/name-release.ts";
+import { startTtl } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
 import { releaseLane } from "../../store/lanes/lane.ts";
-import { type Names, readNames, releaseNames } from "../../store/name-release.ts";
-import { notifyWaiters, waitedUntil } from "../../store/results.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { claimAnnouncement, type Notified } from "../flow/parent-links.ts";
@@ -41,7 +41,7 @@ export function doomJob(s: Server, base: Bytes, id: Bytes, reason: Bytes): void 
   const row = jobKey(base, id);
   const state = readField(s, row, "state");
   writeField(s, row, "doomed", reason);
-  if (state === "pending" || state === "scheduled") limitTime(s, base, id, -1, "0");
+  if (state === "pending" || state === "scheduled") startTtl(s, base, id, -1, "0");
 }
 
 /** An expired job and the data needed to fail it. */

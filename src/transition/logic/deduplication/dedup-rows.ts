@@ -26,19 +26,20 @@ import {
   ADMIT_REPLACED_FINISHED,
   ADMIT_REPLACED_WAITING,
 } from "../../spec-names.generated.ts";
-import { nestedChange } from "../../store/change.ts";
-import { limitTime, typeCheckDeadlines, unlimitTime } from "../../store/deadlines.ts";
-import { toUnlisted } from "../../store/destination.ts";
-import { NO_AUDIENCE } from "../../store/events.ts";
-import { typeCheckExpiry } from "../../store/finished.ts";
-import { preserveLastError } from "../../store/history.ts";
-import { clearFields, createJob, hasField, readFields, writeField } from "../../store/job.ts";
-import { startJobDeadline } from "../../store/job-deadlines.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
+import { typeCheckExpiry } from "../../store/finished/finished.ts";
+import { preserveLastError } from "../../store/jobs/failed-attempts.ts";
+import { clearFields, createJob, hasField, readFields, writeField } from "../../store/jobs/job.ts";
+import { startJobDeadline } from "../../store/jobs/job-deadlines.ts";
+import { PARKED_AT, readNames } from "../../store/jobs/name-release.ts";
+import { assignName, assignNameFor, extendName, freeName, nameOwner } from "../../store/jobs/names.ts";
+import { tagJob } from "../../store/jobs/tags.ts";
+import { clearTtl, startTtl, typeCheckTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { storedActiveCount } from "../../store/lanes/active-counts.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
 import { isExclusive } from "../../store/lanes/exclusive-job.ts";
-import { listExclusive, readExclusive } from "../../store/lanes/implicit-lanes.ts";
+import { indexExclusive, readExclusive } from "../../store/lanes/implicit-lanes.ts";
 import { countOwnLimits, storedInheritedLimit } from "../../store/lanes/inherited-limits.ts";
 import { isOrdered, readLanes, releaseLane } from "../../store/lanes/lane.ts";
 import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../../store/lanes/lane-defaults.ts";
@@ -52,13 +53,12 @@ import {
 } from "../../store/lanes/lane-settings.ts";
 import { leaveRing, typeCheckRing } from "../../store/lanes/ring.ts";
 import { waitsForFirstPermit } from "../../store/limits/lines.ts";
-import { PARKED_AT, readNames } from "../../store/name-release.ts";
-import { assignName, assignNameFor, extendName, freeName, nameOwner } from "../../store/names.ts";
-import { fromNoSet } from "../../store/origin.ts";
-import { placeAtLaneFront, stopWaiting } from "../../store/ready.ts";
-import { readDueTime, typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
-import { changeState, typeCheckState } from "../../store/state.ts";
-import { tagJob } from "../../store/tags.ts";
+import { nestedChange } from "../../store/states/change.ts";
+import { toUnlisted } from "../../store/states/destination.ts";
+import { fromNoSet } from "../../store/states/origin.ts";
+import { placeAtLaneFront, stopWaiting } from "../../store/states/ready.ts";
+import { readDueTime, typeCheckSchedule, unscheduleJob } from "../../store/states/schedule.ts";
+import { changeState, typeCheckState } from "../../store/states/state.ts";
 import {
   type Admission,
   addLetters,
@@ -590,7 +590,7 @@ export function placeNamed(s: Server, admission: Admission, args: Bytes[]): void
   }
   if (movesStored) {
     typeCheckSchedule(s, admission.base);
-    typeCheckDeadlines(s, admission.base);
+    typeCheckTtls(s, admission.base);
   }
   if (named.finished.length > 0) {
     for (const state of ["active", "dead", "completed"]) typeCheckState(s, admission.base, state);
@@ -640,7 +640,7 @@ function resetReplaced(s: Server, base: Bytes, entry: Entry): void {
     "tags",
     "limiter",
   ]);
-  unlimitTime(s, base, entry.id);
+  clearTtl(s, base, entry.id);
   const attempts = entry.stored[ATTEMPTS];
   // `attempts` is the fencing token and must not decrease. Counting the earlier runs as interruptions instead gives the
   // new data all its attempts (J16).
@@ -678,7 +678,7 @@ function writeEntry(s: Server, admission: Admission, entry: Entry, args: Bytes[]
     if (stored.length === 0) linkPredecessor(s, admission.base, entry);
   }
   const expire = entry.run.expire;
-  if (expire > 0) limitTime(s, admission.base, entry.id, entry.due, args[at + expire]);
+  if (expire > 0) startTtl(s, admission.base, entry.id, entry.due, args[at + expire]);
   if (entry.run.deadline > 0) startJobDeadline(s, admission.base, entry.id, args[at + entry.run.deadline]);
   if (entry.run.tags > 0) tagJob(s, admission.base, entry.id, args[at + entry.run.tags]);
   if (stored.length > 0) leaveOldPlace(s, admission.base, entry, args);
@@ -720,7 +720,7 @@ export function writeNamed(s: Server, admission: Admission, args: Bytes[]): void
   const stop = named.exclusive.length;
   for (let i = 0; i < stop; i += 2) {
     const lane = named.exclusive[i];
-    listExclusive(s, base, lane, named.exclusive[i + 1], named.limited[`l:${lane}`] === true);
+    indexExclusive(s, base, lane, named.exclusive[i + 1], named.limited[`l:${lane}`] === true);
   }
   for (const old of named.finished) erase(s, base, old.id, old.group, old.dedup);
   for (const name of named.loose) freeName(s, base, name);

@@ -7,19 +7,19 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readField } from "../../store/job.ts";
+import { readField } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isLaneBusy } from "../../store/lanes/active-counts.ts";
-import { firstAway, hasAwayJobs, unlistAway } from "../../store/lanes/away-jobs.ts";
+import { firstAway, hasAwayJobs, unindexAway } from "../../store/lanes/away-jobs.ts";
 import {
   checkLaneIn,
   countImplicitLanes,
+  indexExclusive,
   isLimitImplicit,
   LANE_CHECK_MS,
   lanesToCheck,
-  listExclusive,
   readExclusive,
-  unlistImplicitLane,
+  unindexImplicitLane,
 } from "../../store/lanes/implicit-lanes.ts";
 import { isOrdered, readLanes, setLimit } from "../../store/lanes/lane.ts";
 import { DEDUPLICATION_LANE, markDeduplicationLane, setFlag } from "../../store/lanes/lane-defaults.ts";
@@ -39,8 +39,8 @@ export function restoreExclusive(s: Server, base: Bytes, id: Bytes, lane: Bytes)
   readExclusive(s, base, lane);
   const isNewLimit = !hasLaneLimit(s, base, lane);
   if (isNewLimit) setLimit(s, base, lane, 1);
-  else unlistAway(s, base, lane, id);
-  listExclusive(s, base, lane, id, isNewLimit);
+  else unindexAway(s, base, lane, id);
+  indexExclusive(s, base, lane, id, isNewLimit);
   if (hasTenancy(s, base)) markDeduplicationLane(s, base, lane);
 }
 
@@ -51,7 +51,7 @@ function pruneAway(s: Server, base: Bytes, lane: Bytes): number {
   let isAway = false;
   for (const id of firstAway(s, base, lane, AWAY_SCANS)) {
     const state = s.branded(id) ? readField(s, jobKey(base, id), "state") : false;
-    if (state === false || state === "dead" || state === "completed") unlistAway(s, base, lane, id);
+    if (state === false || state === "dead" || state === "completed") unindexAway(s, base, lane, id);
     else isAway = true;
   }
   return isAway ? AWAY_CHECK_MS : hasAwayJobs(s, base, lane) ? LANE_CHECK_MS : 0;
@@ -88,14 +88,14 @@ export function dropUnusedLanes(s: Server, base: Bytes, most: number): number {
     else {
       if (ownsLimit && isSchedulerLane(lane)) {
         // Unlisted first, so that a missing permission for `SREM` does not block the lanes behind it.
-        unlistImplicitLane(s, base, lane);
+        unindexImplicitLane(s, base, lane);
         unmarkLaneOrdered(s, base, lane);
       }
       if (ownsLimit && storedLaneLimit(s, base, lane) === "1" && !isOrdered(s, base, lane)) {
         setLimit(s, base, lane, 0);
       }
       if (isLane && !hasLaneLimit(s, base, lane)) setFlag(s, base, lane, DEDUPLICATION_LANE, false);
-      unlistImplicitLane(s, base, lane);
+      unindexImplicitLane(s, base, lane);
     }
   }
   return lanes.length;

@@ -4,17 +4,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { nestedChange } from "../../store/change.ts";
-import { toSchedule } from "../../store/destination.ts";
-import { NO_AUDIENCE } from "../../store/events.ts";
-import { clearField, hasField, isUnfinished, readField, writeField } from "../../store/job.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
+import { clearField, hasField, isUnfinished, readField, writeField } from "../../store/jobs/job.ts";
+import { PARKED_AT } from "../../store/jobs/name-release.ts";
+import { assignName, nameOwner } from "../../store/jobs/names.ts";
 import { jobKey } from "../../store/keys.ts";
-import { PARKED_AT } from "../../store/name-release.ts";
-import { assignName, nameOwner } from "../../store/names.ts";
-import { fromNoSet } from "../../store/origin.ts";
-import { readDueTime } from "../../store/schedule.ts";
 import { readRecordField, recordOf, schedulerSet } from "../../store/schedulers.ts";
-import { changeState } from "../../store/state.ts";
+import { nestedChange } from "../../store/states/change.ts";
+import { toSchedule } from "../../store/states/destination.ts";
+import { fromNoSet } from "../../store/states/origin.ts";
+import { readDueTime } from "../../store/states/schedule.ts";
+import { changeState } from "../../store/states/state.ts";
 import { rejoinScheduler } from "../scheduler/unfinished-job.ts";
 
 /** Maximum followers that one retry passes to find its place. */

@@ -9,7 +9,7 @@ import { dueIn } from "../../bound.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { ADMIT_BACKLOG_FULL } from "../../spec-names.generated.ts";
 import { type Intake, isOrderedLane, readIntake, startIntake } from "../../store/lanes/lane-intake.ts";
-import { BY_ID, sideOf, typeCheckPending } from "../../store/ready.ts";
+import { BY_ID, sideOf, typeCheckPending } from "../../store/states/ready.ts";
 import { type Backlog, takeRoom } from "./backlog.ts";
 import type { Run } from "./run.ts";
 

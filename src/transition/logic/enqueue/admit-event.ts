@@ -10,8 +10,8 @@ import {
   ADMIT_LETTER_DEDUP,
   ADMIT_REPLACED_WAITING,
 } from "../../spec-names.generated.ts";
-import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../../store/events.ts";
-import { readField } from "../../store/job.ts";
+import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../../store/events/events.ts";
+import { readField } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { type Admission, type Named, offsetOf, stateOf } from "./admission.ts";
 import type { Run } from "./run.ts";

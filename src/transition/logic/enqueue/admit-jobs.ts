@@ -9,9 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_DUPLICATE, ADMIT_LETTER_RESULT_WAIT } from "../../spec-names.generated.ts";
 import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
-import { beginSilentChange, endChange, noteClaimable, noteNewJobs, noteWorkerNeeded } from "../../store/change.ts";
-import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
-import { LIVE_ONLY, NO_AUDIENCE } from "../../store/events.ts";
+import { LIVE_ONLY, NO_AUDIENCE } from "../../store/events/events.ts";
 import {
   countJobs,
   createJob,
@@ -21,14 +19,22 @@ import {
   NO_JOB_ID,
   readField,
   writeField,
-} from "../../store/job.ts";
-import { countJobDeadlines, startJobDeadline } from "../../store/job-deadlines.ts";
+} from "../../store/jobs/job.ts";
+import { countJobDeadlines, startJobDeadline } from "../../store/jobs/job-deadlines.ts";
+import { countTagEntries, tagJob } from "../../store/jobs/tags.ts";
+import { startTtl, typeCheckTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { placeNewLaneJobs } from "../../store/lanes/lane-intake.ts";
-import { placeNewJobs, typeCheckPending } from "../../store/ready.ts";
-import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/schedule.ts";
 import { hasSetting, isOpen, readSetting } from "../../store/settings.ts";
-import { countTagEntries, tagJob } from "../../store/tags.ts";
+import {
+  beginSilentChange,
+  endChange,
+  noteClaimable,
+  noteNewJobs,
+  noteWorkerNeeded,
+} from "../../store/states/change.ts";
+import { placeNewJobs, typeCheckPending } from "../../store/states/ready.ts";
+import { firstScheduledJob, scheduleJobs, typeCheckSchedule } from "../../store/states/schedule.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import {
   type Admission,
@@ -128,7 +134,7 @@ function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: B
   createJob(s, key, stateOf(admission, id), args[at + 1], fields);
   const due = admission.dues[id];
   if (due !== undefined) writeField(s, key, "due", due);
-  if (run.expire > 0) limitTime(s, admission.base, id, dueOf(s, run, args, at), args[at + run.expire]);
+  if (run.expire > 0) startTtl(s, admission.base, id, dueOf(s, run, args, at), args[at + run.expire]);
   if (run.deadline > 0) startJobDeadline(s, admission.base, id, args[at + run.deadline]);
   if (run.tags > 0) tagJob(s, admission.base, id, args[at + run.tags]);
 }
@@ -257,7 +263,7 @@ function countTowardsCaps(s: Server, admission: Admission): void {
 }
 
 function typeCheckIndexes(s: Server, base: Bytes, run: Run): void {
-  if (run.expire > 0) typeCheckDeadlines(s, base);
+  if (run.expire > 0) typeCheckTtls(s, base);
   if (run.deadline > 0) countJobDeadlines(s, base);
   if (run.tags > 0) countTagEntries(s, base);
 }

@@ -7,7 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { noteLaneJobs } from "../../store/lanes/lane-intake.ts";
-import { FRONT, waitingKey, waitsAtPriority, writeAtSide } from "../../store/ready.ts";
+import { FRONT, waitingKey, waitsAtPriority, writeAtSide } from "../../store/states/ready.ts";
 import { type Admission, type Arrival, intakeOf } from "./admission.ts";
 
 /** Returns the arrivals in argument order, followed by the replaced jobs that need a new place. */

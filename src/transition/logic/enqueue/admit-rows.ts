@@ -31,8 +31,8 @@ import {
   ADMIT_LETTER_TAGS,
   ADMIT_LETTERS,
 } from "../../spec-names.generated.ts";
+import { areTags } from "../../store/jobs/tags.ts";
 import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
-import { areTags } from "../../store/tags.ts";
 
 /** Maximum rows per call. */
 const ROWS_MAX = 1000;

@@ -8,9 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_ALIAS_HELD, ADMIT_LETTER_RESULT_WAIT, ADMIT_REPLACED_WAITING } from "../../spec-names.generated.ts";
-import { readFields } from "../../store/job.ts";
+import { addWaiter } from "../../store/finished/results.ts";
+import { readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
-import { addWaiter } from "../../store/results.ts";
 import { type Admission, offsetOf } from "./admission.ts";
 
 /** Positions of the job's fields, as they are read below. */

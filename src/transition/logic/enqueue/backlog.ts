@@ -9,16 +9,16 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { readField } from "../../store/job.ts";
+import { readField } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
-import { countDelayed, listDelayed } from "../../store/lanes/away-jobs.ts";
+import { countDelayed, indexDelayed } from "../../store/lanes/away-jobs.ts";
 import { inheritsCap } from "../../store/lanes/lane-defaults.ts";
 import { createIndex, hasIndexKeys, hasLaneIndex, indexValue } from "../../store/lanes/lane-index.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { hasLaneCaps, storedLaneCap } from "../../store/lanes/lane-settings.ts";
-import { countPending } from "../../store/ready.ts";
-import { countScheduled } from "../../store/schedule.ts";
 import { hasSetting, readSetting } from "../../store/settings.ts";
+import { countPending } from "../../store/states/ready.ts";
+import { countScheduled } from "../../store/states/schedule.ts";
 
 /** The room left during one call. */
 export interface Backlog {
@@ -91,7 +91,7 @@ export function laneRoom(s: Server, base: Bytes, lane: Bytes, defaultCap: number
 /** Makes a job that was just stored as scheduled count towards the cap of its lane, if there is one. @cold */
 export function occupyBacklog(s: Server, base: Bytes, id: Bytes, due: number): void {
   const lane = readField(s, jobKey(base, id), "group");
-  if (lane !== false && capOf(s, base, lane, readDefaultCap(s, base)) > 0) listDelayed(s, base, id, lane, due);
+  if (lane !== false && capOf(s, base, lane, readDefaultCap(s, base)) > 0) indexDelayed(s, base, id, lane, due);
 }
 
 /** The error for a job that found no room. */

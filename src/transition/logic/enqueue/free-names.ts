@@ -7,7 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
-import { areNamesFree, assignName } from "../../store/names.ts";
+import { areNamesFree, assignName } from "../../store/jobs/names.ts";
 import { type Run, startRun } from "./run.ts";
 
 /**

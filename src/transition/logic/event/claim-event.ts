@@ -4,8 +4,15 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { emitEvent, eventField, LIVE_ONLY, NO_AUDIENCE, publishEvent, readAudience } from "../../store/events.ts";
-import { hasReadyJobs } from "../../store/ready.ts";
+import {
+  emitEvent,
+  eventField,
+  LIVE_ONLY,
+  NO_AUDIENCE,
+  publishEvent,
+  readAudience,
+} from "../../store/events/events.ts";
+import { hasReadyJobs } from "../../store/states/ready.ts";
 import { CLAIMED_LANE, CLAIMED_NAME, CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
 import { type Features, META_EVENT_STREAM, WAITING_ALIAS } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";

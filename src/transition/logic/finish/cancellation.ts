@@ -2,11 +2,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { notifyWorkers } from "../../store/events.ts";
-import { hasField, readField, replaceField } from "../../store/job.ts";
-import { noteCancel } from "../../store/journal.ts";
+import { notifyWorkers } from "../../store/events/events.ts";
+import { hasField, readField, replaceField } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { noteResumed } from "../../store/limits/resumed.ts";
+import { noteCancel } from "../../store/steps/journal.ts";
 import { isFollower } from "../deduplication/follower.ts";
 import { resumeNow } from "../steps/resume.ts";
 

@@ -5,19 +5,30 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument, Server } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
-import { nestedChange } from "../../store/change.ts";
-import { tally } from "../../store/counters.ts";
-import { toCompleted } from "../../store/destination.ts";
-import { emitCompleted } from "../../store/events.ts";
+import { emitCompleted } from "../../store/events/events.ts";
+import { tally } from "../../store/finished/counters.ts";
 import {
+  addToCompleted,
   countExpiring,
   countFinished,
   evictCompleted,
-  listCompleted,
   typeCheckExpiry,
   typeCheckFinished,
-} from "../../store/finished.ts";
+} from "../../store/finished/finished.ts";
+import {
+  doneOutcome,
+  leaveOutcome,
+  linkOutcome,
+  notifyResult,
+  resultAliasKey,
+  waitedUntil,
+} from "../../store/finished/results.ts";
 import { clearExtraParents } from "../../store/flows/parents.ts";
+import { clearFields, deleteRows, orEmpty, readFields, writeField } from "../../store/jobs/job.ts";
+import { readNames, releaseNames } from "../../store/jobs/name-release.ts";
+import { freeHeldNames, heldDedup } from "../../store/jobs/names.ts";
+import { jobKey } from "../../store/keys.ts";
+import { planReleases, releaseLanes } from "../../store/lanes/lane-release.ts";
 import {
   JOB_DEDUP,
   JOB_LANE,
@@ -27,25 +38,14 @@ import {
   JOB_STATE,
   JOB_WAIT,
   judge,
-  readHolder,
-} from "../../store/holder.ts";
-import { clearFields, deleteRows, orEmpty, readFields, writeField } from "../../store/job.ts";
-import { jobKey } from "../../store/keys.ts";
-import { planReleases, releaseLanes } from "../../store/lanes/lane-release.ts";
-import { dropLease, dropLeases, typeCheckLeases } from "../../store/leases.ts";
-import { readNames, releaseNames } from "../../store/name-release.ts";
-import { freeHeldNames, heldDedup } from "../../store/names.ts";
-import { fromLease } from "../../store/origin.ts";
-import { readPlace } from "../../store/ready.ts";
-import {
-  doneOutcome,
-  leaveOutcome,
-  linkOutcome,
-  notifyResult,
-  resultAliasKey,
-  waitedUntil,
-} from "../../store/results.ts";
-import { changeState, markCompleted } from "../../store/state.ts";
+  readJobFields,
+} from "../../store/states/acknowledgement.ts";
+import { nestedChange } from "../../store/states/change.ts";
+import { toCompleted } from "../../store/states/destination.ts";
+import { dropLease, dropLeases, typeCheckLeases } from "../../store/states/leases.ts";
+import { fromLease } from "../../store/states/origin.ts";
+import { readPlace } from "../../store/states/ready.ts";
+import { changeState, markCompleted } from "../../store/states/state.ts";
 import {
   type Completions,
   noCompletions,
@@ -58,7 +58,7 @@ import type { RetentionPolicy } from "./retention.ts";
 import { except, retentionFor, type Settled } from "./settled.ts";
 
 /**
- * Completes one job and applies retention. `holder` comes from `readHolder`. Returns the verdict, or an empty string on
+ * Completes one job and applies retention. `jobFields` comes from `readJobFields`. Returns the verdict, or an empty string on
  * success.
  *
  * @cold
@@ -68,30 +68,30 @@ export function completeOne(
   base: Bytes,
   id: Bytes,
   token: Bytes,
-  holder: (Bytes | false)[],
+  jobFields: (Bytes | false)[],
   result: Bytes | false,
   policy: RetentionPolicy,
 ): Bytes {
-  const verdict = judge(holder, token, "0", "EMQSTALE complete token mismatch");
+  const verdict = judge(jobFields, token, "0", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict;
   const isKept = policy.doneCount > 0;
-  const names = readNames(s, base, id, holder[JOB_DEDUP], !isKept);
-  readPlace(s, base, holder[JOB_LANE]);
+  const names = readNames(s, base, id, jobFields[JOB_DEDUP], !isKept);
+  readPlace(s, base, jobFields[JOB_LANE]);
   if (isKept) {
     typeCheckFinished(s, base, "completed");
     typeCheckExpiry(s, base);
   }
-  const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
+  const until = waitedUntil(s, jobFields[JOB_WAIT], policy.resultMs);
   // Without `wait`, the change of state does not look for watchers and output.
-  if (until > 0 && !notifyResult(s, base, id, result, policy.resultMs)) holder[JOB_WAIT] = false;
-  const finder = policy.resultMs > 0 && holder[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
-  const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", policy.wakes, false);
-  const owner = holder[JOB_OWNER];
+  if (until > 0 && !notifyResult(s, base, id, result, policy.resultMs)) jobFields[JOB_WAIT] = false;
+  const finder = policy.resultMs > 0 && jobFields[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
+  const notice = noteEnd(s, base, id, jobFields[JOB_PARENT], "done", "", policy.wakes, false);
+  const owner = jobFields[JOB_OWNER];
   const to = toCompleted(result, isKept ? policy.doneMs : policy.deletion);
   // Only a job with a history records its worker.
-  const hasWorker = isKept && owner !== false && owner !== "" && holder[JOB_STARTED_AT] !== false;
+  const hasWorker = isKept && owner !== false && owner !== "" && jobFields[JOB_STARTED_AT] !== false;
   const fields: Argument[] = hasWorker ? ["worker", orEmpty(owner)] : [];
-  changeState(s, nestedChange(base, policy.audience), fromLease(id, holder, false), to, fields);
+  changeState(s, nestedChange(base, policy.audience), fromLease(id, jobFields, false), to, fields);
   notifyCompleted(s, base, notice, result);
   releaseNames(s, base, names);
   if (until > 0) leaveOutcome(s, base, id, doneOutcome(result), until);
@@ -148,14 +148,14 @@ interface Completing {
 function completeAlone(s: Server, base: Bytes, settled: Settled, run: Completing, at: number, position: number): void {
   const id = run.args[at];
   const result = run.hasResults ? run.args[at + 2] : false;
-  const holder = readHolder(s, jobKey(base, id));
+  const jobFields = readJobFields(s, jobKey(base, id));
   typeCheckLeases(s, base);
-  const verdict = completeOne(s, base, id, run.args[at + 1], holder, result, retentionFor(s, settled));
+  const verdict = completeOne(s, base, id, run.args[at + 1], jobFields, result, retentionFor(s, settled));
   if (verdict !== "") except(settled, position, verdict);
   // A missing job may have left a member in `active`.
   if (verdict === "0") dropLease(s, base, id);
-  const isLinked = holder[JOB_LANE] !== false || holder[JOB_DEDUP] !== false || holder[JOB_PARENT] !== false;
-  if (isLinked || holder[JOB_STATE] !== "active") settled.hasMovedJobs = true;
+  const isLinked = jobFields[JOB_LANE] !== false || jobFields[JOB_DEDUP] !== false || jobFields[JOB_PARENT] !== false;
+  if (isLinked || jobFields[JOB_STATE] !== "active") settled.hasMovedJobs = true;
 }
 
 /** Collects the names that a job releases. Returns false if it has a follower, which takes them over. @cold */
@@ -246,7 +246,7 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
     for (let i = 0; i < count; i += 1) {
       retainCompleted(s, run.rows[i], details.workers[i], run.hasResults ? run.args[details.positions[i] + 2] : false);
     }
-    retained = listCompleted(s, base, run.ids, s.now(), policy.doneMs);
+    retained = addToCompleted(s, base, run.ids, s.now(), policy.doneMs);
   } else deleteRows(s, run.rows, true);
   if (run.names !== false) freeHeldNames(s, run.names);
   if (releases !== false) releaseLanes(s, base, settled.features, releases);

@@ -4,14 +4,14 @@
  * The worker passes the policy with each call, so that the hot path parses no JSON options. Without one,
  * `meta` applies to completed jobs. By default, completed jobs are deleted and dead jobs kept.
  *
- * store/finished.ts enforces the limits.
+ * store/finished/finished.ts enforces the limits.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { NOT_KEPT } from "../../store/destination.ts";
-import { ALL } from "../../store/finished.ts";
+import { ALL } from "../../store/finished/finished.ts";
 import { readSettings } from "../../store/settings.ts";
+import { NOT_KEPT } from "../../store/states/destination.ts";
 
 /** The `dead_n` of default retention, which spares the jobs that were asked to stay. */
 export const DEAD_KEPT = 10000;

@@ -39,14 +39,14 @@ import {
   TURN_LETTER_STEP_JOURNAL,
   TURN_LETTER_UNCLAIM,
 } from "../../spec-names.generated.ts";
-import { type Change, nestedChange } from "../../store/change.ts";
-import { NOT_KEPT } from "../../store/destination.ts";
-import { JOB_CANCEL, JOB_LANE, JOB_STATE, judge, readHolder } from "../../store/holder.ts";
-import { hasField, isJobId, NO_JOB_ID, orEmpty } from "../../store/job.ts";
+import { hasField, isJobId, NO_JOB_ID, orEmpty } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { startBackoff, typeCheckBackoffs, typeCheckCooldowns } from "../../store/limits/cooldowns.ts";
-import { restoreOrder } from "../../store/ready.ts";
+import { JOB_CANCEL, JOB_LANE, JOB_STATE, judge, readJobFields } from "../../store/states/acknowledgement.ts";
+import { type Change, nestedChange } from "../../store/states/change.ts";
+import { NOT_KEPT } from "../../store/states/destination.ts";
+import { restoreOrder } from "../../store/states/ready.ts";
 import { restoreDeadlines } from "../claim/claim-ttl.ts";
 import type { Features } from "../claim/features.generated.ts";
 import { announceStarts, confirmStarts, unclaim } from "../claim/reservation.ts";
@@ -89,20 +89,20 @@ function noteCooldown(settled: Settled, subject: Bytes): void {
 }
 
 /** Records a scheduled job. One that was active outside lanes has changed nothing but the schedule. */
-function noteScheduled(settled: Settled, id: Bytes, holder: (Bytes | false)[], hadMovedJobs: boolean): void {
+function noteScheduled(settled: Settled, id: Bytes, jobFields: (Bytes | false)[], hadMovedJobs: boolean): void {
   const scheduled: Bytes[] = settled.scheduled === false ? [] : settled.scheduled;
   scheduled[scheduled.length] = id;
   settled.scheduled = scheduled;
-  if (holder[JOB_LANE] === false && holder[JOB_STATE] === "active") settled.hasMovedJobs = hadMovedJobs;
+  if (jobFields[JOB_LANE] === false && jobFields[JOB_STATE] === "active") settled.hasMovedJobs = hadMovedJobs;
 }
 
 /**
  * Whether a delay or requeue would let a cancelled job run again. A cancellation can arrive after the handler has
  * snoozed, too late to abort it, and only a job with a journal would see the mark in its next run.
  */
-function wouldMissCancel(s: Server, op: Bytes, row: Bytes, holder: (Bytes | false)[]): boolean {
+function wouldMissCancel(s: Server, op: Bytes, row: Bytes, jobFields: (Bytes | false)[]): boolean {
   return (
-    holder[JOB_CANCEL] !== false && op !== TURN_LETTER_KILL && op !== TURN_LETTER_FAIL && !hasField(s, row, "steps")
+    jobFields[JOB_CANCEL] !== false && op !== TURN_LETTER_KILL && op !== TURN_LETTER_FAIL && !hasField(s, row, "steps")
   );
 }
 
@@ -112,60 +112,60 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   const change = run.change;
   const id = args[at];
   if ((op === TURN_LETTER_DELAY || op === TURN_LETTER_DELAY_UNTIL) && !isJobId(id)) return NO_JOB_ID;
-  const holder = readHolder(s, jobKey(base, id));
-  const rejection = judge(holder, args[at + 1], "EMQSTALE job gone", staleText(op));
+  const jobFields = readJobFields(s, jobKey(base, id));
+  const rejection = judge(jobFields, args[at + 1], "EMQSTALE job gone", staleText(op));
   if (rejection !== "") return rejection;
   const hadMovedJobs = settled.hasMovedJobs;
   settled.hasMovedJobs = true;
   if (op === TURN_LETTER_UNCLAIM) {
-    const verdict = unclaim(s, change, id, holder, args[0]);
+    const verdict = unclaim(s, change, id, jobFields, args[0]);
     if (verdict === "") run.returned[run.returned.length] = id;
     return verdict;
   }
-  if (wouldMissCancel(s, op, jobKey(base, id), holder))
-    return kill(s, change, id, holder, orEmpty(holder[JOB_CANCEL]), retentionFor(s, settled));
+  if (wouldMissCancel(s, op, jobKey(base, id), jobFields))
+    return kill(s, change, id, jobFields, orEmpty(jobFields[JOB_CANCEL]), retentionFor(s, settled));
   if (op === TURN_LETTER_REQUEUE) {
-    requeue(s, change, id, holder);
+    requeue(s, change, id, jobFields);
     run.returned[run.returned.length] = id;
     return "";
   }
   if (op === TURN_LETTER_LIMIT_QUEUE) {
     typeCheckCooldowns(s, base);
     typeCheckBackoffs(s, base);
-    requeue(s, change, id, holder);
+    requeue(s, change, id, jobFields);
     run.returned[run.returned.length] = id;
     startBackoff(s, base, "", dueIn(s, s.num(args[at + 2])));
     noteCooldown(settled, "");
     return "";
   }
-  const lane = holder[JOB_LANE];
+  const lane = jobFields[JOB_LANE];
   if (op === TURN_LETTER_LIMIT_LANE && lane !== false) {
     readLanes(s, base, [lane], 1);
     // First, so that the requeued job does not put the lane on the ring.
     backOffLane(s, base, lane, dueIn(s, s.num(args[at + 2])));
-    requeue(s, change, id, holder);
+    requeue(s, change, id, jobFields);
     run.returned[run.returned.length] = id;
     noteCooldown(settled, lane);
     return "";
   }
   const routing = run.routing;
-  if (routing !== false && handOver(s, change, routing, id, holder)) {
-    if (holder[JOB_LANE] !== false) run.returned[run.returned.length] = id;
+  if (routing !== false && handOver(s, change, routing, id, jobFields)) {
+    if (jobFields[JOB_LANE] !== false) run.returned[run.returned.length] = id;
     return "";
   }
   if (op === TURN_LETTER_KILL) {
-    const word = kill(s, change, id, holder, args[at + 2], retentionFor(s, settled));
+    const word = kill(s, change, id, jobFields, args[at + 2], retentionFor(s, settled));
     return word === "dead" ? "" : word;
   }
   if (op === TURN_LETTER_FAIL) {
     const policy = retentionFor(s, settled);
-    const word = fail(s, change, id, holder, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], policy);
+    const word = fail(s, change, id, jobFields, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], policy);
     if (word !== "scheduled") return word;
   } else {
     const ms = s.num(args[at + 2]);
-    defer(s, change, id, holder, op === TURN_LETTER_DELAY_UNTIL ? ms : dueIn(s, ms));
+    defer(s, change, id, jobFields, op === TURN_LETTER_DELAY_UNTIL ? ms : dueIn(s, ms));
   }
-  noteScheduled(settled, id, holder, hadMovedJobs);
+  noteScheduled(settled, id, jobFields, hadMovedJobs);
   return "";
 }
 

@@ -23,18 +23,26 @@ import {
   ADMIT_LETTER_PRIORITY,
   ADMIT_LETTER_TAGS,
 } from "../../spec-names.generated.ts";
-import { listAwaiting } from "../../store/awaiting.ts";
-import { type Change, noteDue } from "../../store/change.ts";
-import { limitTime, typeCheckDeadlines } from "../../store/deadlines.ts";
-import { emitEvent } from "../../store/events.ts";
+import { emitEvent } from "../../store/events/events.ts";
 import { writeOpenCount } from "../../store/flows/children.ts";
-import { createJob, scoreOf, writeField } from "../../store/job.ts";
-import { startJobDeadline } from "../../store/job-deadlines.ts";
+import { createJob, scoreOf, writeField } from "../../store/jobs/job.ts";
+import { startJobDeadline } from "../../store/jobs/job-deadlines.ts";
+import { tagJob } from "../../store/jobs/tags.ts";
+import { startTtl, typeCheckTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isOrdered } from "../../store/lanes/lane.ts";
-import { BY_ID, orderOf, placeAll, placeByIdAtPriority, placeOne, readPlace, sideOf } from "../../store/ready.ts";
-import { scheduleJob, typeCheckSchedule } from "../../store/schedule.ts";
-import { tagJob } from "../../store/tags.ts";
+import { addToAwaiting } from "../../store/states/awaiting.ts";
+import { type Change, noteDue } from "../../store/states/change.ts";
+import {
+  BY_ID,
+  orderOf,
+  placeAll,
+  placeByIdAtPriority,
+  placeOne,
+  readPlace,
+  sideOf,
+} from "../../store/states/ready.ts";
+import { scheduleJob, typeCheckSchedule } from "../../store/states/schedule.ts";
 import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
 import { hasTenancy, occupyBacklog } from "../enqueue/backlog.ts";
 import { queueOf } from "./parent-links.ts";
@@ -123,7 +131,7 @@ export function stateOf(s: Server, base: Bytes, args: Bytes[], at: number): Byte
 /** Type-checks the destination keys of the job at `at`. */
 export function readJobPlace(s: Server, base: Bytes, args: Bytes[], at: number): void {
   typeCheckSchedule(s, base);
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   readPlace(s, base, laneOf(args, at));
 }
 
@@ -179,7 +187,7 @@ function fieldsOf(args: Bytes[], at: number, links: Bytes[]): Bytes[] {
 function startTimeLimits(s: Server, base: Bytes, args: Bytes[], at: number): void {
   const expire = valueOf(args, at, ADMIT_LETTER_EXPIRE_IN);
   const deadline = valueOf(args, at, ADMIT_LETTER_DEADLINE);
-  if (expire !== "") limitTime(s, base, args[at + 1], dueAt(s, args, at), expire);
+  if (expire !== "") startTtl(s, base, args[at + 1], dueAt(s, args, at), expire);
   if (deadline !== "") startJobDeadline(s, base, args[at + 1], deadline);
 }
 
@@ -254,7 +262,7 @@ export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[]
  */
 export function writeParent(s: Server, base: Bytes, args: Bytes[], at: number, links: Bytes[], open: number): void {
   const id = args[at + 1];
-  listAwaiting(s, base, id, s.now());
+  addToAwaiting(s, base, id, s.now());
   addField(links, "delay", valueOf(args, at, ADMIT_LETTER_DELAY), "0");
   writeRow(s, base, args, at, "awaiting_children", links);
   writeOpenCount(s, jobKey(base, id), open);

@@ -9,7 +9,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { addExtraParent, countExtraParents, hasExtraParent, typeCheckExtraParents } from "../../store/flows/parents.ts";
-import { hasField, readFields, writeFields } from "../../store/job.ts";
+import { hasField, readFields, writeFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import {
   callDeliverer,

@@ -12,10 +12,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { notifyWorkers } from "../../store/events.ts";
+import { notifyWorkers } from "../../store/events/events.ts";
 import { readExtraParents } from "../../store/flows/parents.ts";
 import { isSignalListEmpty, postCompletion, postFailure } from "../../store/flows/signal-list.ts";
-import { readFields } from "../../store/job.ts";
+import { readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 
 /** Failure policies. Only the parent knows the last two; signals carry `id` for them. */

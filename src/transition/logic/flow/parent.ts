@@ -12,12 +12,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { typeCheckAwaiting } from "../../store/awaiting.ts";
-import { beginSilentChange, endChange, nestedChange, noteClaimable } from "../../store/change.ts";
-import { leaveToSweep, typeCheckDeadlines } from "../../store/deadlines.ts";
-import { toDead, toReady, toSchedule } from "../../store/destination.ts";
-import { emitDead, findAudience, NO_AUDIENCE } from "../../store/events.ts";
-import { typeCheckFinished } from "../../store/finished.ts";
+import { emitDead, findAudience, NO_AUDIENCE } from "../../store/events/events.ts";
+import { typeCheckFinished } from "../../store/finished/finished.ts";
+import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
 import { CHILD_DONE, hasChildIndex, markPairs, reindexChild } from "../../store/flows/child-index.ts";
 import {
   clearChildFailure,
@@ -42,17 +39,20 @@ import {
   typeCheckOpenCount,
 } from "../../store/flows/children.ts";
 import { typeCheckExtraParents } from "../../store/flows/parents.ts";
-import { clearField, readFields, writeField } from "../../store/job.ts";
-import type { JobField } from "../../store/job-field.generated.ts";
+import { clearField, readFields, writeField } from "../../store/jobs/job.ts";
+import type { JobField } from "../../store/jobs/job-field.generated.ts";
+import { readNames, releaseNames } from "../../store/jobs/name-release.ts";
+import { leaveToSweep, typeCheckTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { endHold } from "../../store/lanes/lane-hold.ts";
-import { readNames, releaseNames } from "../../store/name-release.ts";
-import { fromAwaiting } from "../../store/origin.ts";
-import { readPlace } from "../../store/ready.ts";
-import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/results.ts";
-import { typeCheckSchedule } from "../../store/schedule.ts";
 import { isOpen } from "../../store/settings.ts";
-import { changeState } from "../../store/state.ts";
+import { typeCheckAwaiting } from "../../store/states/awaiting.ts";
+import { beginSilentChange, endChange, nestedChange, noteClaimable } from "../../store/states/change.ts";
+import { toDead, toReady, toSchedule } from "../../store/states/destination.ts";
+import { fromAwaiting } from "../../store/states/origin.ts";
+import { readPlace } from "../../store/states/ready.ts";
+import { typeCheckSchedule } from "../../store/states/schedule.ts";
+import { changeState } from "../../store/states/state.ts";
 import { beginCleanUp, hasUndos } from "../steps/clean-up.ts";
 import { resumeNow, signalSteps } from "../steps/resume.ts";
 import {
@@ -109,7 +109,7 @@ function readKill(
   notified: Notified,
 ): void {
   typeCheckFinished(s, base, "dead");
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   readNames(s, base, parent, fields[READ_DEDUP], false);
   if (fields[READ_PARENT] !== false) {
     typeCheckExtraParents(s, jobKey(base, parent));

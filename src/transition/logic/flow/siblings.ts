@@ -6,11 +6,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { beginSilentChange, endChange, noteClaimable } from "../../store/change.ts";
-import { isJobId } from "../../store/job.ts";
+import { isJobId } from "../../store/jobs/job.ts";
+import { FREE_WITH_LISTENERS, probeNewJobs, SOME_TAKEN } from "../../store/jobs/names.ts";
 import { jobKey } from "../../store/keys.ts";
-import { FREE_WITH_LISTENERS, probeNewJobs, SOME_TAKEN } from "../../store/names.ts";
 import { isOpen } from "../../store/settings.ts";
+import { beginSilentChange, endChange, noteClaimable } from "../../store/states/change.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
 import { emitAdded, readJobPlace, widthOfJob, writeAlike } from "./flow-job.ts";
 import { linkFields } from "./link.ts";

@@ -7,11 +7,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { beginSilentChange, endChange, noteDue, noteWorkerNeeded } from "../../store/change.ts";
-import { NO_AUDIENCE } from "../../store/events.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
 import { dropFirstOnRing, firstOnRing, refillAfter, rotateRing } from "../../store/lanes/ring.ts";
-import { typeCheckLeases } from "../../store/leases.ts";
-import { waitingKey } from "../../store/ready.ts";
+import { beginSilentChange, endChange, noteDue, noteWorkerNeeded } from "../../store/states/change.ts";
+import { typeCheckLeases } from "../../store/states/leases.ts";
+import { waitingKey } from "../../store/states/ready.ts";
 import { claimFrom } from "../claim/claim.ts";
 import {
   CLAIMED_LANE,

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { countOf } from "../../store/job.ts";
+import { countOf } from "../../store/jobs/job.ts";
 import { countActiveInLane } from "../../store/lanes/active-counts.ts";
 import { defaultLimit, exemptionsOf, inheritsOrder, type LaneDefaults } from "../../store/lanes/lane-defaults.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";

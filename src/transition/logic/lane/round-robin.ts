@@ -14,7 +14,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { countOf } from "../../store/job.ts";
+import { countOf } from "../../store/jobs/job.ts";
 import {
   CURSOR_AHEAD,
   CURSOR_CREDIT,
@@ -32,7 +32,7 @@ import {
   rotateRing,
   skipFirstOnRing,
 } from "../../store/lanes/ring.ts";
-import { countPending, waitingKey } from "../../store/ready.ts";
+import { countPending, waitingKey } from "../../store/states/ready.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { countOf } from "../../store/job.ts";
+import { countOf } from "../../store/jobs/job.ts";
 import { countActiveInLane, countBusyLanes, typeCheckActiveCounts } from "../../store/lanes/active-counts.ts";
 import { inheritLimit } from "../../store/lanes/inherited-limits.ts";
 import {
@@ -20,7 +20,7 @@ import { countLaneKeys, LANE_KEY_COUNT, storedLaneLimit, storedLaneWeight } from
 import { RING_MAX } from "../../store/lanes/ring.ts";
 import type { Rate } from "../../store/limits/rate-arithmetic.ts";
 import { readLaneRate, saveUsage } from "../../store/limits/rates.ts";
-import { waitingKey } from "../../store/ready.ts";
+import { waitingKey } from "../../store/states/ready.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { CLAIMED_WIDTH, type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
 import { spend } from "../rate-limit/claim-limits.ts";

@@ -9,13 +9,13 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { countOf } from "../../store/job.ts";
+import { countOf } from "../../store/jobs/job.ts";
 import { countActiveInLanes, countBusyLanes, storedActiveCounts } from "../../store/lanes/active-counts.ts";
 import { clearCursor, writeCursorPassed } from "../../store/lanes/cursor.ts";
 import { storedLaneWeights } from "../../store/lanes/lane-settings.ts";
 import { appendToRing, joinBehindRing, lanesOnRing, takeOffRing } from "../../store/lanes/ring.ts";
-import { countActive } from "../../store/leases.ts";
-import { waitingKey } from "../../store/ready.ts";
+import { countActive } from "../../store/states/leases.ts";
+import { waitingKey } from "../../store/states/ready.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";

@@ -10,8 +10,8 @@ import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { hasOwnOrder, isFirstLaneJob, mayHaveBlockedLanes } from "../../store/lanes/lane-settings.ts";
 import { addToOverflowAt, NO_PLACE, nextPlaceWithoutCooldowns } from "../../store/lanes/overflow.ts";
 import { joinRingOf, RING_MAX, ringLength } from "../../store/lanes/ring.ts";
-import { placeInOrder } from "../../store/position.ts";
-import { waitingKey } from "../../store/ready.ts";
+import { placeInOrder } from "../../store/states/position.ts";
+import { waitingKey } from "../../store/states/ready.ts";
 
 /** What is known about a lane before the first write. */
 export interface LaneEntry {

@@ -11,11 +11,11 @@ import type { Server } from "../../server.ts";
 import { ADMIT_LETTER_NAME, ADMIT_LETTER_OPTS } from "../../spec-names.generated.ts";
 import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
 import { areDistinct } from "../../store/bulk.ts";
-import { beginSilentChange, endChange, noteNewJobs } from "../../store/change.ts";
-import { eventField, publishEvent } from "../../store/events.ts";
-import { countJobs, createPendingJob, isJobId, writeFields } from "../../store/job.ts";
+import { eventField, publishEvent } from "../../store/events/events.ts";
+import { countJobs, createPendingJob, isJobId, writeFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
-import { placeFewNewJobs } from "../../store/ready.ts";
+import { beginSilentChange, endChange, noteNewJobs } from "../../store/states/change.ts";
+import { placeFewNewJobs } from "../../store/states/ready.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
 import { admitSingle } from "./single-admit.ts";
 

@@ -9,14 +9,14 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Argument, Server } from "../../server.ts";
-import { beginSilentChange, endChange, noteClaimable, noteNewJobs } from "../../store/change.ts";
-import { listDeadline, typeCheckDeadlines } from "../../store/deadlines.ts";
-import { createJob, isJobId } from "../../store/job.ts";
+import { createJob, isJobId } from "../../store/jobs/job.ts";
+import { assignName, isJobOrNameTaken } from "../../store/jobs/names.ts";
+import { indexTtl, typeCheckTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
-import { assignName, isJobOrNameTaken } from "../../store/names.ts";
-import { placeInOrder } from "../../store/position.ts";
-import { waitingKey } from "../../store/ready.ts";
 import { isOpen, readSetting } from "../../store/settings.ts";
+import { beginSilentChange, endChange, noteClaimable, noteNewJobs } from "../../store/states/change.ts";
+import { placeInOrder } from "../../store/states/position.ts";
+import { waitingKey } from "../../store/states/ready.ts";
 import { emitAdded } from "../enqueue/admit-event.ts";
 import { hasTenancy, readBacklog, takeRoom } from "../enqueue/backlog.ts";
 import { type Run, startRun } from "../enqueue/run.ts";
@@ -62,7 +62,7 @@ function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[], expires: numb
 function writeJob(s: Server, base: Bytes, row: Bytes, run: Run, args: Bytes[]): void {
   const expires = run.expire > 0 ? dueIn(s, s.num(args[ROW + run.expire])) : 0;
   writeHash(s, row, run, args, expires);
-  if (expires > 0) listDeadline(s, base, args[ROW], expires);
+  if (expires > 0) indexTtl(s, base, args[ROW], expires);
 }
 
 /** Returns the queue's order, as `orderOf` does. */
@@ -98,7 +98,7 @@ export function admitSingle(
   if (mayBeTaken && isJobOrNameTaken(s, base, row, dedup, alias)) return false;
   if (isTenanted && takeRoom(s, readBacklog(s, base), lane) !== "") return false;
   const priority = priorityOf(s, run, args);
-  if (run.expire > 0) typeCheckDeadlines(s, base);
+  if (run.expire > 0) typeCheckTtls(s, base);
 
   if (hasAudience) emitAdded(s, base, run, args, ROW, id, "pending");
   if (entry === false) placeInOrder(s, waitingKey(base, false), order, id, priority);

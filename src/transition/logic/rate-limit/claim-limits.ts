@@ -7,7 +7,7 @@ import type { Server } from "../../server.ts";
 import { jobKey } from "../../store/keys.ts";
 import { priceOf, type Rate } from "../../store/limits/rate-arithmetic.ts";
 import { coolDown, countRateFields, readQueueRate, readQueueRateUsage, saveUsage } from "../../store/limits/rates.ts";
-import { unlistResumed } from "../../store/limits/resumed.ts";
+import { removeResumed } from "../../store/limits/resumed.ts";
 import { type Claim, effectsOf, JOB_BLOCKED } from "../claim/claim-state.ts";
 import {
   type Features,
@@ -68,7 +68,7 @@ export function roomUnderRate(s: Server, claim: Claim, want: number): number {
 export function chargeJob(s: Server, claim: Claim, id: Bytes, job: (Bytes | false)[]): boolean {
   const attempts = job[WAITING_ATTEMPTS];
   if (attempts !== "0" && isContinued(s, jobKey(claim.base, id), attempts)) {
-    unlistResumed(s, claim.base, id);
+    removeResumed(s, claim.base, id);
     return true;
   }
   if (claim.needsRouting && isUnhandled(s, claim, job[WAITING_NAME])) return true;

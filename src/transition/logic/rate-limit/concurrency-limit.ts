@@ -5,8 +5,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { countActive, mayReadLeases } from "../../store/leases.ts";
 import { hasSetting } from "../../store/settings.ts";
+import { countActive, mayReadLeases } from "../../store/states/leases.ts";
 import type { Claim } from "../claim/claim-state.ts";
 import { META_CONCURRENCY } from "../claim/features.generated.ts";
 

@@ -2,8 +2,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readFields } from "../../store/job.ts";
-import { isSuspended } from "../../store/journal.ts";
+import { readFields } from "../../store/jobs/job.ts";
+import { isSuspended } from "../../store/steps/journal.ts";
 
 /** Positions in the fields that {@link isContinued} reads. */
 const STEPS = 0;

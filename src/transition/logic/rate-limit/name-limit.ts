@@ -4,11 +4,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readField, scoreOf } from "../../store/job.ts";
+import { readField, scoreOf } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { hasRateOrRoute } from "../../store/limits/rates.ts";
-import { moveToLanes } from "../../store/ready.ts";
+import { moveToLanes } from "../../store/states/ready.ts";
 import { BUDGET_SPENT, type Claim, effectsOf } from "../claim/claim-state.ts";
 import { WAITING_LANE, WAITING_NAME } from "../claim/features.generated.ts";
 import type { Pass } from "../claim/pass.generated.ts";

@@ -8,7 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readField, readFields } from "../../store/job.ts";
+import { readField, readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { countActiveInLane } from "../../store/lanes/active-counts.ts";
 import { isOrdered, readLanes } from "../../store/lanes/lane.ts";
@@ -17,9 +17,9 @@ import { hasHoldEntries, isLaneHeld } from "../../store/lanes/lane-hold.ts";
 import { isLanePaused, storedLaneLimit } from "../../store/lanes/lane-settings.ts";
 import { ringLength } from "../../store/lanes/ring.ts";
 import { backoffEnd, rateLimitedUntil } from "../../store/limits/cooldowns.ts";
-import { countResumed, dueResumed, listResumed, nextResumedIn, unlistResumed } from "../../store/limits/resumed.ts";
-import { peekReady, stopWaiting, waitingKey } from "../../store/ready.ts";
+import { addResumed, countResumed, dueResumed, nextResumedIn, removeResumed } from "../../store/limits/resumed.ts";
 import { hasSetting } from "../../store/settings.ts";
+import { peekReady, stopWaiting, waitingKey } from "../../store/states/ready.ts";
 import { claimFrom, NO_SET } from "../claim/claim.ts";
 import { BUDGET_SPENT, CLAIMED_WIDTH, type Claim, RUNNING } from "../claim/claim-state.ts";
 import { roomUnderCeiling } from "./concurrency-limit.ts";
@@ -67,7 +67,7 @@ function claimOne(s: Server, claim: Claim, id: Bytes, lane: Bytes | false): void
   claimFrom(s, claim, NO_SET, "", 1);
   claim.head = false;
   if (claim.scans > scans) stopWaiting(s, claim.base, id, lane);
-  else listResumed(s, claim.base, id, s.now());
+  else addResumed(s, claim.base, id, s.now());
 }
 
 /** Claims a listed job if it may start. Otherwise its entry waits for the end of a back-off, or for `recheckMs`. */
@@ -75,14 +75,14 @@ function tryResumed(s: Server, claim: Claim, id: Bytes, recheckMs: number): void
   const base = claim.base;
   const lane = readField(s, jobKey(base, id), "group");
   if (!continues(s, base, id)) {
-    unlistResumed(s, base, id);
+    removeResumed(s, base, id);
     return;
   }
   if (lane !== false) readLanes(s, base, [lane], 1);
   // A deletion comes first, so that the claim works at `maxmemory`.
-  unlistResumed(s, base, id);
+  removeResumed(s, base, id);
   if (lane === false || isOpenTo(s, claim, lane, id)) claimOne(s, claim, id, lane);
-  else listResumed(s, base, id, Math.max(s.now() + recheckMs, backoffEnd(s, base, lane)));
+  else addResumed(s, base, id, Math.max(s.now() + recheckMs, backoffEnd(s, base, lane)));
 }
 
 /** Returns the end of the queue's back-off. Older scripts do not record one, but a cooldown without a rate is one. */
@@ -129,7 +129,7 @@ export function pruneResumed(s: Server, base: Bytes): boolean {
   let isDue = false;
   for (const id of dueResumed(s, base, PAGE)) {
     if (readField(s, jobKey(base, id), "state") === "pending") isDue = true;
-    else unlistResumed(s, base, id);
+    else removeResumed(s, base, id);
   }
   return isDue;
 }

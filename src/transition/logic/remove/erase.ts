@@ -5,22 +5,22 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { typeCheckAwaiting, unlistAwaiting } from "../../store/awaiting.ts";
-import { typeCheckDeadlines, unlistDeadline } from "../../store/deadlines.ts";
-import { cancelExpiry, typeCheckExpiry, typeCheckFinished, unlistFinished } from "../../store/finished.ts";
-import { deleteRow, hasField, readFields } from "../../store/job.ts";
+import { announceToWatchers } from "../../store/events/watchers.ts";
+import { cancelExpiry, removeFromFinished, typeCheckExpiry, typeCheckFinished } from "../../store/finished/finished.ts";
+import { notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
+import { deleteRow, hasField, readFields } from "../../store/jobs/job.ts";
+import { readNames, releaseNames } from "../../store/jobs/name-release.ts";
+import { deleteOutput } from "../../store/jobs/output.ts";
+import { lastToken, rememberTokens } from "../../store/jobs/tokens.ts";
+import { typeCheckTtls, unindexTtl } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { endAbsence } from "../../store/lanes/away-jobs.ts";
 import { leaveLane, readLanes, releaseLane } from "../../store/lanes/lane.ts";
 import { endHold } from "../../store/lanes/lane-hold.ts";
-import { dropLease, typeCheckLeases } from "../../store/leases.ts";
-import { readNames, releaseNames } from "../../store/name-release.ts";
-import { deleteOutput } from "../../store/output.ts";
-import { stopWaiting } from "../../store/ready.ts";
-import { notifyWaiters, waitedUntil } from "../../store/results.ts";
-import { typeCheckSchedule, unscheduleJob } from "../../store/schedule.ts";
-import { lastToken, rememberTokens } from "../../store/tokens.ts";
-import { announceToWatchers } from "../../store/watchers.ts";
+import { removeFromAwaiting, typeCheckAwaiting } from "../../store/states/awaiting.ts";
+import { dropLease, typeCheckLeases } from "../../store/states/leases.ts";
+import { stopWaiting } from "../../store/states/ready.ts";
+import { typeCheckSchedule, unscheduleJob } from "../../store/states/schedule.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 
 /** Positions in the fields that {@link discard} reads. */
@@ -52,7 +52,7 @@ export function discard(
   typeCheckFinished(s, base, "dead");
   typeCheckFinished(s, base, "completed");
   typeCheckExpiry(s, base);
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   if (lane !== false) readLanes(s, base, [lane], 1);
   const blocksLane = lane !== false && hasField(s, jobKey(base, id), "held");
   const names = readNames(s, base, id, dedup, true);
@@ -68,11 +68,11 @@ export function discard(
   stopWaiting(s, base, id, false);
   const wasActive = dropLease(s, base, id);
   const wasScheduled = unscheduleJob(s, base, id);
-  unlistFinished(s, base, "dead", id);
-  unlistFinished(s, base, "completed", id);
+  removeFromFinished(s, base, "dead", id);
+  removeFromFinished(s, base, "completed", id);
   cancelExpiry(s, base, id);
-  unlistDeadline(s, base, id);
-  if (isAwaiting) unlistAwaiting(s, base, id);
+  unindexTtl(s, base, id);
+  if (isAwaiting) removeFromAwaiting(s, base, id);
   if (lane !== false) {
     leaveLane(s, base, lane, id);
     if (wasScheduled) endAbsence(s, base, id, lane);

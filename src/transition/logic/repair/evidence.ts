@@ -6,22 +6,22 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
-import { readListedDeadline } from "../../store/deadlines.ts";
-import { readExpiry } from "../../store/finished.ts";
+import { readExpiry } from "../../store/finished/finished.ts";
 import { countChildren, countOpen, readOpenCount } from "../../store/flows/children.ts";
-import { jobExists, listFieldNames, readField, readFields, sideKeysOf } from "../../store/job.ts";
+import { jobExists, listFieldNames, readField, readFields, sideKeysOf } from "../../store/jobs/job.ts";
+import { nameOwner, nameTtl } from "../../store/jobs/names.ts";
+import { readIndexedTtl } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { storedActiveCount } from "../../store/lanes/active-counts.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { hasOwnOrder, isLanePaused, storedLaneLimit, storedLaneWeight } from "../../store/lanes/lane-settings.ts";
 import { isInOverflow } from "../../store/lanes/overflow.ts";
 import { ringPlaces } from "../../store/lanes/ring.ts";
-import { countActive } from "../../store/leases.ts";
 import { isThrottled, storedBackoff } from "../../store/limits/cooldowns.ts";
 import { hasRateOrRoute } from "../../store/limits/rates.ts";
-import { firstInState, scoreInState } from "../../store/membership.ts";
-import { nameOwner, nameTtl } from "../../store/names.ts";
 import { hasSetting } from "../../store/settings.ts";
+import { countActive } from "../../store/states/leases.ts";
+import { firstInState, scoreInState } from "../../store/states/membership.ts";
 
 /** Maximum leases examined to count a lane's active jobs. Equals one operation's budget. */
 const LEASED_MAX = 1000;
@@ -96,7 +96,7 @@ export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budge
   scores[scores.length] = lane !== "" && lane !== ownLane ? scoreInState(s, base, "pending", lane, id) : false;
   scores[scores.length] = readExpiry(s, base, id);
   scores[scores.length] = scoreInState(s, base, "awaiting_children", false, id);
-  scores[scores.length] = readListedDeadline(s, base, id);
+  scores[scores.length] = readIndexedTtl(s, base, id);
   return [fields, names, scores, side, leader, family];
 }
 

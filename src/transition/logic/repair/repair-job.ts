@@ -8,11 +8,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { nestedChange } from "../../store/change.ts";
-import { listDeadline, readListedDeadline, typeCheckDeadlines, unlistDeadline } from "../../store/deadlines.ts";
-import { toUnlisted } from "../../store/destination.ts";
-import { NO_AUDIENCE } from "../../store/events.ts";
-import { cancelExpiry, typeCheckExpiry } from "../../store/finished.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
+import { cancelExpiry, typeCheckExpiry } from "../../store/finished/finished.ts";
 import { countOpen, hasChildList, openChildCount, readOpenCount, writeOpenCount } from "../../store/flows/children.ts";
 import {
   type Attribute,
@@ -25,17 +22,20 @@ import {
   readFields,
   sideKeysOf,
   writeField,
-} from "../../store/job.ts";
+} from "../../store/jobs/job.ts";
+import { readStray, releaseNames } from "../../store/jobs/name-release.ts";
+import { reindexTags } from "../../store/jobs/tags.ts";
+import { indexTtl, readIndexedTtl, typeCheckTtls, unindexTtl } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { BEGUN_SCORE, enterLane, leaveLane, readLanes, rescoreInLane } from "../../store/lanes/lane.ts";
 import { scoreInLane } from "../../store/lanes/lane-jobs.ts";
 import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
-import { listInState, scoreInState, unlistFromState } from "../../store/membership.ts";
-import { readStray, releaseNames } from "../../store/name-release.ts";
-import { fromNoSet } from "../../store/origin.ts";
-import { isScoreOf } from "../../store/position.ts";
-import { changeState } from "../../store/state.ts";
-import { relistTags } from "../../store/tags.ts";
+import { nestedChange } from "../../store/states/change.ts";
+import { toUnlisted } from "../../store/states/destination.ts";
+import { addToState, removeFromState, scoreInState } from "../../store/states/membership.ts";
+import { fromNoSet } from "../../store/states/origin.ts";
+import { isScoreOf } from "../../store/states/position.ts";
+import { changeState } from "../../store/states/state.ts";
 import { erase } from "../remove/erase.ts";
 
 /** Repair outcomes. */
@@ -104,7 +104,7 @@ function leavePlaces(s: Server, found: Found, state: Bytes): number {
   for (const other of STATES) {
     // A parent with a timeout is also in the schedule.
     const isTimeout = other === "scheduled" && state === "awaiting_children";
-    if ((other !== state && !isTimeout) || waitsInLane) left += unlistFromState(s, found.base, other, found.id);
+    if ((other !== state && !isTimeout) || waitsInLane) left += removeFromState(s, found.base, other, found.id);
   }
   if (state !== "dead" && state !== "completed" && cancelExpiry(s, found.base, found.id)) left += 1;
   if (found.ownLane !== "" && !waitsInLane) left += leaveLane(s, found.base, found.ownLane, found.id);
@@ -120,7 +120,7 @@ function enterSet(s: Server, found: Found, state: Bytes, score: number, isAny: b
   const present = found.scores[at];
   if (present !== false && isAny && s.int(present, 0, NUMBER_MAX)) return 0;
   if (present !== false && !isAny && s.int(present, 0, NUMBER_MAX) && s.num(present) === score) return 0;
-  listInState(s, found.base, state, found.id, score);
+  addToState(s, found.base, state, found.id, score);
   return 1;
 }
 
@@ -209,7 +209,7 @@ function find(s: Server, base: Bytes, id: Bytes, otherLane: Bytes, ownLane: Byte
   const scores: (Bytes | false)[] = [];
   for (const state of STATES) scores[scores.length] = scoreInState(s, base, state, false, id);
   typeCheckExpiry(s, base);
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
   let laneScore: Bytes | false = false;
   if (ownLane !== "") {
     readLanes(s, base, [ownLane], 1);
@@ -238,14 +238,14 @@ function hasNoOpenChildren(s: Server, row: Bytes): boolean {
 }
 
 /** Indexes a waiting job's TTL deadline, if any. Returns the number of entries written. */
-function listTime(s: Server, found: Found, state: Bytes): number {
+function reindexTtl(s: Server, found: Found, state: Bytes): number {
   const expires = readField(s, found.row, "expires");
   const waits = state === "pending" || state === "scheduled" || state === "awaiting_children";
   if (!waits || expires === false || !s.int(expires, 0, NUMBER_MAX)) return 0;
-  const listed = readListedDeadline(s, found.base, found.id);
+  const listed = readIndexedTtl(s, found.base, found.id);
   if (listed !== false && s.int(listed, 0, NUMBER_MAX) && s.num(listed) <= s.num(expires)) return 0;
-  unlistDeadline(s, found.base, found.id);
-  listDeadline(s, found.base, found.id, expires);
+  unindexTtl(s, found.base, found.id);
+  indexTtl(s, found.base, found.id, expires);
   return 1;
 }
 
@@ -273,8 +273,8 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
     changes += 1;
   }
   changes += enterPlace(s, found, state, fields);
-  changes += listTime(s, found, state);
-  changes += relistTags(s, found.base, found.id);
+  changes += reindexTtl(s, found, state);
+  changes += reindexTags(s, found.base, found.id);
   return changes > 0 ? REPAIRED : RIGHT;
 }
 

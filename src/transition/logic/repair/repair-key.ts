@@ -6,24 +6,24 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { isLimited } from "../../store/blocked.generated.ts";
-import { clearTally, readTally } from "../../store/counters.ts";
-import { jobExists } from "../../store/job.ts";
+import { clearTally, readTally } from "../../store/finished/counters.ts";
+import { jobExists } from "../../store/jobs/job.ts";
+import { freeName, nameOwner, nameTtl } from "../../store/jobs/names.ts";
+import { boundTokens } from "../../store/jobs/tokens.ts";
 import { jobKey } from "../../store/keys.ts";
 import { CURSOR_CREDIT, CURSOR_PASSED, CURSOR_SHARE, clearCursor, readCursor } from "../../store/lanes/cursor.ts";
 import { clearWindowCount, readWindowCount, windowTtl } from "../../store/limits/rates.ts";
-import { freeName, nameOwner, nameTtl } from "../../store/names.ts";
-import { hasReadyJobs } from "../../store/ready.ts";
 import {
   deleteRecord,
   hasRecord,
   readNextRun,
   recordOf,
   schedulerSet,
-  unlistScheduler,
+  unindexScheduler,
   writeNextRun,
 } from "../../store/schedulers.ts";
 import { clearSetting, readSetting } from "../../store/settings.ts";
-import { boundTokens } from "../../store/tokens.ts";
+import { hasReadyJobs } from "../../store/states/ready.ts";
 import { clearInvalidSignals, countSignals } from "../../store/wake.ts";
 import { clearWorkers, countWorkerEntries } from "../../store/workers.ts";
 import { LEFT, REPAIRED, RIGHT } from "./repair-job.ts";
@@ -123,7 +123,7 @@ export function repairRepeat(s: Server, base: Bytes, kind: Bytes, name: Bytes): 
     writeNextRun(s, set, name, 0);
     return REPAIRED;
   }
-  let gone = unlistScheduler(s, set, name);
+  let gone = unindexScheduler(s, set, name);
   if (s.name(name)) gone += deleteRecord(s, record);
   return gone > 0 ? REPAIRED : RIGHT;
 }

@@ -8,7 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { readFields } from "../../store/job.ts";
+import { readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { clearActiveCount, storedActiveCount, writeActiveCount } from "../../store/lanes/active-counts.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";

@@ -4,12 +4,12 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { nestedChange } from "../../store/change.ts";
-import { toDead } from "../../store/destination.ts";
-import { NO_AUDIENCE } from "../../store/events.ts";
-import { fromNoSet } from "../../store/origin.ts";
-import { leaveOutcome } from "../../store/results.ts";
-import { changeState } from "../../store/state.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
+import { leaveOutcome } from "../../store/finished/results.ts";
+import { nestedChange } from "../../store/states/change.ts";
+import { toDead } from "../../store/states/destination.ts";
+import { fromNoSet } from "../../store/states/origin.ts";
+import { changeState } from "../../store/states/state.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 
 /**

@@ -7,7 +7,6 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { isDeadlineDue } from "../../store/deadlines.ts";
 import {
   countFinished,
   dropOldest,
@@ -15,12 +14,13 @@ import {
   listOldest,
   TRIM_MAX,
   typeCheckExpiry,
-} from "../../store/finished.ts";
-import { orEmpty, readFields, writeField } from "../../store/job.ts";
+} from "../../store/finished/finished.ts";
+import { countSpared, noteSpared } from "../../store/finished/spared.ts";
+import { orEmpty, readFields, writeField } from "../../store/jobs/job.ts";
+import { aliasesOf } from "../../store/jobs/name-release.ts";
+import { typeCheckTokens } from "../../store/jobs/tokens.ts";
+import { isTtlDue } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
-import { aliasesOf } from "../../store/name-release.ts";
-import { countSpared, noteSpared } from "../../store/spared.ts";
-import { typeCheckTokens } from "../../store/tokens.ts";
 import { DEAD_KEPT, deadLimit, type RetentionPolicy } from "../finish/retention.ts";
 import { ownDeadCount } from "../options/job-policy.ts";
 
@@ -48,7 +48,7 @@ function mustStay(s: Server, row: Bytes, isDefault: boolean): boolean {
 }
 
 function isUnreported(s: Server, base: Bytes, id: Bytes, reported: Bytes[]): boolean {
-  if (!isDeadlineDue(s, base, id)) return false;
+  if (!isTtlDue(s, base, id)) return false;
   for (const other of reported) if (other === id) return false;
   return true;
 }

@@ -5,8 +5,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { DEADLINE_REASON } from "../../store/counters.ts";
-import { orEmpty, readField } from "../../store/job.ts";
+import { DEADLINE_REASON } from "../../store/finished/counters.ts";
+import { orEmpty, readField } from "../../store/jobs/job.ts";
 
 /** The reason with which a call step that has missed its deadline cancels its child. */
 const CALL_DEADLINE_REASON = "its deadline has passed";

@@ -5,8 +5,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { DEADLINE_REASON } from "../../store/counters.ts";
-import { orEmpty, readFields } from "../../store/job.ts";
+import { DEADLINE_REASON } from "../../store/finished/counters.ts";
+import { orEmpty, readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 
 /** Reports for the reply of `SWEEP`, or `false` if the caller wants none. */

@@ -7,10 +7,14 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Argument, Server } from "../../server.ts";
-import { type Change, hasListeners } from "../../store/change.ts";
-import { toDead, toReadyAgain, toSchedule } from "../../store/destination.ts";
-import { emitFailed } from "../../store/events.ts";
-import { preserveLastError, recordAttempt } from "../../store/history.ts";
+import { emitFailed } from "../../store/events/events.ts";
+import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
+import { preserveLastError, recordAttempt } from "../../store/jobs/failed-attempts.ts";
+import { type Attribute, countOf, orEmpty, readField } from "../../store/jobs/job.ts";
+import { readNames, releaseNames } from "../../store/jobs/name-release.ts";
+import { jobKey } from "../../store/keys.ts";
+import { readLanes } from "../../store/lanes/lane.ts";
+import { keepsLane } from "../../store/lanes/lane-hold.ts";
 import {
   JOB_CANCEL,
   JOB_DEDUP,
@@ -22,17 +26,13 @@ import {
   JOB_STATE,
   JOB_TOKEN,
   JOB_WAIT,
-} from "../../store/holder.ts";
-import { type Attribute, countOf, orEmpty, readField } from "../../store/job.ts";
-import { hasStarted } from "../../store/journal.ts";
-import { jobKey } from "../../store/keys.ts";
-import { readLanes } from "../../store/lanes/lane.ts";
-import { keepsLane } from "../../store/lanes/lane-hold.ts";
-import { readNames, releaseNames } from "../../store/name-release.ts";
-import { fromLease } from "../../store/origin.ts";
-import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/results.ts";
-import { listRetry } from "../../store/retry-index.ts";
-import { changeState } from "../../store/state.ts";
+} from "../../store/states/acknowledgement.ts";
+import { type Change, hasListeners } from "../../store/states/change.ts";
+import { toDead, toReadyAgain, toSchedule } from "../../store/states/destination.ts";
+import { fromLease } from "../../store/states/origin.ts";
+import { indexRetry } from "../../store/states/retry-index.ts";
+import { changeState } from "../../store/states/state.ts";
+import { hasStarted } from "../../store/steps/journal.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { attemptsWith, beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
@@ -45,36 +45,36 @@ function scheduleAgain(
   s: Server,
   change: Change,
   id: Bytes,
-  holder: (Bytes | false)[],
+  jobFields: (Bytes | false)[],
   due: number,
   field: Attribute,
   value: Argument,
 ): void {
-  const isLaneOrdered = holder[JOB_LANE] !== false && keepsLane(s, change.base, id, holder[JOB_LANE]);
-  changeState(s, change, fromLease(id, holder, isLaneOrdered), toSchedule(due), [field, value]);
+  const isLaneOrdered = jobFields[JOB_LANE] !== false && keepsLane(s, change.base, id, jobFields[JOB_LANE]);
+  changeState(s, change, fromLease(id, jobFields, isLaneOrdered), toSchedule(due), [field, value]);
 }
 
 /** Schedules an acknowledged job and counts the interruption. @inline */
-export function defer(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], due: number): void {
-  scheduleAgain(s, change, id, holder, due, "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
+export function defer(s: Server, change: Change, id: Bytes, jobFields: (Bytes | false)[], due: number): void {
+  scheduleAgain(s, change, id, jobFields, due, "deferred", countOf(s, jobFields[JOB_DEFERRED]) + 1);
 }
 
 /** Requeues an acknowledged job at its position and counts the interruption. */
-export function requeue(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[]): void {
-  const isLaneOrdered = keepsLane(s, change.base, id, holder[JOB_LANE]);
-  changeState(s, change, fromLease(id, holder, false), toReadyAgain(isLaneOrdered), [
+export function requeue(s: Server, change: Change, id: Bytes, jobFields: (Bytes | false)[]): void {
+  const isLaneOrdered = keepsLane(s, change.base, id, jobFields[JOB_LANE]);
+  changeState(s, change, fromLease(id, jobFields, false), toReadyAgain(isLaneOrdered), [
     "deferred",
-    countOf(s, holder[JOB_DEFERRED]) + 1,
+    countOf(s, jobFields[JOB_DEFERRED]) + 1,
   ]);
 }
 
 /** Requeues a job that has failed for good, so that its undos run first. @cold */
-function requeueToCleanUp(s: Server, change: Change, id: Bytes, holder: (Bytes | false)[], error: Bytes): void {
+function requeueToCleanUp(s: Server, change: Change, id: Bytes, jobFields: (Bytes | false)[], error: Bytes): void {
   const row = jobKey(change.base, id);
-  const isLaneOrdered = keepsLane(s, change.base, id, holder[JOB_LANE]);
+  const isLaneOrdered = keepsLane(s, change.base, id, jobFields[JOB_LANE]);
   preserveLastError(s, row, error);
-  changeState(s, change, fromLease(id, holder, false), toReadyAgain(isLaneOrdered), ["last_error", error]);
-  recordAttempt(s, row, holder[JOB_OWNER], error, true);
+  changeState(s, change, fromLease(id, jobFields, false), toReadyAgain(isLaneOrdered), ["last_error", error]);
+  recordAttempt(s, row, jobFields[JOB_OWNER], error, true);
   beginCleanUp(s, row, error);
 }
 
@@ -83,7 +83,7 @@ export function kill(
   s: Server,
   change: Change,
   id: Bytes,
-  holder: (Bytes | false)[],
+  jobFields: (Bytes | false)[],
   given: Bytes,
   policy: RetentionPolicy,
 ): Bytes {
@@ -91,20 +91,20 @@ export function kill(
   const cause = isDeadlineReason(given) ? withLastError(s, jobKey(base, id), given) : given;
   const cleanUp = readField(s, jobKey(base, id), "clean_up");
   if (cleanUp === DECLARED) {
-    requeueToCleanUp(s, change, id, holder, cause);
+    requeueToCleanUp(s, change, id, jobFields, cause);
     return "clean_up";
   }
   const error = deathError(cleanUp, cause);
   const keepMs = deadKeepMs(policy, cleanUp);
   const oldest = readDeaths(s, base, policy, 1, []);
-  if (holder[JOB_LANE] !== false) readLanes(s, base, [holder[JOB_LANE]], 1);
-  const names = readNames(s, base, id, holder[JOB_DEDUP], keepMs < 0);
-  const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
-  const notice = noteEnd(s, base, id, holder[JOB_PARENT], "failed", error, policy.wakes, false);
+  if (jobFields[JOB_LANE] !== false) readLanes(s, base, [jobFields[JOB_LANE]], 1);
+  const names = readNames(s, base, id, jobFields[JOB_DEDUP], keepMs < 0);
+  const until = waitedUntil(s, jobFields[JOB_WAIT], policy.resultMs);
+  const notice = noteEnd(s, base, id, jobFields[JOB_PARENT], "failed", error, policy.wakes, false);
   if (until > 0) notifyWaiters(s, base, id);
-  if (hasListeners(s, change)) emitFailed(s, base, id, holder[JOB_DEDUP], orEmpty(holder[JOB_TOKEN]), error);
-  changeState(s, change, fromLease(id, holder, false), toDead(error, keepMs), []);
-  if (keepMs >= 0) recordAttempt(s, jobKey(base, id), holder[JOB_OWNER], error, true);
+  if (hasListeners(s, change)) emitFailed(s, base, id, jobFields[JOB_DEDUP], orEmpty(jobFields[JOB_TOKEN]), error);
+  changeState(s, change, fromLease(id, jobFields, false), toDead(error, keepMs), []);
+  if (keepMs >= 0) recordAttempt(s, jobKey(base, id), jobFields[JOB_OWNER], error, true);
   if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);
   notifyDead(s, base, notice, error);
   markKept(s, base, id, policy);
@@ -114,10 +114,10 @@ export function kill(
 }
 
 /** Which failure the current attempt would be, counted from 1. */
-export function failureNumber(s: Server, holder: (Bytes | false)[]): number {
-  const expiredLeases = holder[JOB_STATE] === "active" ? 0 : 1;
-  const crashes = Math.max(0, countOf(s, holder[JOB_STALLED]) - expiredLeases);
-  return countOf(s, holder[JOB_TOKEN]) - crashes - countOf(s, holder[JOB_DEFERRED]);
+export function failureNumber(s: Server, jobFields: (Bytes | false)[]): number {
+  const expiredLeases = jobFields[JOB_STATE] === "active" ? 0 : 1;
+  const crashes = Math.max(0, countOf(s, jobFields[JOB_STALLED]) - expiredLeases);
+  return countOf(s, jobFields[JOB_TOKEN]) - crashes - countOf(s, jobFields[JOB_DEFERRED]);
 }
 
 /**
@@ -129,23 +129,24 @@ export function fail(
   s: Server,
   change: Change,
   id: Bytes,
-  holder: (Bytes | false)[],
+  jobFields: (Bytes | false)[],
   delay: number,
   max: number,
   error: Bytes,
   policy: RetentionPolicy,
 ): Bytes {
   const row = jobKey(change.base, id);
-  const failures = failureNumber(s, holder);
+  const failures = failureNumber(s, jobFields);
   const isSpent = failures >= max && failures >= attemptsWith(readField(s, row, "clean_up"), max);
-  if (isSpent || (holder[JOB_CANCEL] !== false && !hasStarted(readField(s, row, "steps")))) {
-    return kill(s, change, id, holder, error, policy);
+  if (isSpent || (jobFields[JOB_CANCEL] !== false && !hasStarted(readField(s, row, "steps")))) {
+    return kill(s, change, id, jobFields, error, policy);
   }
-  if (hasListeners(s, change)) emitFailed(s, change.base, id, holder[JOB_DEDUP], orEmpty(holder[JOB_TOKEN]), error);
+  if (hasListeners(s, change))
+    emitFailed(s, change.base, id, jobFields[JOB_DEDUP], orEmpty(jobFields[JOB_TOKEN]), error);
   preserveLastError(s, row, error);
   const due = dueIn(s, delay);
-  scheduleAgain(s, change, id, holder, due, "last_error", error);
-  recordAttempt(s, row, holder[JOB_OWNER], error, true);
-  listRetry(s, change.base, id, due);
+  scheduleAgain(s, change, id, jobFields, due, "last_error", error);
+  recordAttempt(s, row, jobFields[JOB_OWNER], error, true);
+  indexRetry(s, change.base, id, due);
   return "scheduled";
 }

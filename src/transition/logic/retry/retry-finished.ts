@@ -7,14 +7,14 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { unlistDeadline } from "../../store/deadlines.ts";
-import { typeCheckFinished, unlistFinished } from "../../store/finished.ts";
+import { removeFromFinished, typeCheckFinished } from "../../store/finished/finished.ts";
+import { deleteOutcome } from "../../store/finished/results.ts";
 import { CHILD_OPEN, markFailures } from "../../store/flows/child-index.ts";
 import { clearAllChildFailures, openChildCount } from "../../store/flows/children.ts";
-import { clearFields, hasField, writeField } from "../../store/job.ts";
-import { hasStarted } from "../../store/journal.ts";
+import { clearFields, hasField, writeField } from "../../store/jobs/job.ts";
+import { unindexTtl } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
-import { deleteOutcome } from "../../store/results.ts";
+import { hasStarted } from "../../store/steps/journal.ts";
 import { followJob, reclaimExclusivity } from "../deduplication/follower.ts";
 import { reclaimAlias } from "../steps/alias-holder.ts";
 import {
@@ -46,7 +46,7 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
   const fields = readFinished(s, row);
   const attempts = fields[FINISHED_ATTEMPTS];
   if (attempts === false || fields[FINISHED_STATE] !== from) {
-    unlistFinished(s, base, from, id);
+    removeFromFinished(s, base, from, id);
     return attempts === false ? GONE : WRONG_STATE;
   }
   // `bulk` is `leaf`, but skips a cancelled workflow: its clean-up may have undone the steps that it would rely on.
@@ -55,14 +55,14 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
   if ((mode === "leaf" || mode === "bulk") && hasOpen) return HAS_CHILDREN;
   typeCheckFinished(s, base, from);
   resetFinished(s, base, id, fields);
-  if (from === "completed") unlistFinished(s, base, "completed", id);
+  if (from === "completed") removeFromFinished(s, base, "completed", id);
   let first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
   if (first === "" && fields[FINISHED_STEPS] !== false) first = reclaimAlias(s, base, id);
   if (hasOpen) markFailures(s, row, CHILD_OPEN);
   deleteOutcome(s, row);
   clearAllChildFailures(s, row);
   clearFields(s, row, ["result", "failed_child", "wait_until"]);
-  if (fields[FINISHED_FAILED_CHILD] !== false) unlistDeadline(s, base, id);
+  if (fields[FINISHED_FAILED_CHILD] !== false) unindexTtl(s, base, id);
   // A handler that has added children waits for them again when it reruns.
   if (first !== "" && (attempts !== "0" || !hasOpen)) followJob(s, base, id, first, tails);
   else if (mode === "wait" && hasOpen) {

@@ -8,12 +8,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { typeCheckAwaiting } from "../../store/awaiting.ts";
-import { nestedChange } from "../../store/change.ts";
-import { typeCheckDeadlines, unlistDeadline } from "../../store/deadlines.ts";
-import { toAwaiting, toReady } from "../../store/destination.ts";
-import { NO_AUDIENCE } from "../../store/events.ts";
-import { typeCheckExpiry } from "../../store/finished.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
+import { typeCheckExpiry } from "../../store/finished/finished.ts";
 import { CHILD_IGNORED, markFailures, reindexChild } from "../../store/flows/child-index.ts";
 import {
   clearAllChildFailures,
@@ -29,16 +25,20 @@ import {
   readOpenCount,
   writeOpenCount,
 } from "../../store/flows/children.ts";
-import { preserveLastError } from "../../store/history.ts";
-import { clearField, clearFields, readFields, writeField, writeFields } from "../../store/job.ts";
-import { countJobDeadlines, startJobDeadline } from "../../store/job-deadlines.ts";
-import { hasStarted, noteRetry } from "../../store/journal.ts";
+import { preserveLastError } from "../../store/jobs/failed-attempts.ts";
+import { clearField, clearFields, readFields, writeField, writeFields } from "../../store/jobs/job.ts";
+import { countJobDeadlines, startJobDeadline } from "../../store/jobs/job-deadlines.ts";
+import { reviveOutput } from "../../store/jobs/output.ts";
+import { typeCheckTtls, unindexTtl } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isExclusive } from "../../store/lanes/exclusive-job.ts";
-import { fromNoSet, leaveFinished } from "../../store/origin.ts";
-import { reviveOutput } from "../../store/output.ts";
-import { readPlace } from "../../store/ready.ts";
-import { changeState } from "../../store/state.ts";
+import { typeCheckAwaiting } from "../../store/states/awaiting.ts";
+import { nestedChange } from "../../store/states/change.ts";
+import { toAwaiting, toReady } from "../../store/states/destination.ts";
+import { fromNoSet, leaveFinished } from "../../store/states/origin.ts";
+import { readPlace } from "../../store/states/ready.ts";
+import { changeState } from "../../store/states/state.ts";
+import { hasStarted, noteRetry } from "../../store/steps/journal.ts";
 import { restoreExclusive } from "../deduplication/exclusive-lane.ts";
 import { queueOf } from "../flow/parent-links.ts";
 
@@ -106,7 +106,7 @@ export function makeReady(s: Server, base: Bytes, id: Bytes, fields: (Bytes | fa
 function awaitAgain(s: Server, base: Bytes, id: Bytes): boolean {
   const row = jobKey(base, id);
   clearField(s, row, "failed_child");
-  unlistDeadline(s, base, id);
+  unindexTtl(s, base, id);
   if (acceptFailures(s, row) === 0) return false;
   awaitChildren(s, base, id);
   return true;
@@ -120,7 +120,7 @@ function awaitAgain(s: Server, base: Bytes, id: Bytes): boolean {
 function readFamily(s: Server, base: Bytes, id: Bytes, parent: Bytes | false, isParent: boolean): void {
   if (isParent) readFailures(s, base, jobKey(base, id));
   if (parent !== false && s.branded(parent)) countFailedChildren(s, jobKey(base, parent));
-  typeCheckDeadlines(s, base);
+  typeCheckTtls(s, base);
 }
 
 /** Positions in the fields that {@link readFinished} returns. */

@@ -9,7 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_BACKLOG_FULL, ADMIT_DUPLICATE } from "../../spec-names.generated.ts";
-import { emitEvent } from "../../store/events.ts";
+import { emitEvent } from "../../store/events/events.ts";
 import { hasRoomForLimit } from "../../store/lanes/inherited-limits.ts";
 import { isOrdered, setLimit } from "../../store/lanes/lane.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
@@ -19,7 +19,6 @@ import {
   markLaneOrdered,
   SETTINGS_FULL,
 } from "../../store/lanes/lane-settings.ts";
-import { waitingKey } from "../../store/ready.ts";
 import {
   EARLIER_FIELD,
   LANE_FIELD,
@@ -28,6 +27,7 @@ import {
   readRecordFields,
   TEMPLATE_FIELD,
 } from "../../store/schedulers.ts";
+import { waitingKey } from "../../store/states/ready.ts";
 import { admitRuns, startAdmission } from "../enqueue/admit-jobs.ts";
 import { latestUnfinished } from "./unfinished-job.ts";
 

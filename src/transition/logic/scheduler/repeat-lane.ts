@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { listExclusive, typeCheckImplicitLanes } from "../../store/lanes/implicit-lanes.ts";
+import { indexExclusive, typeCheckImplicitLanes } from "../../store/lanes/implicit-lanes.ts";
 import { readLanes, setLimit } from "../../store/lanes/lane.ts";
 import { typeCheckHold } from "../../store/lanes/lane-hold.ts";
 import { typeCheckOrderedLanes, unmarkLaneOrdered } from "../../store/lanes/lane-settings.ts";
@@ -25,5 +25,5 @@ export function freeLane(s: Server, base: Bytes, lane: Bytes): void {
   if (!isInUse(s, base, lane)) {
     setLimit(s, base, lane, 0);
     unmarkLaneOrdered(s, base, lane);
-  } else if (isSchedulerLane(lane)) listExclusive(s, base, lane, "", true);
+  } else if (isSchedulerLane(lane)) indexExclusive(s, base, lane, "", true);
 }

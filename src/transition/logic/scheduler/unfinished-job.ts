@@ -7,7 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { isUnfinished } from "../../store/job.ts";
+import { isUnfinished } from "../../store/jobs/job.ts";
 import { clearRecordFields, readRecordFields, writeRecordFields } from "../../store/schedulers.ts";
 
 const ID_BYTES = 14;

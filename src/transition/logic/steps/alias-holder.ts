@@ -8,10 +8,18 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { clearField, hasField, isUnfinished, orEmpty, readField, readFields, writeField } from "../../store/job.ts";
+import {
+  clearField,
+  hasField,
+  isUnfinished,
+  orEmpty,
+  readField,
+  readFields,
+  writeField,
+} from "../../store/jobs/job.ts";
+import { assignName, nameOwner } from "../../store/jobs/names.ts";
 import { jobKey } from "../../store/keys.ts";
-import type { Mailbox } from "../../store/mailbox-move.ts";
-import { assignName, nameOwner } from "../../store/names.ts";
+import type { Mailbox } from "../../store/steps/mailbox-move.ts";
 import { noteKeyHolder } from "./message-keys.ts";
 import { listTaken } from "./reopened-keys.ts";
 import { passMessages, readLeftByDead, readLeftMessages } from "./unread-messages.ts";

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { RESULT_BYTES_MAX } from "../../store/results.ts";
+import { RESULT_BYTES_MAX } from "../../store/finished/results.ts";
 
 /** Maximum changes per call. */
 const CHANGES_MAX = 1000;

@@ -7,8 +7,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { clearField, countOf, readField, writeField } from "../../store/job.ts";
-import { markJournal } from "../../store/journal.ts";
+import { clearField, countOf, readField, writeField } from "../../store/jobs/job.ts";
+import { markJournal } from "../../store/steps/journal.ts";
 
 export const DECLARED = "declared";
 export const CLEANING_UP = "running";

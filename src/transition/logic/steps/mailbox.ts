@@ -2,8 +2,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { notifyWorkers } from "../../store/events.ts";
-import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../../store/job.ts";
+import { notifyWorkers } from "../../store/events/events.ts";
+import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../../store/jobs/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { isOpen } from "../../store/settings.ts";
+import { readPlace } from "../../store/states/ready.ts";
 import {
   CALLS_NOTE,
   createJournal,
@@ -18,10 +21,7 @@ import {
   readJournalFields,
   rememberMessageKey,
   writeJournal,
-} from "../../store/journal.ts";
-import { jobKey } from "../../store/keys.ts";
-import { readPlace } from "../../store/ready.ts";
-import { isOpen } from "../../store/settings.ts";
+} from "../../store/steps/journal.ts";
 import { isRepeat } from "./message-keys.ts";
 import { setRepeatAside } from "./reopened-keys.ts";
 import { resumeNow, resumeSoon, resumeSteps, SOON_MS } from "./resume.ts";

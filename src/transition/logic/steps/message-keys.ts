@@ -6,7 +6,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { hasField, jobExists, orEmpty, readField, readFields } from "../../store/job.ts";
+import { hasField, jobExists, orEmpty, readField, readFields } from "../../store/jobs/job.ts";
+import { isNameTaken } from "../../store/jobs/names.ts";
+import { jobKey } from "../../store/keys.ts";
 import {
   keyOfNumber,
   numberOfKey,
@@ -15,10 +17,8 @@ import {
   rememberMessageKey,
   UNKNOWN_KEY,
   writeJournal,
-} from "../../store/journal.ts";
-import { jobKey } from "../../store/keys.ts";
-import { copyMessageKeys, hasCopy, moveMessageKeys } from "../../store/mailbox-move.ts";
-import { isNameTaken } from "../../store/names.ts";
+} from "../../store/steps/journal.ts";
+import { copyMessageKeys, hasCopy, moveMessageKeys } from "../../store/steps/mailbox-move.ts";
 import { listTaken } from "./reopened-keys.ts";
 
 /** Positions in a job's fields. */

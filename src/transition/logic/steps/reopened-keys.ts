@@ -8,8 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { holdReply, reopenAsk } from "../../store/asks.ts";
-import { orEmpty, wholeOr } from "../../store/job.ts";
+import { orEmpty, wholeOr } from "../../store/jobs/job.ts";
+import { jobKey } from "../../store/keys.ts";
+import { holdReply, reopenAsk } from "../../store/steps/asks.ts";
 import {
   appendMessage,
   deleteFromJournal,
@@ -21,9 +22,8 @@ import {
   readJournalFields,
   rememberMessageKey,
   writeJournal,
-} from "../../store/journal.ts";
-import { jobKey } from "../../store/keys.ts";
-import { readAllButMessages } from "../../store/mailbox-move.ts";
+} from "../../store/steps/journal.ts";
+import { readAllButMessages } from "../../store/steps/mailbox-move.ts";
 import { integerMember } from "../options/json-member.ts";
 
 /** Positions in the fields that {@link setRepeatAside} reads. */

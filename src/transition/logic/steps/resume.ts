@@ -4,14 +4,20 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { unlistAwaiting } from "../../store/awaiting.ts";
-import { beginSilentChange, endChange, noteClaimable, noteDue } from "../../store/change.ts";
 import { countChildren, readChildEntry } from "../../store/flows/children.ts";
-import { readFields } from "../../store/job.ts";
-import { advanceVersion, isSuspended, logVersion, noteChildEnd, UNLOGGED_CHILDREN_MAX } from "../../store/journal.ts";
+import { readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
-import { readPlace } from "../../store/ready.ts";
-import { readDueTime, scheduleJob, unscheduleJob } from "../../store/schedule.ts";
+import { removeFromAwaiting } from "../../store/states/awaiting.ts";
+import { beginSilentChange, endChange, noteClaimable, noteDue } from "../../store/states/change.ts";
+import { readPlace } from "../../store/states/ready.ts";
+import { readDueTime, scheduleJob, unscheduleJob } from "../../store/states/schedule.ts";
+import {
+  advanceVersion,
+  isSuspended,
+  logVersion,
+  noteChildEnd,
+  UNLOGGED_CHILDREN_MAX,
+} from "../../store/steps/journal.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 
 /** Positions in the fields that `promoteJob` takes. */
@@ -35,7 +41,7 @@ export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): voi
   const fields = readFields(s, jobKey(base, id), ["state", "group", "priority", "owner"]);
   readPlace(s, base, fields[LANE]);
   unscheduleJob(s, base, id);
-  if (fields[STATE] === "awaiting_children") unlistAwaiting(s, base, id);
+  if (fields[STATE] === "awaiting_children") removeFromAwaiting(s, base, id);
   promoteJob(s, base, id, fields);
   const change = beginSilentChange(base, open);
   noteClaimable(change);

@@ -6,9 +6,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
-import { readFields } from "../../store/job.ts";
-import { isSmallJournal, readJournal } from "../../store/journal.ts";
+import { readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
+import { isSmallJournal, readJournal } from "../../store/steps/journal.ts";
 import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
 
 /** Positions in the job's fields. */

@@ -7,10 +7,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { DEADLINE_REASON } from "../../store/counters.ts";
-import { hasField, orEmpty, readField, readFields, wholeOr } from "../../store/job.ts";
-import { markJournal, readJournalFields } from "../../store/journal.ts";
-import { appendMailbox, countPassive, type Mailbox, readMailbox } from "../../store/mailbox-move.ts";
+import { DEADLINE_REASON } from "../../store/finished/counters.ts";
+import { hasField, orEmpty, readField, readFields, wholeOr } from "../../store/jobs/job.ts";
+import { markJournal, readJournalFields } from "../../store/steps/journal.ts";
+import { appendMailbox, countPassive, type Mailbox, readMailbox } from "../../store/steps/mailbox-move.ts";
 import { EXPIRED_ERROR } from "../claim/ttl.ts";
 import { listTaken } from "./reopened-keys.ts";
 

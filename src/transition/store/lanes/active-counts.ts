@@ -5,7 +5,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { countOf } from "../job.ts";
+import { countOf } from "../jobs/job.ts";
 import { activeCountsKey } from "../keys.ts";
 
 export function typeCheckActiveCounts(s: Server, base: Bytes): void {

@@ -9,20 +9,20 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { laneAwayKey, scheduleKey } from "../keys.ts";
-import { readDueTime } from "../schedule.ts";
+import { readDueTime } from "../states/schedule.ts";
 
 /** Maximum outdated entries deleted with each job that leaves the list. */
 const PRUNED_MAX = 10;
 
 /** Lists a scheduled job. Never raises, so it may follow a write. @cold */
-export function listDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due: number): void {
+export function indexDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due: number): void {
   const key = laneAwayKey(base, lane);
   const type = s.holds(key);
   if (type === "zset" || type === "none") s.call("ZADD", key, Math.max(1, due), id);
 }
 
 /** Lists a job that waits for a limiter, unless it is listed as exclusive. */
-export function listLimited(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
+export function indexLimited(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
   if (s.call("ZSCORE", laneAwayKey(base, lane), id) !== "0") s.call("ZADD", laneAwayKey(base, lane), 1, id);
 }
 
@@ -31,7 +31,7 @@ export function isListedAsLimited(s: Server, base: Bytes, id: Bytes, lane: Bytes
 }
 
 /** Lists a job that no longer waits for a limiter as delayed. */
-export function relistAsDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due: number): void {
+export function reindexAsDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due: number): void {
   s.call("ZADD", laneAwayKey(base, lane), Math.max(2, due), id);
 }
 
@@ -78,7 +78,7 @@ export function hasAwayJobs(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("ZCARD", laneAwayKey(base, lane)) > 0;
 }
 
-export function unlistAway(s: Server, base: Bytes, lane: Bytes, id: Bytes): void {
+export function unindexAway(s: Server, base: Bytes, lane: Bytes, id: Bytes): void {
   s.call("ZREM", laneAwayKey(base, lane), id);
 }
 

@@ -23,14 +23,14 @@ export function checkLaneIn(s: Server, base: Bytes, lane: Bytes, ms: number, own
   s.call("ZADD", implicitLanesKey(base), Math.floor((s.now() + ms) / 2) * 2 + (ownsLimit ? 1 : 0), lane);
 }
 
-/** Type-checks the keys that {@link listExclusive} writes. @cold */
+/** Type-checks the keys that {@link indexExclusive} writes. @cold */
 export function readExclusive(s: Server, base: Bytes, lane: Bytes): void {
   s.call("ZCARD", implicitLanesKey(base));
   typeCheckAway(s, base, lane);
 }
 
 /** Lists a job's lane, and the job `away` unless that is empty. `isNewLimit`: this call has set the limit. @cold */
-export function listExclusive(s: Server, base: Bytes, lane: Bytes, away: Bytes, isNewLimit: boolean): void {
+export function indexExclusive(s: Server, base: Bytes, lane: Bytes, away: Bytes, isNewLimit: boolean): void {
   const key = implicitLanesKey(base);
   if (isNewLimit || s.call("ZSCORE", key, lane) === false) {
     s.call("ZADD", key, Math.floor((s.now() + LANE_CHECK_MS) / 2) * 2 + (isNewLimit ? 1 : 0), lane);
@@ -61,6 +61,6 @@ export function lanesToCheck(s: Server, base: Bytes, most: number): Bytes[] {
   return s.call("ZRANGEBYSCORE", implicitLanesKey(base), "-inf", s.now(), "LIMIT", 0, most);
 }
 
-export function unlistImplicitLane(s: Server, base: Bytes, lane: Bytes): void {
+export function unindexImplicitLane(s: Server, base: Bytes, lane: Bytes): void {
   s.call("ZREM", implicitLanesKey(base), lane);
 }

@@ -7,7 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { readField } from "../job.ts";
+import { readField } from "../jobs/job.ts";
 import { exemptLanesKey, heldLanesKey, jobKey, metaKey } from "../keys.ts";
 import { clearSetting, readSettings, writeSettings } from "../settings.ts";
 import { isExclusive } from "./exclusive-job.ts";

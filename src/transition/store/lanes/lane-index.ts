@@ -10,7 +10,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { addAtScore, addMembers } from "../bulk.ts";
-import { readFields } from "../job.ts";
+import { readFields } from "../jobs/job.ts";
 import {
   jobKey,
   laneAgesKey,

@@ -8,10 +8,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readField, readFields, scoreOf, writeField } from "../job.ts";
+import { readField, readFields, scoreOf, writeField } from "../jobs/job.ts";
 import { jobKey, lineChecksKey, lineJobsKey, lineLanesKey, lineStartedKey, linesKey } from "../keys.ts";
-import { orderOf } from "../ready.ts";
-import { readDueTime } from "../schedule.ts";
+import { orderOf } from "../states/ready.ts";
+import { readDueTime } from "../states/schedule.ts";
 import { joinWords, parseWords } from "./words.ts";
 
 /** The content of `limiter_wait`. */

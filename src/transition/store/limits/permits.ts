@@ -96,13 +96,13 @@ export function countDeferredAhead(s: Server, limiter: Limiter): number {
 }
 
 /** Records that a job should return in `ms`. */
-export function listDeferred(s: Server, limiter: Limiter, job: Bytes, ms: number): void {
+export function addDeferred(s: Server, limiter: Limiter, job: Bytes, ms: number): void {
   s.call("ZADD", limiter.deferred, s.now() + ms, job);
   keepFor(s, limiter.deferred, ms + RETURN_GRACE_MS);
 }
 
 /** Returns whether the job had been rescheduled. */
-export function unlistDeferred(s: Server, limiter: Limiter, job: Bytes): boolean {
+export function removeDeferred(s: Server, limiter: Limiter, job: Bytes): boolean {
   return s.call("ZREM", limiter.deferred, job) === 1;
 }
 

@@ -8,11 +8,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { beginSilentChange, endChange, noteWorkerNeeded } from "../change.ts";
-import { readFields } from "../job.ts";
-import { isSuspended } from "../journal.ts";
+import { readFields } from "../jobs/job.ts";
 import { jobKey, resumedKey } from "../keys.ts";
 import { hasSetting } from "../settings.ts";
+import { beginSilentChange, endChange, noteWorkerNeeded } from "../states/change.ts";
+import { isSuspended } from "../steps/journal.ts";
 import { countThrottled } from "./cooldowns.ts";
 import { hasOwnRate, typeOfRates } from "./rates.ts";
 
@@ -37,7 +37,7 @@ function mayBeRated(s: Server, base: Bytes, lane: Bytes | false): boolean {
 /** Lists a job that has left the schedule, if it resumes a workflow under a rate limit. @cold */
 export function noteResumed(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): void {
   if (!mayBeRated(s, base, lane) || !isResumed(s, base, id)) return;
-  listResumed(s, base, id, s.now());
+  addResumed(s, base, id, s.now());
   // During a cooldown, the command's own wake-up is skipped.
   const change = beginSilentChange(base, true);
   if (countThrottled(s, base) > 0) noteWorkerNeeded(change);
@@ -47,17 +47,17 @@ export function noteResumed(s: Server, base: Bytes, id: Bytes, lane: Bytes | fal
 /** Lists a job that has left a limiter's line, if it is under a rate limit. */
 export function noteReleased(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): void {
   if (!mayBeRated(s, base, lane)) return;
-  listResumed(s, base, id, s.now());
+  addResumed(s, base, id, s.now());
   const change = beginSilentChange(base, true);
   if (countThrottled(s, base) > 0) noteWorkerNeeded(change);
   endChange(s, change);
 }
 
-export function listResumed(s: Server, base: Bytes, id: Bytes, at: number): void {
+export function addResumed(s: Server, base: Bytes, id: Bytes, at: number): void {
   s.call("ZADD", resumedKey(base), at, id);
 }
 
-export function unlistResumed(s: Server, base: Bytes, id: Bytes): void {
+export function removeResumed(s: Server, base: Bytes, id: Bytes): void {
   s.call("ZREM", resumedKey(base), id);
 }
 

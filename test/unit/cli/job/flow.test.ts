@@ -1,7 +1,7 @@
 /** `echomq flow`: a tree of jobs, drawn and as JSON. */
 
 import { describe, expect, it } from "vitest";
-import { deliverSignals } from "../../../../src/features/flow/flow-delivery.ts";
+import { deliverSignals } from "../../../../src/features/flow/relay/flow-delivery.ts";
 import { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
 import { setupStore } from "../store.ts";
 

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import * as v from "valibot";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
-import { portableJob } from "../../../../src/features/flow/portable-job.ts";
+import { portableJob } from "../../../../src/features/flow/add/portable-job.ts";
 import { defineQueue, FlowProducer, type StandardSchema, withStoredDefaults } from "../../../../src/index.ts";
 import { json, withEncryption } from "../../../../src/integrations/codec/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";

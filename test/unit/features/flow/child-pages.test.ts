@@ -1,8 +1,8 @@
 /** Reading some children of a wide parent costs about as much as they do, whichever are left. */
 
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { readBlockersFirst } from "../../../../src/features/flow/flow-blockers.ts";
-import { editFlow } from "../../../../src/features/flow/flow-steps.ts";
+import { editFlow } from "../../../../src/features/flow/commands/flow-steps.ts";
+import { readBlockersFirst } from "../../../../src/features/flow/read/flow-blockers.ts";
 import { type Children, FlowProducer, Queue, Worker } from "../../../../src/index.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";

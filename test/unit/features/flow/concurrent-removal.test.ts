@@ -1,7 +1,7 @@
 /** A removal takes several calls, and nothing that happens between them starts a job. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { Flows } from "../../../../src/features/flow/flow-commands.ts";
+import { Flows } from "../../../../src/features/flow/commands/flow-commands.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { FlowWorld } from "./flow-world.ts";
 

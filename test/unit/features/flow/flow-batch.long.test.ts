@@ -1,7 +1,7 @@
 /** Batches with callbacks from their add to their end, on virtual time. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { FlowBatch } from "../../../../src/features/flow/flow-literal.ts";
+import type { FlowBatch } from "../../../../src/features/flow/add/flow-literal.ts";
 import type { AddedBatch } from "../../../../src/features/queue/flow-producer.ts";
 import { BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";

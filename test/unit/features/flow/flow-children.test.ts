@@ -1,7 +1,7 @@
 /** Children that a handler adds when it runs, and waits for: on virtual time. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Flows } from "../../../../src/features/flow/flow-commands.ts";
+import { Flows } from "../../../../src/features/flow/commands/flow-commands.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";

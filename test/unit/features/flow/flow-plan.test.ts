@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { FLOW_JOBS_MAX } from "../../../../src/core/support/defaults.ts";
-import { type FlowPlan, FlowPlanner } from "../../../../src/features/flow/flow-plan.ts";
+import { type FlowPlan, FlowPlanner } from "../../../../src/features/flow/add/flow-plan.ts";
 import { Drafter } from "../../../../src/features/job/job-draft.ts";
 import { PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
 import { checkedSchemas } from "../../../../src/features/payload/schema.ts";

@@ -1,10 +1,10 @@
 /** How the ends of children reach parents in other queues: who carries them, when, and through which trouble. */
 
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { RELAY_RETRY_MS_MAX } from "../../../../src/features/flow/child-result-relay.ts";
-import { deliverSignals } from "../../../../src/features/flow/flow-delivery.ts";
-import type { FlowJob } from "../../../../src/features/flow/flow-literal.ts";
-import { FlowRelayCore, type FlowRelayOptions } from "../../../../src/features/flow/flow-relay.ts";
+import type { FlowJob } from "../../../../src/features/flow/add/flow-literal.ts";
+import { RELAY_RETRY_MS_MAX } from "../../../../src/features/flow/relay/child-result-relay.ts";
+import { deliverSignals } from "../../../../src/features/flow/relay/flow-delivery.ts";
+import { FlowRelayCore, type FlowRelayOptions } from "../../../../src/features/flow/relay/flow-relay.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { RemoteEngine } from "../worker/remote-engine.ts";
 import { FlowWorld } from "./flow-world.ts";

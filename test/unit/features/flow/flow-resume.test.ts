@@ -1,7 +1,7 @@
 /** Flows whose add broke half-way, and flows that are added again: on virtual time. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { FlowJob } from "../../../../src/features/flow/flow-literal.ts";
+import type { FlowJob } from "../../../../src/features/flow/add/flow-literal.ts";
 import type { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";

@@ -1,7 +1,7 @@
 /** A parent never starts before its required children have completed, whatever an operator does. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { FlowJob } from "../../../../src/features/flow/flow-literal.ts";
+import type { FlowJob } from "../../../../src/features/flow/add/flow-literal.ts";
 import type { QueueCore } from "../../../../src/features/queue/queue.ts";
 import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";

@@ -1,7 +1,7 @@
 /** Reading flows from their top down, and removing them. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { FlowTree } from "../../../../src/features/flow/flow-tree.ts";
+import type { FlowTree } from "../../../../src/features/flow/read/flow-tree.ts";
 import type { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { FlowWorld } from "./flow-world.ts";
 

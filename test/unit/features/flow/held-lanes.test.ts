@@ -1,7 +1,7 @@
 /** A job that waits for children keeps its ordered lane and its deduplication ID. */
 
 import { expect, it, onTestFinished } from "vitest";
-import type { FlowJob } from "../../../../src/features/flow/flow-literal.ts";
+import type { FlowJob } from "../../../../src/features/flow/add/flow-literal.ts";
 import { WATCH_REST_MS } from "../../../../src/features/flow/flow-watch.ts";
 import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";

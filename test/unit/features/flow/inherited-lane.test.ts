@@ -1,7 +1,7 @@
 /** `inheritLane` in trees and in the children that a handler adds. */
 
 import { expect, it, onTestFinished } from "vitest";
-import type { FlowJob } from "../../../../src/features/flow/flow-literal.ts";
+import type { FlowJob } from "../../../../src/features/flow/add/flow-literal.ts";
 import { FlowWorld } from "./flow-world.ts";
 
 const job = (name: string, opts: FlowJob["opts"] = {}, children: FlowJob[] = [], queueName = "a"): FlowJob => ({

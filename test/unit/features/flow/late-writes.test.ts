@@ -2,7 +2,7 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
-import { withinLease } from "../../../../src/features/flow/within-lease.ts";
+import { withinLease } from "../../../../src/features/flow/commands/within-lease.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { RemoteEngine } from "../worker/remote-engine.ts";

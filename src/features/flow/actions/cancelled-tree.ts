@@ -1,0 +1,100 @@
+/**
+ * A workflow's record of the jobs below the children without steps that it cancels.
+ *
+ * Cancelling such a child deletes its list of children. The copy in the workflow's journal lets a later run find them.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { isServerFull } from "../../../core/support/server-trouble.ts";
+import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { childrenKey, stepsKey } from "../../../transition/store/keys.ts";
+import { bytesReply, listOf, pairsOf } from "../../command/command-reply.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { childOf, placeOf } from "../read/flow-children.ts";
+import { isOwnChild } from "../read/own-child.ts";
+
+/** What is recorded of one cancelled job. */
+export interface CancelledJob {
+  readonly reason: string;
+  readonly children: readonly JobPlace[];
+  /** The last error of a job that a deadline has cancelled. That deletes a waiting job, and its error with it. */
+  readonly lastError?: string | undefined;
+}
+
+/** Writes a field of the workflow's journal. The caller's `save` checks the prefix against the table of its fields. */
+type SaveField = (field: `${typeof PREFIX}${string}`, value: Bytes) => Promise<void>;
+
+const PREFIX = "w:below:";
+
+const NO_OUTCOME = { done: undefined, failed: undefined, ignored: undefined };
+
+/** Reads and writes the records of one workflow. */
+export class CancelledTree {
+  readonly engine: Engine;
+  readonly workflow: JobPlace;
+  readonly #key: Bytes;
+  readonly #save: SaveField;
+
+  /** The workflow's own run passes `save`, whose writes a full server accepts. */
+  constructor(engine: Engine, workflow: JobPlace, save?: SaveField) {
+    this.engine = engine;
+    this.workflow = workflow;
+    this.#key = stepsKey(new QueueKeys(workflow.queueName).row(workflow.id));
+    this.#save = save ?? ((field, value) => this.#saveWithoutLease(field, value));
+  }
+
+  async read({ id }: JobPlace): Promise<CancelledJob | undefined> {
+    const stored = await this.engine.command(["HGET", this.#key, PREFIX + id]);
+    return stored === null ? undefined : (JSON.parse(textOf(bytesReply(stored))) as CancelledJob);
+  }
+
+  /** The IDs of the jobs that have a record. */
+  async readIds(): Promise<Set<string>> {
+    const fields = listOf(await this.engine.command(["HKEYS", this.#key])).map((field) => bytesReply(field));
+    return new Set(fields.filter((field) => field.startsWith(PREFIX)).map((field) => field.slice(PREFIX.length)));
+  }
+
+  /** A job and its recorded descendants. */
+  async readFamily(job: JobPlace): Promise<JobPlace[]> {
+    const family = new Map([[keyOf(job), job]]);
+    for (const each of family.values()) {
+      for (const child of (await this.read(each))?.children ?? []) family.set(keyOf(child), child);
+    }
+    return [...family.values()];
+  }
+
+  /** Adds to a job's record, and returns all its children. A running job may still add some, so it always gets one. */
+  async add(job: JobPlace, { reason, children, lastError }: CancelledJob, isRunning: boolean): Promise<JobPlace[]> {
+    const record = await this.read(job);
+    const known = record?.children;
+    const error = lastError ?? record?.lastError;
+    const all = [...new Map([...(known ?? []), ...children].map((child) => [keyOf(child), child])).values()];
+    if (all.length > (known?.length ?? 0) || (isRunning && known === undefined) || error !== record?.lastError) {
+      await this.#save(
+        `${PREFIX}${job.id}`,
+        bytesOf(JSON.stringify({ reason, children: all, lastError: error })),
+      ).catch((error: unknown) => {
+        // A full server must not keep a job without children from being cancelled.
+        if (all.length > 0 || !isServerFull(error)) throw error;
+      });
+    }
+    return all;
+  }
+
+  async #saveWithoutLease(field: Bytes, value: Bytes): Promise<void> {
+    await this.engine.command(["HSET", this.#key, field, value]);
+    // The write must not leave a journal behind for a workflow that has just been deleted.
+    const [steps] = await readFields(this.engine, this.workflow, "steps");
+    if (steps === undefined) await this.engine.command(["HDEL", this.#key, field]);
+  }
+}
+
+/** Reads the children that a job has added. The list is read with one command, which is sent at once. */
+export async function readAddedChildren(engine: Engine, { id, queueName }: JobPlace): Promise<JobPlace[]> {
+  const entries = pairsOf(await engine.command(["HGETALL", childrenKey(new QueueKeys(queueName).row(id))]));
+  const children = [...entries].map(([child, entry]) => childOf(queueName, child, entry, NO_OUTCOME));
+  return (
+    await readEach(children, async (child) => ((await isOwnChild(engine, child)) ? [placeOf(child)] : []))
+  ).flat();
+}

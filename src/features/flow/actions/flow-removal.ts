@@ -1,0 +1,139 @@
+/**
+ * Removes a flow from the top down.
+ *
+ * Parents go first, so that removing a child cannot start them. A shared child is removed with its last parent, and
+ * an existing job that the flow only adopted is never removed.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
+import { assertKnownOptions } from "../../../core/support/option-check.ts";
+import { assertQueueName } from "../../../protocol/key.ts";
+import { dependenciesKey } from "../../../transition/store/keys.ts";
+import { findId } from "../../command/id-lookup.ts";
+import { Jobs } from "../../command/job-commands.ts";
+import { keyOf, readEach } from "../../command/job-place.ts";
+import { CLEANED_STATES } from "../../command/operator-commands.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { batchesByQueue } from "../commands/flow-steps.ts";
+import { placeOf, readChildStates } from "../read/flow-children.ts";
+import { readParents, rowState } from "../read/flow-parents.ts";
+import { isOwnChild } from "../read/own-child.ts";
+import { flushSignals } from "../relay/flow-delivery.ts";
+import { discardJobs } from "./job-actions.ts";
+
+/** Identifies a job in a flow. */
+interface Place {
+  readonly id: string;
+  readonly queueName: string;
+}
+
+/** The result of removing a flow. */
+export interface FlowRemoval {
+  readonly removed: readonly Place[];
+  /** Locked jobs. Their descendants stay as well. */
+  readonly kept: readonly Place[];
+}
+
+/**
+ * Removes a job and its unshared descendants, up to 10,000 jobs per call.
+ *
+ * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`.
+ */
+export async function removeFlow(engine: Engine, place: Place): Promise<FlowRemoval> {
+  assertKnownOptions(place, { owner: "removeFlow", known: ["id", "queueName"] });
+  assertQueueName(place.queueName);
+  return await removeLevels(engine, place, FLOW_JOBS_MAX);
+}
+
+/** Removes a job, which releases its parents. With `removeChildren`, also removes the descendants that it created. */
+export async function removeJob(
+  engine: Engine,
+  place: Place,
+  removeChildren: boolean,
+): Promise<"ok" | "gone" | "locked"> {
+  if (!removeChildren) {
+    const outcome = await new Jobs(engine).removeJob(place.queueName, place.id);
+    if (outcome === "ok") await flushSignals(engine, place.queueName);
+    return outcome;
+  }
+  // Stopping early would let the remaining descendants run, and the caller could no longer find them.
+  const { removed, kept } = await removeLevels(engine, place, Number.POSITIVE_INFINITY);
+  if (removed.length > 0) return "ok";
+  return kept.length > 0 ? "locked" : "gone";
+}
+
+/** A stored job of the flow. */
+interface Member extends Place {
+  readonly state: string | undefined;
+  readonly children: readonly Place[];
+}
+
+async function removeLevels(engine: Engine, root: Place, removedMax: number): Promise<FlowRemoval> {
+  const jobs = new Jobs(engine);
+  const removed: Place[] = [];
+  const kept: Place[] = [];
+  const gone = new Set<string>();
+  let level: Place[] = [{ id: await findId(jobs, root.queueName, root.id), queueName: root.queueName }];
+  while (level.length > 0 && removed.length < removedMax) {
+    const next = new Map<string, Place>();
+    for (const [queueName, batch] of batchesByQueue(level)) {
+      const isRoot = gone.size === 0;
+      const free = await readEach(batch, async (job) =>
+        isRoot || !(await isNeeded(engine, job, gone)) ? [await readMember(engine, job)] : [],
+      );
+      for (const [member, outcome] of await removeBatch(engine, queueName, free.flat(), isRoot)) {
+        const job = { id: member.id, queueName };
+        if (outcome === "locked") kept.push(job);
+        if (outcome !== "ok") continue;
+        removed.push(job);
+        gone.add(keyOf(job));
+        for (const child of member.children) next.set(keyOf(child), child);
+      }
+    }
+    level = [...next.values()].filter((job) => !gone.has(keyOf(job)));
+  }
+  for (const queue of new Set(removed.map(({ queueName }) => queueName))) await flushSignals(engine, queue);
+  return { removed, kept };
+}
+
+/**
+ * Removes jobs of one queue: one call for each state, and single calls for jobs that run or have moved on. Only the
+ * root releases its parents. A descendant fails a parent that has joined it meanwhile, such as a root that was added
+ * again.
+ */
+async function removeBatch(
+  engine: Engine,
+  queue: string,
+  members: readonly Member[],
+  isRoot: boolean,
+): Promise<(readonly [Member, "ok" | "gone" | "locked"])[]> {
+  const jobs = new Jobs(engine);
+  const cleaned = new Set<string | undefined>();
+  const tried = new Set<string | undefined>();
+  for (const state of isRoot ? [] : CLEANED_STATES) {
+    const ids = members.filter((member) => member.state === state).map(({ id }) => id);
+    const count = ids.length === 0 ? 0 : await discardJobs(engine, queue, state, ids, false);
+    if (count > 0) (count === ids.length ? cleaned : tried).add(state);
+  }
+  return await readEach(members, async (member) => {
+    if (member.state === undefined && members.length > 1) return [member, "gone"] as const;
+    const outcome = cleaned.has(member.state) ? "ok" : await jobs.removeJob(queue, member.id);
+    return [member, outcome === "gone" && tried.has(member.state) ? "ok" : outcome] as const;
+  });
+}
+
+async function readMember(engine: Engine, job: Place): Promise<Member> {
+  const hasChildren = engine.command(["EXISTS", dependenciesKey(new QueueKeys(job.queueName).row(job.id))]);
+  const [state, isParent] = await Promise.all([rowState(engine, job), hasChildren]);
+  const children = isParent === 1 ? await readChildStates(engine, job.queueName, job.id) : [];
+  const own = await readEach(children, async (child) => ((await isOwnChild(engine, child)) ? [placeOf(child)] : []));
+  return { ...job, state, children: own.flat() };
+}
+
+/** Whether a parent outside the removed ones needs this job, now or when it is retried. */
+async function isNeeded(engine: Engine, job: Place, removed: ReadonlySet<string>): Promise<boolean> {
+  const parents = (await readParents(engine, job.queueName, job.id)).filter((parent) => !removed.has(keyOf(parent)));
+  const states = await Promise.all(parents.map((parent) => rowState(engine, parent)));
+  return states.some((state) => state !== undefined && state !== "completed");
+}

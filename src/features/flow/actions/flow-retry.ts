@@ -1,0 +1,147 @@
+/**
+ * Retries dead jobs so that none starts before its required children have completed.
+ *
+ * Children are retried before their parents, so an interruption leaves a dead parent that can be retried again. A child
+ * that fails again in between is found by a check after the parent's retry.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import { assertValidId } from "../../../protocol/id.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
+import { decodeFeditRetry, type FeditRetry } from "../../command/reply/flow/fedit.generated.ts";
+import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
+import { POLICY_WORDS } from "../commands/flow-commands.ts";
+import { batchesByQueue, editFlow, JOBS_PER_CALL } from "../commands/flow-steps.ts";
+import { readChildrenIn } from "../read/child-pages.ts";
+import { placeOf } from "../read/flow-children.ts";
+import { readParents, rowState } from "../read/flow-parents.ts";
+import { flushSignals } from "../relay/flow-delivery.ts";
+import { findStranded, resolveStranded } from "../relay/stranded-children.ts";
+import { isRequired, type PlannedRetry, RetryPlan, type Skipping } from "./retry-plan.ts";
+
+/** The result of `retryFlow`. */
+export interface FlowRetry {
+  /** `not_dead`: the flow has nothing to retry. `child_missing`: a required job is gone, and nothing was changed. */
+  readonly outcome: "ok" | "gone" | "not_dead" | "child_missing";
+  /** The retried jobs, children first. */
+  readonly retried: readonly { readonly id: string; readonly queueName: string }[];
+  /** For `child_missing`: the required jobs that are gone. */
+  readonly missing: readonly { readonly id: string; readonly queueName: string }[];
+}
+
+/** The modes of the `retry` step. */
+type RetryMode = "leaf" | "bulk" | "wait" | "run" | "completed";
+
+type StepOutcome = FeditRetry[number];
+
+/** Retries one job, after its dead required descendants. */
+export async function retryJob(engine: Engine, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
+  const isRerun = request.state === "completed";
+  const [outcome] = await sendRetries(engine, job.queueName, { mode: isRerun ? "completed" : "leaf", ids: [job.id] });
+  if (outcome === "wrong_state") return isRerun ? "not_completed" : "not_dead";
+  if (outcome !== "has_children") return outcome ?? "gone";
+  return (await retryWithDescendants(engine, [job], request.skipFailedChildren ? "failed" : "none")).outcome;
+}
+
+/** Queues a dead job at once, whatever has become of its children. */
+export async function retryWithoutChildren(engine: Engine, job: JobPlace): Promise<RetryOutcome> {
+  const [outcome] = await sendRetries(engine, job.queueName, { mode: "run", ids: [job.id] });
+  return outcome === "ok" ? outcome : outcome === "wrong_state" ? "not_dead" : "gone";
+}
+
+/** Retries a job's dead ancestors, the job itself, and all their dead required descendants. */
+export async function retryFlow(engine: Engine, job: JobPlace, skipFailedChildren: boolean): Promise<FlowRetry> {
+  // A failure that is still climbing would kill an ancestor after the retry.
+  await flushSignals(engine, job.queueName);
+  const family = new Map([[keyOf(job), job]]);
+  for (const { id, queueName } of family.values()) {
+    if (family.size > FLOW_JOBS_MAX) break;
+    for (const parent of await readParents(engine, queueName, id)) {
+      const state = await rowState(engine, parent);
+      if (state === "dead" || state === "awaiting_children") family.set(keyOf(parent), parent);
+    }
+  }
+  return await retryWithDescendants(engine, [...family.values()], skipFailedChildren ? "gone" : "none");
+}
+
+/** Retries up to {@link JOBS_PER_CALL} dead jobs, except cancelled workflows and jobs with unfinished children. */
+export function retryLeaves(
+  engine: Engine,
+  queue: string,
+  ids: readonly string[],
+): Promise<(StepOutcome | undefined)[]> {
+  return sendRetries(engine, queue, { mode: "bulk", ids });
+}
+
+/** Retries jobs after their dead required descendants. The first job decides between `gone` and `not_dead`. */
+export async function retryWithDescendants(
+  engine: Engine,
+  jobs: readonly JobPlace[],
+  skipping: Skipping,
+): Promise<FlowRetry> {
+  const plan = new RetryPlan(engine, skipping);
+  const states: (string | undefined)[] = [];
+  for (const job of jobs) states.push(await plan.add(job));
+  if (plan.missing.length > 0) return { outcome: "child_missing", retried: [], missing: plan.missing };
+  for (const retry of plan.retries) await prepare(engine, retry);
+  const retried: JobPlace[] = [];
+  for (const height of [...new Set(plan.retries.map((retry) => retry.height))].sort((a, b) => a - b)) {
+    const level = plan.retries.filter((retry) => retry.height === height);
+    for (const mode of ["wait", "run"] as const) {
+      for (const [queueName, batch] of batchesByQueue(level.filter((retry) => retry.mode === mode))) {
+        const ids = batch.map(({ id }) => id);
+        const outcomes = await sendRetries(engine, queueName, { mode, ids });
+        retried.push(...ids.filter((_, at) => outcomes[at] === "ok").map((id) => ({ id, queueName })));
+      }
+    }
+    if (height > 0) await readEach(level, (parent) => recheck(engine, parent));
+  }
+  const outcome = retried.length > 0 ? "ok" : states[0] === undefined ? "gone" : "not_dead";
+  return { outcome, retried, missing: [] };
+}
+
+/** Records skipped children in a parent, and links the other children to it. */
+async function prepare(engine: Engine, { id, queueName, height, skipped }: PlannedRetry): Promise<void> {
+  for (let at = 0; at < skipped.length; at += JOBS_PER_CALL) {
+    const pairs = skipped
+      .slice(at, at + JOBS_PER_CALL)
+      .flatMap((child) => [child.id, bytesOf(child.error ?? "removed")]);
+    await editFlow(engine, queueName, ["skip", id, ...pairs]);
+  }
+  if (height > 0) await linkChildren(engine, { id, queueName });
+}
+
+/**
+ * Links the unfinished children that may not know a dead parent: a substitute that was dead when it was adopted, or a
+ * shared child that was stored for another parent after this one had died.
+ */
+async function linkChildren(engine: Engine, { id, queueName }: JobPlace): Promise<void> {
+  const children = await readChildrenIn(engine, { id, queueName }, "open", "failed");
+  await readEach(
+    children.filter((child) => child.state === "open" || isRequired(child)),
+    async (child) => {
+      const place = placeOf(child);
+      const [firstParent] = await readFields(engine, place, "parent");
+      if (place.id === id || (firstParent === id && child.substituteId === undefined)) return;
+      const link = [id, bytesOf(queueName), POLICY_WORDS[child.policy]];
+      await editFlow(engine, child.queueName, ["link", place.id, child.id, ...link]);
+    },
+  );
+}
+
+/** Delivers the outcomes that reached a parent while it was still dead, which its retry has erased. */
+async function recheck(engine: Engine, parent: PlannedRetry): Promise<void> {
+  for (const queue of new Set(parent.substitutes.map(({ queueName }) => queueName))) await flushSignals(engine, queue);
+  await resolveStranded(engine, parent, (await findStranded(engine, parent)).stranded);
+}
+
+async function sendRetries(
+  engine: Engine,
+  queue: string,
+  { mode, ids }: { readonly mode: RetryMode; readonly ids: readonly string[] },
+): Promise<(StepOutcome | undefined)[]> {
+  const reply = await editFlow(engine, queue, ["retry", mode, ...ids.map((id) => assertValidId(id))]);
+  return decodeFeditRetry(reply);
+}

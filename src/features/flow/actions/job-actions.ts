@@ -1,0 +1,101 @@
+/**
+ * Operator actions on single jobs that respect flows and exclusivity.
+ *
+ * The released commands release the parent of a removed child and let a follower overtake its predecessor, so these
+ * pass the optional arguments that prevent both.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import { assertValidId } from "../../../protocol/id.ts";
+import { actOrRejection } from "../../command/command-call.ts";
+import { numberReply } from "../../command/command-reply.ts";
+import type { JobPlace } from "../../command/job-place.ts";
+import type { CleanedState } from "../../command/operator-commands.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { decodeCancelReply } from "../../command/reply/job/cancel.generated.ts";
+import { decodeReleaseReply } from "../../command/reply/job/release.generated.ts";
+import { decodeRescheduleReply } from "../../command/reply/operator/reschedule.generated.ts";
+import { flushSignals } from "../relay/flow-delivery.ts";
+
+/** The argument that makes a removal fail the parents that require the job. */
+export const FAIL_PARENTS = "fail";
+
+/** The last argument of a bulk removal. Both fail parents, and `spare` keeps the jobs that have started a step. */
+export function removalWord(sparesWorkflows: boolean): string {
+  return sparesWorkflows ? "spare" : FAIL_PARENTS;
+}
+
+/** The argument that keeps a job waiting for its turn. */
+const KEEP_TURN = "keep";
+
+/** The result of `cancel`. Only a forced one returns `dead`. */
+export type CancelOutcome = "marked" | "removed" | "dead" | "gone";
+
+/**
+ * Removes a waiting job and fails the parents that require it, or marks an active one or a workflow. With `force`, such
+ * a job is dead at once instead.
+ */
+export async function cancelJob(engine: Engine, job: JobPlace, reason: string, force = false): Promise<CancelOutcome> {
+  const keys = new QueueKeys(job.queueName);
+  const id = assertValidId(job.id);
+  const args = [id, bytesOf(reason), FAIL_PARENTS, ...(force ? ["force"] : [])];
+  const outcome = decodeCancelReply(await engine.act("CANCEL", [keys.row(id), keys.active, keys.base], args));
+  if (outcome === "removed" || outcome === "dead") await flushSignals(engine, job.queueName);
+  return outcome;
+}
+
+/** Removes the given jobs (up to 999) that are unlocked and in `state`, and fails the parents that require them. */
+export async function discardJobs(
+  engine: Engine,
+  queue: string,
+  state: CleanedState,
+  ids: readonly string[],
+  sparesWorkflows: boolean,
+): Promise<number> {
+  const { pending, schedule, dead, base } = new QueueKeys(queue);
+  const args = [state, ...ids.map((id) => assertValidId(id)), removalWord(sparesWorkflows)];
+  const removed = numberReply(await engine.act("CLEAN", [pending, schedule, dead, base], args));
+  if (removed > 0 && state !== "dead" && state !== "completed") await flushSignals(engine, queue);
+  return removed;
+}
+
+/** Ends a job's delay. It still waits for its predecessor or its turn in an ordered lane. */
+export async function promoteJob(
+  engine: Engine,
+  { id, queueName }: JobPlace,
+): Promise<"ok" | "gone" | "not_scheduled"> {
+  return await release(engine, { id, queueName }, []);
+}
+
+/**
+ * Ends the backoff of a job, or of its steps, unless it has run again since the run with this `token`. Returns whether
+ * it did.
+ */
+export async function endBackoff(engine: Engine, { id, queueName }: JobPlace, token: number): Promise<boolean> {
+  return (await release(engine, { id, queueName }, [String(token)])) === "ok";
+}
+
+async function release(
+  engine: Engine,
+  { id, queueName }: JobPlace,
+  more: readonly string[],
+): Promise<"ok" | "gone" | "not_scheduled"> {
+  const own = new QueueKeys(queueName);
+  const keys = [own.row(assertValidId(id)), own.schedule, own.pending, own.base];
+  const reply = await actOrRejection(engine, { command: "RELEASE", keys, args: [id, KEEP_TURN, ...more] }, ["state"]);
+  return reply === "state" ? "not_scheduled" : decodeReleaseReply(reply);
+}
+
+/** Sets a job's delay to `ms` from now. It still waits for its predecessor or its turn in an ordered lane. */
+export async function delayJob(
+  engine: Engine,
+  { id, queueName }: JobPlace,
+  ms: number,
+): Promise<"ok" | "gone" | "not_scheduled"> {
+  const own = new QueueKeys(queueName);
+  const keys = [own.row(assertValidId(id)), own.schedule, own.base];
+  const args = [id, "in", String(ms), KEEP_TURN];
+  const reply = await actOrRejection(engine, { command: "RESCHEDULE", keys, args }, ["state"]);
+  return reply === "state" ? "not_scheduled" : decodeRescheduleReply(reply);
+}

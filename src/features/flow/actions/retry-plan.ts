@@ -1,0 +1,134 @@
+/**
+ * Works out what retrying a parent involves, before anything changes: its dead required descendants, and those that
+ * are gone.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
+import { readChildrenIn } from "../read/child-pages.ts";
+import { type Child, openChildren, placeOf } from "../read/flow-children.ts";
+import { flushSignals } from "../relay/flow-delivery.ts";
+
+/** A dead job to retry. */
+export interface PlannedRetry extends JobPlace {
+  /** 0 for a job without unfinished children, otherwise one more than its highest planned child. */
+  readonly height: number;
+  /** `wait`: it waits for its unfinished children first. */
+  readonly mode: "wait" | "run";
+  /** Required children to count as ignored failures. */
+  readonly skipped: readonly Child[];
+  /** Required substitutes, whose outcomes arrive through a signal list. */
+  readonly substitutes: readonly Child[];
+}
+
+/** What to do about required children: retry all, skip those that are gone, or also skip those that are dead. */
+export type Skipping = "none" | "gone" | "failed";
+
+/** What the plan needs to know of a job. */
+interface Snapshot extends JobPlace {
+  readonly state: string | undefined;
+  readonly hasRun: boolean;
+  readonly diedWaiting: boolean;
+  readonly openCount: number;
+}
+
+/** The retry of one or more related jobs. Planning only delivers pending signals. */
+export class RetryPlan {
+  readonly retries: PlannedRetry[] = [];
+  /** Required children that are gone or wait for their own ancestor, and that may not be skipped. */
+  readonly missing: JobPlace[] = [];
+  readonly #engine: Engine;
+  readonly #skipping: Skipping;
+  /** Heights of the visited jobs; `undefined` while a job's descendants are being visited. */
+  readonly #heights = new Map<string, number | undefined>();
+  /** The jobs whose handlers recorded a descendant and stopped before storing it. Their next run stores it. */
+  readonly #interrupted = new Set<Snapshot>();
+
+  constructor(engine: Engine, skipping: Skipping) {
+    this.#engine = engine;
+    this.#skipping = skipping;
+  }
+
+  /** Adds a job and its required descendants, and returns the job's state. */
+  async add(job: JobPlace): Promise<string | undefined> {
+    const snapshot = await this.#read(job);
+    await this.#visit(snapshot);
+    return snapshot.state;
+  }
+
+  async #read({ id, queueName }: JobPlace): Promise<Snapshot> {
+    const [[state, attempts, failedChild, cleanUp, cancel, steps], openCount] = await Promise.all([
+      readFields(this.#engine, { id, queueName }, "state", "attempts", "failed_child", "clean_up", "cancel", "steps"),
+      openChildren(this.#engine, queueName, id),
+    ]);
+    const job = { id, queueName, state, hasRun: attempts !== "0" };
+    // A workflow that has cleaned up must redo its own steps first. It retries its children when it reaches them.
+    const hasCleanedUp = cleanUp !== undefined || (cancel !== undefined && steps !== undefined && steps !== "messages");
+    if (state === "dead" && hasCleanedUp) return { ...job, diedWaiting: false, openCount: 0 };
+    return { ...job, diedWaiting: failedChild !== undefined, openCount };
+  }
+
+  /** Plans a job and returns its height. `addedBy` is the job whose handler added it, if any. */
+  async #visit(job: Snapshot, addedBy?: Snapshot): Promise<number> {
+    const { id, queueName, state } = job;
+    if (state !== "dead" && state !== "awaiting_children") return 0;
+    if (this.#heights.has(keyOf(job))) return this.#heights.get(keyOf(job)) ?? 0;
+    this.#heights.set(keyOf(job), undefined);
+    const skipped: Child[] = [];
+    const awaited: Child[] = [];
+    let height = job.openCount > 0 ? 1 : 0;
+    for (const [child, below] of await this.#requiredOf(job)) {
+      const isGone = this.#isGone(below);
+      const adder = adderOf(child, job, addedBy);
+      if (below.state === undefined && child.state === "open" && adder !== undefined) this.#interrupted.add(adder);
+      else if (isGone && this.#skipping === "none") this.missing.push(placeOf(child));
+      else if (isGone || (below.state === "dead" && this.#skipping === "failed")) skipped.push(child);
+      else {
+        awaited.push(child);
+        const isOwn = child.substituteId === undefined;
+        height = Math.max(height, 1 + (await this.#visit(below, isOwn ? adder : undefined)));
+      }
+    }
+    this.#heights.set(keyOf(job), height);
+    const mode = !this.#interrupted.has(job) && (job.diedWaiting || awaited.length > 0) ? "wait" : "run";
+    const substitutes = awaited.filter(({ substituteId }) => substituteId !== undefined);
+    if (state === "dead") this.retries.push({ id, queueName, height, mode, skipped, substitutes });
+    return height;
+  }
+
+  /** A job that waits for its own ancestor counts as gone. */
+  #isGone(job: Snapshot): boolean {
+    const isCycle = this.#heights.has(keyOf(job)) && this.#heights.get(keyOf(job)) === undefined;
+    return job.state === undefined || isCycle;
+  }
+
+  /**
+   * Reads the required children that have not completed. Their signal lists are delivered in between, so that a
+   * completed child is not taken for a missing one, and an old failure cannot arrive after the retry.
+   */
+  async #requiredOf({ id, queueName, openCount }: Snapshot): Promise<[Child, Snapshot][]> {
+    if (openCount === 0) return [];
+    const read = async () =>
+      (await readChildrenIn(this.#engine, { id, queueName }, "open", "failed")).filter(isRequired);
+    const before = await read();
+    const jobs = new Map(
+      await readEach(before, async (child) => [child.id, await this.#read(placeOf(child))] as const),
+    );
+    for (const queue of new Set(before.map((child) => child.queueName))) await flushSignals(this.#engine, queue);
+    return (await read()).flatMap((child): [Child, Snapshot][] => {
+      const job = jobs.get(child.id);
+      return job === undefined ? [] : [[child, job]];
+    });
+  }
+}
+
+/** The job whose handler stores a child: its parent, or the dead job that added both in one nested flow. */
+function adderOf(child: Child, parent: Snapshot, addedBy: Snapshot | undefined): Snapshot | undefined {
+  if (parent.hasRun) return child.key === undefined ? undefined : parent;
+  return parent.state === "awaiting_children" && addedBy?.state === "dead" ? addedBy : undefined;
+}
+
+/** Whether a child is required and has not completed. */
+export function isRequired({ policy, state }: Child): boolean {
+  return policy === "fail-parent" && (state === "open" || state === "failed");
+}

@@ -1,0 +1,40 @@
+/**
+ * Distinguishes finished children from children that were never stored.
+ *
+ * Both can lack a job hash while the parent lists them as pending, and storing a finished one would rerun it. Deleting
+ * the hash and writing the signal are atomic, so delivering the signal list and rereading the parent resolves this.
+ */
+
+import { isOutage } from "../../../core/engine/connection-errors.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Jobs } from "../../command/job-commands.ts";
+import type { JobPlace } from "../../command/job-place.ts";
+import { deliverAll } from "../relay/flow-delivery.ts";
+
+/**
+ * Delivers the signal list of each queue in which one of these jobs is in `state`, and returns the jobs' prior
+ * states. Entries that the caller may not deliver are left in place.
+ *
+ * @throws EchoMQError `disconnected`, `timeout`, `server_busy`, even for one entry, since the outcome is then unknown.
+ */
+export async function flushFinished(
+  engine: Engine,
+  jobs: Jobs,
+  places: readonly JobPlace[],
+  state: "absent" | "dead" = "absent",
+): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
+  for (const queue of new Set(places.map(({ queueName }) => queueName))) {
+    const ids = places.filter(({ queueName }) => queueName === queue).map(({ id }) => id);
+    const states = await jobs.getStates(queue, ids);
+    for (const id of ids) found.set(id, states.get(id) ?? "absent");
+    if (ids.every((id) => found.get(id) !== state)) continue;
+    try {
+      const { error } = await deliverAll(engine, queue);
+      if (error !== undefined) throw error;
+    } catch (error) {
+      if (isOutage(error)) throw error;
+    }
+  }
+  return found;
+}

@@ -1,0 +1,57 @@
+/**
+ * Takes a job from `definition.job()` out of a sandbox.
+ *
+ * Schemas, and the functions for lanes and tags, cannot be sent to the worker, so the sandbox applies them, and sends
+ * what they decided along with the job.
+ */
+
+import { type Definition, definitionOf } from "../../job/definition.ts";
+import { overridingOptions, type SharedJobOptions } from "../../job/job-options.ts";
+import { impliedLane, impliedTags } from "../../job/job-rules.ts";
+import { whenStorable } from "../../payload/stored-defaults.ts";
+import type { FlowJob } from "./flow-literal.ts";
+
+/** The member of a job that holds its {@link AppliedDefinition}. */
+export const APPLIED = "~definition";
+
+/** What a definition has decided for one job. */
+export interface AppliedDefinition {
+  readonly defaultJobOptions: SharedJobOptions;
+  readonly lane: string | undefined;
+  readonly tags?: readonly string[] | undefined;
+  /** A codec cannot be sent either, so the worker must have its own copy of such a definition. */
+  readonly hasCodec: boolean;
+}
+
+/**
+ * Returns a job and its descendants in a form that can be cloned. Invalid jobs are left for the worker to reject.
+ *
+ * @throws EchoMQError `invalid_payload`, `invalid_lane`.
+ */
+export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] = []): Promise<Job> {
+  if (typeof job !== "object" || job === null || ancestors.includes(job)) return job;
+  const { name = "", data = {}, children } = job as Partial<FlowJob>;
+  const copy: Record<string, unknown> = {};
+  if (Array.isArray(children))
+    copy["children"] = await Promise.all(children.map((child: unknown) => portableJob(child, [...ancestors, job])));
+  const store = definitionOf(job)?.store;
+  if (store !== undefined) {
+    const { schemas = {}, laneOf, tagsOf, defaultJobOptions = {}, jobOptions = {}, codec } = store;
+    const schema = Object.hasOwn(schemas, name) ? schemas[name] : undefined;
+    const valid = await whenStorable(schema, { data }, (result) => result);
+    if (valid.data !== data) copy["data"] = valid.data;
+    copy[APPLIED] = {
+      defaultJobOptions: overridingOptions(defaultJobOptions, jobOptions[name] ?? {}),
+      lane: laneOf && impliedLane(laneOf, valid.output),
+      tags: tagsOf && impliedTags(tagsOf, valid.output),
+      hasCodec: codec !== undefined,
+    } satisfies AppliedDefinition;
+  }
+  return Object.keys(copy).length === 0 ? job : { ...job, ...copy };
+}
+
+/** Returns a validated message with what the worker needs to choose the codec of its queue. */
+export function portableMessage<Message extends object>(message: Message, { store }: Definition): Message {
+  const applied: AppliedDefinition = { defaultJobOptions: {}, lane: undefined, hasCodec: store.codec !== undefined };
+  return { ...message, [APPLIED]: applied };
+}

@@ -1,0 +1,99 @@
+/**
+ * Gives a time limit to the writes that a running job makes to other jobs (docs/protocol/calls.md, Time limits).
+ *
+ * Suppose that the network holds up the write that stores a child. The lease expires, another worker stores the child,
+ * and the child completes and is deleted. If the first write now arrives, nothing on the server shows that the child
+ * has run, so it would run again. The parent's fencing token cannot prevent that, because the child's queue may be on
+ * another cluster node. Instead, the server rejects the write once the lease would have ended.
+ */
+
+import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import { COMMAND_TIMEOUT_MS_DEFAULT } from "../../../core/support/defaults.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { Verb } from "../../../protocol/verbs.generated.ts";
+import { readServerNow } from "../../command/server-clock.ts";
+
+/** Returns the earliest client time at which a run's lease can expire. Throws `lease_lost` once it is lost. */
+export type LeaseEnd = () => number;
+
+/** The commands that accept a time limit. */
+const LIMITED: ReadonlySet<Verb> = new Set([
+  "ADMIT",
+  "CANCEL",
+  "CHILD",
+  "CLEAN",
+  "EXPECT",
+  "FADD",
+  "FEDIT",
+  "FFAIL",
+  "HOLD",
+  "SSEND",
+]);
+
+/** The server's clock is read again after this long, because either clock may drift or be set. */
+const READING_MS = 60_000;
+
+/** How far the server's clock was ahead at the client time `at`. The reply's travel time makes it a low estimate. */
+interface ClockReading {
+  readonly at: number;
+  readonly aheadMs: Promise<number>;
+}
+
+const readings = new WeakMap<Engine, ClockReading>();
+
+/**
+ * Returns a view of `engine` whose writes to jobs have no effect after the run's lease.
+ *
+ * A write that is too late rejects with `server_busy`. The caller retries it like any call that had no effect, with a
+ * new time limit if the lease has been renewed.
+ */
+export function withinLease(engine: Engine, leaseEnd: LeaseEnd): Engine {
+  const act: Engine["act"] = (command, keys, args) =>
+    LIMITED.has(command) ? actInTime(engine, leaseEnd, { command, keys, args }) : engine.act(command, keys, args);
+  return new Proxy(engine, {
+    get(target, name) {
+      const value: unknown = Reflect.get(target, name);
+      if (name === "act") return act;
+      // An engine's methods use private fields, which the proxy does not have.
+      return typeof value === "function" ? (value.bind(target) as unknown) : value;
+    },
+  });
+}
+
+async function actInTime(
+  engine: Engine,
+  leaseEnd: LeaseEnd,
+  { command, keys, args }: { readonly command: Verb; readonly keys: readonly Bytes[]; readonly args: readonly Bytes[] },
+): Promise<Reply> {
+  const { clock } = engine.ports;
+  const aheadMs = await serverAheadMs(engine);
+  // A run also gives up on a write after the command timeout, and sends it again on a new connection. The first copy
+  // must not take effect after that either.
+  const endsAt = Math.min(leaseEnd(), clock.now() + (engine.commandTimeoutMs ?? COMMAND_TIMEOUT_MS_DEFAULT));
+  try {
+    return await engine.act(command, keys, ["until", String(Math.max(0, Math.floor(endsAt + aheadMs))), ...args]);
+  } catch (error) {
+    const arrivedAt = lateArrivalOf(error);
+    if (arrivedAt === undefined) throw error;
+    // This cluster node's clock may be ahead of the one that was read. Without its time, every retry would be late too.
+    readings.set(engine, { at: clock.now(), aheadMs: Promise.resolve(arrivedAt - clock.now()) });
+    throw new EchoMQError("server_busy", "A write to another job reached the server too late", { cause: error });
+  }
+}
+
+function serverAheadMs(engine: Engine): Promise<number> {
+  const { clock } = engine.ports;
+  const known = readings.get(engine);
+  if (known !== undefined && Math.abs(clock.now() - known.at) < READING_MS) return known.aheadMs;
+  const aheadMs = readServerNow(engine).then((serverNow) => serverNow - clock.now());
+  readings.set(engine, { at: clock.now(), aheadMs });
+  aheadMs.catch(() => readings.delete(engine));
+  return aheadMs;
+}
+
+/** Returns the server time in the error of a call that missed its time limit; `undefined` for any other error. */
+function lateArrivalOf(error: unknown): number | undefined {
+  const time = isEchoMQError(error, "stale") ? /arrived too late, at (\d+)$/.exec(error.message)?.[1] : undefined;
+  return time === undefined ? undefined : Number(time);
+}

@@ -1,0 +1,131 @@
+/**
+ * Reads some of a parent's children, without results, and without reading all children of a wide parent.
+ *
+ * A wide parent has an index of its children by state. If an earlier release stored the parent or has changed it, the
+ * index is missing or outdated, and the whole list is read instead.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import { childrenKey, jobPartKey } from "../../../transition/store/keys.ts";
+import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
+import type { JobPlace } from "../../command/job-place.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { decodeFpageReply } from "../../command/reply/flow/fpage.generated.ts";
+import { type Child, childOf, readChildStates } from "./flow-children.ts";
+
+type ChildState = Child["state"];
+
+/** A parent with more children than this has an index. */
+export const UNINDEXED_MAX = 200;
+
+/** The most children in one `FPAGE` reply. */
+const PAGE_MAX = 500;
+
+/** The states, by their score in the index. Children pass through them in this order, so reads in turn miss none. */
+export const CHILD_STATES: readonly ChildState[] = ["open", "failed", "ignored", "forgotten", "done"];
+
+const ERROR_KEYS: Partial<Record<ChildState, string>> = { failed: "failed", ignored: "unsuccessful" };
+
+const byId = (a: Child, b: Child) => (a.id < b.id ? -1 : 1);
+
+/** Reads the list entries of a range of children in one state, by ID; `undefined` without a usable index. */
+export async function readIndexed(
+  engine: Engine,
+  { id, queueName }: JobPlace,
+  { state, offset, limit }: { readonly state: ChildState; readonly offset: number; readonly limit: number },
+): Promise<{ count: number; entries: Map<Bytes, Bytes> } | undefined> {
+  const keys = new QueueKeys(queueName);
+  const entries = new Map<Bytes, Bytes>();
+  let count = Number.POSITIVE_INFINITY;
+  for (let at = offset; at < Math.min(count, offset + limit); at += PAGE_MAX) {
+    const args = [id, state, String(at), String(Math.min(PAGE_MAX, offset + limit - at))];
+    const page = await engine.act("FPAGE", [keys.row(id), keys.base], args).then(decodeFpageReply, ifUnavailable);
+    if (page === "no_index") return undefined;
+    count = page.count;
+    for (const [child, entry] of page.entries) entries.set(child, entry);
+  }
+  return { count, entries };
+}
+
+/** An ACL may allow only the reads of the whole list. */
+function ifUnavailable(error: unknown): "no_index" {
+  if (isEchoMQError(error, "permission")) return "no_index";
+  throw error;
+}
+
+/** Counts a parent's registered children. */
+async function countChildren(engine: Engine, { id, queueName }: JobPlace): Promise<number> {
+  return numberReply(await engine.command(["HLEN", childrenKey(new QueueKeys(queueName).row(id))]));
+}
+
+/** How many children to read in each state. */
+type ChildLimits = Partial<Record<ChildState, number>>;
+
+/** Reads a wide parent's first children in each state, in ID order; `undefined` if the whole list must be read. */
+async function readByIndex(engine: Engine, parent: JobPlace, limits: ChildLimits): Promise<Child[] | undefined> {
+  const reads = CHILD_STATES.map(async (state): Promise<Child[] | undefined> => {
+    const limit = limits[state] ?? 0;
+    if (limit === 0) return [];
+    const page = await readIndexed(engine, parent, { state, offset: 0, limit: Math.min(limit, PAGE_MAX) });
+    // Later pages could skip children, because earlier ones leave the state meanwhile.
+    if (page === undefined || page.entries.size < Math.min(limit, page.count)) return undefined;
+    return await decode(engine, parent, state, page.entries);
+  });
+  const groups = await Promise.all(reads);
+  if (groups.includes(undefined)) return undefined;
+  // A child that finishes meanwhile can be in two groups.
+  return [...new Map(groups.flatMap((group = []) => group).map((child) => [child.id, child])).values()].sort(byId);
+}
+
+async function decode(
+  engine: Engine,
+  parent: JobPlace,
+  state: ChildState,
+  entries: Map<Bytes, Bytes>,
+): Promise<Child[]> {
+  const suffix = entries.size === 0 ? undefined : ERROR_KEYS[state];
+  const row = new QueueKeys(parent.queueName).row(parent.id);
+  const errors =
+    suffix === undefined ? [] : listOf(await engine.command(["HMGET", jobPartKey(row, suffix), ...entries.keys()]));
+  return [...entries].map(([id, entry], at) => {
+    const ends = { done: undefined, failed: undefined, ignored: undefined, [state]: bytesReply(errors[at] ?? "") };
+    return { ...childOf(parent.queueName, id, entry, ends), result: undefined };
+  });
+}
+
+/** Reads the first children in each state, in ID order, and the number of all children. */
+export async function readFirstChildren(
+  engine: Engine,
+  parent: JobPlace,
+  limits: ChildLimits,
+): Promise<{ children: Child[]; total: number }> {
+  const total = await countChildren(engine, parent);
+  const indexed = total > UNINDEXED_MAX ? await readByIndex(engine, parent, limits) : undefined;
+  if (indexed !== undefined) return { children: indexed, total };
+  const all = await readChildStates(engine, parent.queueName, parent.id);
+  const left = { ...limits };
+  const children = all.filter(({ state }) => {
+    left[state] = (left[state] ?? 0) - 1;
+    return left[state] >= 0;
+  });
+  return { children, total: all.length };
+}
+
+/** Reads every child in the given states, in ID order. */
+export async function readChildrenIn(engine: Engine, parent: JobPlace, ...states: ChildState[]): Promise<Child[]> {
+  const limits = Object.fromEntries(states.map((state) => [state, Number.POSITIVE_INFINITY]));
+  return (await readFirstChildren(engine, parent, limits)).children;
+}
+
+/** Reads the `most` oldest children, and the number of all children. */
+export async function readOldestChildren(
+  engine: Engine,
+  parent: JobPlace,
+  most: number,
+): Promise<{ children: Child[]; total: number }> {
+  const limits = Object.fromEntries(CHILD_STATES.map((state) => [state, most]));
+  const { children, total } = await readFirstChildren(engine, parent, limits);
+  return { children: children.slice(0, most), total };
+}

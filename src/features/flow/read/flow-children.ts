@@ -1,0 +1,179 @@
+/**
+ * Reads a parent's record of its children.
+ *
+ * Reads are paged and not atomic, but each child appears once. Parents written by other clients have no child list, so
+ * only their finished children appear.
+ */
+
+import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import { FLOW_CHILDREN_AT_ONCE, PAYLOAD_BYTES_MAX_DEFAULT } from "../../../core/support/defaults.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import {
+  childrenKey,
+  dependenciesKey,
+  failedKey,
+  jobPartKey,
+  processedKey,
+  unsuccessfulKey,
+} from "../../../transition/store/keys.ts";
+import { bytesReply, listOf, numberReply, pairsOf } from "../../command/command-reply.ts";
+import type { JobPlace } from "../../command/job-place.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import type { PayloadCodec } from "../../payload/payload-codec.ts";
+import type { ChildPolicy } from "../add/flow-literal.ts";
+import { POLICY_WORDS } from "../commands/flow-commands.ts";
+
+/** One child of a parent. */
+export interface Child {
+  /** The child ID recorded in the parent. */
+  readonly id: string;
+  readonly queueName: string;
+  /** Its graph node name or the key passed to `add`, if any. */
+  readonly key: string | undefined;
+  /** The existing job that replaced it through deduplication or `jobId`, if any. */
+  readonly substituteId: string | undefined;
+  readonly policy: ChildPolicy;
+  /** Whether the parent keeps waiting if the child dies, as is the default in the BullMQ backend. */
+  readonly isAwaitedWhenDead: boolean;
+  /**
+   * `open`: unfinished. `done`: completed. `failed`: it failed its parent. `ignored`: it failed and the parent
+   * continued. `forgotten`: like `ignored`, with no details kept.
+   */
+  readonly state: "open" | "done" | "failed" | "ignored" | "forgotten";
+  /** A completed child's encoded result, or its ID if it had none. */
+  readonly result: Bytes | undefined;
+  /** The error of a failed or ignored child. */
+  readonly error: string | undefined;
+}
+
+const POLICY_OF_WORD = new Map(
+  Object.entries(POLICY_WORDS).map(([policy, word]): [Bytes, ChildPolicy] => [word, policy as ChildPolicy]),
+);
+
+/** Replaces the policy of a child that failed under `remove`. */
+const FORGOTTEN = "-";
+
+/** The outcomes of a completed child whose result was not read. */
+const COMPLETED = { done: "", failed: undefined, ignored: undefined };
+
+/** Reads a job's children in ID order, up to 10,000, without results; empty if the job does not exist. */
+export async function readChildStates(engine: Engine, queue: string, id: string): Promise<Child[]> {
+  const row = new QueueKeys(queue).row(id);
+  const entries = await knownChildren(engine, row);
+  if (entries.size === 0) return [];
+  // Failures come first, because a child can only move from there to the results.
+  const [failed, ignored, done] = await Promise.all([
+    engine.command(["HGETALL", failedKey(row)]).then(pairsOf),
+    engine.command(["HGETALL", unsuccessfulKey(row)]).then(pairsOf),
+    engine.command(["HKEYS", processedKey(row)]).then((ids) => new Set(listOf(ids))),
+  ]);
+  return [...entries.keys()].sort().map((child) => {
+    const ends = done.has(child)
+      ? COMPLETED
+      : { done: undefined, failed: failed.get(child), ignored: ignored.get(child) };
+    return { ...childOf(queue, child, entries.get(child) ?? "", ends), result: undefined };
+  });
+}
+
+/** Reads some children of a job again, without results. Those that it no longer lists are left out. */
+export async function rereadChildren(engine: Engine, parent: JobPlace, ids: readonly string[]): Promise<Child[]> {
+  const row = new QueueKeys(parent.queueName).row(parent.id);
+  const children: Child[] = [];
+  for (let at = 0; at < ids.length; at += FLOW_CHILDREN_AT_ONCE) {
+    const slice = ids.slice(at, at + FLOW_CHILDREN_AT_ONCE);
+    const read = async (suffix: string) => listOf(await engine.command(["HMGET", jobPartKey(row, suffix), ...slice]));
+    const [entries, failed, ignored, done] = await Promise.all([
+      read("children"),
+      read("failed"),
+      read("unsuccessful"),
+      Promise.all(slice.map((id) => engine.command(["HEXISTS", processedKey(row), id]))),
+    ]);
+    for (const [place, id] of slice.entries()) {
+      const entry = entries[place];
+      const ends = done[place] === 1 ? COMPLETED : { done: undefined, failed: failed[place], ignored: ignored[place] };
+      if (typeof entry === "string")
+        children.push({ ...childOf(parent.queueName, id, entry, ends), result: undefined });
+    }
+  }
+  return children;
+}
+
+/** Reads the encoded results of completed children, in the given order. */
+export async function readResults(
+  engine: Engine,
+  parent: JobPlace,
+  ids: readonly string[],
+): Promise<(Bytes | undefined)[]> {
+  const key = processedKey(new QueueKeys(parent.queueName).row(parent.id));
+  const results: (Bytes | undefined)[] = [];
+  for (let at = 0; at < ids.length; at += FLOW_CHILDREN_AT_ONCE) {
+    const page = await engine.command(["HMGET", key, ...ids.slice(at, at + FLOW_CHILDREN_AT_ONCE)]);
+    for (const result of listOf(page)) results.push(result === null ? undefined : bytesReply(result));
+  }
+  return results;
+}
+
+/** Indexes the children that have a key. */
+export function byKey(children: readonly Child[]): Map<string, Child> {
+  return new Map(children.flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])));
+}
+
+/** The location of a child's job, or of its substitute. */
+export function placeOf({ id, substituteId, queueName }: Child): JobPlace {
+  return { id: substituteId ?? id, queueName };
+}
+
+/** Counts a job's pending children; 0 if it has none. */
+export async function openChildren(engine: Engine, queue: string, id: string): Promise<number> {
+  const count = await engine.command(["GET", dependenciesKey(new QueueKeys(queue).row(id))]);
+  return count === null ? 0 : Math.max(0, numberReply(count));
+}
+
+/** Suffixes of the keys that store child outcomes. */
+const ENDS = ["processed", "failed", "unsuccessful"] as const;
+
+/** The parent's child records, by ID. */
+async function knownChildren(engine: Engine, row: Bytes): Promise<Map<string, Bytes>> {
+  const known = pairsOf(await engine.command(["HGETALL", childrenKey(row)]));
+  if (known.size > 0) return known;
+  const ended = await Promise.all(
+    ENDS.map(async (end) => listOf(await engine.command(["HKEYS", jobPartKey(row, end)]))),
+  );
+  for (const child of ended.flat()) known.set(bytesReply(child), "");
+  return known;
+}
+
+/** Decodes a child's entry in its parent's list. `ends` has what the parent stores under each outcome. */
+export function childOf(
+  queue: string,
+  id: string,
+  entry: Bytes,
+  ends: Readonly<Record<"done" | "failed" | "ignored", Reply | undefined>>,
+): Child {
+  const [word = "", queueName = "", substituteId = "", key = ""] = entry.split("\0");
+  const own = {
+    id,
+    queueName: queueName === "" ? queue : textOf(queueName),
+    key: key === "" ? undefined : textOf(key),
+    substituteId: substituteId === "" ? undefined : substituteId,
+    policy: POLICY_OF_WORD.get(word) ?? "fail-parent",
+    isAwaitedWhenDead: word === "wt",
+  };
+  if (word === FORGOTTEN) return { ...own, policy: "remove", state: "forgotten", result: undefined, error: undefined };
+  for (const state of ["failed", "ignored", "done"] as const) {
+    const end = ends[state];
+    if (end === null || end === undefined) continue;
+    const bytes = bytesReply(end);
+    if (state === "done") return { ...own, state, result: bytes, error: undefined };
+    return { ...own, state, result: undefined, error: textOf(bytes) };
+  }
+  return { ...own, state: "open", result: undefined, error: undefined };
+}
+
+/** Decodes a child's result; `undefined` if it has not completed or returned nothing. */
+export async function childResult(child: Child, codec: PayloadCodec, bytesMax?: number): Promise<unknown> {
+  const { result, id, substituteId } = child;
+  // A child without a result stores its ID, which is not JSON.
+  if (result === undefined || result === id || result === substituteId) return undefined;
+  return await codec.decodeResult(result, bytesMax ?? PAYLOAD_BYTES_MAX_DEFAULT);
+}

@@ -1,0 +1,85 @@
+/**
+ * Reads a job's parents. The first is in the job hash, and the others are in a separate key.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { jobPartKey, parentsKey } from "../../../transition/store/keys.ts";
+import { bytesReply, numberReply, pairsOf } from "../../command/command-reply.ts";
+import { isUnfinished, type JobPlace, keyOf, readFields } from "../../command/job-place.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+
+/** Identifies a parent job. */
+export interface ParentName {
+  readonly id: string;
+  readonly queueName: string;
+}
+
+/** A parent, and the ID under which it knows the child. */
+export interface LinkedParent extends ParentName {
+  readonly childId: string;
+}
+
+/** Reads a job's parents, up to 1001. Empty if the job is missing or not part of a flow. */
+export async function readParents(engine: Engine, queue: string, id: string): Promise<ParentName[]> {
+  const links = await readLinks(engine, { id, queueName: queue });
+  return [...new Map(links.map((link) => [keyOf(link), { id: link.id, queueName: link.queueName }])).values()];
+}
+
+/** A job's stored state; `undefined` if it does not exist. */
+export async function rowState(engine: Engine, { id, queueName }: ParentName): Promise<string | undefined> {
+  const state = await engine.command(["HGET", new QueueKeys(queueName).row(id), "state"]);
+  return state === null ? undefined : bytesReply(state);
+}
+
+/** Whether `job` is `target` or waits for it, directly or through other jobs. Examines up to 10,000 ancestors. */
+export async function waitsFor(engine: Engine, job: JobPlace, target: JobPlace): Promise<boolean> {
+  const seen = new Map([[keyOf(target), target]]);
+  for (const each of seen.values()) {
+    if (seen.has(keyOf(job)) || seen.size > FLOW_JOBS_MAX) break;
+    for (const link of await readLinks(engine, each)) {
+      if (!seen.has(keyOf(link)) && (await isStillWaiting(engine, link))) seen.set(keyOf(link), link);
+    }
+  }
+  return seen.has(keyOf(job));
+}
+
+/** Whether a parent other than `except`, which has not been cancelled, still waits for this job. */
+export async function hasWaitingParent(engine: Engine, job: JobPlace, except?: JobPlace): Promise<boolean> {
+  for (const link of await readLinks(engine, job)) {
+    if (except !== undefined && keyOf(link) === keyOf(except)) continue;
+    const [cancel] = await readFields(engine, link, "cancel");
+    if (cancel === undefined && (await isStillWaiting(engine, link))) return true;
+  }
+  return false;
+}
+
+async function isStillWaiting(engine: Engine, parent: LinkedParent): Promise<boolean> {
+  const row = new QueueKeys(parent.queueName).row(parent.id);
+  const [state, ...outcomes] = await Promise.all([
+    rowState(engine, parent),
+    ...["processed", "unsuccessful"].map((end) => engine.command(["HEXISTS", jobPartKey(row, end), parent.childId])),
+  ]);
+  return isUnfinished(state) && outcomes.every((found) => numberReply(found) === 0);
+}
+
+/** Reads a job's links to its parents. */
+export async function readLinks(engine: Engine, job: JobPlace): Promise<LinkedParent[]> {
+  const [[first, queue, knownAs], further] = await Promise.all([
+    readFields(engine, job, "parent", "parent_queue", "parent_as"),
+    engine.command(["HGETALL", parentsKey(new QueueKeys(job.queueName).row(job.id))]),
+  ]);
+  const links: LinkedParent[] = [];
+  if (first !== undefined) links.push({ id: first, queueName: nameOf(queue, job), childId: knownAs ?? job.id });
+  for (const [field, entry] of pairsOf(further)) {
+    const [id = "", childId = job.id] = field.split("\0");
+    links.push({ id, queueName: nameOf(entry.split("\0")[1], job), childId });
+  }
+  return links;
+}
+
+/** Decodes a queue name. Absent or empty means the job's own queue. */
+function nameOf(bytes: Bytes | undefined, own: JobPlace): string {
+  return bytes === undefined || bytes === "" ? own.queueName : textOf(bytes);
+}

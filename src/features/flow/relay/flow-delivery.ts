@@ -1,0 +1,258 @@
+/**
+ * Delivers child outcomes (signals) from a queue's signal list to parents in other queues.
+ *
+ * Delivery is idempotent and entries are removed by value afterwards, so crashes and concurrent relays are safe.
+ * With `durability`, a delivery resolves only once it is confirmed, so the entry is never the only copy when it goes.
+ * Malformed entries are set aside. Undeliverable ones stay without blocking other queues.
+ */
+
+import { isOutage } from "../../../core/engine/connection-errors.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
+import { isNodeDown } from "../../../core/engine/node-status.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { baseKey } from "../../../protocol/key.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { signalListKey } from "../../../transition/store/keys.ts";
+import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { decodeFfailReply } from "../../command/reply/flow/ffail.generated.ts";
+import { Flows } from "../commands/flow-commands.ts";
+import { type FlowStep, groupsOfSteps, sendSteps } from "../commands/flow-steps.ts";
+import { type OutboxEntry, outboxEntry } from "./outbox-entry.ts";
+
+/** The result of one pass over a signal list. */
+export interface DeliveryPass {
+  /** Delivered entries, including duplicates. */
+  readonly delivered: number;
+  /** Those of them that another client has delivered too, and removed first. */
+  readonly repeated: number;
+  /** Entries moved to `flow:outbox:bad` because they or their parent's keys are damaged. */
+  readonly bad: number;
+  /** Entries remaining after the pass, both new and undeliverable. */
+  readonly left: number;
+  /** The first delivery error, if any. */
+  readonly error: Error | undefined;
+  /** Queues that gained signals because this pass failed a parent that has parents of its own. */
+  readonly further: readonly string[];
+}
+
+/** A valid entry and its content. */
+interface Signal {
+  readonly entry: Bytes;
+  readonly signal: OutboxEntry;
+}
+
+/** The outcome for one entry. */
+interface Delivery {
+  readonly entry: Bytes;
+  readonly outcome: "done" | "bad" | "stays";
+}
+
+/**
+ * Delivers up to `limit` entries. Entries added meanwhile wait for the next pass.
+ *
+ * @throws EchoMQError when the signal list itself cannot be read.
+ */
+export async function deliverSignals(engine: Engine, queue: string, limit: number): Promise<DeliveryPass> {
+  const outbox = signalListKey(new QueueKeys(queue).base);
+  const length = numberReply(await engine.command(["LLEN", outbox]));
+  if (length === 0) return NOTHING;
+  const pass = new Pass(engine, queue);
+  for (let seen = 0; seen < length && pass.delivered + pass.bad < limit; ) {
+    // Skip the undeliverable entries at the head.
+    const from = pass.stays;
+    const size = Math.min(limit - pass.delivered - pass.bad, length - seen, ENTRIES_AT_ONCE);
+    const entries = listOf(await engine.command(["LRANGE", outbox, String(from), String(from + size - 1)]));
+    if (entries.length === 0) break;
+    seen += entries.length;
+    await pass.deliver(entries.map((entry) => bytesReply(entry)));
+  }
+  const left = numberReply(await engine.command(["LLEN", outbox]));
+  const { delivered, repeated, bad, error } = pass;
+  return { delivered, repeated, bad, left, error, further: [...pass.further].map((name) => textOf(name)) };
+}
+
+interface SharedPass {
+  readonly ended: Promise<DeliveryPass>;
+  hasBegun: boolean;
+}
+
+/** The latest pass over each queue's signal list, until it has ended. */
+const latestPasses = new WeakMap<Engine, Map<string, SharedPass>>();
+
+/**
+ * Delivers every entry that a signal list has now. Callers share the next pass, because each of a workflow's parallel
+ * calls would otherwise deliver the results of them all.
+ */
+export function deliverAll(engine: Engine, queue: string): Promise<DeliveryPass> {
+  const passes = latestPasses.get(engine) ?? new Map<string, SharedPass>();
+  latestPasses.set(engine, passes);
+  const latest = passes.get(queue);
+  if (latest?.hasBegun === false) return latest.ended;
+  const begin = (): Promise<DeliveryPass> => {
+    pass.hasBegun = true;
+    return deliverSignals(engine, queue, Number.MAX_SAFE_INTEGER).finally(
+      () => passes.get(queue) === pass && passes.delete(queue),
+    );
+  };
+  const pass = { ended: Promise.resolve(latest?.ended).then(begin, begin), hasBegun: false };
+  passes.set(queue, pass);
+  return pass.ended;
+}
+
+/**
+ * Delivers what an operator's action left in a signal list, and the failures that follow from it, because the queue may
+ * have no worker. Never throws: the entries stay for a relay.
+ */
+export async function flushSignals(engine: Engine, queue: string): Promise<void> {
+  const queues = new Set([queue]);
+  let passes = 0;
+  for (const name of queues) {
+    queues.delete(name);
+    const pass = await deliverAll(engine, name).catch(() => NOTHING);
+    if (++passes === FLUSH_PASSES_MAX) return;
+    for (const further of pass.further) queues.add(further);
+  }
+}
+
+/** Enough for a failure to climb the deepest flow. */
+const FLUSH_PASSES_MAX = 1000;
+
+/** A pass over an empty signal list. */
+const NOTHING: DeliveryPass = Object.freeze({
+  delivered: 0,
+  repeated: 0,
+  bad: 0,
+  left: 0,
+  error: undefined,
+  further: [],
+});
+
+/** Entries per delivery batch. */
+const ENTRIES_AT_ONCE = 100;
+
+class Pass {
+  delivered = 0;
+  repeated = 0;
+  bad = 0;
+  stays = 0;
+  error: Error | undefined;
+  readonly further = new Set<Bytes>();
+  readonly #engine: Engine;
+  readonly #flows: Flows;
+  readonly #queue: string;
+  /** Unreachable queues, skipped for the remainder of the pass. */
+  readonly #unreachable = new Set<Bytes>();
+
+  constructor(engine: Engine, queue: string) {
+    this.#engine = engine;
+    this.#flows = new Flows(engine);
+    this.#queue = queue;
+  }
+
+  async deliver(entries: readonly Bytes[]): Promise<void> {
+    const malformed: Delivery[] = [];
+    const byQueue = new Map<Bytes, Signal[]>();
+    for (const entry of entries) {
+      const signal = outboxEntry(entry);
+      if (signal === undefined) malformed.push(this.#setAside(entry));
+      else byQueue.set(signal.queue, [...(byQueue.get(signal.queue) ?? []), { entry, signal }]);
+    }
+    const sent = [...byQueue].flatMap(([queue, signals]) =>
+      groupsOfSteps(signals, ({ signal }) => stepOf(signal)).map((group) => this.#deliverGroup(queue, group)),
+    );
+    const deliveries = [...malformed, ...(await Promise.all(sent)).flat()];
+    await this.#clear("done", deliveries);
+    await this.#clear("bad", deliveries);
+  }
+
+  async #clear(outcome: "done" | "bad", deliveries: readonly Delivery[]): Promise<void> {
+    const entries = deliveries.filter((delivery) => delivery.outcome === outcome).map(({ entry }) => entry);
+    if (entries.length === 0) return;
+    const removed = await this.#flows.clear(this.#queue, outcome, entries);
+    if (outcome === "done") this.repeated += entries.length - removed;
+  }
+
+  /** Delivers the signals for one queue in one call. If the server rejects it, single calls isolate the cause. */
+  async #deliverGroup(queue: Bytes, signals: readonly Signal[]): Promise<Delivery[]> {
+    if (isNodeDown(this.#engine, baseKey(queue))) {
+      // Waiting for the calls to time out would hold up the signals for other queues.
+      const error = new EchoMQError("disconnected", `The cluster primary of queue ${quote(textOf(queue))} is down.`);
+      return signals.map((signal) => this.#postpone(signal, error));
+    }
+    if (signals.length > 1 && !this.#unreachable.has(queue)) {
+      const steps = mergedSteps(signals);
+      try {
+        const replies = await sendSteps(this.#engine, { command: "FEDIT", queue: textOf(queue) }, steps);
+        if (steps.some(([name], at) => name === "fail" && decodeFfailReply(replies[at]) === "further"))
+          this.further.add(queue);
+        this.delivered += signals.length;
+        return signals.map(({ entry }) => ({ entry, outcome: "done" }));
+      } catch (error) {
+        if (!isDamaged(error)) return signals.map((signal) => this.#postpone(signal, error));
+        this.further.add(queue);
+      }
+    }
+    return await Promise.all(signals.map((signal) => this.#deliverOne(signal)));
+  }
+
+  async #deliverOne({ entry, signal }: Signal): Promise<Delivery> {
+    if (this.#unreachable.has(signal.queue)) return this.#leave(entry);
+    try {
+      if ((await this.#send(signal)) === "further") this.further.add(signal.queue);
+      this.delivered += 1;
+      return { entry, outcome: "done" };
+    } catch (error) {
+      return isDamaged(error) ? this.#setAside(entry) : this.#postpone({ entry, signal }, error);
+    }
+  }
+
+  #postpone({ entry, signal }: Signal, error: unknown): Delivery {
+    this.error ??= error instanceof Error ? error : new EchoMQError("internal", causeText(error));
+    if (isOutage(error) || isEchoMQError(error, "not_durable")) this.#unreachable.add(signal.queue);
+    return this.#leave(entry);
+  }
+
+  async #send(signal: OutboxEntry): Promise<"counted" | "idle" | "further"> {
+    const { queue, parent, child } = signal;
+    return signal.kind === "done"
+      ? await this.#flows.deliver(textOf(queue), { parent, child, result: signal.result })
+      : await this.#flows.fail(textOf(queue), { parent, child, policy: signal.policy, error: signal.error });
+  }
+
+  #setAside(entry: Bytes): Delivery {
+    this.bad += 1;
+    return { entry, outcome: "bad" };
+  }
+
+  #leave(entry: Bytes): Delivery {
+    this.stays += 1;
+    return { entry, outcome: "stays" };
+  }
+}
+
+/** Whether the server rejected a delivery because of the parent's keys, which a retry cannot fix. */
+function isDamaged(error: unknown): boolean {
+  return isEchoMQError(error, "refused") || isEchoMQError(error, "kind");
+}
+
+function stepOf(signal: OutboxEntry): FlowStep {
+  const { parent, child } = signal;
+  return signal.kind === "done"
+    ? ["done", parent, child, signal.result]
+    : ["fail", parent, child, signal.policy, signal.error];
+}
+
+/** Returns the signals' steps. Consecutive completions for one parent share a step. */
+function mergedSteps(signals: readonly Signal[]): FlowStep[] {
+  const steps: [string, ...Bytes[]][] = [];
+  for (const { signal } of signals) {
+    const last = steps.at(-1);
+    if (signal.kind === "done" && last?.[0] === "done" && last[1] === signal.parent)
+      last.push(signal.child, signal.result);
+    else steps.push([...stepOf(signal)]);
+  }
+  return steps;
+}

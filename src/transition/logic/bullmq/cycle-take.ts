@@ -1,0 +1,244 @@
+/** The `take` steps of `CYCLE`: claims one job for each lock token. */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
+import type { Server, TransitionReply } from "../../server.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
+import { clearField, countFields, readFields, wholeOr, writeFields } from "../../store/jobs/job.ts";
+import type { JobField } from "../../store/jobs/job-field.generated.ts";
+import { jobKey } from "../../store/keys.ts";
+import { readWindowCount, windowTtl, writeWindowCount } from "../../store/limits/rates.ts";
+import { beginSilentChange, endChange, noteWorkerNeeded } from "../../store/states/change.ts";
+import { addLeasesFor, typeCheckLeases, unpackLeases } from "../../store/states/leases.ts";
+import { peekReady, popReady, waitingKey } from "../../store/states/ready.ts";
+import { markActive } from "../../store/states/state.ts";
+import { claimFrom } from "../claim/claim.ts";
+import {
+  CLAIMED_NAME,
+  CLAIMED_OPTIONS,
+  CLAIMED_PAYLOAD,
+  CLAIMED_TOKEN,
+  CLAIMED_WIDTH,
+  type Claim,
+  effectsOf,
+  PAYLOAD_MAX,
+  startClaim,
+} from "../claim/claim-state.ts";
+import { allowedJobs, deniesTakeFresh, endClaim } from "../claim/feature-hooks.generated.ts";
+import { type Features, META_RATE_MAX } from "../claim/features.generated.ts";
+import { readFeatures } from "../claim/read-features.generated.ts";
+import { claimRound } from "../lane/round-robin.ts";
+import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
+import { type Batch, logChange, publishByRef } from "./batch.ts";
+import { promoteByCaller } from "./move-job.ts";
+
+/** Positions in the arguments of `CYCLE`. */
+const NOW = 0;
+const WORKER = 1;
+const LEASE_MS = 2;
+const RATE_MAX = 3;
+const RATE_MS = 4;
+
+/** Positions in a job's entry in {@link Taking.jobs}, after its ID. */
+const TAKEN_REFERENCE = 1;
+const TAKEN_PAYLOAD = 2;
+const TAKEN_NAME = 3;
+const TAKEN_OPTIONS = 4;
+const TAKEN_FIELDS = 5;
+const TAKEN_WIDTH = 6;
+
+/** Positions in the fields that {@link takeFresh} reads, and their number. */
+const STATE = 0;
+const ATTEMPTS = 1;
+const ALIAS = 2;
+const PAYLOAD = 3;
+const NAME = 4;
+const OPTIONS = 5;
+const DEDUP = 6;
+const FRESH_FIELDS = 7;
+
+/** Positions in the fields that {@link assignTokens} reads. */
+const USUAL_ALIAS = 0;
+const USUAL_DOOMED = 1;
+
+/** Claims per call from which {@link unpackLeases} pays off. */
+const UNPACK_MIN = 16;
+
+export interface Taking {
+  readonly tokens: Bytes[];
+  /** For each job: ID, reference, payload, name, opts, and a list of further fields and values or an empty string. */
+  jobs: TransitionReply[];
+  /** How long a rate limit lasts, in ms. */
+  limitedMs: number;
+  /** The next poll time on the caller's clock, or 0. */
+  nextAt: number;
+}
+
+function gatherFields(into: Bytes[], names: Bytes[], values: (Bytes | false)[], from: number): void {
+  const stop = names.length;
+  for (let i = from; i < stop; i += 1) {
+    const value = values[i];
+    if (value !== false) {
+      into[into.length] = names[i];
+      into[into.length] = value;
+    }
+  }
+}
+
+/** Hands each claimed job to its lock token. Returns how many count against the caller's rate limit. */
+function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, args: Bytes[]): number {
+  const jobs = taking.jobs;
+  const usual: JobField[] = ["alias", "doomed", "priority", "progress", "parent_info", "delay"];
+  const history: JobField[] = ["attempts", "stalled", "deferred", "starts_from", "last_error", "stacktrace"];
+  const stop = claim.jobs.length / CLAIMED_WIDTH;
+  let charged = 0;
+  for (let i = 0; i < stop; i += 1) {
+    const id = claim.jobs[i * CLAIMED_WIDTH] as Bytes;
+    const row = jobKey(batch.base, id);
+    const fields = readFields(s, row, usual);
+    const ref = fields[USUAL_ALIAS] === false ? id : fields[USUAL_ALIAS];
+    const more: Bytes[] = [];
+    gatherFields(more, usual, fields, 1);
+    if (claim.jobs[i * CLAIMED_WIDTH + CLAIMED_TOKEN] !== 1)
+      gatherFields(more, history, readFields(s, row, history), 0);
+    if (fields[USUAL_DOOMED] === false) charged += 1;
+    writeFields(s, row, ["owner", taking.tokens[i], "started_at", args[NOW], "worker", args[WORKER]]);
+    if (args[WORKER] === "") clearField(s, row, "worker");
+    logChange(batch, "active", ref, "pending", "");
+    if (batch.audience > 0)
+      publishByRef(s, batch, "active", id, ref, [
+        "name",
+        claim.jobs[i * CLAIMED_WIDTH + CLAIMED_NAME] as Bytes,
+        "worker",
+        args[WORKER],
+      ]);
+    jobs[i * TAKEN_WIDTH] = id;
+    jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] = ref;
+    jobs[i * TAKEN_WIDTH + TAKEN_PAYLOAD] = claim.jobs[i * CLAIMED_WIDTH + CLAIMED_PAYLOAD] as Bytes;
+    jobs[i * TAKEN_WIDTH + TAKEN_NAME] = claim.jobs[i * CLAIMED_WIDTH + CLAIMED_NAME] as Bytes;
+    jobs[i * TAKEN_WIDTH + TAKEN_OPTIONS] = claim.jobs[i * CLAIMED_WIDTH + CLAIMED_OPTIONS] as Bytes;
+    if (more.length > 0) jobs[i * TAKEN_WIDTH + TAKEN_FIELDS] = more;
+    else jobs[i * TAKEN_WIDTH + TAKEN_FIELDS] = "";
+  }
+  return charged;
+}
+
+/** Claims with every feature. The queue's rate limit takes precedence over the caller's. @cold */
+function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: Features): void {
+  const base = batch.base;
+  const isDue = found.firstScheduled !== "" && found.firstDueAt <= batch.now;
+  if (isDue) promoteByCaller(s, batch);
+  const features = isDue ? readFeatures(s, base) : found;
+  let due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
+  const queueMax = features.settings === false ? false : features.settings[META_RATE_MAX];
+  const max = wholeOr(s, queueMax, s.num(args[RATE_MAX]));
+  const used = max > 0 && windowTtl(s, base) > 0 ? wholeOr(s, readWindowCount(s, base), 0) : 0;
+  const want = max > 0 ? Math.max(0, Math.min(taking.tokens.length, max - used)) : taking.tokens.length;
+  // The events are published below, by reference.
+  features.audience = NO_AUDIENCE;
+  const claim = startClaim(base, features, "-", s.num(args[LEASE_MS]));
+  if (features.hasExpiry) effectsOf(claim).takesDoomed = true;
+  if (features.hasCooldowns) endCooldowns(s, base, features);
+  const room = allowedJobs(s, claim, want);
+  if (room > 0 && features.lanes > 0) claimRound(s, claim, room);
+  else claimFrom(s, claim, waitingKey(base, false), "", room);
+  const limitedMs = endClaim(s, claim);
+  const change = beginSilentChange(base, false);
+  if (claim.needsWorker) noteWorkerNeeded(change);
+  endChange(s, change);
+  const charged = assignTokens(s, batch, taking, claim, args);
+  if (max > 0 && queueMax === false && charged > 0) {
+    writeWindowCount(s, base, used + charged, Math.max(1, used > 0 ? windowTtl(s, base) : s.num(args[RATE_MS])));
+  }
+  if (max > 0 && used + charged >= max) taking.limitedMs = Math.max(0, windowTtl(s, base));
+  if (limitedMs >= 0) due = Math.min(due, batch.now + limitedMs);
+  if (due < NUMBER_MAX) taking.nextAt = due;
+}
+
+/** @cold */
+function readOptional(s: Server, row: Bytes): Bytes[] {
+  const names: JobField[] = ["group", "doomed", "priority", "progress", "parent_info", "delay"];
+  const more: Bytes[] = [];
+  gatherFields(more, names, readFields(s, row, names), 0);
+  return more;
+}
+
+/**
+ * A shortcut for jobs on their first attempt, which reads and writes each hash once instead of twice. That saves
+ * 13% of the server's instructions for the call. Returns false without any effect if it meets another kind of job.
+ * test/unit/transition/batch-shortcuts.prop.test.ts compares it with {@link takeAny}.
+ */
+function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): boolean {
+  const base = batch.base;
+  const jobs: TransitionReply[] = [];
+  const ids = peekReady(s, waitingKey(base, false), taking.tokens.length - 1);
+  if (ids.length === 0) return true;
+  const rows: Bytes[] = [];
+  const none: Bytes[] = [];
+  const taken: Bytes[] = [];
+  let bytes = 0;
+  for (const id of ids) {
+    const i = taken.length;
+    const row = jobKey(base, id);
+    const fields = readFields(s, row, ["state", "attempts", "alias", "payload", "name", "opts", "dedup"]);
+    const ref = fields[ALIAS];
+    const payload = fields[PAYLOAD];
+    const name = fields[NAME];
+    const opts = fields[OPTIONS];
+    if (fields[STATE] !== "pending" || fields[ATTEMPTS] !== "0" || fields[DEDUP] === false) return false;
+    if (ref === false || payload === false || name === false || opts === false) return false;
+    if (bytes > 0 && bytes + payload.length > PAYLOAD_MAX) break;
+    // Counting the fields is cheaper than looking for each one that is usually absent.
+    const more = countFields(s, row) === FRESH_FIELDS ? none : readOptional(s, row);
+    if (more.length > 0 && more[0] === "group") return false;
+    bytes += payload.length;
+    rows[i] = row;
+    taken[i] = id;
+    jobs[i * TAKEN_WIDTH] = id;
+    jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] = ref;
+    jobs[i * TAKEN_WIDTH + TAKEN_PAYLOAD] = payload;
+    jobs[i * TAKEN_WIDTH + TAKEN_NAME] = name;
+    jobs[i * TAKEN_WIDTH + TAKEN_OPTIONS] = opts;
+    if (more.length > 0) jobs[i * TAKEN_WIDTH + TAKEN_FIELDS] = more;
+    else jobs[i * TAKEN_WIDTH + TAKEN_FIELDS] = "";
+    if (bytes + payload.length > PAYLOAD_MAX) break;
+  }
+  taking.jobs = jobs;
+  leaseFresh(s, batch, taking, args, taken, rows);
+  return true;
+}
+
+/** Leases the jobs that {@link takeFresh} read. */
+function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids: Bytes[], rows: Bytes[]): void {
+  const base = batch.base;
+  const jobs = taking.jobs;
+  const stop = ids.length;
+  popReady(s, waitingKey(base, false), stop);
+  if (stop >= UNPACK_MIN) unpackLeases(s, base);
+  addLeasesFor(s, base, ids, s.num(args[LEASE_MS]));
+  for (let i = 0; i < stop; i += 1) {
+    const ref = jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] as Bytes;
+    const token = taking.tokens[i];
+    if (args[WORKER] === "") markActive(s, rows[i], "1", ["owner", token, "started_at", args[NOW]]);
+    else markActive(s, rows[i], "1", ["owner", token, "started_at", args[NOW], "worker", args[WORKER]]);
+    logChange(batch, "active", ref, "pending", "");
+    if (batch.audience > 0)
+      publishByRef(s, batch, "active", ids[i], ref, [
+        "name",
+        jobs[i * TAKEN_WIDTH + TAKEN_NAME] as Bytes,
+        "worker",
+        args[WORKER],
+      ]);
+  }
+}
+
+/** `args` are those of `CYCLE`. */
+export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[], usesShortcut: boolean): void {
+  const base = batch.base;
+  const features = readFeatures(s, base);
+  typeCheckLeases(s, base);
+  const due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
+  const isSimple = args[RATE_MAX] === "0" && due > batch.now && !deniesTakeFresh(features);
+  if (!usesShortcut || !isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
+  else if (due < NUMBER_MAX) taking.nextAt = due;
+}

@@ -1,0 +1,215 @@
+/** The `add` step of `PUT`: id, alias, name, payload, opts, priority, timestamp, delay, target. */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import { NO_AUDIENCE } from "../../store/events/events.ts";
+import { registerChild, writeOpenCount } from "../../store/flows/children.ts";
+import { createJob, jobExists, readFields, writeField, writeFields } from "../../store/jobs/job.ts";
+import { PARKED_AT } from "../../store/jobs/name-release.ts";
+import { assignName, isNameTaken } from "../../store/jobs/names.ts";
+import { jobKey } from "../../store/keys.ts";
+import { addToAwaiting } from "../../store/states/awaiting.ts";
+import { beginSilentChange, endChange, nestedChange, noteDue } from "../../store/states/change.ts";
+import { toSchedule } from "../../store/states/destination.ts";
+import { fromNoSet } from "../../store/states/origin.ts";
+import { FRONT, placeAll, placeOne, sideOf } from "../../store/states/ready.ts";
+import { scheduleJob } from "../../store/states/schedule.ts";
+import { changeState, typeCheckState } from "../../store/states/state.ts";
+import { type Batch, logChange, publishByRef, refOf, resolveRef } from "./batch.ts";
+import { adoptChild, reportAndResume, UNSEALED, unlinkParent } from "./dependencies.ts";
+import type { StepGroup } from "./edit-steps.ts";
+import { fileFinished } from "./move-job.ts";
+import { applyDedup, type DedupRule } from "./put-dedup.ts";
+
+export interface Putting {
+  /** The last number that was used as an alias. */
+  serial: number;
+  /** The positions of the current group's `dedup` and `parent` steps, or 0. */
+  dedupAt: number;
+  parentAt: number;
+  /** New jobs of the priority `level` that are appended to `pending` together. */
+  tail: Bytes[];
+  level: Bytes;
+}
+
+export function flushTail(s: Server, base: Bytes, putting: Putting): void {
+  if (putting.tail.length === 0) return;
+  placeAll(s, base, putting.tail, false, s.num(putting.level), sideOf("fifo", true, false));
+  putting.tail = [];
+}
+
+/** `at` is the `parent` step. The caller tells a parent in another queue with `expect`. @cold */
+function attachParent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: Bytes, args: Bytes[], at: number): void {
+  const row = jobKey(batch.base, id);
+  const policy = args[at + 3] === "fp" || args[at + 3] === "wt" ? "fp" : "id";
+  unlinkParent(s, row);
+  writeFields(s, row, ["parent", parent, "parent_policy", policy, "parent_info", args[at + 4]]);
+  if (args[at + 2] === "") adoptChild(s, batch, parent, id, "", args[at + 3], ref);
+  else writeField(s, row, "parent_queue", args[at + 2]);
+}
+
+/** Positions in the fields that {@link reparent} reads. */
+const PARENT = 0;
+const STATE = 1;
+const RESULT = 2;
+
+/** Gives an existing job a parent. Returns false if it has another one. @cold */
+function reparent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: Bytes, args: Bytes[], at: number): boolean {
+  const fields = readFields(s, jobKey(batch.base, id), ["parent", "state", "result"]);
+  if (id === parent || (fields[PARENT] !== false && fields[PARENT] !== parent)) {
+    batch.incomplete[jobKey(batch.base, parent)] = true;
+    return false;
+  }
+  attachParent(s, batch, id, ref, parent, args, at);
+  if (fields[STATE] === "completed")
+    reportAndResume(s, batch, id, "done", fields[RESULT] === false ? "null" : fields[RESULT]);
+  return true;
+}
+
+/** Places a job anywhere but at the back of the queue. */
+function placeElsewhere(s: Server, batch: Batch, putting: Putting, ref: Bytes, args: Bytes[], at: number): void {
+  const base = batch.base;
+  const id = args[at + 1];
+  const state = args[at + 9] === "front" ? "pending" : args[at + 9];
+  if (state === "completed" || state === "dead") {
+    fileFinished(s, base, id, state, s.num(args[at + 7]));
+    return;
+  }
+  logChange(batch, "added", ref, "", args[at + 3]);
+  if (batch.audience > 0) publishByRef(s, batch, "added", id, ref, ["state", state, "name", args[at + 3]]);
+  let due = "";
+  if (state === "pending") {
+    flushTail(s, base, putting);
+    placeOne(s, base, id, false, s.num(args[at + 6]), FRONT);
+  } else if (state === "scheduled") {
+    due = s.text(Math.min(s.num(args[at + 7]) + s.num(args[at + 8]), NUMBER_MAX - 1));
+    scheduleJob(s, base, id, due);
+    const change = beginSilentChange(base, false);
+    noteDue(change, id);
+    endChange(s, change);
+  } else {
+    addToAwaiting(s, base, id, args[at + 7]);
+    registerChild(s, jobKey(base, id), UNSEALED, "wt\0");
+    writeOpenCount(s, jobKey(base, id), 1);
+  }
+  logChange(batch, state, ref, "", due);
+}
+
+function placeNew(s: Server, batch: Batch, putting: Putting, ref: Bytes, args: Bytes[], at: number): void {
+  if (args[at + 9] !== "back") {
+    placeElsewhere(s, batch, putting, ref, args, at);
+    return;
+  }
+  logChange(batch, "enqueued", ref, "", args[at + 3]);
+  if (batch.audience > 0)
+    publishByRef(s, batch, "added", args[at + 1], ref, ["state", "pending", "name", args[at + 3]]);
+  if (args[at + 6] !== putting.level) flushTail(s, batch.base, putting);
+  putting.level = args[at + 6];
+  putting.tail[putting.tail.length] = args[at + 1];
+}
+
+export function storeNew(
+  s: Server,
+  base: Bytes,
+  row: Bytes,
+  ref: Bytes,
+  dedup: Bytes,
+  args: Bytes[],
+  at: number,
+): void {
+  const state = args[at + 9] === "back" || args[at + 9] === "front" ? "pending" : args[at + 9];
+  createJob(s, row, state, args[at + 4], ["name", args[at + 3], "opts", args[at + 5], "alias", ref, "dedup", dedup]);
+  assignName(s, base, ref, args[at + 1]);
+  if (args[at + 6] !== "0") writeField(s, row, "priority", args[at + 6]);
+  if (args[at + 8] !== "0") writeField(s, row, "delay", args[at + 8]);
+}
+
+/** Every add uses up a number. A job without an alias gets the next free one. */
+function nextAlias(s: Server, base: Bytes, putting: Putting, given: Bytes): Bytes {
+  putting.serial += 1;
+  if (given !== "") return given;
+  let alias = `%id:${s.text(putting.serial)}`;
+  while (isNameTaken(s, base, alias)) {
+    putting.serial += 1;
+    alias = `%id:${s.text(putting.serial)}`;
+  }
+  return alias;
+}
+
+function replyWithJob(group: StepGroup, id: Bytes, ref: Bytes): void {
+  group.id = id;
+  group.reply[group.reply.length] = ref;
+  group.reply[group.reply.length] = id;
+}
+
+function putUnlessHeld(
+  s: Server,
+  batch: Batch,
+  putting: Putting,
+  group: StepGroup,
+  ref: Bytes,
+  parent: Bytes,
+  args: Bytes[],
+  at: number,
+): Bytes {
+  const base = batch.base;
+  const id = args[at + 1];
+  const link = putting.parentAt;
+  let held = "";
+  let dedup = "";
+  let leader = "";
+  const from = putting.dedupAt;
+  if (from > 0 && args[from + 1] !== "") {
+    const rule: DedupRule = { name: args[from + 1], flags: args[from + 2], ttl: s.num(args[from + 3]), leader: "" };
+    held = applyDedup(s, batch, rule, ref, args, at);
+    if (held !== "" && rule.leader === "") {
+      replyWithJob(group, "", held);
+      return "held";
+    }
+    if (rule.ttl === 0) dedup = rule.name;
+    leader = rule.leader;
+  }
+  if (args[at + 9] !== "back" && args[at + 9] !== "front") typeCheckState(s, base, args[at + 9]);
+  storeNew(s, base, jobKey(base, id), ref, dedup, args, at);
+  if (leader === "") placeNew(s, batch, putting, ref, args, at);
+  else
+    changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toSchedule(PARKED_AT), [
+      "follows",
+      leader,
+    ]);
+  if (link > 0) attachParent(s, batch, id, ref, parent, args, link);
+  replyWithJob(group, id, held === "" ? ref : held);
+  return held === "" ? "" : "held";
+}
+
+/** Positions in the fields that {@link putJob} reads. */
+const STORED_PAYLOAD = 0;
+const STORED_OPTS = 1;
+
+/** Adds a job and selects it. Returns why it was not added, or an empty string. */
+export function putJob(s: Server, batch: Batch, putting: Putting, group: StepGroup, args: Bytes[], at: number): Bytes {
+  const base = batch.base;
+  const id = args[at + 1];
+  const link = putting.parentAt;
+  if (jobExists(s, jobKey(base, id))) {
+    const stored = readFields(s, jobKey(base, id), ["payload", "opts"]);
+    replyWithJob(group, id, refOf(s, base, id));
+    return stored[STORED_PAYLOAD] === args[at + 4] && stored[STORED_OPTS] === args[at + 5] ? "duplicate" : "collision";
+  }
+  let parent = "";
+  if (link > 0) {
+    const isLocal = args[link + 2] === "";
+    parent = resolveRef(s, base, args[link + 1]);
+    if (parent === "" || (isLocal && !jobExists(s, jobKey(base, parent)))) return "no_parent";
+  }
+  const ref = nextAlias(s, base, putting, args[at + 2]);
+  const twin = args[at + 2] === "" ? "" : resolveRef(s, base, ref);
+  if (twin !== "" && jobExists(s, jobKey(base, twin))) {
+    replyWithJob(group, twin, ref);
+    if (link > 0 && !reparent(s, batch, twin, ref, parent, args, link)) return "other_parent";
+    logChange(batch, "duplicated", ref, "", "");
+    return "duplicate";
+  }
+  return putUnlessHeld(s, batch, putting, group, ref, parent, args, at);
+}

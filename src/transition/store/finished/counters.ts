@@ -1,0 +1,86 @@
+/**
+ * Counts finished jobs in total (`metrics:<which>`) and per Unix minute (`metrics:<which>:minutes`).
+ *
+ * Four hours of minutes are kept. Excess fields are deleted when a new minute starts.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import { readFields, wholeOr } from "../jobs/job.ts";
+import { metricsKey, metricsMinutesKey, metricsPointsKey } from "../keys.ts";
+
+/**
+ * Four hours. This many fields stay compactly encoded and fast; a day's worth would cost as much as the
+ * acknowledgement.
+ */
+const MINUTES_KEPT = 240;
+
+const MINUTE_MS = 60000;
+
+/**
+ * Deletes old and malformed fields.
+ *
+ * @cold
+ */
+function dropOld(s: Server, minutes: Bytes, minute: number): void {
+  const call = s.call;
+  if (call("HLEN", minutes) <= MINUTES_KEPT) return;
+  for (const field of call("HKEYS", minutes)) {
+    if (!s.int(field, 0, NUMBER_MAX) || s.num(field) <= minute - MINUTES_KEPT) call("HDEL", minutes, field);
+  }
+}
+
+/** Counts jobs that ended `completed` or `failed`. Never raises, so a damaged counter stops no job. */
+export function tally(s: Server, base: Bytes, which: Bytes, count: number): void {
+  const minutes = metricsMinutesKey(base, which);
+  const minute = Math.floor(s.now() / MINUTE_MS);
+  // The totals of the subsets share a key with `failed`, because older clients reject keys that they do not know.
+  if (which === "completed" || which === "failed") s.increment(metricsKey(base, which), "count", count);
+  else s.increment(metricsKey(base, "failed"), which, count);
+  if (s.increment(minutes, minute, count) === count) dropOld(s, minutes, minute);
+}
+
+/** The `cancel` of a job that has missed its deadline. That is a failure, so it does not count as `cancelled`. */
+export const DEADLINE_REASON = "deadline exceeded";
+
+/** Positions in the fields that {@link tallyDeathCauses} reads. */
+const CANCEL = 0;
+const CLEAN_UP = 1;
+
+/** Before a job becomes dead, counts it in each subset of `failed` to which it belongs. @cold */
+export function tallyDeathCauses(s: Server, base: Bytes, row: Bytes): void {
+  const fields = readFields(s, row, ["cancel", "clean_up"]);
+  if (fields[CANCEL] !== false && fields[CANCEL] !== DEADLINE_REASON) tally(s, base, "cancelled", 1);
+  if (fields[CLEAN_UP] !== false && fields[CLEAN_UP] !== "done") tally(s, base, "failed_clean_ups", 1);
+}
+
+/** Positions in the fields that {@link sampleMinutes} reads. */
+const SAMPLED_AT = 0;
+const SAMPLED_BEFORE = 1;
+
+/** Counts jobs for the BullMQ backend, and closes one data point for each minute that has passed by `now`. @cold */
+export function sampleMinutes(s: Server, base: Bytes, now: number, which: Bytes, added: number, points: number): void {
+  const call = s.call;
+  const key = metricsKey(base, which);
+  const before = call("HINCRBY", key, "sampled", added) - added;
+  const last = call("HMGET", key, "sampled_at", "sampled_before");
+  const minutes = Math.min(
+    points,
+    Math.floor(now / MINUTE_MS) - Math.floor(wholeOr(s, last[SAMPLED_AT], now) / MINUTE_MS),
+  );
+  if (last[SAMPLED_AT] !== false && minutes <= 0) return;
+  for (let i = 0; i < minutes; i += 1)
+    call("LPUSH", metricsPointsKey(base, which), i === 0 ? before - wholeOr(s, last[SAMPLED_BEFORE], 0) : 0);
+  call("LTRIM", metricsPointsKey(base, which), 0, points - 1);
+  call("HSET", key, "sampled_at", now, "sampled_before", before);
+}
+
+/** Returns how many jobs have ended `completed` or `failed`, as it is stored. */
+export function readTally(s: Server, base: Bytes, which: Bytes): Bytes | false {
+  return s.call("HGET", metricsKey(base, which), "count");
+}
+
+export function clearTally(s: Server, base: Bytes, which: Bytes): void {
+  s.call("HDEL", metricsKey(base, which), "count");
+}

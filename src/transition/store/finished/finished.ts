@@ -1,0 +1,203 @@
+/**
+ * The retained jobs: the sets `completed` and `dead` by finish time, and `expiry` by the end of an age limit. `state`
+ * names one of the first two.
+ *
+ * Count limits are enforced when a job finishes, and age limits by a sweep. Invariant: `expiry` has only completed or
+ * dead jobs, so a job that leaves those states must leave `expiry` too.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { dueIn } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import { addAtScore, deleteKeys, removeMembers } from "../bulk.ts";
+import { deleteKept, deleteRows, readField, readFields } from "../jobs/job.ts";
+import { aliasesOf } from "../jobs/name-release.ts";
+import { lastToken, rememberTokens, typeCheckTokens } from "../jobs/tokens.ts";
+import { completedKey, deadKey, deduplicationKey, expiryKey, jobKey, parentsKey, queueKey } from "../keys.ts";
+
+/** An unlimited count or time. */
+export const ALL = 9007199254740991;
+
+/** Raises `WRONGTYPE` if the set of a state is damaged. */
+export function typeCheckFinished(s: Server, base: Bytes, state: Bytes): void {
+  s.call("ZCARD", queueKey(base, state));
+}
+
+export function countFinished(s: Server, base: Bytes, state: Bytes): number {
+  return s.call("ZCARD", queueKey(base, state));
+}
+
+export function isFinished(s: Server, base: Bytes, state: Bytes, id: Bytes): boolean {
+  return s.call("ZSCORE", queueKey(base, state), id) !== false;
+}
+
+/** Returns the jobs from rank `first` to rank `last`, the oldest first. */
+export function listOldest(s: Server, base: Bytes, state: Bytes, first: number, last: number): Bytes[] {
+  return s.call("ZRANGE", queueKey(base, state), first, last);
+}
+
+export function addToFinished(s: Server, base: Bytes, state: Bytes, id: Bytes, finishedAt: number): void {
+  s.call("ZADD", queueKey(base, state), finishedAt, id);
+}
+
+export function removeFromFinished(s: Server, base: Bytes, state: Bytes, id: Bytes): void {
+  s.call("ZREM", queueKey(base, state), id);
+}
+
+/** Raises `WRONGTYPE` if `expiry` is damaged. */
+export function typeCheckExpiry(s: Server, base: Bytes): void {
+  s.call("ZCARD", expiryKey(base));
+}
+
+/** Counts the retained jobs that have an age limit. */
+export function countExpiring(s: Server, base: Bytes): number {
+  return s.call("ZCARD", expiryKey(base));
+}
+
+/** Makes a sweep delete a retained job after `ms`. */
+export function expireAfter(s: Server, base: Bytes, id: Bytes, ms: number): void {
+  s.call("ZADD", expiryKey(base), dueIn(s, ms), id);
+}
+
+/** Ends a job's age limit, and returns whether it had one. */
+export function cancelExpiry(s: Server, base: Bytes, id: Bytes): boolean {
+  return s.call("ZREM", expiryKey(base), id) === 1;
+}
+
+/** Maximum jobs that one acknowledgement evicts beyond those it adds. */
+export const TRIM_MAX = 10;
+
+/** Retained jobs to evict, with their aliases. */
+export interface Leavers {
+  readonly ids: Bytes[];
+  readonly aliases: Bytes[];
+}
+
+/**
+ * Finds the oldest completed jobs that exceed `count` after one more is added. It reads their hashes, so call it before
+ * the first write.
+ */
+export function findOldest(s: Server, base: Bytes, count: number): Leavers {
+  const size = countFinished(s, base, "completed");
+  typeCheckExpiry(s, base);
+  const excess = count >= ALL ? 0 : Math.min(size + 1 - count, TRIM_MAX, size);
+  if (excess <= 0) return { ids: [], aliases: [] };
+  const ids = listOldest(s, base, "completed", 0, excess - 1);
+  return { ids, aliases: aliasesOf(s, base, ids) };
+}
+
+/** Evicts retained jobs. */
+export function dropOldest(s: Server, base: Bytes, set: Bytes, leavers: Leavers): void {
+  if (leavers.ids.length === 0) return;
+  removeMembers(s, queueKey(base, set), leavers.ids);
+  removeMembers(s, expiryKey(base), leavers.ids);
+  const tokens: number[] = [];
+  for (const id of leavers.ids) {
+    const row = jobKey(base, id);
+    tokens[tokens.length] = set === "dead" ? lastToken(s, base, readField(s, row, "attempts")) : 0;
+    deleteKept(s, row);
+  }
+  rememberTokens(s, base, leavers.ids, tokens);
+  deleteKeys(s, "DEL", leavers.aliases);
+}
+
+/** The due entries of `expiry` in order, and what to delete for each. */
+export interface Expired {
+  readonly ids: Bytes[];
+  /** By `over:<id>`: whether the job has finished. */
+  readonly over: Record<string, boolean>;
+  /** By `over:<id>`: the last token to save; 0 for none. */
+  readonly tokens: Record<string, number>;
+  /** By `over:<id>`: the alias to delete, if any. */
+  readonly aliases: Record<string, Bytes[]>;
+}
+
+/** Positions in the fields that {@link findExpired} reads. */
+const STATE = 0;
+const ATTEMPTS = 1;
+
+/** Finds at most `limit` entries that are due, before the first write. */
+export function findExpired(s: Server, base: Bytes, limit: number): Expired {
+  const call = s.call;
+  const over: Record<string, boolean> = {};
+  const tokens: Record<string, number> = {};
+  const aliases: Record<string, Bytes[]> = {};
+  if (limit <= 0) return { ids: [], over, tokens, aliases };
+  const ids = call("ZRANGEBYSCORE", expiryKey(base), "-inf", s.now(), "LIMIT", 0, limit);
+  if (ids.length > 0) {
+    typeCheckFinished(s, base, "completed");
+    typeCheckFinished(s, base, "dead");
+    typeCheckTokens(s, base);
+  }
+  for (const id of ids) {
+    const fields = readFields(s, jobKey(base, id), ["state", "attempts"]);
+    over[`over:${id}`] = fields[STATE] === "completed" || fields[STATE] === "dead";
+    tokens[`over:${id}`] = fields[STATE] === "dead" ? lastToken(s, base, fields[ATTEMPTS]) : 0;
+    aliases[`over:${id}`] = aliasesOf(s, base, [id]);
+  }
+  return { ids, over, tokens, aliases };
+}
+
+/**
+ * Deletes up to `limit` of the jobs that {@link findExpired} found, and returns how many. For an unfinished or missing
+ * job, only the entry is dropped.
+ */
+export function dropExpired(s: Server, base: Bytes, expired: Expired, limit: number): number {
+  const ids: Bytes[] = [];
+  const over: Bytes[] = [];
+  const tokens: number[] = [];
+  const aliases: Bytes[] = [];
+  for (const id of expired.ids) {
+    if (ids.length < limit) {
+      ids[ids.length] = id;
+      if (expired.over[`over:${id}`] === true) {
+        over[over.length] = id;
+        tokens[tokens.length] = expired.tokens[`over:${id}`];
+        for (const alias of expired.aliases[`over:${id}`]) aliases[aliases.length] = alias;
+      }
+    }
+  }
+  removeMembers(s, expiryKey(base), ids);
+  removeMembers(s, completedKey(base), over);
+  removeMembers(s, deadKey(base), over);
+  for (const id of over) deleteKept(s, jobKey(base, id));
+  rememberTokens(s, base, over, tokens);
+  deleteKeys(s, "DEL", aliases);
+  return ids.length;
+}
+
+/** Positions in the fields of an evicted job. */
+const EVICTED_ALIAS = 0;
+const EVICTED_PARENT = 1;
+
+/** Adds jobs to `completed`, and to `expiry` unless `keepMs` is 0. Returns how many are new. @cold */
+export function addToCompleted(s: Server, base: Bytes, ids: Bytes[], finishedAt: number, keepMs: number): number {
+  if (keepMs > 0) addAtScore(s, expiryKey(base), dueIn(s, keepMs), ids);
+  return addAtScore(s, completedKey(base), finishedAt, ids);
+}
+
+/** Evicts the `excess` oldest completed jobs, but at most nine more than the `added` ones. @cold */
+export function evictCompleted(s: Server, base: Bytes, excess: number, added: number, hasExpiry: boolean): void {
+  const call = s.call;
+  const key = completedKey(base);
+  const count = excess < added + TRIM_MAX ? excess : added + TRIM_MAX - 1;
+  const ids = call("ZRANGE", key, 0, count - 1);
+  const rows: Bytes[] = [];
+  const others: Bytes[] = [];
+  for (let i = 0; i < count; i += 1) {
+    rows[i] = jobKey(base, ids[i]);
+    const fields = readFields(s, rows[i], ["alias", "parent"]);
+    const alias = fields[EVICTED_ALIAS] === false ? "" : deduplicationKey(base, fields[EVICTED_ALIAS]);
+    if (alias !== "" && call("GET", alias) === ids[i]) others[others.length] = alias;
+    if (fields[EVICTED_PARENT] !== false) others[others.length] = parentsKey(rows[i]);
+  }
+  deleteRows(s, rows, false);
+  if (others.length > 0) deleteKeys(s, "DEL", others);
+  call("ZREMRANGEBYRANK", key, 0, count - 1);
+  if (hasExpiry) removeMembers(s, expiryKey(base), ids);
+}
+
+/** Returns when a retained job will be deleted, or `false`. */
+export function readExpiry(s: Server, base: Bytes, id: Bytes): Bytes | false {
+  return s.call("ZSCORE", expiryKey(base), id);
+}

@@ -1,0 +1,44 @@
+/**
+ * The history index: the completed jobs that nothing else keeps, scored by their finish time.
+ *
+ * A count of history jobs trims only the jobs that are listed here. Other commands do not maintain the index, so an
+ * entry counts only while its job is in `completed` with the same time. A stale entry just takes up a place until it is
+ * trimmed.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { removeMembers } from "../bulk.ts";
+import { completedKey, historyIndexKey } from "../keys.ts";
+import { TRIM_MAX } from "./finished.ts";
+
+/** The oldest entries of the index, which are over its count. */
+export interface HistoryExcess {
+  readonly entries: Bytes[];
+  /** Those whose jobs are still history. */
+  readonly ids: Bytes[];
+}
+
+/** The longest time for which the index is given an expiry: ten years. */
+const EXPIRY_MS_MAX = 315360000000;
+
+/** Finds the entries that exceed `count` after one more is added. Call it before the first write. @cold */
+export function findHistoryExcess(s: Server, base: Bytes, count: number): HistoryExcess {
+  const key = historyIndexKey(base);
+  const excess = Math.min(s.call("ZCARD", key) + 1 - count, TRIM_MAX);
+  const entries: Bytes[] = excess > 0 ? s.call("ZRANGE", key, 0, excess - 1) : [];
+  const ids: Bytes[] = [];
+  for (const id of entries) {
+    if (s.call("ZSCORE", completedKey(base), id) === s.call("ZSCORE", key, id)) ids[ids.length] = id;
+  }
+  return { entries, ids };
+}
+
+/** Lists a job that has just completed and is kept for `ms`, or 0 for no limit, in place of the excess. @cold */
+export function addToHistory(s: Server, base: Bytes, id: Bytes, ms: number, excess: HistoryExcess): void {
+  const key = historyIndexKey(base);
+  if (excess.entries.length > 0) removeMembers(s, key, excess.entries);
+  s.call("ZADD", key, s.now(), id);
+  const neededMs = ms === 0 ? EXPIRY_MS_MAX : Math.min(ms, EXPIRY_MS_MAX);
+  if (s.call("PTTL", key) < neededMs) s.call("PEXPIRE", key, neededMs);
+}

@@ -1,0 +1,104 @@
+/**
+ * A job's history of unsuccessful attempts: JSON in the ring of fields `history:0` to `history:9`.
+ *
+ * It is in the job hash, so that every client deletes and exports it with the job. Successful jobs never write it.
+ *
+ * An outage fails many jobs with one long error many times, so that text is stored only once. While it is the job's
+ * `last_error`, an entry has just its beginning and its length. Before `last_error` changes, the newest such entry gets
+ * the whole text. References therefore always point to something newer, and the ring can drop its oldest entry.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
+import type { Server } from "../../server.ts";
+import { readField, readFields, writeFields } from "./job.ts";
+
+const HISTORY_MAX = 10;
+
+/** An entry holds this much of an error. */
+const ERROR_BYTES_MAX = 4096;
+
+/** A shorter error is stored whole in each entry, because abbreviating it would save little. */
+const ABBREVIATED_BYTES_MIN = 129;
+
+/** How much of an abbreviated error an entry has. It is all that releases before 0.6.0 show. */
+const PREFIX_BYTES = 32;
+
+/** Returns the end of an entry that abbreviates `error`, or an empty string if that error is stored whole. @cold */
+function abbreviation(s: Server, error: Bytes): Bytes {
+  if (error.length < ABBREVIATED_BYTES_MIN || error.length > ERROR_BYTES_MAX) return "";
+  return `${s.json(s.between(error, 0, PREFIX_BYTES))},"bytes":${s.text(error.length)}}`;
+}
+
+/** Returns the position in the ring that the field `history_next` names. */
+function nextPosition(s: Server, next: Bytes | false): number {
+  return next !== false && s.int(next, 0, HISTORY_MAX - 1) ? s.num(next) : 0;
+}
+
+/**
+ * Copies the job's `last_error` into the newest entry that abbreviates it. Call this before that field is set to `next`
+ * or, with an empty `next`, deleted. Its first write is a deletion, so it works at `maxmemory`.
+ *
+ * @cold
+ */
+export function preserveLastError(s: Server, row: Bytes, next: Bytes): void {
+  const error = readField(s, row, "last_error");
+  if (error === false || error === next) return;
+  const ending = abbreviation(s, error);
+  if (ending === "") return;
+  let at = nextPosition(s, readField(s, row, "history_next"));
+  for (let i = 0; i < HISTORY_MAX; i += 1) {
+    at = at > 0 ? at - 1 : HISTORY_MAX - 1;
+    const field = `history:${s.text(at)}`;
+    const entry = s.call("HGET", row, field);
+    if (entry !== false && entry.length > ending.length) {
+      const split = entry.length - ending.length;
+      if (s.between(entry, split, entry.length) === ending) {
+        s.call("HDEL", row, field);
+        s.call("HSET", row, field, `${s.between(entry, 0, split)}${s.json(error)}}`);
+        return;
+      }
+    }
+  }
+}
+
+/** Formats a numeric field as JSON. */
+function jsonNumber(s: Server, field: Bytes | false): Bytes {
+  return field !== false && s.int(field, 0, NUMBER_MAX) ? field : "null";
+}
+
+/** Positions in the fields that {@link recordAttempt} reads. */
+const ATTEMPTS = 0;
+const STARTED_AT = 1;
+const WORKER = 2;
+const HISTORY_NEXT = 3;
+
+/**
+ * Records that the current attempt failed with `error`, or stalled if that is `false`. Jobs without `started_at` have
+ * no history. The write needs memory, so at `maxmemory` it must not be a command's first.
+ *
+ * With `mayAbbreviate`, the caller has stored `error` as `last_error`, after {@link preserveLastError}.
+ *
+ * @cold
+ */
+export function recordAttempt(
+  s: Server,
+  row: Bytes,
+  owner: Bytes | false,
+  error: Bytes | false,
+  mayAbbreviate: boolean,
+): void {
+  if (owner === false) return;
+  const fields = readFields(s, row, ["attempts", "started_at", "worker", "history_next"]);
+  // A late acknowledgement has an empty owner, but its stall recorded the worker.
+  const former = fields[WORKER];
+  const worker = owner === "" && former !== false ? former : owner;
+  if (fields[STARTED_AT] === false) return;
+  const times = `"startedAt":${jsonNumber(s, fields[STARTED_AT])},"finishedAt":${s.text(s.now())}`;
+  let ending = error !== false && mayAbbreviate ? abbreviation(s, error) : "";
+  if (ending === "") ending = error === false ? "null}" : `${s.json(error.slice(0, 4096))}}`;
+  const entry = `{"attempt":${jsonNumber(s, fields[ATTEMPTS])},${times},"worker":${s.json(worker)},"error":${ending}`;
+  const at = nextPosition(s, fields[HISTORY_NEXT]);
+  const following = at + 1 < HISTORY_MAX ? at + 1 : 0;
+  writeFields(s, row, ["worker", worker, `history:${s.text(at)}`, entry, "history_next", following]);
+}

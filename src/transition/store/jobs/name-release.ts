@@ -1,0 +1,180 @@
+/**
+ * Releases a job's names (deduplication ID and alias) and its follower.
+ *
+ * Read the names before the first write and release them after the last. The deduplication ID is released when the job
+ * finishes. The alias lasts as long as the job hash, so retained jobs can be looked up. A key is deleted only if it
+ * still points to this job. A job without the `dedup` field has neither name; with only an alias, the field is empty.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { deduplicationKey, jobKey } from "../keys.ts";
+import { beginSilentChange, endChange, noteDue } from "../states/change.ts";
+import { readDueTime, scheduleJob } from "../states/schedule.ts";
+import { typeCheckSignals } from "../wake.ts";
+import { clearFields, readField, readFields, writeField } from "./job.ts";
+
+/** The schedule score of a follower. It is never due, until its predecessor finishes or it is promoted. */
+export const PARKED_AT = 9007199254740991;
+
+/** What a finishing job releases. */
+export interface Names {
+  /** Keys that point to the job. */
+  readonly keys: Bytes[];
+  /** The deduplication key to pass on, and the follower's ID; empty for none. */
+  readonly key: Bytes;
+  readonly next: Bytes;
+  /** The follower's earliest start time, or `false`. */
+  readonly at: Bytes | false;
+  /** The alias key that the follower waits for; empty for none. */
+  readonly alias: Bytes;
+  /** The job that the follower follows from now on, because this one was still waiting for it; empty for none. */
+  readonly leader: Bytes;
+}
+
+/** Whether a key is free once the job `id` has finished. */
+function isFree(owner: Bytes | false, id: Bytes): boolean {
+  return owner === false || owner === id;
+}
+
+/** Positions in a job's own names. */
+const OWN_ALIAS = 0;
+const OWN_NEXT = 1;
+
+/** Positions in its follower's fields. */
+const NEXT_STATE = 0;
+const NEXT_ALIAS = 1;
+const NEXT_FOLLOW_AT = 2;
+const NEXT_DEDUP = 3;
+
+/**
+ * Reads a finishing job's names. `rowGoes` means its hash and alias are deleted too.
+ *
+ * @cold
+ */
+function readNamesOf(s: Server, base: Bytes, id: Bytes, dedup: Bytes, rowGoes: boolean): Names {
+  const call = s.call;
+  const own = readFields(s, jobKey(base, id), ["alias", "next"]);
+  const keys: Bytes[] = [];
+  let key = dedup === "" ? "" : deduplicationKey(base, dedup);
+  const owner = key === "" ? false : call("GET", key);
+  if (owner === id) keys[0] = key;
+  if (!isFree(owner, id)) key = "";
+  if (rowGoes && own[OWN_ALIAS] !== false && own[OWN_ALIAS] !== "") {
+    const alias = deduplicationKey(base, own[OWN_ALIAS]);
+    if (call("GET", alias) === id) keys[keys.length] = alias;
+  }
+  const next = own[OWN_NEXT];
+  if (next === false) return { keys, key, next: "", at: false, alias: "", leader: "" };
+  const fields = readFields(s, jobKey(base, next), ["state", "alias", "follow_at", "dedup"]);
+  // A follower under another name (this job's alias) would never release this one.
+  if (fields[NEXT_DEDUP] !== dedup) key = "";
+  const score = readDueTime(s, base, next);
+  if (fields[NEXT_STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) {
+    return { keys, key, next: "", at: false, alias: "", leader: "" };
+  }
+  let alias = "";
+  if (fields[NEXT_ALIAS] !== false && fields[NEXT_ALIAS] !== "") {
+    alias = deduplicationKey(base, fields[NEXT_ALIAS]);
+    if (!isFree(call("GET", alias), id)) alias = "";
+  }
+  const follows = readField(s, jobKey(base, id), "follows");
+  const leader = follows !== false && readField(s, jobKey(base, follows), "next") === id ? follows : "";
+  return { keys, key, next, at: fields[NEXT_FOLLOW_AT], alias, leader };
+}
+
+/**
+ * Reads a finishing job's names before the first write; `false` for none. `rowGoes` means its hash and alias are
+ * deleted too.
+ */
+export function readNames(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false, rowGoes: boolean): Names | false {
+  return dedup === false ? false : readNamesOf(s, base, id, dedup, rowGoes);
+}
+
+/**
+ * Makes a follower due and passes it the name, unless an earlier job is still ahead of it. Normal promotion moves it,
+ * so this step need not handle lanes.
+ *
+ * @cold
+ */
+function startNext(s: Server, base: Bytes, names: Names): void {
+  const call = s.call;
+  const next = names.next;
+  const state = names.leader === "" ? false : readField(s, jobKey(base, names.leader), "state");
+  if (state !== false && state !== "dead" && state !== "completed") {
+    writeField(s, jobKey(base, names.leader), "next", next);
+    writeField(s, jobKey(base, next), "follows", names.leader);
+    return;
+  }
+  const now = s.now();
+  clearFields(s, jobKey(base, next), ["follows", "follow_at"]);
+  if (names.key !== "") call("SET", names.key, next);
+  if (names.alias !== "") call("SET", names.alias, next);
+  scheduleJob(s, base, next, names.at === false ? now : Math.max(now, s.num(names.at)));
+  const change = beginSilentChange(base, false);
+  noteDue(change, next);
+  endChange(s, change);
+}
+
+/** Releases a finished job's names and its follower. */
+export function releaseNames(s: Server, base: Bytes, names: Names | false): void {
+  if (names === false) return;
+  if (names.keys.length > 0) s.call("DEL", ...names.keys);
+  if (names.next !== "") startNext(s, base, names);
+}
+
+/** Positions in the fields of a follower that may have lost its predecessor. */
+const STRAY_STATE = 0;
+const STRAY_FOLLOWS = 1;
+const STRAY_FOLLOW_AT = 2;
+const STRAY_DEDUP = 3;
+const STRAY_ALIAS = 4;
+
+/** Positions in its predecessor's fields. */
+const LEADER_STATE = 0;
+const LEADER_NEXT = 1;
+
+/**
+ * Plans the release of a follower whose predecessor is missing, finished or not linked to it; otherwise `false`. Read
+ * before the first write and release after the last.
+ */
+export function readStray(s: Server, base: Bytes, id: Bytes): Names | false {
+  const call = s.call;
+  const own = readFields(s, jobKey(base, id), ["state", "follows", "follow_at", "dedup", "alias"]);
+  const leader = own[STRAY_FOLLOWS];
+  const score = readDueTime(s, base, id);
+  if (own[STRAY_STATE] !== "scheduled" || leader === false || score === false || s.num(score) !== PARKED_AT)
+    return false;
+  const led: (Bytes | false)[] = s.branded(leader) ? readFields(s, jobKey(base, leader), ["state", "next"]) : [false];
+  const isOver = led[LEADER_STATE] === false || led[LEADER_STATE] === "dead" || led[LEADER_STATE] === "completed";
+  if (!isOver && led[LEADER_NEXT] === id) return false;
+  let key = own[STRAY_DEDUP] === false || own[STRAY_DEDUP] === "" ? "" : deduplicationKey(base, own[STRAY_DEDUP]);
+  let alias = own[STRAY_ALIAS] === false || own[STRAY_ALIAS] === "" ? "" : deduplicationKey(base, own[STRAY_ALIAS]);
+  // The predecessor keeps its name until it finishes.
+  const owner = isOver ? leader : id;
+  if (key !== "" && !isFree(call("GET", key), owner)) key = "";
+  if (alias !== "" && !isFree(call("GET", alias), owner)) alias = "";
+  typeCheckSignals(s, base);
+  return { keys: [], key, next: id, at: own[STRAY_FOLLOW_AT], alias, leader: "" };
+}
+
+/** Positions in the fields that {@link aliasesOf} reads. */
+const DEDUP = 0;
+const ALIAS = 1;
+
+/**
+ * Reads the alias keys of retained jobs about to be deleted; their other names are already released. Call before the
+ * first write.
+ */
+export function aliasesOf(s: Server, base: Bytes, ids: Bytes[]): Bytes[] {
+  const call = s.call;
+  const keys: Bytes[] = [];
+  for (const id of ids) {
+    const fields = readFields(s, jobKey(base, id), ["dedup", "alias"]);
+    if (fields[DEDUP] !== false && fields[ALIAS] !== false) {
+      const alias = deduplicationKey(base, fields[ALIAS]);
+      if (call("GET", alias) === id) keys[keys.length] = alias;
+    }
+  }
+  return keys;
+}

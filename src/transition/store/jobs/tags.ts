@@ -1,0 +1,96 @@
+/**
+ * A job's tags. Its field `tags` has each one followed by NUL, and the tag index has an entry `<tag>\0<id>` for each.
+ *
+ * The field is authoritative. Deleting a job leaves its entries, so that other jobs pay nothing, and `TPRUNE` drops
+ * them later. One set serves all tags, because workers may not `SCAN` for the keys of single tags.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { addMembers, removeMembers } from "../bulk.ts";
+import { jobKey, tagIndexKey } from "../keys.ts";
+import { orEmpty, readField, writeField } from "./job.ts";
+
+/** Maximum tags of a job. */
+const TAGS_MAX = 10;
+
+/** How many evenly spaced runs a sample has. The entries of a tag are neighbours, and often go stale together. */
+const RUNS = 10;
+
+/** Splits a field into its tags. It stops after one too many, and ignores what follows the last NUL. @cold */
+function splitTags(s: Server, field: Bytes): Bytes[] {
+  const tags: Bytes[] = [];
+  let rest = field;
+  let stop = rest.indexOf("\0");
+  while (stop >= 0 && tags.length <= TAGS_MAX) {
+    tags[tags.length] = s.between(rest, 0, stop);
+    rest = s.between(rest, stop + 1, rest.length);
+    stop = rest.indexOf("\0");
+  }
+  return tags;
+}
+
+/** Whether a value is 1 to {@link TAGS_MAX} names, each followed by NUL. @cold */
+export function areTags(s: Server, field: Bytes): boolean {
+  const tags = splitTags(s, field);
+  for (const tag of tags) if (!s.name(tag)) return false;
+  return tags.length > 0 && tags.length <= TAGS_MAX && s.char(field, field.length - 1) === "\0";
+}
+
+/** Also raises `WRONGTYPE` if the index is damaged. */
+export function countTagEntries(s: Server, base: Bytes): number {
+  return s.call("ZCARD", tagIndexKey(base));
+}
+
+/** Stores and lists a job's tags. @cold */
+export function tagJob(s: Server, base: Bytes, id: Bytes, field: Bytes): void {
+  const members: (Bytes | number)[] = [];
+  for (const tag of splitTags(s, field)) {
+    members[members.length] = 0;
+    members[members.length] = `${tag}\0${id}`;
+  }
+  writeField(s, jobKey(base, id), "tags", field);
+  addMembers(s, tagIndexKey(base), members);
+}
+
+/** Lists those of a job's tags that the index lacks, and returns their number. */
+export function reindexTags(s: Server, base: Bytes, id: Bytes): number {
+  let count = 0;
+  for (const tag of splitTags(s, orEmpty(readField(s, jobKey(base, id), "tags")))) {
+    const entry = `${tag}\0${id}`;
+    if (s.call("ZSCORE", tagIndexKey(base), entry) === false) {
+      s.call("ZADD", tagIndexKey(base), 0, entry);
+      count += 1;
+    }
+  }
+  return count;
+}
+
+/**
+ * Returns {@link RUNS} runs of `length` entries, or all. The time shifts them, so that repeated calls reach every one.
+ */
+export function sampleTagEntries(s: Server, base: Bytes, length: number): Bytes[] {
+  const key = tagIndexKey(base);
+  const size = countTagEntries(s, base);
+  const stride = Math.ceil(size / RUNS);
+  if (stride <= length) return s.call("ZRANGE", key, 0, RUNS * length - 1);
+  const shifts = stride - length + 1;
+  const entries: Bytes[] = [];
+  for (let from = s.now() - Math.floor(s.now() / shifts) * shifts; from < size; from += stride) {
+    for (const entry of s.call("ZRANGE", key, from, from + length - 1)) entries[entries.length] = entry;
+  }
+  return entries;
+}
+
+/** Drops those of the entries whose job is gone or no longer has the tag, and returns their number. */
+export function dropStaleTagEntries(s: Server, base: Bytes, entries: Bytes[]): number {
+  const stale: Bytes[] = [];
+  for (const entry of entries) {
+    const idAt = entry.indexOf("\0") + 1;
+    const id = s.between(entry, idAt, entry.length);
+    const field = idAt > 0 && s.branded(id) ? orEmpty(readField(s, jobKey(base, id), "tags")) : "";
+    if (field === "" || `\0${field}`.indexOf(`\0${s.between(entry, 0, idAt)}`) < 0) stale[stale.length] = entry;
+  }
+  removeMembers(s, tagIndexKey(base), stale);
+  return stale.length;
+}

@@ -1,0 +1,377 @@
+/**
+ * The step journal of a job, and its mailbox (docs/protocol/steps.md).
+ *
+ * `job:<id>:steps` holds the steps and the buffered messages, and `job:<id>:sent` the keys of recent messages. They
+ * count only while the job hash has the field `steps`, so a reused ID never replays what an older client left behind.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Argument, Server } from "../../server.ts";
+import { deleteFields, readPairs, writePairs } from "../bulk.ts";
+import { ensureOpenCount } from "../flows/children.ts";
+import { clearField, orEmpty, readField, wholeOr, writeField, writeFields } from "../jobs/job.ts";
+import { blockedKey, sentKey, stepsKey } from "../keys.ts";
+
+/** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
+export const ONLY_MESSAGES = "messages";
+export const STARTED = "started";
+
+/** Maximum buffered messages per job, and their bytes. */
+export const MESSAGES_MAX = 1000;
+export const MESSAGE_BYTES_MAX = 16777216;
+
+/**
+ * Precedes the time of a passive message, which never starts a successor. Readers that take the time as a number need
+ * not know it. A journal that has had such a message has the field `passive`, so that no other is searched for them.
+ */
+export const PASSIVE_SIGN = "+";
+
+/** How many of a job's latest message keys are remembered. */
+const MESSAGE_KEYS_MAX = 10000;
+
+/** From this size on, the messages alone make a journal large. */
+const LARGE_MAILBOX_BYTES = 8192;
+
+/** A large journal logs its latest versions while the job has more unfinished children than this. */
+export const UNLOGGED_CHILDREN_MAX = 32;
+const LOGGED_VERSIONS = 1000;
+
+/** The field in which a worker notes that the children of its calls are stored. */
+export const CALLS_NOTE = "w:calls";
+
+/** Whether the job's handler has started a step. */
+export function hasStarted(steps: Bytes | false): boolean {
+  return steps !== false && steps !== ONLY_MESSAGES;
+}
+
+/** Whether a job that is scheduled or pending got there by suspending at a step. */
+export function isSuspended(steps: Bytes | false, attempts: Bytes | false): boolean {
+  return steps !== false && steps === attempts;
+}
+
+/** Whether a waiting job continues after a step. @cold */
+export function resumesSteps(s: Server, row: Bytes, attempts: Bytes | false): boolean {
+  return isSuspended(readField(s, row, "steps"), attempts);
+}
+
+/**
+ * Prepares a job's first use of the journal. Deletion looks for further keys only if a job has a child count, so the
+ * job gets one, and other jobs need no check.
+ *
+ * @cold
+ */
+export function createJournal(s: Server, row: Bytes): void {
+  s.call("DEL", stepsKey(row), sentKey(row));
+  ensureOpenCount(s, row);
+}
+
+/** Returns alternating fields and values. */
+export function readJournal(s: Server, row: Bytes): Bytes[] {
+  return s.call("HGETALL", stepsKey(row));
+}
+
+/** Cuts the result off a step, and the data off a message. */
+function withoutContent(s: Server, field: Bytes, value: Bytes): Bytes {
+  const prefix = field.slice(0, 2);
+  if (prefix === "m:") {
+    const nameAt = value.indexOf("\0") + 1;
+    const rest = s.between(value, nameAt, value.length);
+    return s.between(value, 0, nameAt + rest.indexOf("\0") + 1);
+  }
+  if (prefix !== "s:" && prefix !== "i:") return value;
+  const cut = value.indexOf("\n");
+  return cut < 0 ? value : s.between(value, 0, cut);
+}
+
+/** Like {@link readJournal}, without results and message data. The last pair, `omitted`, has their size. */
+export function readJournalHeaders(s: Server, row: Bytes): Bytes[] {
+  const stored = readJournal(s, row);
+  const pairs: Bytes[] = [];
+  const stop = stored.length;
+  let omitted = 0;
+  for (let i = 0; i < stop; i += 2) {
+    const value = stored[i + 1];
+    const header = withoutContent(s, stored[i], value);
+    omitted += value.length - header.length;
+    pairs[pairs.length] = stored[i];
+    pairs[pairs.length] = header;
+  }
+  pairs[pairs.length] = "omitted";
+  pairs[pairs.length] = s.text(omitted);
+  return pairs;
+}
+
+/** Positions in the fields that make a journal large. */
+const STAMP = 0;
+const MAILBOX_BYTES = 1;
+const WRITES = 2;
+const INDEXED = 3;
+
+/** Older workers do not mark a journal as large. Theirs is large above this many fields or bytes. */
+const UNMARKED_FIELDS_MAX = 500;
+const UNMARKED_BYTES_MAX = 262144;
+
+/** Measures an older worker's journal. Their ACL rules do not grant `HSTRLEN`. @cold */
+function isLargeUnmarked(s: Server, journal: Bytes): boolean {
+  if (s.call("HLEN", journal) > UNMARKED_FIELDS_MAX) return true;
+  let bytes = 0;
+  for (const field of s.call("HKEYS", journal)) {
+    bytes += orEmpty(s.call("HGET", journal, field)).length;
+    if (bytes > UNMARKED_BYTES_MAX) return true;
+  }
+  return false;
+}
+
+/** Whether its workers read the journal in pages. */
+export function isLargeJournal(s: Server, row: Bytes): boolean {
+  const marks = s.call("HMGET", stepsKey(row), "w:large", "buffered_bytes", "writes", "w:index");
+  if (marks[STAMP] !== false || wholeOr(s, marks[MAILBOX_BYTES], 0) >= LARGE_MAILBOX_BYTES) return true;
+  return orEmpty(marks[WRITES]) !== orEmpty(marks[INDEXED]) && isLargeUnmarked(s, stepsKey(row));
+}
+
+/** Like {@link readJournal}, for the counters and marks that a run needs. Add any new one here. */
+export function readJournalMarks(s: Server, row: Bytes): Bytes[] {
+  const fields: Bytes[] = [
+    "w:large",
+    "w:index",
+    "writes",
+    "epoch",
+    "cancelled",
+    "cancel_at",
+    "cancel_seen",
+    "was_cancelled",
+    "next_from",
+    "dying",
+    "escaped",
+    "sent",
+    "buffered",
+    "buffered_bytes",
+    "version",
+    "awaits",
+    "busy",
+    "retry",
+    "from",
+    "due",
+    "w:backoff",
+    "repeats",
+    "running",
+  ];
+  const values = readJournalFields(s, row, fields);
+  const pairs: Bytes[] = ["brief", s.text(s.call("HLEN", stepsKey(row)))];
+  const stop = fields.length;
+  for (let i = 0; i < stop; i += 1) {
+    const value = values[i];
+    if (value !== false) {
+      pairs[pairs.length] = fields[i];
+      pairs[pairs.length] = value;
+    }
+  }
+  return pairs;
+}
+
+/** Whether the journal is a hash of at most `fieldsMax` fields, and not large. Never raises. */
+export function isSmallJournal(s: Server, row: Bytes, fieldsMax: number): boolean {
+  return s.holds(stepsKey(row)) === "hash" && s.call("HLEN", stepsKey(row)) <= fieldsMax && !isLargeJournal(s, row);
+}
+
+/** @inline */
+export function readJournalFields(s: Server, row: Bytes, fields: Bytes[]): (Bytes | false)[] {
+  return s.call("HMGET", stepsKey(row), ...fields);
+}
+
+export function hasStep(s: Server, row: Bytes, name: Bytes): boolean {
+  return s.call("HEXISTS", stepsKey(row), `s:${name}`) === 1;
+}
+
+/** Writes alternating fields and values. */
+export function writeJournal(s: Server, row: Bytes, pairs: Bytes[]): void {
+  writePairs(s, stepsKey(row), pairs);
+}
+
+/** Sets a field, or deletes it if the value is empty. The deletion comes first, so it works at `maxmemory`. */
+export function markJournal(s: Server, row: Bytes, field: Bytes, value: Argument): void {
+  s.call("HDEL", stepsKey(row), field);
+  if (value !== "") s.call("HSET", stepsKey(row), field, value);
+}
+
+/** Deletes a field, and takes a message out of the mailbox's size. @cold */
+export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
+  const journal = stepsKey(row);
+  const message = field.slice(0, 2) === "m:" ? s.call("HGET", journal, field) : false;
+  s.call("HDEL", journal, field);
+  if (message === false) return;
+  s.call("HINCRBY", journal, "buffered", -1);
+  s.call("HINCRBY", journal, "buffered_bytes", 0 - message.length);
+}
+
+/**
+ * Returns the fields and values that outlast a restart: the mailbox's counters and notes, the lowest version and the
+ * next epoch.
+ */
+export function readLastingFields(s: Server, row: Bytes): Bytes[] {
+  const journal = stepsKey(row);
+  const kept = readPairs(s, journal, [
+    "sent",
+    "buffered",
+    "buffered_bytes",
+    "version",
+    "w:lowest",
+    "w:names",
+    "keys_in",
+    "passive",
+  ]);
+  kept[kept.length] = "epoch";
+  kept[kept.length] = s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1);
+  return kept;
+}
+
+/** Replaces all but the messages with the reply of {@link readLastingFields}. */
+export function resetJournal(s: Server, row: Bytes, kept: Bytes[]): void {
+  const journal = stepsKey(row);
+  if (wholeOr(s, s.call("HGET", journal, "buffered"), 0) === 0) s.call("DEL", journal);
+  else {
+    const others: Bytes[] = [];
+    for (const field of s.call("HKEYS", journal)) {
+      if (field.slice(0, 2) !== "m:") others[others.length] = field;
+    }
+    deleteFields(s, journal, others);
+  }
+  writeJournal(s, row, kept);
+}
+
+/** What {@link numberOfKey} returns for a key that the job has not seen, and for one that a retry has reopened. */
+export const UNKNOWN_KEY = -1;
+export const REOPENED_KEY = 0;
+
+/** Returns the number of the message with this key, if it is among the latest ones. */
+export function numberOfKey(s: Server, row: Bytes, key: Bytes): number {
+  const score = s.call("ZSCORE", sentKey(row), key);
+  return score === false ? UNKNOWN_KEY : s.scaled(score, 1);
+}
+
+/** Returns the key of a message, or an empty string. */
+export function keyOfNumber(s: Server, row: Bytes, number: number): Bytes {
+  const found = s.call("ZRANGEBYSCORE", sentKey(row), number, number, "LIMIT", 0, 1);
+  return found.length === 0 ? "" : found[0];
+}
+
+/** Buffers a message in its stored form, and returns its number. */
+export function appendMessage(s: Server, row: Bytes, message: Bytes): number {
+  const journal = stepsKey(row);
+  const number = s.call("HINCRBY", journal, "sent", 1);
+  s.call("HSET", journal, `m:${s.text(number)}`, message);
+  if (s.char(message, 0) === PASSIVE_SIGN) s.call("HSET", journal, "passive", "1");
+  s.call("HINCRBY", journal, "buffered", 1);
+  s.call("HINCRBY", journal, "buffered_bytes", message.length);
+  advanceVersion(s, row);
+  return number;
+}
+
+export function rememberMessageKey(s: Server, row: Bytes, key: Bytes, number: number): void {
+  s.call("ZADD", sentKey(row), number, key);
+  if (s.call("ZCARD", sentKey(row)) > MESSAGE_KEYS_MAX) s.call("ZREMRANGEBYRANK", sentKey(row), 0, 0);
+}
+
+/** Returns the field and value of each buffered message after number `seen`. `sent` is the latest number. */
+export function readMessagesAfter(s: Server, row: Bytes, seen: number, sent: number): Bytes[] {
+  const messages: Bytes[] = [];
+  for (let number = Math.max(seen, sent - MESSAGES_MAX); number < sent; number += 1) {
+    const field = `m:${s.text(number + 1)}`;
+    const message = s.call("HGET", stepsKey(row), field);
+    if (message !== false) {
+      messages[messages.length] = field;
+      messages[messages.length] = message;
+    }
+  }
+  return messages;
+}
+
+/** Records why a job is blocked and lists it, or takes both back if `reason` is empty. @cold */
+export function markBlocked(s: Server, base: Bytes, row: Bytes, id: Bytes, reason: Bytes): void {
+  if (reason === "") {
+    s.call("ZREM", blockedKey(base), id);
+    clearField(s, row, "blocked");
+  } else {
+    s.call("ZADD", blockedKey(base), 0, id);
+    writeField(s, row, "blocked", reason);
+  }
+}
+
+/** Records that a wait may have ended. A worker suspends a job only at the version that it has seen. */
+export function advanceVersion(s: Server, row: Bytes): void {
+  s.call("HINCRBY", stepsKey(row), "version", 1);
+}
+
+/** Positions in the fields that {@link logVersion} reads. */
+const LARGE = 0;
+const VERSION = 1;
+
+/** Logs which children have ended at the current version, unless the journal is read whole. @cold */
+export function logVersion(s: Server, row: Bytes, children: Bytes[]): void {
+  const journal = stepsKey(row);
+  const marks = s.call("HMGET", journal, "w:large", "version");
+  if (marks[LARGE] === false) return;
+  const version = wholeOr(s, marks[VERSION], 0);
+  let ended = "";
+  for (const child of children) ended = `${ended} ${child}`;
+  const slot = version - Math.floor(version / LOGGED_VERSIONS) * LOGGED_VERSIONS;
+  s.call("HSET", journal, `v:${s.text(slot)}`, `${s.text(version)} ${s.text(s.now())}${ended}`);
+}
+
+/** Records when a child finished: that of a call under its ID, and any child under the empty one. @cold */
+export function noteChildEnd(s: Server, row: Bytes, child: Bytes): void {
+  s.call("HSET", stepsKey(row), `c:${child}`, s.now());
+}
+
+/** Positions in the fields that {@link noteCancel} and {@link hasUnseenCancel} read. */
+const CANCEL_AT = 0;
+const SENT = 1;
+const THROWN = 0;
+const SEEN = 1;
+
+/**
+ * Gives a job's first cancellation its place among the timers and messages. Every cancellation keeps the messages so
+ * far from a successor.
+ *
+ * @cold
+ */
+export function noteCancel(s: Server, row: Bytes): void {
+  s.call("HDEL", stepsKey(row), "next_from");
+  const fields = readJournalFields(s, row, ["cancel_at", "sent"]);
+  if (fields[CANCEL_AT] === false) {
+    markJournal(s, row, "cancel_at", `${s.text(s.now())} ${s.text(wholeOr(s, fields[SENT], 0))}`);
+  }
+}
+
+/** Whether the worker of a cancelled job has yet to react. The job must not be suspended until it has. @cold */
+export function hasUnseenCancel(s: Server, row: Bytes): boolean {
+  const fields = readJournalFields(s, row, ["cancelled", "cancel_seen"]);
+  return fields[THROWN] === false && fields[SEEN] === false;
+}
+
+/** Records that the job's pending sleeps now end at `due`, because an operator promoted or rescheduled it. @cold */
+export function moveSleeps(s: Server, row: Bytes, due: number): void {
+  markJournal(s, row, "due", due);
+}
+
+/** Records that the backoffs of the job's failed steps end now. Its sleeps go on. @cold */
+export function endBackoffs(s: Server, row: Bytes): void {
+  markJournal(s, row, "w:backoff", s.now());
+}
+
+/**
+ * Records a manual retry from `state`, which the next run applies. Call it before the job's `cancel` field is deleted:
+ * a retry of the clean-up cancels the job again.
+ *
+ * @cold
+ */
+export function noteRetry(s: Server, row: Bytes, state: Bytes): void {
+  const reason = readField(s, row, "cancel");
+  const cleanUp = readField(s, row, "clean_up");
+  s.call("HDEL", stepsKey(row), "cancel_at", "cancel_seen");
+  s.call("HSET", stepsKey(row), "retry", state);
+  if (reason !== false) s.call("HSET", stepsKey(row), "was_cancelled", reason === "" ? "no reason was given" : reason);
+  writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
+  if (cleanUp === "done" || state === "completed") clearField(s, row, "clean_up");
+  else if (cleanUp !== false) writeField(s, row, "clean_up", "declared");
+}
