@@ -14,6 +14,7 @@ import { loadList } from "./claim/read-list.mjs";
 import { checkFile } from "./spec/check.mjs";
 import { formatted } from "./spec/format.mjs";
 import { commandsPage, errorsPage, keysPage, recordPage } from "./spec/pages.mjs";
+import { positionsModule } from "./spec/positions.mjs";
 import { decoderFile } from "./spec/reply-decoders.mjs";
 import { namesModule } from "./spec/reply-names.mjs";
 import {
@@ -76,6 +77,7 @@ export async function generated(spec = readSpec()) {
   files.set("src/transition/store/jobs/job-field.generated.ts", jobFieldModule(spec.record));
   files.set("src/conformance/replies.generated.ts", replyTable(spec.commands));
   files.set("src/transition/spec-names.generated.ts", namesModule(spec.commands));
+  files.set("src/transition/positions.generated.ts", positionsModule(spec.commands));
   for (const command of spec.commands) {
     const file = `${command.plane}/${command.verb.toLowerCase()}.generated.ts`;
     files.set(`src/transition/check/${file}`, checkFile(command));

@@ -12,8 +12,9 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
-import { transpileFiles } from "typescript-to-lua";
+import { Transpiler } from "typescript-to-lua";
 import { formatted } from "../spec/format.mjs";
+import { numberingHost } from "../spec/positions.mjs";
 import { revisionModule, revisionOf } from "../spec/revision.mjs";
 import { functionName } from "../spec/tables.mjs";
 import { DefinitionTable } from "./definitions.mjs";
@@ -36,7 +37,8 @@ function readSpecs() {
 }
 
 /** Compiles all transitions; module path (`logic/lane`) to Lua text. */
-function compile(entries) {
+function compile(specs) {
+  const entries = specs.map((spec) => join(source, "transition", `${pathOf(spec)}.ts`));
   const modules = new Map();
   const options = {
     luaTarget: "5.1",
@@ -54,10 +56,15 @@ function compile(entries) {
     rootDir: source,
     outDir: "/out",
   };
-  const { diagnostics } = transpileFiles(entries, options, (path, text) => {
+  const program = ts.createProgram(entries, options, numberingHost(ts, options, specs));
+  const writeFile = (path, text) => {
     const match = /^\/out\/transition\/(.*)\.lua$/.exec(path);
     if (match) modules.set(match[1].replace(/_generated$/, ".generated"), tightened(text));
-  });
+  };
+  const diagnostics = [
+    ...ts.getPreEmitDiagnostics(program),
+    ...new Transpiler().emit({ program, writeFile }).diagnostics,
+  ];
   const own = diagnostics.filter((diagnostic) => diagnostic.file?.fileName.includes("/transition/"));
   if (own.length > 0) throw new Error(own.map(describe).join("\n"));
   return modules;
@@ -145,7 +152,7 @@ function abbreviated(text, { ABBREVIATIONS, MARKS }) {
 async function buildScripts() {
   const linker = await loadLinker();
   const specs = readSpecs();
-  const modules = compile(specs.map((spec) => join(source, "transition", `${pathOf(spec)}.ts`)));
+  const modules = compile(specs);
   for (const file of readdirSync(preludes))
     modules.set(`prelude/${basename(file, ".lua")}`, read(join(preludes, file)));
   const table = new DefinitionTable(modules);

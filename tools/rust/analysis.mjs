@@ -1,6 +1,7 @@
 /** Analyses all functions before translation: their types, whether they can fail and whether they allocate. */
 
 import { join, relative } from "node:path";
+import { numberingHost } from "../spec/positions.mjs";
 import { declarationOf, isServerCall, primitiveOf } from "./expressions.mjs";
 import { typeReader } from "./types.mjs";
 import { ts } from "./typescript.mjs";
@@ -11,7 +12,7 @@ const FAILING = new Set(["num", "scaled", "holds"]);
 export function analyse(root, specs) {
   const folder = join(root, "src/transition");
   const entries = specs.map((spec) => join(folder, spec.plane, `${spec.verb.toLowerCase()}.ts`));
-  const program = ts.createProgram(entries, {
+  const options = {
     target: ts.ScriptTarget.ES2022,
     module: ts.ModuleKind.ESNext,
     moduleResolution: ts.ModuleResolutionKind.Bundler,
@@ -21,7 +22,8 @@ export function analyse(root, specs) {
     skipLibCheck: true,
     types: [],
     lib: ["lib.es2023.d.ts"],
-  });
+  };
+  const program = ts.createProgram(entries, options, numberingHost(ts, options, specs));
   const checker = program.getTypeChecker();
   const pathOf = (source) => relative(folder, source.fileName);
   const sources = new Map(

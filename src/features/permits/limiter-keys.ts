@@ -7,6 +7,7 @@
 
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { baseKey } from "../../protocol/key.ts";
+import { PERMIT_KEY } from "../../transition/positions.generated.ts";
 
 const KEY_TYPES = ["permits", "permits:waiting", "permits:deferred", "permits:usage"];
 
@@ -30,7 +31,7 @@ export function limiterKeys(line: Bytes): Bytes[] {
 /** The keys of `PTAKE` and `POFFER`. */
 export function requestKeys(line: Bytes): Bytes[] {
   const keys = limiterKeys(line);
-  return [...keys, `${keys[0]}:lanes`];
+  return [...keys, `${keys[PERMIT_KEY.permits]}:lanes`];
 }
 
 /** Percent-encodes the separator and the characters that a hash tag cannot hold. */

@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { PERMIT_KEY } from "../../transition/positions.generated.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { decodePstatusReply } from "../command/reply/limiter/pstatus.generated.ts";
 import { limiterKeys, lineOf } from "../permits/limiter-keys.ts";
@@ -50,7 +51,7 @@ export async function readLimiterStatus(
     waiting > 0 ? { name: textOf(queue), waiting } : [],
   );
   // Expired permits sort first.
-  const last = ["ZRANGE", keys[0] ?? "", String(-Math.min(held, HOLDERS_MAX)), "-1"];
+  const last = ["ZRANGE", keys[PERMIT_KEY.permits] ?? "", String(-Math.min(held, HOLDERS_MAX)), "-1"];
   const holders = (held === 0 ? [] : listOf(await engine.command(last))).flatMap((permit) => {
     const [, jobId, ...queue] = textOf(bytesReply(permit)).split(" ");
     return jobId === undefined ? [] : { queue: queue.join(" "), jobId };

@@ -10,6 +10,7 @@ import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
+import { REPEAT_KEY } from "../../transition/positions.generated.ts";
 import { cronKey, jobKey, repeatsKey, schedulerKey } from "../../transition/store/keys.ts";
 import { rethrowForQueue } from "../command/backlog-full.ts";
 import { type Data, dataBytes, decimal } from "../command/command-arguments.ts";
@@ -174,7 +175,7 @@ export class Repeats {
   ): Promise<"advanced" | "absent"> {
     const { keys, name: bytes } = this.#place(queue, name, set);
     const args = [bytes, decimal(nextAtMs, "nextAtMs")];
-    const reply = await this.#engine.act("ADVANCE", keys.slice(0, 2), args);
+    const reply = await this.#engine.act("ADVANCE", keys.slice(0, REPEAT_KEY.base), args);
     return decodeAdvanceReply(reply);
   }
 
@@ -187,7 +188,7 @@ export class Repeats {
   ): Promise<number | undefined> {
     const { keys, name: bytes } = this.#place(queue, name, set);
     const stored = numberReply(
-      await this.#engine.act("IDSUFFIX", keys.slice(0, 2), [bytes, mode, decimal(suffix, "suffix")]),
+      await this.#engine.act("IDSUFFIX", keys.slice(0, REPEAT_KEY.base), [bytes, mode, decimal(suffix, "suffix")]),
     );
     return stored < 0 ? undefined : stored;
   }
@@ -275,7 +276,8 @@ export class Repeats {
   ): Promise<FiringOutcome | "kind"> {
     const { base, keys, name } = place;
     const [set = "", record = ""] = keys;
-    const call = { command, keys: [set, record, jobKey(base, args[0] ?? ""), base], args: [name, ...args] };
+    const [id = ""] = args;
+    const call = { command, keys: [set, record, jobKey(base, id), base], args: [name, ...args] };
     const reply = await actOrRejection(this.#engine, call, ["kind"]);
     if (reply === "kind") return reply;
     return command === "FIRE" ? decodeFireReply(reply) : decodeFirenowReply(reply);

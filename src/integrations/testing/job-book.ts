@@ -9,6 +9,7 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { jobKey, queueKey, splitQueueKey } from "../../protocol/key.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
+import { SFINISH_ARG } from "../../transition/positions.generated.ts";
 import { type RequestedSettlement, requestedSettlements } from "./settled-jobs.ts";
 
 /** Maximum added jobs, and finished jobs, that a world tracks. The oldest are evicted first. */
@@ -116,7 +117,7 @@ export class JobBook {
     // A job that is being acknowledged or suspended no longer has a running handler.
     if (command === "TURN") for (const { id } of requestedSettlements(args)) this.#held.delete(id);
     else if (command === "PARK" || command === "COMPLETE") for (const arg of args) this.#held.delete(arg);
-    else if (command === "SFINISH") this.#held.delete(args[0] ?? "");
+    else if (command === "SFINISH") this.#held.delete(args[SFINISH_ARG.id] ?? "");
   }
 
   /** Records an operation's effects in the same tick. */
@@ -124,7 +125,8 @@ export class JobBook {
     const [queue] = keys.flatMap((key) => splitQueueKey(key)?.queue ?? []).map((name) => textOf(name));
     if (queue === undefined) return;
     if (ADDING.has(command)) for (const arg of args) if (isValidId(arg)) this.#noteAdded(queue, arg);
-    if (command === "SFINISH" && isValidId(args[2] ?? "")) this.#noteAdded(queue, args[2] ?? "");
+    const nextId = command === "SFINISH" ? args[SFINISH_ARG.nextId] : undefined;
+    if (nextId !== undefined && isValidId(nextId)) this.#noteAdded(queue, nextId);
     const isNoted = this.#noteEnds(command, queue, args, reply);
     for (const watch of this.#watches) void this.#check(watch, isNoted);
   }
@@ -193,7 +195,7 @@ export class JobBook {
   async #noteEnds(command: Verb, queue: string, args: readonly Bytes[], reply: Promise<Reply>): Promise<void> {
     const pending = command === "TURN" ? requestedSettlements(args) : [];
     if (command === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) pending.push({ op: "c", id: arg });
-    if (command === "SFINISH") pending.push({ op: "c", id: args[0] ?? "" });
+    if (command === "SFINISH") pending.push({ op: "c", id: args[SFINISH_ARG.id] ?? "" });
     // Read in this tick. If a job still has a hash, that determines its state.
     const rows = Promise.all(pending.map(({ id }) => this.#fields({ queue, id }, ["state"])));
     let response: Reply;

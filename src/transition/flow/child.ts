@@ -12,6 +12,7 @@ import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from 
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { CHILD_ARG, CHILD_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   ADMIT_LETTER_ALIAS,
@@ -28,9 +29,6 @@ import { assignName, assignNameFor, nameOwner } from "../store/jobs/names.ts";
 import { jobKey } from "../store/keys.ts";
 import { beginChange, endChange, hasListeners, noteClaimable } from "../store/states/change.ts";
 
-/** The job's position in the arguments. */
-const JOB_AT = 3;
-
 /** Positions of a receipt's lifetime and names in the `new` clause, counted from the end. */
 const RECEIPT_MS = 3;
 const ALIAS_RECEIPT = 2;
@@ -40,7 +38,7 @@ const DEDUP_RECEIPT = 1;
 function linksOf(args: Bytes[]): number[] {
   const links = [0];
   const stop = args.length;
-  for (let at = JOB_AT + widthOfJob(args[JOB_AT]); at < stop; at += 5)
+  for (let at = CHILD_ARG.shape + widthOfJob(args[CHILD_ARG.shape]); at < stop; at += 5)
     if (args[at] === "p") links[links.length] = at + 1;
   return links;
 }
@@ -73,8 +71,8 @@ function awaitSubstitute(
 ): TransitionReply {
   const links = linksOf(args);
   for (const at of links) if (args[at] === id) return rejection(s, "EMQSTATE job is its own parent", isStep);
-  const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
-  const full = linkExisting(s, base, id, args, links, known === "" ? args[JOB_AT + 1] : known);
+  const known = knownAs(args, CHILD_ARG.shape + widthOfJob(args[CHILD_ARG.shape]));
+  const full = linkExisting(s, base, id, args, links, known === "" ? args[CHILD_ARG.id] : known);
   if (full !== "") return rejection(s, full, isStep);
   const stop = args.length;
   if (known !== "" && receiptAt > 0 && args[stop - RECEIPT_MS] !== "") {
@@ -88,7 +86,7 @@ export function child(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkChild(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  return addChild(s, keys[2], args, false);
+  return addChild(s, keys[CHILD_KEY.base], args, false);
 }
 
 /** Positions in the reply of {@link findOwner}. */
@@ -97,15 +95,15 @@ const OWNER_STATE = 1;
 
 /** Adds a child, given the validated arguments of `CHILD`. */
 export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
-  const id = args[JOB_AT + 1];
+  const id = args[CHILD_ARG.id];
   const row = jobKey(base, id);
   if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
-  const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
+  const known = knownAs(args, CHILD_ARG.shape + widthOfJob(args[CHILD_ARG.shape]));
   if (jobExists(s, row)) {
-    if (known !== "" && !isLinked(s, base, id, args, 0, known)) return CHILD_TAKEN;
+    if (known !== "" && !isLinked(s, base, id, args, CHILD_ARG.parentId, known)) return CHILD_TAKEN;
     return awaitSubstitute(s, base, id, args, CHILD_DUPLICATE, 0, isStep);
   }
-  const alias = valueOf(args, JOB_AT, ADMIT_LETTER_ALIAS);
+  const alias = valueOf(args, CHILD_ARG.shape, ADMIT_LETTER_ALIAS);
   const named = alias === "" ? [] : findOwner(s, base, alias);
   if (named.length > 0)
     return awaitSubstitute(
@@ -117,7 +115,7 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
       ALIAS_RECEIPT,
       isStep,
     );
-  const dedup = valueOf(args, JOB_AT, ADMIT_LETTER_DEDUP);
+  const dedup = valueOf(args, CHILD_ARG.shape, ADMIT_LETTER_DEDUP);
   const duplicate = dedup === "" ? [] : findOwner(s, base, dedup);
   if (duplicate.length > 0 && duplicate[OWNER_STATE] !== "dead" && duplicate[OWNER_STATE] !== "completed") {
     return awaitSubstitute(
@@ -131,13 +129,13 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
     );
   }
   const change = beginChange(s, base);
-  readJobPlace(s, base, args, JOB_AT);
-  if (hasListeners(s, change)) emitAdded(s, base, args, JOB_AT, stateOf(s, base, args, JOB_AT));
+  readJobPlace(s, base, args, CHILD_ARG.shape);
+  if (hasListeners(s, change)) emitAdded(s, base, args, CHILD_ARG.shape, stateOf(s, base, args, CHILD_ARG.shape));
   const links = linksOf(args);
   const childId = known === id ? "" : known;
-  writeJob(s, change, args, JOB_AT, linkFields(base, args, 0, childId));
+  writeJob(s, change, args, CHILD_ARG.shape, linkFields(base, args, CHILD_ARG.parentId, childId));
   for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
-  writeNames(s, base, id, dedup, valueOf(args, JOB_AT, ADMIT_LETTER_DEDUP_TTL), alias);
+  writeNames(s, base, id, dedup, valueOf(args, CHILD_ARG.shape, ADMIT_LETTER_DEDUP_TTL), alias);
   noteClaimable(change);
   endChange(s, change);
 

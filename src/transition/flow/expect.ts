@@ -9,6 +9,7 @@ import { checkExpect } from "../check/flow/expect.generated.ts";
 import { childEntry } from "../logic/flow/flow-job.ts";
 import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { EXPECT_ARG, EXPECT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { EXPECT_GONE, EXPECT_OVER } from "../spec-names.generated.ts";
 import {
@@ -36,23 +37,29 @@ import {
 import { allowAtMaxmemory, readFields, writeField } from "../store/jobs/job.ts";
 import { hasOtherOwner, isCurrent } from "../store/states/acknowledgement.ts";
 
+/** Offsets from a child's ID in the repeated arguments. */
+const POLICY = 2;
+const SUBSTITUTE = 3;
+const KEY = 4;
+const CHILD_WIDTH = 5;
+
 /** Registers the child at `at`. Returns 0 if finished, 1 if unfinished, or 2 if unfinished and new. */
 function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number): number {
   const id = args[at];
-  const policy = args[at + 2];
+  const policy = args[at + POLICY];
   const known = readChildEntry(s, row, id);
   if (isForgotten(s, known)) return 0;
   const isIgnored = isChildIgnored(s, row, id);
   const hasEnded = isIgnored || isChildDone(s, row, id);
   if (known === false && isIgnored && policy === FORGET) {
     clearIgnoredError(s, row, id);
-    const entry = childEntry(base, args, at, args[at + 3], args[at + 4]);
+    const entry = childEntry(base, args, at, args[at + SUBSTITUTE], args[at + KEY]);
     detachChild(s, row, id, entry);
     reindexChild(s, row, id);
     return 0;
   }
-  if (known === false || args[at + 3] !== "")
-    registerChild(s, row, id, childEntry(base, args, at, args[at + 3], args[at + 4]));
+  if (known === false || args[at + SUBSTITUTE] !== "")
+    registerChild(s, row, id, childEntry(base, args, at, args[at + SUBSTITUTE], args[at + KEY]));
   if (known === false && isIgnored && policy === CONTINUE) writeField(s, row, "eager", "1");
   if (known === false && hasEnded) reindexChild(s, row, id);
   if (hasEnded) return 0;
@@ -62,7 +69,7 @@ function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number
 /** Returns the given registered, unfinished children of a parent that was released early and may wait again. */
 function openOnes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
   const open: Bytes[] = [];
-  for (let at = 2; at + 5 <= args.length; at += 5) {
+  for (let at = EXPECT_ARG.rest; at + CHILD_WIDTH <= args.length; at += CHILD_WIDTH) {
     const id = args[at];
     const known = readChildEntry(s, row, id);
     if (known !== false && stateOfChild(s, row, id, known) === CHILD_OPEN) open[open.length] = id;
@@ -75,8 +82,14 @@ const CALLS_AT_MAXMEMORY = 10;
 
 /** Lets a call that registers the one child of a `step.call` pass a full server, within that bound. */
 function allowStepCall(s: Server, row: Bytes, args: Bytes[], stop: number, left: number): void {
-  if (args[1] === "" || stop !== 7 || args[4] !== "id" || args[6].slice(0, 5) !== "step:") return;
-  if (left < CALLS_AT_MAXMEMORY || readChildEntry(s, row, args[2]) !== false) allowAtMaxmemory(s, row);
+  if (
+    args[EXPECT_ARG.token] === "" ||
+    stop !== EXPECT_ARG.rest + CHILD_WIDTH ||
+    args[EXPECT_ARG.rest + POLICY] !== "id" ||
+    args[EXPECT_ARG.rest + KEY].slice(0, 5) !== "step:"
+  )
+    return;
+  if (left < CALLS_AT_MAXMEMORY || readChildEntry(s, row, args[EXPECT_ARG.rest]) !== false) allowAtMaxmemory(s, row);
 }
 
 /** Positions in the fields that {@link expect} reads. */
@@ -89,9 +102,9 @@ export function expect(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkExpect(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const base = keys[1];
-  const token = args[1];
+  const row = keys[EXPECT_KEY.row];
+  const base = keys[EXPECT_KEY.base];
+  const token = args[EXPECT_ARG.token];
   const fields = readFields(s, row, ["attempts", "state", "owner"]);
   if (fields[ATTEMPTS] === false) return EXPECT_GONE;
   if (token !== "" && !isCurrent(fields[ATTEMPTS], token)) return s.error("EMQSTALE expect token mismatch");
@@ -99,7 +112,7 @@ export function expect(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   if (token === "" && fields[STATE] !== "awaiting_children") {
     return fields[STATE] === "dead" || fields[STATE] === "completed" ? EXPECT_OVER : openOnes(s, row, args);
   }
-  const stop = 2 + Math.floor((args.length - 2) / 5) * 5;
+  const stop = EXPECT_ARG.rest + Math.floor((args.length - EXPECT_ARG.rest) / CHILD_WIDTH) * CHILD_WIDTH;
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop])) return s.error("EMQSTALE expect token mismatch");
   const listed = countChildren(s, row);
   if (listed + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");
@@ -108,7 +121,7 @@ export function expect(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   allowStepCall(s, row, args, stop, left);
   const open: Bytes[] = [];
   const added: Bytes[] = [];
-  for (let at = 2; at < stop; at += 5) {
+  for (let at = EXPECT_ARG.rest; at < stop; at += CHILD_WIDTH) {
     const found = expectOne(s, base, row, args, at);
     if (found > 0) open[open.length] = args[at];
     if (found === 2) added[added.length] = args[at];

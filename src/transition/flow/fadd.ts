@@ -9,18 +9,16 @@ import { checkFadd } from "../check/flow/fadd.generated.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
 import { addSiblings, countSiblings } from "../logic/flow/siblings.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { CHILD_ARG, FADD_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowAtMaxmemory } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
 import { addChild } from "./child.ts";
 import { addParentJob } from "./hold.ts";
 
-/** The position of the job's ID in the arguments of `CHILD`. */
-const CHILD_ID = 4;
-
 function runStep(s: Server, base: Bytes, args: Bytes[], at: number): TransitionReply {
   const values = stepValues(s, args, at);
-  if (args[at] === "call") allowAtMaxmemory(s, jobKey(base, values[CHILD_ID]));
+  if (args[at] === "call") allowAtMaxmemory(s, jobKey(base, values[CHILD_ARG.id]));
   return args[at] === "hold" ? addParentJob(s, base, values, true) : addChild(s, base, values, true);
 }
 
@@ -29,7 +27,7 @@ export function fadd(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply 
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkFadd(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
+  const base = keys[FADD_KEY.base];
   const replies: TransitionReply[] = [];
   let at = 0;
   while (at < args.length) {

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFclear } from "../check/flow/fclear.generated.ts";
+import { FCLEAR_ARG, FCLEAR_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   keepUndeliverable,
@@ -18,12 +19,12 @@ import {
 export function fclear(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFclear(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
-  const isBad = args[0] === "bad";
+  const base = keys[FCLEAR_KEY.base];
+  const isBad = args[FCLEAR_ARG.mode] === "bad";
   const stop = args.length;
   let removed = 0;
   if (isBad) typeCheckUndeliverable(s, base);
-  for (let i = 1; i < stop; i += 1) {
+  for (let i = FCLEAR_ARG.rest; i < stop; i += 1) {
     if (removeFlowSignal(s, base, args[i])) {
       removed += 1;
       if (isBad) keepUndeliverable(s, base, args[i]);

@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFdeliver } from "../check/flow/fdeliver.generated.ts";
 import { childDone, readParent } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
+import { FDELIVER_ARG, FDELIVER_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen } from "../store/settings.ts";
 
@@ -13,8 +14,8 @@ import { isOpen } from "../store/settings.ts";
 export function fdeliver(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFdeliver(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[3];
+  const base = keys[FDELIVER_KEY.base];
   const open = isOpen(s, base);
-  readParent(s, base, args[2], args[0], "done", "fp", "", startNotified());
-  return childDone(s, base, args[2], args[0], args[1], open);
+  readParent(s, base, args[FDELIVER_ARG.parentId], args[FDELIVER_ARG.childId], "done", "fp", "", startNotified());
+  return childDone(s, base, args[FDELIVER_ARG.parentId], args[FDELIVER_ARG.childId], args[FDELIVER_ARG.result], open);
 }

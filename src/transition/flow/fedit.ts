@@ -11,6 +11,7 @@ import { childFailed, childrenDone, readParent } from "../logic/flow/parent.ts";
 import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { FEDIT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearIgnoredError, isChildIgnored, openChildCount, unregisterChild } from "../store/flows/children.ts";
 import { readField, readFields, replaceField } from "../store/jobs/job.ts";
@@ -181,7 +182,7 @@ export function fedit(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   let at = 0;
   while (at < args.length) {
     const values = stepValues(s, args, at);
-    const change = beginChange(s, keys[1]);
+    const change = beginChange(s, keys[FEDIT_KEY.base]);
     replies[replies.length] = applyStep(s, change, args[at], values);
     endChange(s, change);
     at += 2 + values.length;

@@ -9,6 +9,7 @@ import { checkFfail } from "../check/flow/ffail.generated.ts";
 import { childFailed, readParent } from "../logic/flow/parent.ts";
 import { IGNORE, REMOVED_ERROR, startNotified } from "../logic/flow/parent-links.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { FFAIL_ARG, FFAIL_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen } from "../store/settings.ts";
 
@@ -20,7 +21,14 @@ export function ffail(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkFfail(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  return deliverFailure(s, keys[4], args[3], args[0], args[2], args[1]);
+  return deliverFailure(
+    s,
+    keys[FFAIL_KEY.base],
+    args[FFAIL_ARG.parentId],
+    args[FFAIL_ARG.childId],
+    args[FFAIL_ARG.policy],
+    args[FFAIL_ARG.error],
+  );
 }
 
 /** Applies one failure signal, and returns the reply of `FFAIL`. */

@@ -18,6 +18,7 @@ import {
   writeParent,
 } from "../logic/flow/flow-job.ts";
 import { linkFields } from "../logic/flow/link.ts";
+import { FLOW_ARG, FLOW_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { indexNewParent } from "../store/flows/child-index.ts";
 import { registerChildren } from "../store/flows/children.ts";
@@ -29,9 +30,6 @@ import { typeCheckAwaiting } from "../store/states/awaiting.ts";
 import { beginChange, endChange, hasListeners, noteClaimable } from "../store/states/change.ts";
 import { typeCheckPending } from "../store/states/ready.ts";
 import { typeCheckSchedule } from "../store/states/schedule.ts";
-
-/** The children's keys follow this one. */
-const ROWS_AT = 3;
 
 /** The positions of the children, each preceded by its policy. */
 function jobsOf(args: Bytes[]): number[] {
@@ -62,8 +60,9 @@ function runsOf(args: Bytes[], jobs: number[]): number[][] {
 /** Whether the keys after the third are the children's hashes, in order. */
 function isLaidOut(keys: Bytes[], args: Bytes[], jobs: number[]): boolean {
   const stop = jobs.length;
-  if (keys.length !== ROWS_AT + stop) return false;
-  for (let i = 0; i < stop; i += 1) if (keys[ROWS_AT + i] !== jobKey(keys[2], args[jobs[i] + 1])) return false;
+  if (keys.length !== FLOW_KEY.more + stop) return false;
+  for (let i = 0; i < stop; i += 1)
+    if (keys[FLOW_KEY.more + i] !== jobKey(keys[FLOW_KEY.base], args[jobs[i] + 1])) return false;
   return true;
 }
 
@@ -71,7 +70,7 @@ function isLaidOut(keys: Bytes[], args: Bytes[], jobs: number[]): boolean {
 function judgeChildren(s: Server, keys: Bytes[], args: Bytes[], jobs: number[]): Bytes {
   const rows: Bytes[] = [];
   const stop = jobs.length;
-  for (let i = 0; i < stop; i += 1) rows[i] = keys[ROWS_AT + i];
+  for (let i = 0; i < stop; i += 1) rows[i] = keys[FLOW_KEY.more + i];
   if (countJobs(s, rows) === 0) return "";
   for (let i = 0; i < stop; i += 1) if (jobExists(s, rows[i])) return `EMQSTATE child exists ${args[jobs[i] + 1]}`;
   return "";
@@ -103,7 +102,7 @@ function readPlaces(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void
 
 /** Emits events for all jobs in the flow. */
 function emitAllAdded(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void {
-  emitAdded(s, base, args, 0, "awaiting_children");
+  emitAdded(s, base, args, FLOW_ARG.shape, "awaiting_children");
   for (const at of jobs) emitAdded(s, base, args, at, stateOf(s, base, args, at));
 }
 
@@ -111,12 +110,12 @@ function emitAllAdded(s: Server, base: Bytes, args: Bytes[], jobs: number[]): vo
 export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFlow(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[2];
+  const base = keys[FLOW_KEY.base];
   const jobs = jobsOf(args);
   if (!isLaidOut(keys, args, jobs)) return s.error("ERR EMQ.FLOW keys do not match the wire-4 layout");
-  if (!isJobId(args[1])) return s.error(NO_JOB_ID);
+  if (!isJobId(args[FLOW_ARG.id])) return s.error(NO_JOB_ID);
   for (const at of jobs) if (!isJobId(args[at + 1])) return s.error(NO_JOB_ID);
-  if (jobExists(s, keys[0])) return 0;
+  if (jobExists(s, keys[FLOW_KEY.row])) return 0;
   const taken = judgeChildren(s, keys, args, jobs);
   if (taken !== "") return s.error(taken);
   const full = hasTenancy(s, base) ? judgeBacklog(s, base, args, jobs) : "";
@@ -124,12 +123,12 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const change = beginChange(s, base);
   readPlaces(s, base, args, jobs);
   if (hasListeners(s, change)) emitAllAdded(s, base, args, jobs);
-  writeParent(s, base, args, 0, [], jobs.length);
+  writeParent(s, base, args, FLOW_ARG.shape, [], jobs.length);
 
   const known: Bytes[] = [];
   for (const run of runsOf(args, jobs)) {
     const policy = args[run[0] - 1];
-    const links = linkFields(base, [args[1], "", policy], 0, "");
+    const links = linkFields(base, [args[FLOW_ARG.id], "", policy], 0, "");
     const entry = `${policy}\0`;
     const isDirect = isDirectShape(args[run[0]]);
     if (isDirect) writeAlike(s, base, args, run, links);
@@ -140,8 +139,8 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
       if (!isDirect) writeJob(s, change, args, at, links);
     }
   }
-  registerChildren(s, keys[0], known);
-  indexNewParent(s, keys[0], known);
+  registerChildren(s, keys[FLOW_KEY.row], known);
+  indexNewParent(s, keys[FLOW_KEY.row], known);
   noteClaimable(change);
   endChange(s, change);
   return jobs.length;

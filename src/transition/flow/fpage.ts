@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFpage } from "../check/flow/fpage.generated.ts";
+import { FPAGE_ARG, FPAGE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { FPAGE_NO_INDEX } from "../spec-names.generated.ts";
 import {
@@ -52,14 +53,14 @@ function countInState(s: Server, row: Bytes, state: number, total: number): numb
 export function fpage(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFpage(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
+  const row = keys[FPAGE_KEY.row];
   if (!hasChildIndex(s, row)) return FPAGE_NO_INDEX;
-  const state = scoreOfState(args[1]);
+  const state = scoreOfState(args[FPAGE_ARG.state]);
   const total = countChildren(s, row);
   const count = countIndexedInState(s, row, state);
   if (countIndexedChildren(s, row) !== total || count !== countInState(s, row, state, total)) return FPAGE_NO_INDEX;
-  const offset = s.num(args[2]);
-  const size = Math.min(s.num(args[3]), count - offset);
+  const offset = s.num(args[FPAGE_ARG.offset]);
+  const size = Math.min(s.num(args[FPAGE_ARG.limit]), count - offset);
   const page: Bytes[] = [];
   if (size <= 0) return [count, page];
 

@@ -12,6 +12,7 @@ import { childEntry, emitAdded, widthOfJob, writeParent } from "../logic/flow/fl
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { HOLD_ARG, HOLD_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { HOLD_ADDED, HOLD_DUPLICATE, HOLD_TAKEN } from "../spec-names.generated.ts";
 import { findAudience } from "../store/events/events.ts";
@@ -49,15 +50,15 @@ export function hold(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply 
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkHold(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  return addParentJob(s, keys[2], args, false);
+  return addParentJob(s, keys[HOLD_KEY.base], args, false);
 }
 
 /** Adds a waiting parent, given the validated arguments of `HOLD`. */
 export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
-  const id = args[2];
+  const id = args[HOLD_ARG.id];
   const row = jobKey(base, id);
   if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
-  const from = 1 + widthOfJob(args[1]);
+  const from = 1 + widthOfJob(args[HOLD_ARG.shape]);
   const links = linksOf(args, from);
   const known = knownAs(args, from + 3);
   if (jobExists(s, row)) {
@@ -67,10 +68,10 @@ export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: bool
   }
   typeCheckAwaiting(s, base);
   typeCheckTtls(s, base);
-  if (findAudience(s, base) > 0) emitAdded(s, base, args, 1, "awaiting_children");
+  if (findAudience(s, base) > 0) emitAdded(s, base, args, HOLD_ARG.shape, "awaiting_children");
   const childId = known === id ? "" : known;
   const first: Bytes[] = links.length > 0 ? linkFields(base, args, links[0], childId) : [];
-  writeParent(s, base, args, 1, first, s.num(args[0]));
+  writeParent(s, base, args, HOLD_ARG.shape, first, s.num(args[HOLD_ARG.n]));
   for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
   const children = childrenOf(base, args, from);
   registerChildren(s, row, children);

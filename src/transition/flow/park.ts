@@ -8,6 +8,7 @@ import { checkPark } from "../check/flow/park.generated.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
+import { PARK_ARG, PARK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { PARK_OPEN, PARK_PARKED } from "../spec-names.generated.ts";
 import { FAILED_CHILD, FAILED_ERROR, firstChildFailure, openChildCount } from "../store/flows/children.ts";
@@ -40,23 +41,23 @@ function limitWait(s: Server, change: Change, id: Bytes, timeout: number): void 
 export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPark(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const id = args[0];
-  const row = keys[1];
-  const base = keys[2];
+  const id = args[PARK_ARG.id];
+  const row = keys[PARK_KEY.row];
+  const base = keys[PARK_KEY.base];
   const jobFields = readJobFields(s, row);
-  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE park token mismatch");
+  const verdict = judge(jobFields, args[PARK_ARG.token], "EMQSTALE job gone", "EMQSTALE park token mismatch");
   if (verdict !== "") return s.error(verdict);
   const change = beginChange(s, base);
   const failure = firstChildFailure(s, row);
   if (failure.length > 0) {
-    const policy = deadPolicy(s, args, 3);
+    const policy = deadPolicy(s, args, PARK_ARG.deadN);
     const isDead = kill(s, change, id, jobFields, failure[FAILED_ERROR], policy) === "dead";
     if (policy.deadCount !== 0 || !isDead) writeField(s, row, "failed_child", failure[FAILED_CHILD]);
     endChange(s, change);
     return isDead ? "dead" : PARK_PARKED;
   }
   const left = openChildCount(s, row);
-  if (args.length > 7 && readField(s, row, "eager") !== false) return PARK_OPEN;
+  if (args.length > PARK_ARG.rerun && readField(s, row, "eager") !== false) return PARK_OPEN;
   // The flag applies to one wait, even if all children have finished.
   if (clearField(s, row, "eager") || left === 0) {
     // An earlier timeout does not carry over to the next wait.
@@ -68,8 +69,8 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     "deferred",
     countOf(s, jobFields[JOB_DEFERRED]) + 1,
   ]);
-  limitWait(s, change, id, s.num(args[2]));
-  if (args.length > 6) {
+  limitWait(s, change, id, s.num(args[PARK_ARG.timeoutMs]));
+  if (args.length > PARK_ARG.lane) {
     const lane = jobFields[JOB_LANE];
     writeField(s, row, "suspended", "1");
     if (lane !== false) holdLane(s, base, id, lane);

@@ -3,6 +3,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAck } from "../check/job/ack.generated.ts";
 import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
+import { ACK_ARG, ACK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { jobKey } from "../store/keys.ts";
 import { completeWith } from "./complete.ts";
@@ -11,8 +12,8 @@ import { completeWith } from "./complete.ts";
 export function ack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkAck(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
-  const row = jobKey(base, args[0]);
+  const base = keys[ACK_KEY.base];
+  const row = jobKey(base, args[ACK_ARG.id]);
 
   return completeWith(s, base, row, args, jobPolicy(s, readOptions(s, row)));
 }

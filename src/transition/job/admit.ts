@@ -6,8 +6,10 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAdmit } from "../check/job/admit.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { hasFreeNames } from "../logic/enqueue/free-names.ts";
+import { RUN_COUNT } from "../logic/enqueue/run.ts";
 import { plainAdmit } from "../logic/plain/plain-admit.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { ADMIT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { takeSignal } from "../store/wake.ts";
 
@@ -17,11 +19,11 @@ import { takeSignal } from "../store/wake.ts";
  * @cold
  */
 export function generalAdmit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const admission = startAdmission(keys[0]);
-  admission.hasFreeNames = args[1] !== "1" && hasFreeNames(s, keys[0], args);
-  const verdict = admitRuns(s, admission, keys[1], args);
+  const admission = startAdmission(keys[ADMIT_KEY.base]);
+  admission.hasFreeNames = args[RUN_COUNT] !== "1" && hasFreeNames(s, keys[ADMIT_KEY.base], args);
+  const verdict = admitRuns(s, admission, keys[ADMIT_KEY.pending], args);
   if (verdict !== "") return s.error(verdict);
-  if (keys.length > 2) takeSignal(s, keys[2]);
+  if (keys.length > ADMIT_KEY.wake) takeSignal(s, keys[ADMIT_KEY.wake]);
   return admission.exceptions;
 }
 
@@ -35,7 +37,7 @@ export function admit(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkAdmit(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  if (!plainAdmit(s, keys[0], keys[1], args)) return generalAdmit(s, keys, args);
-  if (keys.length > 2) takeSignal(s, keys[2]);
+  if (!plainAdmit(s, keys[ADMIT_KEY.base], keys[ADMIT_KEY.pending], args)) return generalAdmit(s, keys, args);
+  if (keys.length > ADMIT_KEY.wake) takeSignal(s, keys[ADMIT_KEY.wake]);
   return [];
 }

@@ -15,6 +15,7 @@ import { discard } from "../logic/remove/erase.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { beginCleanUp, CLEANING_UP, hasUndos } from "../logic/steps/clean-up.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { CANCEL_ARG, CANCEL_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { CANCEL_DEAD, CANCEL_GONE, CANCEL_MARKED, CANCEL_REMOVED } from "../spec-names.generated.ts";
 import { emitJobEvent, findAudience } from "../store/events/events.ts";
@@ -56,10 +57,10 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkCancel(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const base = keys[2];
-  const id = args[0];
-  const reason = args[1];
+  const row = keys[CANCEL_KEY.row];
+  const base = keys[CANCEL_KEY.base];
+  const id = args[CANCEL_ARG.id];
+  const reason = args[CANCEL_ARG.reason];
   const fields = readFields(s, row, ["state", "group", "dedup", "steps"]);
   const state = fields[STATE];
   const isParked = state === "scheduled" || state === "awaiting_children";
@@ -69,13 +70,13 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const open = state !== "active" && isOpen(s, base);
   if (state !== "active" && !hasStarted(fields[STEPS])) {
     const failure = reason === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${reason}`;
-    discard(s, base, id, fields[LANE], fields[DEDUP], args.length > 2 ? failure : "");
+    discard(s, base, id, fields[LANE], fields[DEDUP], args.length > CANCEL_ARG.parents ? failure : "");
     const change = beginSilentChange(base, open);
     if (fields[LANE] !== false) noteClaimable(change);
     endChange(s, change);
     return CANCEL_REMOVED;
   }
-  if (!markCancelled(s, base, id, state, reason, open) || args.length < 4) return CANCEL_MARKED;
+  if (!markCancelled(s, base, id, state, reason, open) || args.length < CANCEL_ARG.force + 1) return CANCEL_MARKED;
   killAtOnce(s, base, id, reason);
   return CANCEL_DEAD;
 }

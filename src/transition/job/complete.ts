@@ -10,6 +10,7 @@ import { completeOne } from "../logic/finish/complete-run.ts";
 import { completedPolicy, type RetentionPolicy, readQueueRetention } from "../logic/finish/retention.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { hasCeiling } from "../logic/rate-limit/concurrency-limit.ts";
+import { COMPLETE_ARG, COMPLETE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { COMPLETE_GONE, COMPLETE_OK } from "../spec-names.generated.ts";
 import { findAudience } from "../store/events/events.ts";
@@ -38,7 +39,7 @@ export function completeWith(
   args: Bytes[],
   policy: RetentionPolicy,
 ): TransitionReply {
-  const id = args[0];
+  const id = args[COMPLETE_ARG.id];
 
   const jobFields = readJobFields(s, row);
   const isConfigured = hasSettingsOrListeners(s, base);
@@ -46,7 +47,15 @@ export function completeWith(
   const frees = isCapped || jobFields[JOB_LANE] !== false;
   const open = !isConfigured || !frees || isOpen(s, base);
   const oldest = policy.doneCount > 0 ? findOldest(s, base, policy.doneCount) : false;
-  const verdict = completeOne(s, base, id, args[1], jobFields, args.length > 2 ? args[2] : false, policy);
+  const verdict = completeOne(
+    s,
+    base,
+    id,
+    args[COMPLETE_ARG.token],
+    jobFields,
+    args.length > COMPLETE_ARG.result ? args[COMPLETE_ARG.result] : false,
+    policy,
+  );
   const isGone = verdict === "0";
   if (!isGone && verdict !== "") return s.error(verdict);
   if (!isGone && oldest !== false) dropOldest(s, base, "completed", oldest);
@@ -64,7 +73,8 @@ export function completeWith(
 export function complete(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkComplete(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const policy = completedPolicy(s, args, 3);
-  if (args.length < 6) policy.resultMs = keepResultOf(s, readOptions(s, keys[1]));
-  return completeWith(s, keys[2], keys[1], args, policy);
+  const policy = completedPolicy(s, args, COMPLETE_ARG.keepN);
+  if (args.length < COMPLETE_ARG.resultMs + 1)
+    policy.resultMs = keepResultOf(s, readOptions(s, keys[COMPLETE_KEY.row]));
+  return completeWith(s, keys[COMPLETE_KEY.base], keys[COMPLETE_KEY.row], args, policy);
 }

@@ -6,6 +6,7 @@ import { endBatch, logChange, startBatch } from "../logic/bullmq/batch.ts";
 import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } from "../logic/bullmq/cycle-finish.ts";
 import { type Taking, takeJobs } from "../logic/bullmq/cycle-take.ts";
 import { cycleWidth } from "../logic/bullmq/step-syntax.ts";
+import { CYCLE_ARG, CYCLE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ALL } from "../store/finished/finished.ts";
 import { isOpen } from "../store/settings.ts";
@@ -24,16 +25,16 @@ function handOver(s: Server, base: Bytes, taking: Taking): void {
 
 /** Runs a validated `CYCLE`. Tests turn off `usesShortcuts` to compare the results. */
 export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts: boolean): TransitionReply {
-  const base = keys[0];
-  const batch = startBatch(s, base, args[0]);
-  const points = s.num(args[5]);
+  const base = keys[CYCLE_KEY.base];
+  const batch = startBatch(s, base, args[CYCLE_ARG.now]);
+  const points = s.num(args[CYCLE_ARG.points]);
   const taking: Taking = { tokens: [], jobs: [], limitedMs: 0, nextAt: 0 };
   const verdicts: Bytes[] = [];
-  let run = startFinishing(args[0], ALL, 0, 0);
-  const childless = usesShortcuts && areChildless(s, base, args, 6);
+  let run = startFinishing(args[CYCLE_ARG.now], ALL, 0, 0);
+  const childless = usesShortcuts && areChildless(s, base, args, CYCLE_ARG.rest);
   let finished = 0;
   let freed = "";
-  let at = 6;
+  let at: number = CYCLE_ARG.rest;
   while (at < args.length) {
     const op = args[at];
     if (op === "take") {
@@ -43,7 +44,7 @@ export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts:
       freed = "";
     } else if (op === "keep") {
       finished += endFinishing(s, batch, run, points);
-      run = startFinishing(args[0], s.num(args[at + 1]), s.num(args[at + 2]), s.num(args[at + 3]));
+      run = startFinishing(args[CYCLE_ARG.now], s.num(args[at + 1]), s.num(args[at + 2]), s.num(args[at + 3]));
     } else {
       const verdict =
         op === "done" ? finishDone(s, batch, run, args, at, childless) : finishFailed(s, batch, run, args, at);

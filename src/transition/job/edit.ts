@@ -5,6 +5,7 @@ import { checkEdit } from "../check/job/edit.generated.ts";
 import { endBatch, startBatch } from "../logic/bullmq/batch.ts";
 import { REPLY_STATUS, runStep, startGroup } from "../logic/bullmq/edit-steps.ts";
 import { putSignature } from "../logic/bullmq/step-syntax.ts";
+import { EDIT_ARG, EDIT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen } from "../store/settings.ts";
 import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
@@ -13,12 +14,12 @@ import { beginSilentChange, endChange, noteClaimable } from "../store/states/cha
 export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkEdit(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
-  const batch = startBatch(s, base, args[0]);
+  const base = keys[EDIT_KEY.base];
+  const batch = startBatch(s, base, args[EDIT_ARG.now]);
   const replies: TransitionReply[] = [];
   let group = startGroup(s, base, "");
   let wakes = false;
-  let at = 1;
+  let at: number = EDIT_ARG.rest;
   while (at < args.length) {
     const op = args[at];
     if (op === "job") {

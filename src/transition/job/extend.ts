@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtend } from "../check/job/extend.generated.ts";
+import { EXTEND_ARG, EXTEND_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { EXTEND_CANCEL, EXTEND_GONE, EXTEND_OK } from "../spec-names.generated.ts";
 import { readFields } from "../store/jobs/job.ts";
@@ -20,9 +21,11 @@ const CANCEL = 1;
 export function extend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExtend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const fields = readFields(s, keys[1], ["attempts", "cancel"]);
+  const fields = readFields(s, keys[EXTEND_KEY.row], ["attempts", "cancel"]);
   if (fields[ATTEMPTS] === false) return EXTEND_GONE;
-  const isRenewed = isCurrent(fields[ATTEMPTS], args[1]) && renewLeaseIn(s, keys[0], args[0], s.now() + s.num(args[2]));
+  const isRenewed =
+    isCurrent(fields[ATTEMPTS], args[EXTEND_ARG.token]) &&
+    renewLeaseIn(s, keys[EXTEND_KEY.active], args[EXTEND_ARG.id], s.now() + s.num(args[EXTEND_ARG.leaseMs]));
   if (!isRenewed) return s.error("EMQSTALE extend token mismatch");
   return fields[CANCEL] === false ? EXTEND_OK : EXTEND_CANCEL;
 }

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtendm } from "../check/job/extendm.generated.ts";
+import { EXTENDM_ARG, EXTENDM_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFields } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -24,16 +25,16 @@ export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const cancelled: Bytes[] = [];
   const renewed: Bytes[] = [];
   const stop = args.length;
-  for (let i = 1; i < stop; i += 2) {
+  for (let i = EXTENDM_ARG.rest; i < stop; i += 2) {
     const id = args[i];
-    const fields = readFields(s, jobKey(keys[1], id), ["attempts", "cancel"]);
-    if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || readLeaseEnd(s, keys[1], id) === false) {
+    const fields = readFields(s, jobKey(keys[EXTENDM_KEY.base], id), ["attempts", "cancel"]);
+    if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || readLeaseEnd(s, keys[EXTENDM_KEY.base], id) === false) {
       failed[failed.length] = id;
     } else {
       renewed[renewed.length] = id;
       if (fields[CANCEL] !== false) cancelled[cancelled.length] = id;
     }
   }
-  renewLeases(s, keys[1], renewed, s.num(args[0]));
+  renewLeases(s, keys[EXTENDM_KEY.base], renewed, s.num(args[EXTENDM_ARG.leaseMs]));
   return [failed, cancelled];
 }

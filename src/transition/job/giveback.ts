@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGiveback } from "../check/job/giveback.generated.ts";
 import { requeue } from "../logic/retry/requeue.ts";
+import { GIVEBACK_ARG, GIVEBACK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { judge, readJobFields } from "../store/states/acknowledgement.ts";
 import { beginChange, endChange } from "../store/states/change.ts";
@@ -13,11 +14,11 @@ import { beginChange, endChange } from "../store/states/change.ts";
 export function giveback(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGiveback(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const jobFields = readJobFields(s, keys[1]);
-  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE giveback token mismatch");
+  const jobFields = readJobFields(s, keys[GIVEBACK_KEY.row]);
+  const verdict = judge(jobFields, args[GIVEBACK_ARG.token], "EMQSTALE job gone", "EMQSTALE giveback token mismatch");
   if (verdict !== "") return s.error(verdict);
-  const change = beginChange(s, keys[3]);
-  requeue(s, change, args[0], jobFields);
+  const change = beginChange(s, keys[GIVEBACK_KEY.base]);
+  requeue(s, change, args[GIVEBACK_ARG.id], jobFields);
   endChange(s, change);
   return 1;
 }

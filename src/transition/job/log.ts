@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLog } from "../check/job/log.generated.ts";
+import { LOG_ARG, LOG_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { LOG_GONE } from "../spec-names.generated.ts";
 import { readFields } from "../store/jobs/job.ts";
@@ -18,11 +19,12 @@ const LOG_NEXT = 1;
 export function log(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLog(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const fields = readFields(s, keys[0], ["attempts", "log_next"]);
+  const fields = readFields(s, keys[LOG_KEY.row], ["attempts", "log_next"]);
   const attempts = fields[ATTEMPTS];
   if (attempts === false) return LOG_GONE;
-  if (args.length > 2 && !isCurrent(attempts, args[2])) return s.error("EMQSTALE log token mismatch");
-  const lines = appendLog(s, keys[0], args[0], s.num(args[1]));
-  stampLine(s, keys[0], fields[LOG_NEXT], attempts, args[0]);
+  if (args.length > LOG_ARG.token && !isCurrent(attempts, args[LOG_ARG.token]))
+    return s.error("EMQSTALE log token mismatch");
+  const lines = appendLog(s, keys[LOG_KEY.row], args[LOG_ARG.line], s.num(args[LOG_ARG.keep]));
+  stampLine(s, keys[LOG_KEY.row], fields[LOG_NEXT], attempts, args[LOG_ARG.line]);
   return lines;
 }

@@ -3,6 +3,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaintain } from "../check/job/maintain.generated.ts";
 import { DEAD_KEPT } from "../logic/finish/retention.ts";
+import { MAINTAIN_ARG, MAINTAIN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFlowSignal, typeCheckSignalList } from "../store/flows/signal-list.ts";
 import { sweepQueue } from "./sweep.ts";
@@ -20,11 +21,15 @@ const SIGNAL_BYTES_MAX = 1048576;
 export function maintain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkMaintain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
+  const base = keys[MAINTAIN_KEY.base];
   // Type-check before the first write.
   typeCheckSignalList(s, base);
 
-  const sweepArgs: Bytes[] = [args.length > 0 ? args[0] : DEFAULT_STALL_LIMIT, SWEPT_MAX, s.text(DEAD_KEPT)];
+  const sweepArgs: Bytes[] = [
+    args.length > MAINTAIN_ARG.maxStalled ? args[MAINTAIN_ARG.maxStalled] : DEFAULT_STALL_LIMIT,
+    SWEPT_MAX,
+    s.text(DEAD_KEPT),
+  ];
   sweepQueue(s, base, sweepArgs, TIMED_MAX);
   const signals: Bytes[] = [];
   let size = 0;

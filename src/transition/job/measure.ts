@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMeasure } from "../check/job/measure.generated.ts";
+import { MEASURE_ARG, MEASURE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { addStatistics, isQueueInUse } from "../store/finished/statistics.ts";
 
@@ -14,10 +15,10 @@ const STATS_HOUR_MS = 3600000;
 export function measure(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkMeasure(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
+  const base = keys[MEASURE_KEY.base];
   const now = s.now();
-  if (args[0] !== `m${s.text(Math.floor(now / STATS_MINUTE_MS))}`) return now;
-  if (args[1] !== `h${s.text(Math.floor(now / STATS_HOUR_MS))}`) return now;
+  if (args[MEASURE_ARG.minute] !== `m${s.text(Math.floor(now / STATS_MINUTE_MS))}`) return now;
+  if (args[MEASURE_ARG.hour] !== `h${s.text(Math.floor(now / STATS_HOUR_MS))}`) return now;
   // A late call must not recreate an obliterated queue.
   if (isQueueInUse(s, base)) addStatistics(s, base, args);
   return now;

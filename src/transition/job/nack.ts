@@ -5,6 +5,7 @@ import { checkNack } from "../check/job/nack.generated.ts";
 import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import { attemptLimit, retryDelay } from "../logic/options/retry-policy.ts";
 import { failureNumber } from "../logic/retry/requeue.ts";
+import { NACK_ARG, NACK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { jobKey } from "../store/keys.ts";
 import { JOB_CANCEL, readJobFields } from "../store/states/acknowledgement.ts";
@@ -14,15 +15,15 @@ import { failWith } from "./retry.ts";
 export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkNack(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
-  const id = args[0];
+  const base = keys[NACK_KEY.base];
+  const id = args[NACK_ARG.id];
   const row = jobKey(base, id);
   const jobFields = readJobFields(s, row);
   const opts = readOptions(s, row);
   const policy = jobPolicy(s, opts);
   const reason = jobFields[JOB_CANCEL];
-  const limit = args.length > 3 && args[3] === "final" ? 0 : attemptLimit(s, opts);
+  const limit = args.length > NACK_ARG.mode && args[NACK_ARG.mode] === "final" ? 0 : attemptLimit(s, opts);
   const delay = retryDelay(s, opts, id, failureNumber(s, jobFields));
-  const error = reason === false || reason === "" ? args[2] : reason;
-  return failWith(s, base, id, args[1], jobFields, delay, limit, error, policy);
+  const error = reason === false || reason === "" ? args[NACK_ARG.error] : reason;
+  return failWith(s, base, id, args[NACK_ARG.token], jobFields, delay, limit, error, policy);
 }

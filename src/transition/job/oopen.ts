@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOopen } from "../check/job/oopen.generated.ts";
+import { OOPEN_ARG, OOPEN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { OOPEN_NO_OUTPUT } from "../spec-names.generated.ts";
 import { readFields } from "../store/jobs/job.ts";
@@ -19,9 +20,9 @@ const OUTPUT = 2;
 export function oopen(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkOopen(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
+  const row = keys[OOPEN_KEY.row];
   const fields = readFields(s, row, ["attempts", "state", "output"]);
-  if (!isCurrent(fields[ATTEMPTS], args[1])) return s.error("EMQSTALE output token mismatch");
+  if (!isCurrent(fields[ATTEMPTS], args[OOPEN_ARG.token])) return s.error("EMQSTALE output token mismatch");
   if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
   if (fields[OUTPUT] === false) return OOPEN_NO_OUTPUT;
   const generation = readGeneration(s, row);

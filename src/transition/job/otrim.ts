@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOtrim } from "../check/job/otrim.generated.ts";
+import { OTRIM_ARG, OTRIM_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowJobWrites, readFields } from "../store/jobs/job.ts";
 import { readEntry, readTrimmedBytes, readTrimmedChunks, replaceEntry, writeTrimmed } from "../store/jobs/output.ts";
@@ -15,11 +16,6 @@ import { isCurrent } from "../store/states/acknowledgement.ts";
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;
 const STATE = 1;
-
-/** Positions in the arguments. */
-const TOKEN = 1;
-const PART = 2;
-const PLACE = 3;
 
 /** Maximum entries per call. */
 const ENTRIES_MAX = 500;
@@ -37,12 +33,12 @@ function partOf(s: Server, entry: Bytes): Bytes | false {
 export function otrim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkOtrim(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
+  const row = keys[OTRIM_KEY.row];
   const fields = readFields(s, row, ["attempts", "state"]);
-  if (!isCurrent(fields[ATTEMPTS], args[TOKEN])) return s.error("EMQSTALE output token mismatch");
+  if (!isCurrent(fields[ATTEMPTS], args[OTRIM_ARG.token])) return s.error("EMQSTALE output token mismatch");
   if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
   const earlier = readTrimmedChunks(s, row);
-  let place = s.num(args[PLACE]);
+  let place = s.num(args[OTRIM_ARG.place]);
   const stop = Math.max(0, place - ENTRIES_MAX);
   let chunks = earlier;
   let bytes = readTrimmedBytes(s, row);
@@ -54,7 +50,7 @@ export function otrim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
       const kept = Math.min(entry.length, Math.max(KEPT_BYTES, entry.indexOf("\0") + 1));
       const stub = `d${s.between(entry, 1, kept)}`;
       // Searching the stub also makes V8 copy it. A slice would keep the whole entry alive in the embedded engine.
-      const isOwn = partOf(s, stub) === args[PART];
+      const isOwn = partOf(s, stub) === args[OTRIM_ARG.part];
       if (isOwn && kind === "b") place = 0;
       else if (isOwn && kind === "o") {
         if (chunks === earlier) allowJobWrites(s, row);

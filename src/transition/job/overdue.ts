@@ -15,6 +15,7 @@ import { startNotified } from "../logic/flow/parent-links.ts";
 import { keepResultOf, ownDeadPolicy, readOptions } from "../logic/options/job-policy.ts";
 import { readDeaths, trimDead } from "../logic/retry/dead-trim.ts";
 import { CLEANING_UP } from "../logic/steps/clean-up.ts";
+import { OVERDUE_ARG, OVERDUE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { emitJobEvent, findAudience } from "../store/events/events.ts";
 import { DEADLINE_REASON } from "../store/finished/counters.ts";
@@ -60,7 +61,7 @@ const KILLED = 3;
 /** Fails a waiting job through a TTL that has expired, whose entry stays for the next sweep. */
 function killWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, args: Bytes[]): void {
   const row = jobKey(base, id);
-  const policy = ownDeadPolicy(s, row, deadPolicy(s, args, 0));
+  const policy = ownDeadPolicy(s, row, deadPolicy(s, args, OVERDUE_ARG.deadN));
   policy.resultMs = keepResultOf(s, readOptions(s, row));
   // The sweep deletes the job, after it has reported it.
   if (policy.deadCount === 0) policy.deadCount = -1;
@@ -122,12 +123,12 @@ function dropStale(s: Server, base: Bytes, args: Bytes[]): boolean {
 export function overdue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkOverdue(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
+  const base = keys[OVERDUE_KEY.base];
   const stop = args.length;
   const named: Bytes[] = [];
   for (let i = FIXED; i < stop; i += 1) named[i - FIXED] = args[i];
   const ids = stop > FIXED ? named : findDueJobDeadlines(s, base, DUE_MAX);
-  const terms: Bytes[] = [args[0], args[1]];
+  const terms: Bytes[] = [args[OVERDUE_ARG.deadN], args[OVERDUE_ARG.deadMs]];
   const cancelled: Bytes[] = [];
   let hasKilled = false;
   for (const id of ids) {

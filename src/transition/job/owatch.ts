@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwatch } from "../check/job/owatch.generated.ts";
 import { stepHeaders } from "../logic/output/step-headers.ts";
+import { OWATCH_ARG, OWATCH_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { markWatched } from "../store/events/watchers.ts";
 import { readOutcome } from "../store/finished/results.ts";
@@ -22,12 +23,6 @@ const PROGRESS = 5;
 const RESULT = 6;
 const LAST_ERROR = 7;
 
-/** Positions in the arguments. */
-const GENERATION = 1;
-const FROM = 2;
-const COUNT = 3;
-const SEEN = 4;
-
 /** Returns a job's outcome in the form of `RESULT`, or an empty string if it has none. */
 function outcomeOf(s: Server, row: Bytes, fields: (Bytes | false)[]): Bytes {
   const state = fields[STATE];
@@ -42,17 +37,20 @@ function outcomeOf(s: Server, row: Bytes, fields: (Bytes | false)[]): Bytes {
 export function owatch(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkOwatch(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
+  const row = keys[OWATCH_KEY.row];
   const fields = readFields(s, row, ["state", "watch", "output", "wait", "steps", "progress", "result", "last_error"]);
   const state = fields[STATE];
   const isUnfinished = state !== false && state !== "completed" && state !== "dead";
   const generation = state === false || fields[OUTPUT] !== false ? readGeneration(s, row) : false;
   const length = generation === false ? 0 : countEntries(s, row);
   // A position beyond the end means that a failover has lost entries.
-  const from = generation === args[GENERATION] && s.num(args[FROM]) <= length ? s.num(args[FROM]) : 0;
-  const entries: Bytes[] = from < length ? readEntries(s, row, from, s.num(args[COUNT])) : [];
+  const from =
+    generation === args[OWATCH_ARG.generation] && s.num(args[OWATCH_ARG.from]) <= length
+      ? s.num(args[OWATCH_ARG.from])
+      : 0;
+  const entries: Bytes[] = from < length ? readEntries(s, row, from, s.num(args[OWATCH_ARG.count])) : [];
   const notices = wholeOr(s, fields[WATCH], 0);
-  const seen = args.length > SEEN ? s.num(args[SEEN]) : -1;
+  const seen = args.length > OWATCH_ARG.seen ? s.num(args[OWATCH_ARG.seen]) : -1;
   const isLastPage = from + entries.length >= length;
   const isNews = seen < 0 || (isLastPage && (seen !== notices || !isUnfinished));
   const journal: Bytes[] = isNews && fields[STEPS] !== false ? readJournal(s, row) : [];

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwned } from "../check/job/owned.generated.ts";
 import { PAYLOAD_MAX } from "../logic/claim/claim-state.ts";
+import { OWNED_ARG, OWNED_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readField, readFields } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -34,15 +35,15 @@ export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (rejection !== "") return s.error(rejection);
   const known: Record<string, boolean> = {};
   const stop = args.length;
-  for (let i = 2; i < stop; i += 1) known[`s:${args[i]}`] = true;
-  const ids = sampleLeases(s, keys[1], FROM_EITHER_END);
+  for (let i = OWNED_ARG.rest; i < stop; i += 1) known[`s:${args[i]}`] = true;
+  const ids = sampleLeases(s, keys[OWNED_KEY.base], FROM_EITHER_END);
   const found: Bytes[] = [];
   const jobs: (Bytes | number)[] = [];
   let bytes = 0;
   for (const id of ids) {
-    const row = jobKey(keys[1], id);
+    const row = jobKey(keys[OWNED_KEY.base], id);
     // The owner is read first, so that other workers' payloads are not copied.
-    if (known[`s:${id}`] !== true && bytes < PAYLOAD_MAX && readField(s, row, "owner") === args[0]) {
+    if (known[`s:${id}`] !== true && bytes < PAYLOAD_MAX && readField(s, row, "owner") === args[OWNED_ARG.worker]) {
       const fields = readFields(s, row, ["attempts", "payload", "name", "opts", "group", "stalled", "deferred"]);
       const attempts = fields[ATTEMPTS];
       const payload = fields[PAYLOAD] === false ? "" : fields[PAYLOAD];
@@ -57,6 +58,6 @@ export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     // The two ranges may overlap.
     known[`s:${id}`] = true;
   }
-  renewLeases(s, keys[1], found, s.num(args[1]));
+  renewLeases(s, keys[OWNED_KEY.base], found, s.num(args[OWNED_ARG.leaseMs]));
   return jobs;
 }

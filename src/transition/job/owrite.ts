@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwrite } from "../check/job/owrite.generated.ts";
 import { WRITE_ENTRY, WRITE_GENERATION, WRITE_LENGTH, WRITE_TOKEN, WRITE_WIDTH } from "../logic/output/entry-syntax.ts";
+import { OWRITE_ARG, OWRITE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { markObserved, publishEntry } from "../store/events/watchers.ts";
 import { allowJobWrites, readField, readFields } from "../store/jobs/job.ts";
@@ -26,11 +27,6 @@ const ATTEMPTS = 0;
 const STATE = 1;
 const OWNER = 2;
 const WATCH = 3;
-
-/** Positions in the arguments. */
-const WORKER = 0;
-const KEEP_MS = 1;
-const WRITES_AT = 2;
 
 /** Records the part of an entry that is its first chunk, an omission or its reset. @cold */
 function notePart(s: Server, row: Bytes, entry: Bytes, kind: Bytes): void {
@@ -55,7 +51,7 @@ function append(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, i
   const kind = s.char(entry, 0);
   if (kind === "b" || kind === "r" || kind === "x") notePart(s, row, entry, kind);
   if (length === 1) {
-    beginOutput(s, row, generation, args[KEEP_MS]);
+    beginOutput(s, row, generation, args[OWRITE_ARG.keepMs]);
     markObserved(s, row, readField(s, row, "wait"));
   }
   if (isWatched) {
@@ -71,15 +67,15 @@ function append(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, i
 export function owrite(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkOwrite(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
+  const base = keys[OWRITE_KEY.base];
   const lengths: TransitionReply[] = [];
   const stop = args.length;
   let mayGrow = false;
-  for (let at = WRITES_AT; at < stop; at += WRITE_WIDTH) {
+  for (let at = OWRITE_ARG.rest; at < stop; at += WRITE_WIDTH) {
     const row = jobKey(base, args[at]);
     const fields = readFields(s, row, ["attempts", "state", "owner", "watch"]);
     const isActive = isCurrent(fields[ATTEMPTS], args[at + WRITE_TOKEN]) && fields[STATE] === "active";
-    if (isActive && !hasOtherOwner(fields[OWNER], args[WORKER])) {
+    if (isActive && !hasOtherOwner(fields[OWNER], args[OWRITE_ARG.worker])) {
       if (!mayGrow) allowJobWrites(s, row);
       mayGrow = true;
       const length = append(s, base, row, args, at, fields[WATCH] !== false);

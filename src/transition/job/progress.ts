@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkProgress } from "../check/job/progress.generated.ts";
+import { PROGRESS_ARG, PROGRESS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { PROGRESS_GONE, PROGRESS_OK } from "../spec-names.generated.ts";
 import { publishProgress } from "../store/events/events.ts";
@@ -22,15 +23,24 @@ const WATCH = 2;
 export function progress(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkProgress(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const fields = readFields(s, keys[0], ["attempts", "alias", "watch"]);
+  const fields = readFields(s, keys[PROGRESS_KEY.row], ["attempts", "alias", "watch"]);
   const attempts = fields[ATTEMPTS];
 
   if (attempts === false) return PROGRESS_GONE;
-  if (args.length > 2 && !isCurrent(attempts, args[2])) return s.error("EMQSTALE progress token mismatch");
-  publishProgress(s, keys[1], args[1], args[0], fields[ALIAS]);
+  if (args.length > PROGRESS_ARG.token && !isCurrent(attempts, args[PROGRESS_ARG.token]))
+    return s.error("EMQSTALE progress token mismatch");
+  publishProgress(s, keys[PROGRESS_KEY.base], args[PROGRESS_ARG.id], args[PROGRESS_ARG.progress], fields[ALIAS]);
   const notices = fields[WATCH];
-  if (notices !== false) publishNotice(s, keys[1], args[1], notices, args.length > 2 ? "p" : "u", args[0]);
-  writeField(s, keys[0], "progress", args[0]);
-  countNotice(s, keys[0], notices);
+  if (notices !== false)
+    publishNotice(
+      s,
+      keys[PROGRESS_KEY.base],
+      args[PROGRESS_ARG.id],
+      notices,
+      args.length > PROGRESS_ARG.token ? "p" : "u",
+      args[PROGRESS_ARG.progress],
+    );
+  writeField(s, keys[PROGRESS_KEY.row], "progress", args[PROGRESS_ARG.progress]);
+  countNotice(s, keys[PROGRESS_KEY.row], notices);
   return PROGRESS_OK;
 }

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPromote } from "../check/job/promote.generated.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
+import { PROMOTE_ARG, PROMOTE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
@@ -15,8 +16,8 @@ const SCANS_MAX = 1000;
 export function promote(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPromote(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const change = beginChange(s, keys[2]);
-  const moved = promoteDue(s, keys[2], s.num(args[0]), SCANS_MAX).moved;
+  const change = beginChange(s, keys[PROMOTE_KEY.base]);
+  const moved = promoteDue(s, keys[PROMOTE_KEY.base], s.num(args[PROMOTE_ARG.batch]), SCANS_MAX).moved;
   if (moved > 0) noteClaimable(change);
   endChange(s, change);
   return moved;

@@ -7,6 +7,7 @@ import { REPLY_REF, REPLY_STATUS, runStep, type StepGroup, startGroup } from "..
 import { plainPut } from "../logic/bullmq/plain-put.ts";
 import { flushTail, type Putting, putJob } from "../logic/bullmq/put-job.ts";
 import { isBareAdd, putSignature } from "../logic/bullmq/step-syntax.ts";
+import { PUT_ARG, PUT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { wholeOr } from "../store/jobs/job.ts";
 import { readSettings, writeSettings } from "../store/settings.ts";
@@ -35,7 +36,7 @@ const PAUSED = 2;
  * @cold
  */
 export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, replies: TransitionReply[]): number {
-  const batch = startBatch(s, base, args[0]);
+  const batch = startBatch(s, base, args[PUT_ARG.now]);
   const settings = readSettings(s, base, ["serial", "order", "paused"]);
   const putting: Putting = { serial: wholeOr(s, settings[SERIAL], 0), dedupAt: 0, parentAt: 0, tail: [], level: "0" };
   typeCheckPending(s, base);
@@ -43,7 +44,7 @@ export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, 
   writeSettings(s, base, ["order", settings[ORDER] === false ? "fifo" : settings[ORDER]]);
   let isBare = false;
   let group = startGroup(s, base, "");
-  let at = from;
+  let at: number = from;
   while (at < args.length) {
     const op = args[at];
     if (op === "job") {
@@ -76,12 +77,12 @@ export function put(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPut(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const replies: TransitionReply[] = [];
-  let at = 1;
+  let at: number = PUT_ARG.rest;
   let before = 0;
   while (at > before && at < args.length) {
     before = at;
     at = plainPut(s, keys, args, at, replies);
   }
-  const signalled = at < args.length ? generalPut(s, keys[0], args, at, replies) : 0;
+  const signalled = at < args.length ? generalPut(s, keys[PUT_KEY.base], args, at, replies) : 0;
   return [signalled, replies];
 }

@@ -8,6 +8,7 @@ import { checkReap } from "../check/job/reap.generated.ts";
 import { defaultPolicy } from "../logic/finish/retention.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
+import { REAP_ARG, REAP_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
@@ -15,8 +16,16 @@ import { beginChange, endChange, noteClaimable } from "../store/states/change.ts
 export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkReap(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const change = beginChange(s, keys[2]);
-  const expiredLeases = takeBack(s, keys[2], -1, s.num(args[0]), defaultPolicy(), false, startNotified());
+  const change = beginChange(s, keys[REAP_KEY.base]);
+  const expiredLeases = takeBack(
+    s,
+    keys[REAP_KEY.base],
+    -1,
+    s.num(args[REAP_ARG.limit]),
+    defaultPolicy(),
+    false,
+    startNotified(),
+  );
   // Dropping a stale member may have freed a concurrency slot.
   if (expiredLeases.recovered.length + expiredLeases.dropped > 0) noteClaimable(change);
   endChange(s, change);

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelay } from "../check/job/relay.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
+import { RELAY_ARG, RELAY_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { countJobs } from "../store/jobs/job.ts";
 import { checkReceiptAccess, readReceipt, writeReceipt } from "../store/jobs/names.ts";
@@ -30,22 +31,22 @@ function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {
 export function relay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRelay(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
-  const receipt = args[0];
+  const base = keys[RELAY_KEY.base];
+  const receipt = args[RELAY_ARG.receipt];
   const stored = readReceipt(s, base, receipt);
   const position = stored === false ? "0" : stored;
-  if (position !== args[1]) return position;
+  if (position !== args[RELAY_ARG.from]) return position;
   const runs: Bytes[] = [];
   const stop = args.length;
-  for (let i = 4; i < stop; i += 1) runs[runs.length] = args[i];
+  for (let i = RELAY_ARG.rest; i < stop; i += 1) runs[runs.length] = args[i];
   if (hasTakenId(s, base, runs)) return position;
   // Without its receipt, a stored job would be relayed again.
   checkReceiptAccess(s, base, receipt, position, stored !== false);
   const admission = startAdmission(base);
   // A rejected row would be lost, so relays hold rows back before they send them.
   admission.ignoresCaps = true;
-  const verdict = admitRuns(s, admission, keys[1], runs);
+  const verdict = admitRuns(s, admission, keys[RELAY_KEY.pending], runs);
   if (verdict !== "") return s.error(verdict);
-  writeReceipt(s, base, receipt, args[2], args[3]);
-  return args[2];
+  writeReceipt(s, base, receipt, args[RELAY_ARG.to], args[RELAY_ARG.keepMs]);
+  return args[RELAY_ARG.to];
 }

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelease } from "../check/job/release.generated.ts";
 import { isFollower } from "../logic/deduplication/follower.ts";
+import { RELEASE_ARG, RELEASE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RELEASE_GONE, RELEASE_OK } from "../spec-names.generated.ts";
 import { clearField, readFields } from "../store/jobs/job.ts";
@@ -32,25 +33,31 @@ const STEPS = 5;
 export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRelease(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const fields = readFields(s, keys[0], ["state", "group", "priority", "owner", "attempts", "steps"]);
+  const fields = readFields(s, keys[RELEASE_KEY.row], ["state", "group", "priority", "owner", "attempts", "steps"]);
   if (fields[STATE] === false) return RELEASE_GONE;
-  const isRetry = args.length > 2;
-  if (isRetry && (fields[STATE] !== "scheduled" || fields[ATTEMPTS] !== args[2]))
+  const isRetry = args.length > RELEASE_ARG.token;
+  if (isRetry && (fields[STATE] !== "scheduled" || fields[ATTEMPTS] !== args[RELEASE_ARG.token]))
     return s.error("EMQSTATE not scheduled");
   // A delayed job in an ordered lane is already in position; only its due time blocks it.
-  if (fields[STATE] === "pending" && clearField(s, keys[0], "due")) return RELEASE_OK;
+  if (fields[STATE] === "pending" && clearField(s, keys[RELEASE_KEY.row], "due")) return RELEASE_OK;
   if (fields[STATE] !== "scheduled") return s.error("EMQSTATE not scheduled");
-  if (args.length > 1 && isFollower(s, keys[3], args[0])) {
-    clearField(s, keys[0], "follow_at");
+  if (args.length > RELEASE_ARG.turn && isFollower(s, keys[RELEASE_KEY.base], args[RELEASE_ARG.id])) {
+    clearField(s, keys[RELEASE_KEY.row], "follow_at");
     return RELEASE_OK;
   }
-  const change = beginChange(s, keys[3]);
-  changeState(s, change, fromSchedule(args[0], fields[GROUP], fields[PRIORITY]), toReadyWhenDue(false), []);
+  const change = beginChange(s, keys[RELEASE_KEY.base]);
+  changeState(
+    s,
+    change,
+    fromSchedule(args[RELEASE_ARG.id], fields[GROUP], fields[PRIORITY]),
+    toReadyWhenDue(false),
+    [],
+  );
   // An owner left by another implementation would validate an old token.
-  if (fields[OWNER] !== false) clearField(s, keys[0], "owner");
+  if (fields[OWNER] !== false) clearField(s, keys[RELEASE_KEY.row], "owner");
   const isAtStep = isSuspended(fields[STEPS], fields[ATTEMPTS]);
-  if (isAtStep && isRetry) endBackoffs(s, keys[0]);
-  else if (isAtStep) moveSleeps(s, keys[0], s.now());
+  if (isAtStep && isRetry) endBackoffs(s, keys[RELEASE_KEY.row]);
+  else if (isAtStep) moveSleeps(s, keys[RELEASE_KEY.row], s.now());
   endChange(s, change);
   return RELEASE_OK;
 }

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRemove } from "../check/job/remove.generated.ts";
 import { erase } from "../logic/remove/erase.ts";
+import { REMOVE_ARG, REMOVE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { REMOVE_GONE, REMOVE_OK } from "../spec-names.generated.ts";
 import { emitRemoved, findAudience, notifyWorkers } from "../store/events/events.ts";
@@ -27,19 +28,19 @@ const LOCK = 3;
 export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRemove(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[5];
-  const fields = readFields(s, keys[0], ["state", "group", "dedup", "lock"]);
-  if (fields[STATE] === false && !jobExists(s, keys[0])) {
-    deleteLeftOutput(s, keys[0]);
+  const base = keys[REMOVE_KEY.base];
+  const fields = readFields(s, keys[REMOVE_KEY.row], ["state", "group", "dedup", "lock"]);
+  if (fields[STATE] === false && !jobExists(s, keys[REMOVE_KEY.row])) {
+    deleteLeftOutput(s, keys[REMOVE_KEY.row]);
     return REMOVE_GONE;
   }
-  const locked = fields[LOCK] !== false || hasLockKey(s, keys[0]);
-  if (locked && args.length < 3) return s.error("EMQLOCK job is locked");
+  const locked = fields[LOCK] !== false || hasLockKey(s, keys[REMOVE_KEY.row]);
+  if (locked && args.length < REMOVE_ARG.force + 1) return s.error("EMQLOCK job is locked");
   const change = beginChange(s, base);
-  const held = heldDedup(s, base, args[1], args[0]);
-  if (fields[STATE] === "active") notifyWorkers(s, base, "c", args[0]);
-  if (findAudience(s, base) > 0) emitRemoved(s, base, args[0], fields[DEDUP], orEmpty(fields[STATE]));
-  erase(s, base, args[0], fields[LANE], fields[DEDUP]);
+  const held = heldDedup(s, base, args[REMOVE_ARG.dedup], args[REMOVE_ARG.id]);
+  if (fields[STATE] === "active") notifyWorkers(s, base, "c", args[REMOVE_ARG.id]);
+  if (findAudience(s, base) > 0) emitRemoved(s, base, args[REMOVE_ARG.id], fields[DEDUP], orEmpty(fields[STATE]));
+  erase(s, base, args[REMOVE_ARG.id], fields[LANE], fields[DEDUP]);
   if (held !== "") freeHeldName(s, held);
   noteFreeSlot(change, fields[LANE]);
   endChange(s, change);

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReprocess } from "../check/job/reprocess.generated.ts";
 import { FINISHED_ATTEMPTS, readFinished, reviveDead } from "../logic/retry/revive.ts";
+import { REPROCESS_ARG, REPROCESS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { REPROCESS_GONE, REPROCESS_OK } from "../spec-names.generated.ts";
 import { isFinished, removeFromFinished } from "../store/finished/finished.ts";
@@ -16,19 +17,19 @@ import { beginChange, endChange, noteClaimable } from "../store/states/change.ts
 export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkReprocess(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const id = args[0];
-  const fields = readFinished(s, keys[0]);
+  const id = args[REPROCESS_ARG.id];
+  const fields = readFinished(s, keys[REPROCESS_KEY.row]);
   if (fields[FINISHED_ATTEMPTS] === false) return REPROCESS_GONE;
-  const isRerun = args.length > 1;
-  if (isRerun && !isFinished(s, keys[3], "completed", id)) return s.error("EMQSTATE not completed");
-  if (!isRerun && !isFinished(s, keys[3], "dead", id)) return s.error("EMQSTATE not dead");
-  const change = beginChange(s, keys[3]);
-  reviveDead(s, keys[3], id, fields);
+  const isRerun = args.length > REPROCESS_ARG.from;
+  if (isRerun && !isFinished(s, keys[REPROCESS_KEY.base], "completed", id)) return s.error("EMQSTATE not completed");
+  if (!isRerun && !isFinished(s, keys[REPROCESS_KEY.base], "dead", id)) return s.error("EMQSTATE not dead");
+  const change = beginChange(s, keys[REPROCESS_KEY.base]);
+  reviveDead(s, keys[REPROCESS_KEY.base], id, fields);
   if (isRerun) {
-    removeFromFinished(s, keys[3], "completed", id);
-    clearField(s, keys[0], "result");
+    removeFromFinished(s, keys[REPROCESS_KEY.base], "completed", id);
+    clearField(s, keys[REPROCESS_KEY.row], "result");
   }
-  deleteOutcome(s, keys[0]);
+  deleteOutcome(s, keys[REPROCESS_KEY.row]);
   noteClaimable(change);
   endChange(s, change);
   return REPROCESS_OK;

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkResult } from "../check/job/result.generated.ts";
+import { RESULT_ARG, RESULT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { addWaiter, readOutcome, waitedUntil } from "../store/finished/results.ts";
 import { clearField, orEmpty, readFields, writeField } from "../store/jobs/job.ts";
@@ -25,18 +26,18 @@ const WAITERS = 4;
 export function result(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkResult(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const fields = readFields(s, keys[0], ["state", "wait", "result", "last_error", "waiters"]);
+  const fields = readFields(s, keys[RESULT_KEY.row], ["state", "wait", "result", "last_error", "waiters"]);
   const state = fields[STATE];
   if (state === false) {
-    return ["absent", orEmpty(readOutcome(s, keys[0]))];
+    return ["absent", orEmpty(readOutcome(s, keys[RESULT_KEY.row]))];
   }
   if (state === "completed") return [state, fields[RESULT] === false ? "c" : `r${fields[RESULT]}`];
   if (state === "dead") return [state, `k${orEmpty(fields[LAST_ERROR])}`];
-  const ms = s.num(args[1]);
+  const ms = s.num(args[RESULT_ARG.waitMs]);
   if (ms > 0) {
-    clearField(s, keys[0], "wait");
-    if (args.length > 2) addWaiter(s, keys[0], fields[WAIT], fields[WAITERS], ms);
-    else writeField(s, keys[0], "wait", waitedUntil(s, fields[WAIT], ms));
+    clearField(s, keys[RESULT_KEY.row], "wait");
+    if (args.length > RESULT_ARG.join) addWaiter(s, keys[RESULT_KEY.row], fields[WAIT], fields[WAITERS], ms);
+    else writeField(s, keys[RESULT_KEY.row], "wait", waitedUntil(s, fields[WAIT], ms));
   }
   return [state, ""];
 }

@@ -7,6 +7,7 @@ import { checkRetry } from "../check/job/retry.generated.ts";
 import { deadPolicy, type RetentionPolicy } from "../logic/finish/retention.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { fail } from "../logic/retry/requeue.ts";
+import { RETRY_ARG, RETRY_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { judge, readJobFields } from "../store/states/acknowledgement.ts";
 import { beginChange, endChange } from "../store/states/change.ts";
@@ -38,8 +39,18 @@ export function failWith(
 export function retry(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRetry(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const policy = deadPolicy(s, args, 5);
-  if (args.length < 8) policy.resultMs = keepResultOf(s, readOptions(s, keys[3]));
-  const jobFields = readJobFields(s, keys[3]);
-  return failWith(s, keys[4], args[0], args[1], jobFields, s.num(args[2]), s.num(args[3]), args[4], policy);
+  const policy = deadPolicy(s, args, RETRY_ARG.deadN);
+  if (args.length < RETRY_ARG.resultMs + 1) policy.resultMs = keepResultOf(s, readOptions(s, keys[RETRY_KEY.row]));
+  const jobFields = readJobFields(s, keys[RETRY_KEY.row]);
+  return failWith(
+    s,
+    keys[RETRY_KEY.base],
+    args[RETRY_ARG.id],
+    args[RETRY_ARG.token],
+    jobFields,
+    s.num(args[RETRY_ARG.delayMs]),
+    s.num(args[RETRY_ARG.maxAttempts]),
+    args[RETRY_ARG.error],
+    policy,
+  );
 }

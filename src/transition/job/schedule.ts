@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { dueIn } from "../bound.ts";
 import { checkSchedule } from "../check/job/schedule.generated.ts";
+import { SCHEDULE_ARG, SCHEDULE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { SCHEDULE_DUPLICATE, SCHEDULE_SCHEDULED } from "../spec-names.generated.ts";
 import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/jobs/job.ts";
@@ -17,11 +18,11 @@ import { scheduleNewJob } from "../store/states/schedule.ts";
 export function schedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSchedule(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const id = args[0];
+  const id = args[SCHEDULE_ARG.id];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  if (jobExists(s, keys[0])) return SCHEDULE_DUPLICATE;
-  const ms = s.num(args[3]);
-  scheduleNewJob(s, keys[1], id, args[2] === "in" ? dueIn(s, ms) : ms);
-  createJob(s, keys[0], "scheduled", args[1], []);
+  if (jobExists(s, keys[SCHEDULE_KEY.row])) return SCHEDULE_DUPLICATE;
+  const ms = s.num(args[SCHEDULE_ARG.ms]);
+  scheduleNewJob(s, keys[SCHEDULE_KEY.schedule], id, args[SCHEDULE_ARG.mode] === "in" ? dueIn(s, ms) : ms);
+  createJob(s, keys[SCHEDULE_KEY.row], "scheduled", args[SCHEDULE_ARG.payload], []);
   return SCHEDULE_SCHEDULED;
 }

@@ -17,6 +17,7 @@ import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
 import { pruneResumed } from "../logic/rate-limit/resumed-jobs.ts";
 import type { DeathReports } from "../logic/retry/death-report.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
+import { SWEEP_ARG, SWEEP_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   SWEEP_ITEM_DEATHS,
@@ -65,16 +66,16 @@ function upkeepOf(s: Server, base: Bytes): number {
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[3];
+  const base = keys[SWEEP_KEY.base];
   // Most sweeps of an idle worker find nothing, and some services bill each command of a script. If none of the keys
   // that a full sweep reads exists, apart from timers that are not due, its reply is known.
-  if (args.length > 8 && !hasSweptKeys(s, base)) {
+  if (args.length > SWEEP_ARG.describe && !hasSweptKeys(s, base)) {
     const timers = findTimers(s, base);
-    const horizon = s.num(args[5]);
+    const horizon = s.num(args[SWEEP_ARG.horizonMs]);
     const dueIn = firstDueIn(s, base, timers.sets, horizon + 1);
     if (dueIn > 0) {
       const reply = idleReply(timers.hasSchedulers ? repeatIn(s, base) : -1, Math.min(dueIn, horizon));
-      if (args.length > 9) reply[SWEEP_ITEM_HAS_TAGS] = timers.hasTags ? 1 : 0;
+      if (args.length > SWEEP_ARG.index) reply[SWEEP_ITEM_HAS_TAGS] = timers.hasTags ? 1 : 0;
       return reply;
     }
   }
@@ -90,28 +91,28 @@ function idleReply(schedulerInMs: number, quietMs: number): TransitionReply[] {
 /** Runs a validated `SWEEP` that examines at most `timedMax` entries of `ttl`. */
 export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: number): TransitionReply {
   const open = isOpen(s, base);
-  const limit = s.num(args[1]);
+  const limit = s.num(args[SWEEP_ARG.limit]);
   const due = isAnythingDue(s, base);
-  const upkeep = args.length > 6 ? upkeepOf(s, base) : 0;
-  const hasCooldowns = args.length > 2 && countThrottled(s, base) > 0;
-  const repeats = args.length > 2 && hasSchedulers(s, base) ? repeatIn(s, base) : -1;
-  const expired = findExpired(s, base, args.length > 2 ? limit : 0);
-  const policy = deadPolicy(s, args, 2);
-  const timed = args.length > 2 ? Math.min(timedMax, limit - stalledCount(s, base, limit)) : 0;
+  const upkeep = args.length > SWEEP_ARG.report ? upkeepOf(s, base) : 0;
+  const hasCooldowns = args.length > SWEEP_ARG.deadN && countThrottled(s, base) > 0;
+  const repeats = args.length > SWEEP_ARG.deadN && hasSchedulers(s, base) ? repeatIn(s, base) : -1;
+  const expired = findExpired(s, base, args.length > SWEEP_ARG.deadN ? limit : 0);
+  const policy = deadPolicy(s, args, SWEEP_ARG.deadN);
+  const timed = args.length > SWEEP_ARG.deadN ? Math.min(timedMax, limit - stalledCount(s, base, limit)) : 0;
   const notified = startNotified();
   const entries = findOverdue(s, base, timed, policy, notified);
   const deaths: Bytes[][] = [];
-  const reports: DeathReports = args.length > 8 ? deaths : false;
-  const expiredLeases = takeBack(s, base, s.num(args[0]), limit, policy, reports, notified);
+  const reports: DeathReports = args.length > SWEEP_ARG.describe ? deaths : false;
+  const expiredLeases = takeBack(s, base, s.num(args[SWEEP_ARG.maxStalled]), limit, policy, reports, notified);
   const overdue = applyOverdue(s, base, entries, reports);
   const isRewound = hasCooldowns && endRewoundCooldowns(s, base);
-  const hasResumed = args.length > 6 && pruneResumed(s, base) && hasCooldowns;
+  const hasResumed = args.length > SWEEP_ARG.report && pruneResumed(s, base) && hasCooldowns;
   const change = beginSilentChange(base, open);
   noteClaimable(change);
   if (open && (due || isRewound || hasResumed)) noteWorkerNeeded(change);
   endChange(s, change);
   if (hasLaneIndex(s, base)) reviewIndexExpiry(s, base);
-  if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
+  if (args.length === SWEEP_ARG.deadN) return [expiredLeases.recovered, expiredLeases.dead];
   const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
   const gone = dropExpired(s, base, expired, limit - scanned - entries.ids.length);
   const sum = findSignals(s, base);
@@ -133,16 +134,22 @@ export function sweepQueue(s: Server, base: Bytes, args: Bytes[], timedMax: numb
     hasFlowSignals,
     repeats,
   ];
-  if (args.length > 5) reply[SWEEP_ITEM_QUIET_MS] = nextDeadlineIn(s, base, s.num(args[5]), args.length > 6);
-  if (args.length > 6) reply[SWEEP_ITEM_UPKEEP] = upkeep;
-  if (args.length > 7) reply[SWEEP_ITEM_HAS_DEADLINES] = hasJobDeadlines;
-  if (args.length > 7 && hasLines(s, base)) reply[SWEEP_ITEM_HAS_LINES] = 1;
-  else if (args.length > 8) reply[SWEEP_ITEM_HAS_LINES] = 0;
-  if (args.length > 8) {
+  if (args.length > SWEEP_ARG.horizonMs)
+    reply[SWEEP_ITEM_QUIET_MS] = nextDeadlineIn(
+      s,
+      base,
+      s.num(args[SWEEP_ARG.horizonMs]),
+      args.length > SWEEP_ARG.report,
+    );
+  if (args.length > SWEEP_ARG.report) reply[SWEEP_ITEM_UPKEEP] = upkeep;
+  if (args.length > SWEEP_ARG.watch) reply[SWEEP_ITEM_HAS_DEADLINES] = hasJobDeadlines;
+  if (args.length > SWEEP_ARG.watch && hasLines(s, base)) reply[SWEEP_ITEM_HAS_LINES] = 1;
+  else if (args.length > SWEEP_ARG.describe) reply[SWEEP_ITEM_HAS_LINES] = 0;
+  if (args.length > SWEEP_ARG.describe) {
     const items: TransitionReply[] = [];
     for (const death of deaths) items[items.length] = death;
     reply[SWEEP_ITEM_DEATHS] = items;
   }
-  if (args.length > 9) reply[SWEEP_ITEM_HAS_TAGS] = hasTags;
+  if (args.length > SWEEP_ARG.index) reply[SWEEP_ITEM_HAS_TAGS] = hasTags;
   return reply;
 }

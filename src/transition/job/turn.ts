@@ -31,6 +31,7 @@ import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import { claimResumed } from "../logic/rate-limit/resumed-jobs.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
+import { TURN_ARG, TURN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   TURN_ITEM_DEADLINES,
@@ -46,14 +47,6 @@ import { RING_MAX, ringLength } from "../store/lanes/ring.ts";
 import { beginSilentChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/states/change.ts";
 import { countActive, typeCheckLeases, unpackLeases } from "../store/states/leases.ts";
 import { peekReady } from "../store/states/ready.ts";
-
-/** Positions of the keys and of the fixed arguments. */
-const PENDING = 0;
-const BASE = 4;
-const WORKER = 0;
-const LEASE_MS = 1;
-const WANT = 2;
-const RUNS = 3;
 
 /** The position of the concurrency in a `w` run. */
 const CONCURRENCY = 6;
@@ -78,8 +71,8 @@ const UNPACK_MS = 61;
  */
 function readHead(s: Server, keys: Bytes[], features: Features, want: number): Bytes[] {
   const counts = want > 0 && features.lanes > 0 && features.lanes < RING_MAX;
-  const found = counts ? countLaneKeysAndPending(s, keys[BASE], keys[PENDING]) : -1;
-  const head: Bytes[] = found === 0 ? [] : peekReady(s, keys[PENDING], Math.min(want, PASS_MAX));
+  const found = counts ? countLaneKeysAndPending(s, keys[TURN_KEY.base], keys[TURN_KEY.pending]) : -1;
+  const head: Bytes[] = found === 0 ? [] : peekReady(s, keys[TURN_KEY.pending], Math.min(want, PASS_MAX));
   if (counts) features.laneKeys = head.length > 0 ? found - 1 : found;
   return head;
 }
@@ -142,13 +135,15 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   const hasLanes = features.lanes > 0;
   if (claim.head !== false && claim.head.length === 0 && !hasLanes) claim.hasMore = false;
   else if (room > 0 && hasLanes) claimRound(s, claim, room);
-  else if (claimFrom(s, claim, keys[PENDING], "", room) > 0 && features.cursor !== false) {
+  else if (claimFrom(s, claim, keys[TURN_KEY.pending], "", room) > 0 && features.cursor !== false) {
     // The claim that emptied the ring may have kept this turn for `pending`.
     clearCursor(s, claim.base);
   }
   const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
   const granted =
-    settled.ahead < 0 ? TURN_PREFETCH_DENIED : prefetch(s, claim, keys[PENDING], settled.ahead, settled.startMs);
+    settled.ahead < 0
+      ? TURN_PREFETCH_DENIED
+      : prefetch(s, claim, keys[TURN_KEY.pending], settled.ahead, settled.startMs);
   if (settled.cooldowns !== false) noteCooldowns(claim, settled.cooldowns);
   let limitedMs = endClaim(s, claim);
   if (features.hasCooldowns) limitedMs = claimResumed(s, claim, want, limitedMs);
@@ -175,21 +170,21 @@ function noteCooldowns(claim: Claim, started: Bytes[]): void {
 export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkTurn(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[BASE];
-  const want = s.num(args[WANT]);
+  const base = keys[TURN_KEY.base];
+  const want = s.num(args[TURN_ARG.want]);
   // These reads also type-check the keys before the first write.
   const features = readFeatures(s, base);
   const head = readHead(s, keys, features, want);
-  if (features.audience !== NO_AUDIENCE || !startsWithCompletions(args, RUNS)) typeCheckLeases(s, base);
-  const registers = args.length > RUNS && isPresence(args[RUNS]);
-  const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : TURN_WORKER_UNKNOWN;
-  const settled = settleAll(s, base, features, args, registers ? RUNS + PRESENCE_WIDTH : RUNS);
+  if (features.audience !== NO_AUDIENCE || !startsWithCompletions(args, TURN_ARG.rest)) typeCheckLeases(s, base);
+  const registers = args.length > TURN_ARG.rest && isPresence(args[TURN_ARG.rest]);
+  const presence = registers ? notePresence(s, base, args[TURN_ARG.worker], args, TURN_ARG.rest) : TURN_WORKER_UNKNOWN;
+  const settled = settleAll(s, base, features, args, registers ? TURN_ARG.rest + PRESENCE_WIDTH : TURN_ARG.rest);
   if (settled.scheduled !== false && !settled.hasMovedJobs) readSchedule(s, base, features);
   const claim = startClaim(
     base,
     settled.hasMovedJobs ? readFeatures(s, base) : features,
-    args[WORKER],
-    s.num(args[LEASE_MS]),
+    args[TURN_ARG.worker],
+    s.num(args[TURN_ARG.leaseMs]),
   );
   if (!settled.hasMovedJobs) claim.head = head;
   claim.isLeaving = registers && args[CONCURRENCY] === "0";

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkUpdate } from "../check/job/update.generated.ts";
+import { UPDATE_ARG, UPDATE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { UPDATE_GONE, UPDATE_OK } from "../spec-names.generated.ts";
 import { allowJobWrites, readField, writeField } from "../store/jobs/job.ts";
@@ -13,11 +14,12 @@ import { isCurrent } from "../store/states/acknowledgement.ts";
 export function update(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkUpdate(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const attempts = readField(s, keys[0], "attempts");
+  const attempts = readField(s, keys[UPDATE_KEY.row], "attempts");
   if (attempts === false) return UPDATE_GONE;
-  if (args.length > 1 && !isCurrent(attempts, args[1])) return s.error("EMQSTALE update token mismatch");
+  if (args.length > UPDATE_ARG.token && !isCurrent(attempts, args[UPDATE_ARG.token]))
+    return s.error("EMQSTALE update token mismatch");
   // A handler must be able to checkpoint at `maxmemory`, or the queue could not drain.
-  if (args.length > 1) allowJobWrites(s, keys[0]);
-  writeField(s, keys[0], "payload", args[0]);
+  if (args.length > UPDATE_ARG.token) allowJobWrites(s, keys[UPDATE_KEY.row]);
+  writeField(s, keys[UPDATE_KEY.row], "payload", args[UPDATE_ARG.payload]);
   return UPDATE_OK;
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGcap } from "../check/lane/gcap.generated.ts";
+import { GCAP_ARG, GCAP_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { EXEMPT_BACKLOG, isExemptionFull, markTenancy, setFlag } from "../store/lanes/lane-defaults.ts";
 import {
@@ -19,14 +20,15 @@ import { typeCheckSettings } from "../store/settings.ts";
 export function gcap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGcap(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
-  const lane = args[0];
-  const isExempt = args.length > 2 && args[1] === "0";
+  const base = keys[GCAP_KEY.base];
+  const lane = args[GCAP_ARG.group];
+  const isExempt = args.length > GCAP_ARG.exempt && args[GCAP_ARG.cap] === "0";
   const known = hasLaneCap(s, base, lane);
-  if (args[1] !== "0" && !known && countLaneCaps(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+  if (args[GCAP_ARG.cap] !== "0" && !known && countLaneCaps(s, base) >= LANE_SETTINGS_MAX)
+    return s.error(SETTINGS_FULL);
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   typeCheckSettings(s, base);
-  setLaneCap(s, base, lane, args[1]);
+  setLaneCap(s, base, lane, args[GCAP_ARG.cap]);
   setFlag(s, base, lane, EXEMPT_BACKLOG, isExempt);
   markTenancy(s, base);
   return 1;

@@ -5,6 +5,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdefaults } from "../check/lane/gdefaults.generated.ts";
+import { GDEFAULTS_ARG, GDEFAULTS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { countInheritedLimits } from "../store/lanes/inherited-limits.ts";
 import { markTenancy } from "../store/lanes/lane-defaults.ts";
@@ -13,15 +14,6 @@ import { typeCheckLaneCaps } from "../store/lanes/lane-settings.ts";
 import { countCooldowns } from "../store/limits/cooldowns.ts";
 import { burstOf } from "../store/limits/rate-arithmetic.ts";
 import { clearSetting, readSetting, writeSettings } from "../store/settings.ts";
-
-/** Positions in the arguments. */
-const CONCURRENCY = 0;
-const ORDERED = 1;
-const RATE_MAX = 2;
-const RATE_DURATION = 3;
-const LANE_MAX_WAITING = 6;
-const MAX_WAITING = 7;
-const FAIRNESS = 8;
 
 /** Stores a setting, or removes it for the value `none`. Returns 1 if it changed. */
 function store(s: Server, base: Bytes, field: Bytes, value: Bytes, none: Bytes): number {
@@ -35,11 +27,11 @@ function store(s: Server, base: Bytes, field: Bytes, value: Bytes, none: Bytes):
 
 /** Returns the number of the rate's fields that changed. */
 function storeRate(s: Server, base: Bytes, args: Bytes[]): number {
-  if (args[RATE_MAX] === "") return 0;
-  const isRemoved = args[RATE_MAX] === "0";
-  const burst = burstOf(args, RATE_MAX);
-  const max = store(s, base, "lane_max", args[RATE_MAX], "0");
-  const duration = store(s, base, "lane_duration", isRemoved ? "0" : args[RATE_DURATION], "0");
+  if (args[GDEFAULTS_ARG.max] === "") return 0;
+  const isRemoved = args[GDEFAULTS_ARG.max] === "0";
+  const burst = burstOf(args, GDEFAULTS_ARG.max);
+  const max = store(s, base, "lane_max", args[GDEFAULTS_ARG.max], "0");
+  const duration = store(s, base, "lane_duration", isRemoved ? "0" : args[GDEFAULTS_ARG.duration], "0");
   return max + duration + store(s, base, "lane_burst", isRemoved || burst === "" ? "window" : burst, "window");
 }
 
@@ -47,16 +39,17 @@ function storeRate(s: Server, base: Bytes, args: Bytes[]): number {
 export function gdefaults(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGdefaults(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
+  const base = keys[GDEFAULTS_KEY.base];
   const full = countInheritedLimits(s, base);
   const cooling = countCooldowns(s, base);
   typeCheckLaneCaps(s, base);
-  const concurrency = store(s, base, "lane_concurrency", args[CONCURRENCY], "0");
-  const order = store(s, base, "lane_ordered", args[ORDERED], "0");
+  const concurrency = store(s, base, "lane_concurrency", args[GDEFAULTS_ARG.concurrency], "0");
+  const order = store(s, base, "lane_ordered", args[GDEFAULTS_ARG.ordered], "0");
   const rate = storeRate(s, base, args);
-  store(s, base, "lane_max_waiting", args[LANE_MAX_WAITING], "0");
-  if (args[FAIRNESS] !== "same") store(s, base, "fairness", args[FAIRNESS], "jobs");
-  if (store(s, base, "max_waiting", args[MAX_WAITING], "0") === 1 && hasLaneIndex(s, base)) renewIndex(s, base);
+  store(s, base, "lane_max_waiting", args[GDEFAULTS_ARG.laneMaxWaiting], "0");
+  if (args[GDEFAULTS_ARG.fairness] !== "same") store(s, base, "fairness", args[GDEFAULTS_ARG.fairness], "jobs");
+  if (store(s, base, "max_waiting", args[GDEFAULTS_ARG.maxWaiting], "0") === 1 && hasLaneIndex(s, base))
+    renewIndex(s, base);
   markTenancy(s, base);
   return [concurrency + order > 0 ? full : 0, rate > 0 ? cooling : 0];
 }

@@ -8,6 +8,7 @@ import { type Notice, noteRemoval, notifyRemoved } from "../logic/flow/notify-pa
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
 import { aheadOfWorkflows } from "../logic/remove/drain.ts";
+import { GDRAIN_ARG, GDRAIN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { emitRemoved, findAudience } from "../store/events/events.ts";
 import { announceRemoval } from "../store/events/watchers.ts";
@@ -34,8 +35,10 @@ const PARENT = 5;
 
 /** Returns the jobs that the call removes. */
 function chooseJobs(s: Server, base: Bytes, args: Bytes[]): Bytes[] {
-  const first = firstInLane(s, base, args[0], s.num(args[1]));
-  return args.length > 2 && args[2] === "spare" ? aheadOfWorkflows(s, base, first) : first;
+  const first = firstInLane(s, base, args[GDRAIN_ARG.group], s.num(args[GDRAIN_ARG.budget]));
+  return args.length > GDRAIN_ARG.parents && args[GDRAIN_ARG.parents] === "spare"
+    ? aheadOfWorkflows(s, base, first)
+    : first;
 }
 
 /**
@@ -45,15 +48,15 @@ function chooseJobs(s: Server, base: Bytes, args: Bytes[]): Bytes[] {
 export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGdrain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[2];
-  const lane = args[0];
+  const base = keys[GDRAIN_KEY.base];
+  const lane = args[GDRAIN_ARG.group];
   const ids = chooseJobs(s, base, args);
   const stop = ids.length;
   if (stop === 0) return 0;
   typeCheckRing(s, base);
   const servable = isUnderLimit(s, base, lane);
   const audience = findAudience(s, base);
-  const failure = args.length > 2 ? DISCARDED_ERROR : "";
+  const failure = args.length > GDRAIN_ARG.parents ? DISCARDED_ERROR : "";
   const gone: Bytes[] = [];
   const tokens: number[] = [];
   const jobNames: Names[] = [];

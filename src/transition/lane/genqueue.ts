@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGenqueue } from "../check/lane/genqueue.generated.ts";
+import { GENQUEUE_ARG, GENQUEUE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { GENQUEUE_DUPLICATE, GENQUEUE_ENQUEUED } from "../spec-names.generated.ts";
 import { createJob, isJobId, jobExists, NO_JOB_ID } from "../store/jobs/job.ts";
@@ -23,21 +24,21 @@ import { typeCheckSignals, wakeUnconditionally } from "../store/wake.ts";
 export function genqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGenqueue(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const id = args[0];
-  const lane = args[2];
+  const row = keys[GENQUEUE_KEY.row];
+  const id = args[GENQUEUE_ARG.id];
+  const lane = args[GENQUEUE_ARG.group];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
   if (jobExists(s, row)) return GENQUEUE_DUPLICATE;
-  const base = keys[2].slice(0, -4);
+  const base = keys[GENQUEUE_KEY.ring].slice(0, -4);
   const first = laneDepth(s, base, lane) === 0;
   typeCheckRing(s, base);
   typeCheckSignals(s, base);
   const servable = isUnderLimit(s, base, lane);
   addToLaneOnly(s, base, lane, id);
-  createJob(s, row, "pending", args[1], ["group", lane]);
+  createJob(s, row, "pending", args[GENQUEUE_ARG.payload], ["group", lane]);
   if (first && servable) {
     appendToRing(s, base, lane);
-    wakeUnconditionally(s, keys[6]);
+    wakeUnconditionally(s, keys[GENQUEUE_KEY.wake]);
   }
   return GENQUEUE_ENQUEUED;
 }

@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGindex } from "../check/lane/gindex.generated.ts";
+import { GINDEX_ARG, GINDEX_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   countIndexedNames,
@@ -88,13 +89,13 @@ function hasMissedLanes(s: Server, base: Bytes, onRing: number): boolean {
 export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGindex(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
+  const base = keys[GINDEX_KEY.base];
   const rotation = readRotation(s, base);
   const onRing = rotation.onRing;
   const exists = hasLaneIndex(s, base);
   const hasAges = exists && hasIndexedAges(s, base);
   // New ages need a whole pass too.
-  const continues = exists && (hasAges || args.length === 0) && !hasMissedLanes(s, base, onRing);
+  const continues = exists && (hasAges || args.length === GINDEX_ARG.ages) && !hasMissedLanes(s, base, onRing);
   const stages = countThrottled(s, base) > rotation.size - onRing ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
   let stage = continues ? indexValue(s, base, "{stage}") : 0;
   const page = pageOfStage(s, base, rotation, stage, continues ? indexValue(s, base, "{cursor}") : 0);
@@ -109,8 +110,8 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   // only if the ring is overlong, which shows that a script without the index has run.
   const lacksLanes = countIndexedNames(s, base) - 1 < (onRing > RING_MAX ? rotation.size : onRing);
   const isWrong = indexLanes(s, base, lanes) || lacksLanes;
-  if (args.length > 0) renewAges(s, base);
-  if (hasAges || args.length > 0) indexAges(s, base, lanes);
+  if (args.length > GINDEX_ARG.ages) renewAges(s, base);
+  if (hasAges || args.length > GINDEX_ARG.ages) indexAges(s, base, lanes);
   let ready = continues ? indexValue(s, base, "{ready}") : 0;
   let passes = indexValue(s, base, "{passes}");
   let cursor = s.num(page.cursor);

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
+import { GLIMIT_ARG, GLIMIT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isLimitImplicit, keepLimit } from "../store/lanes/implicit-lanes.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
@@ -17,19 +18,19 @@ import { beginChange, endChange, noteClaimable } from "../store/states/change.ts
 export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGlimit(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[5];
-  const lane = args[0];
-  if (hasOwnOrder(s, base, lane) && args[1] !== "1") return s.error("EMQSTATE lane is ordered");
-  if (args[1] !== "0" && !hasRoomForLimit(s, base, lane)) return s.error(SETTINGS_FULL);
-  const isExempt = args.length > 2 && args[1] === "0";
+  const base = keys[GLIMIT_KEY.base];
+  const lane = args[GLIMIT_ARG.group];
+  if (hasOwnOrder(s, base, lane) && args[GLIMIT_ARG.limit] !== "1") return s.error("EMQSTATE lane is ordered");
+  if (args[GLIMIT_ARG.limit] !== "0" && !hasRoomForLimit(s, base, lane)) return s.error(SETTINGS_FULL);
+  const isExempt = args.length > GLIMIT_ARG.exempt && args[GLIMIT_ARG.limit] === "0";
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   const change = beginChange(s, base);
   const isImplicit = isLimitImplicit(s, base, lane);
   readLanes(s, base, [lane], 1);
   reviewLimit(s, base, lane);
-  setLimit(s, base, lane, s.num(args[1]));
+  setLimit(s, base, lane, s.num(args[GLIMIT_ARG.limit]));
   setFlag(s, base, lane, EXEMPT_CONCURRENCY, isExempt);
-  if (args[1] === "0") setFlag(s, base, lane, DEDUPLICATION_LANE, false);
+  if (args[GLIMIT_ARG.limit] === "0") setFlag(s, base, lane, DEDUPLICATION_LANE, false);
   if (isImplicit) keepLimit(s, base, lane);
   noteClaimable(change);
   endChange(s, change);

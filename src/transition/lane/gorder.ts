@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
+import { GORDER_ARG, GORDER_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
 import { readLanes, setLimit } from "../store/lanes/lane.ts";
@@ -30,12 +31,12 @@ import { beginChange, endChange, noteClaimable } from "../store/states/change.ts
 export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGorder(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[6];
-  const lane = args[0];
-  const wanted = args[1] === "on";
+  const base = keys[GORDER_KEY.base];
+  const lane = args[GORDER_ARG.group];
+  const wanted = args[GORDER_ARG.mode] === "on";
   const changes = hasOwnOrder(s, base, lane) !== wanted;
   // Programs also turn ordering off to free the setting, so an exemption is stored only where it has an effect.
-  const isExempt = !wanted && args.length === 2 && hasSetting(s, base, "lane_ordered");
+  const isExempt = !wanted && args.length === GORDER_ARG.inherit && hasSetting(s, base, "lane_ordered");
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   if (!changes && hasFlag(storedFlags(s, base, lane), EXEMPT_ORDER) === isExempt) return 1;
   if (wanted && changes) {

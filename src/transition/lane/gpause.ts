@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGpause } from "../check/lane/gpause.generated.ts";
+import { GPAUSE_ARG, GPAUSE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   countPausedLanes,
@@ -20,12 +21,12 @@ import { eraseFromRing, leaveRing } from "../store/lanes/ring.ts";
 export function gpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGpause(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0].slice(0, -6);
-  if (isLanePaused(s, base, args[0])) return 1;
+  const base = keys[GPAUSE_KEY.paused].slice(0, -6);
+  if (isLanePaused(s, base, args[GPAUSE_ARG.group])) return 1;
   if (countPausedLanes(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
   // Both branches start with a deletion, so that the command works at `maxmemory`.
-  if (keys.length === 2) eraseFromRing(s, base, args[0]);
-  else leaveRing(s, base, args[0], 0);
-  markLanePaused(s, base, args[0]);
+  if (keys.length === GPAUSE_KEY.base) eraseFromRing(s, base, args[GPAUSE_ARG.group]);
+  else leaveRing(s, base, args[GPAUSE_ARG.group], 0);
+  markLanePaused(s, base, args[GPAUSE_ARG.group]);
   return 1;
 }

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGrate } from "../check/lane/grate.generated.ts";
 import { endLaneCooldown } from "../logic/lane/lane-review.ts";
+import { GRATE_ARG, GRATE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readLanes } from "../store/lanes/lane.ts";
 import { EXEMPT_RATE, isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
@@ -31,21 +32,21 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkGrate(s, keys, args);
   if (rejection !== "") return s.error(rejection);
 
-  const base = keys[4];
-  const lane = args[0];
+  const base = keys[GRATE_KEY.base];
+  const lane = args[GRATE_ARG.group];
   const before = readLaneRateRule(s, base, lane);
-  const burst = burstOf(args, 1);
-  const isWanted = args[1] !== "0";
+  const burst = burstOf(args, GRATE_ARG.max);
+  const isWanted = args[GRATE_ARG.max] !== "0";
   if (isWanted && before[DURATION] === false && countRateFields(s, base) >= FIELDS_MAX) return s.error(SETTINGS_FULL);
-  const isExempt = args.length > 5 && !isWanted;
+  const isExempt = args.length > GRATE_ARG.exempt && !isWanted;
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   typeCheckBackoffs(s, base);
   const change = beginChange(s, base);
   readLanes(s, base, [lane], 1);
-  const isAnew = !isWanted || changesCounting(before, args[2], burst);
-  if (isAnew || before[MAX] !== args[1]) endLaneCooldown(s, base, lane);
+  const isAnew = !isWanted || changesCounting(before, args[GRATE_ARG.duration], burst);
+  if (isAnew || before[MAX] !== args[GRATE_ARG.max]) endLaneCooldown(s, base, lane);
   if (isAnew) forgetSpent(s, base, lane);
-  setLaneRate(s, base, lane, args[1], args[2], burst);
+  setLaneRate(s, base, lane, args[GRATE_ARG.max], args[GRATE_ARG.duration], burst);
   if (s.char(lane, 0) === "@" && isWanted !== (before[DURATION] !== false)) {
     countRoutedName(s, base, isWanted ? 1 : -1);
   }

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreassign } from "../check/lane/greassign.generated.ts";
 import { hasTenancy, laneRoom, readDefaultCap } from "../logic/enqueue/backlog.ts";
+import { GREASSIGN_ARG, GREASSIGN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   GREASSIGN_NOOP,
@@ -26,23 +27,23 @@ const PRIORITY = 1;
 export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGreassign(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const base = keys[7];
-  const id = args[0];
+  const row = keys[GREASSIGN_KEY.row];
+  const base = keys[GREASSIGN_KEY.base];
+  const id = args[GREASSIGN_ARG.id];
   const fields = readFields(s, row, ["group", "priority"]);
   const source = fields[LANE];
   if (source === false) return GREASSIGN_NOT_FOUND;
-  if (source === args[1]) return GREASSIGN_NOOP;
+  if (source === args[GREASSIGN_ARG.dst]) return GREASSIGN_NOOP;
   if (scoreInLane(s, base, source, id) === false) return GREASSIGN_NOT_PENDING;
-  if (hasTenancy(s, base) && laneRoom(s, base, args[1], readDefaultCap(s, base)) <= 0) {
-    return s.error(`EMQBACKLOG no room in lane ${args[1]}`);
+  if (hasTenancy(s, base) && laneRoom(s, base, args[GREASSIGN_ARG.dst], readDefaultCap(s, base)) <= 0) {
+    return s.error(`EMQBACKLOG no room in lane ${args[GREASSIGN_ARG.dst]}`);
   }
   const change = beginChange(s, base);
-  readLanes(s, base, [source, args[1]], 1);
+  readLanes(s, base, [source, args[GREASSIGN_ARG.dst]], 1);
   leaveLane(s, base, source, id);
   clearField(s, row, "held");
-  writeField(s, row, "group", args[1]);
-  placeReady(s, base, id, args[1], fields[PRIORITY]);
+  writeField(s, row, "group", args[GREASSIGN_ARG.dst]);
+  placeReady(s, base, id, args[GREASSIGN_ARG.dst], fields[PRIORITY]);
   noteClaimable(change);
   endChange(s, change);
   return GREASSIGN_REASSIGNED;

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGresume } from "../check/lane/gresume.generated.ts";
+import { GRESUME_ARG, GRESUME_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isServable } from "../store/lanes/lane.ts";
 import { laneDepth } from "../store/lanes/lane-jobs.ts";
@@ -14,8 +15,8 @@ import { beginChange, endChange, noteClaimable } from "../store/states/change.ts
 export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGresume(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[5];
-  const lane = args[0];
+  const base = keys[GRESUME_KEY.base];
+  const lane = args[GRESUME_ARG.group];
   const change = beginChange(s, base);
   const waits = laneDepth(s, base, lane) > 0;
   typeCheckRing(s, base);

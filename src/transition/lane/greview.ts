@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreview } from "../check/lane/greview.generated.ts";
 import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
+import { GREVIEW_ARG, GREVIEW_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readLanes } from "../store/lanes/lane.ts";
 import { isListedAsHeld, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
@@ -47,9 +48,12 @@ function reviewRates(s: Server, base: Bytes, cursor: number): number {
 export function greview(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGreview(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
+  const base = keys[GREVIEW_KEY.base];
   const change = beginChange(s, base);
-  const next = args[0] === "limits" ? reviewLimits(s, base, args[1]) : reviewRates(s, base, s.num(args[1]));
+  const next =
+    args[GREVIEW_ARG.part] === "limits"
+      ? reviewLimits(s, base, args[GREVIEW_ARG.cursor])
+      : reviewRates(s, base, s.num(args[GREVIEW_ARG.cursor]));
   noteClaimable(change);
   endChange(s, change);
   return next;

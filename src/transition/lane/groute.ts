@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGroute } from "../check/lane/groute.generated.ts";
+import { GROUTE_ARG, GROUTE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { hasLaneLimit, hasLaneWeight, isLanePaused } from "../store/lanes/lane-settings.ts";
 import { setNameRoute } from "../store/limits/rates.ts";
@@ -15,8 +16,8 @@ import { setNameRoute } from "../store/limits/rates.ts";
 export function groute(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGroute(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0].slice(0, -4);
-  const lane = args[0];
+  const base = keys[GROUTE_KEY.rate].slice(0, -4);
+  const lane = args[GROUTE_ARG.group];
   if (s.char(lane, 0) !== "@") return 0;
   const hasLimit = hasLaneLimit(s, base, lane);
   const hasWeight = hasLaneWeight(s, base, lane);

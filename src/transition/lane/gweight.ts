@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGweight } from "../check/lane/gweight.generated.ts";
+import { GWEIGHT_ARG, GWEIGHT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   countLaneWeights,
@@ -19,9 +20,10 @@ import {
 export function gweight(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGweight(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0].slice(0, -7);
-  const known = hasLaneWeight(s, base, args[0]);
-  if (args[1] !== "0" && !known && countLaneWeights(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
-  setLaneWeight(s, base, args[0], args[1]);
+  const base = keys[GWEIGHT_KEY.gweight].slice(0, -7);
+  const known = hasLaneWeight(s, base, args[GWEIGHT_ARG.group]);
+  if (args[GWEIGHT_ARG.weight] !== "0" && !known && countLaneWeights(s, base) >= LANE_SETTINGS_MAX)
+    return s.error(SETTINGS_FULL);
+  setLaneWeight(s, base, args[GWEIGHT_ARG.group], args[GWEIGHT_ARG.weight]);
   return 1;
 }

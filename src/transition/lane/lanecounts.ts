@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanecounts } from "../check/lane/lanecounts.generated.ts";
 import { readLaneCounts } from "../logic/lane/lane-counts.ts";
+import { LANECOUNTS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readLaneDefaults } from "../store/lanes/lane-defaults.ts";
 
@@ -12,10 +13,10 @@ import { readLaneDefaults } from "../store/lanes/lane-defaults.ts";
 export function lanecounts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLanecounts(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const defaults = readLaneDefaults(s, keys[1]);
+  const defaults = readLaneDefaults(s, keys[LANECOUNTS_KEY.base]);
   const out: number[] = [];
   for (const lane of args) {
-    const counts = readLaneCounts(s, keys[1], lane, defaults);
+    const counts = readLaneCounts(s, keys[LANECOUNTS_KEY.base], lane, defaults);
     out[out.length] = counts.depth;
     out[out.length] = counts.active;
     out[out.length] = counts.limit;

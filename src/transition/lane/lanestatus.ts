@@ -8,6 +8,7 @@ import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
 import { capOf, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
 import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
+import { LANESTATUS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readField } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -94,7 +95,7 @@ function addLimited(s: Server, base: Bytes, lane: Bytes, status: TransitionReply
 export function lanestatus(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLanestatus(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
+  const base = keys[LANESTATUS_KEY.base];
   const defaults = readLaneDefaults(s, base);
   const defaultCap = readDefaultCap(s, base);
   const out: TransitionReply[] = [s.now()];

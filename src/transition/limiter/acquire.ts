@@ -10,6 +10,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../bound.ts";
 import { checkAcquire } from "../check/limiter/acquire.generated.ts";
 import { chargeWindows, readWindows, windowsAllow, windowsWaitMs } from "../logic/limiter/windows.ts";
+import { ACQUIRE_ARG } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   AVERAGE_HOLD_MS,
@@ -38,14 +39,6 @@ import {
 } from "../store/limits/permits.ts";
 import type { Quota } from "../store/limits/quota.ts";
 import { RATE_MS_MAX } from "../store/limits/rate-arithmetic.ts";
-
-/** Positions in the arguments. */
-const PERMIT = 0;
-const JOB = 1;
-const CONCURRENCY = 2;
-const LEASE_MS = 3;
-const WAIT_MS = 4;
-const RATES = 5;
 
 /** Bounds of the polling interval of a caller that waits for a release, in ms. */
 const POLL_MS_MIN = 2;
@@ -91,13 +84,13 @@ function delayOf(s: Server, supply: Supply, ahead: number, waiting: number): num
 
 /** The caller's member in the set of deferred jobs. */
 function jobOf(args: Bytes[]): Bytes {
-  return args[JOB] === "" ? args[PERMIT] : args[JOB];
+  return args[ACQUIRE_ARG.job] === "" ? args[ACQUIRE_ARG.permit] : args[ACQUIRE_ARG.job];
 }
 
 /** Takes a returning job out of the deferred ones. Returns whether the caller is new and deferred jobs come first. */
 function noteArrival(s: Server, limiter: Limiter, args: Bytes[], lastReturnAt: number): boolean {
   // This deletion is the first write, so that jobs can still finish at `maxmemory`.
-  const isReturning = removeDeferred(s, limiter, jobOf(args)) || args[JOB] === "";
+  const isReturning = removeDeferred(s, limiter, jobOf(args)) || args[ACQUIRE_ARG.job] === "";
   forgetOverdue(s, limiter, isReturning ? s.now() : lastReturnAt);
   if (!hasDeferredJobs(s, limiter)) return false;
   if (!isReturning) return true;
@@ -129,13 +122,13 @@ export function acquire(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (rejection !== "") return s.error(rejection);
   const now = s.now();
   const limiter = limiterOf(keys);
-  const permit = args[PERMIT];
-  const concurrency = s.num(args[CONCURRENCY]);
-  const waitMs = s.num(args[WAIT_MS]);
+  const permit = args[ACQUIRE_ARG.permit];
+  const concurrency = s.num(args[ACQUIRE_ARG.concurrency]);
+  const waitMs = s.num(args[ACQUIRE_ARG.waitMs]);
   const held = countHeldPermits(s, limiter);
   const waiters = countPermitWaiters(s, limiter);
   const fields = readEstimates(s, limiter);
-  const windows = readWindows(s, limiter, args, RATES);
+  const windows = readWindows(s, limiter, args, ACQUIRE_ARG.rest);
   const isBehindDeferred = noteArrival(s, limiter, args, numberIn(s, fields[LAST_RETURN_AT], NUMBER_MAX, 0));
   dropExpiredPermits(s, limiter);
   const place = findPlaceInLine(s, limiter, permit);
@@ -147,7 +140,7 @@ export function acquire(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
     leaveLine(s, limiter, permit);
     if (fields[FULL_SINCE] !== false) noteNotFull(s, limiter);
     chargeWindows(s, limiter, windows, 1);
-    if (concurrency > 0) leasePermit(s, limiter, permit, s.num(args[LEASE_MS]));
+    if (concurrency > 0) leasePermit(s, limiter, permit, s.num(args[ACQUIRE_ARG.leaseMs]));
     return ["granted", 0];
   }
 

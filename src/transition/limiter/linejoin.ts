@@ -9,6 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { checkLinejoin } from "../check/limiter/linejoin.generated.ts";
 import { laneWeight } from "../logic/lane/serve-lane.ts";
+import { LINEJOIN_ARG, LINEJOIN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { orEmpty, readFields, replaceField } from "../store/jobs/job.ts";
 import { replaceTtl, typeCheckTtls } from "../store/jobs/ttl.ts";
@@ -28,16 +29,6 @@ import {
 import { parseWords } from "../store/limits/words.ts";
 import { readDueTime, scheduleJob } from "../store/states/schedule.ts";
 import { hasStarted } from "../store/steps/journal.ts";
-
-/** Positions in the arguments. */
-const ID = 0;
-const TOKEN = 1;
-const LINE = 2;
-const LIMITER = 3;
-const LEVEL = 4;
-const COST = 5;
-const LATEST = 6;
-const MODE = 7;
 
 /** Positions in the job's fields. */
 const ATTEMPTS = 0;
@@ -74,9 +65,9 @@ function restoreTtl(s: Server, base: Bytes, id: Bytes, token: number, claimed: B
 export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLinejoin(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
-  const id = args[ID];
-  const job = readFields(s, keys[0], [
+  const base = keys[LINEJOIN_KEY.base];
+  const id = args[LINEJOIN_ARG.id];
+  const job = readFields(s, keys[LINEJOIN_KEY.row], [
     "attempts",
     "state",
     "group",
@@ -86,26 +77,26 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
     "limiter_wait",
   ]);
   const lane = job[LANE];
-  if (job[ATTEMPTS] !== args[TOKEN] || (job[STATE] !== "scheduled" && job[STATE] !== "pending")) return 0;
+  if (job[ATTEMPTS] !== args[LINEJOIN_ARG.token] || (job[STATE] !== "scheduled" && job[STATE] !== "pending")) return 0;
   const isScheduled = job[STATE] === "scheduled" && readDueTime(s, base, id) !== false;
   const hasSteps = hasStarted(job[STEPS]);
-  typeCheckLine(s, base, args[LINE]);
+  typeCheckLine(s, base, args[LINEJOIN_ARG.line]);
   typeCheckTtls(s, base);
   // A job that blocks its lane counts as active there, and does not leave `away` when it returns.
   const isInBacklog = !keepsLane(s, base, id, lane);
   if (lane !== false) typeCheckAway(s, base, lane);
-  replaceField(s, keys[0], "limiter", `${args[TOKEN]} ${args[LIMITER]}`);
+  replaceField(s, keys[LINEJOIN_KEY.row], "limiter", `${args[LINEJOIN_ARG.token]} ${args[LINEJOIN_ARG.limiter]}`);
   if (!isScheduled || (job[CANCEL] !== false && !hasSteps)) return 0;
   const wait: LimiterWait = {
-    waitToken: s.num(args[TOKEN]),
+    waitToken: s.num(args[LINEJOIN_ARG.token]),
     isOffered: false,
-    waitLevel: s.num(args[LEVEL]),
-    waitCost: s.num(args[COST]),
-    waitDue: Math.min(s.num(args[LATEST]), s.now() + FALLBACK_MS),
-    line: args[LINE],
+    waitLevel: s.num(args[LINEJOIN_ARG.level]),
+    waitCost: s.num(args[LINEJOIN_ARG.cost]),
+    waitDue: Math.min(s.num(args[LINEJOIN_ARG.latest]), s.now() + FALLBACK_MS),
+    line: args[LINEJOIN_ARG.line],
   };
   writeLimiterWait(s, base, id, wait);
-  const mode = args.length > MODE ? args[MODE] : "";
+  const mode = args.length > LINEJOIN_ARG.mode ? args[LINEJOIN_ARG.mode] : "";
   if (mode === "aside") return 0;
   enterLine(s, base, id, orEmpty(lane), wait);
   if (wait.waitLevel === 0 && mode !== "served")

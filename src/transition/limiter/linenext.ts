@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLinenext } from "../check/limiter/linenext.generated.ts";
 import { laneWeight } from "../logic/lane/serve-lane.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
+import { LINENEXT_ARG, LINENEXT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readField, readFields, wholeOr } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -34,14 +35,6 @@ import { noteReleased } from "../store/limits/resumed.ts";
 import { isOpen } from "../store/settings.ts";
 import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
 import { peekReady, placeReturned, restoreOrder, waitingKey } from "../store/states/ready.ts";
-
-/** Positions in the arguments. */
-const LINE = 0;
-const COUNT = 1;
-const UNITS = 2;
-const BATCH = 3;
-const CHECK_MS = 4;
-const ONLY_LANE = 5;
 
 /** Positions in a job's fields. */
 const LANE = 0;
@@ -158,20 +151,20 @@ function offerTo(s: Server, search: LineSearch, next: NextJob): boolean {
 export function linenext(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLinenext(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
-  const line = args[LINE];
-  const count = s.num(args[COUNT]);
-  const batch = s.num(args[BATCH]);
-  const checkAt = s.now() + s.num(args[CHECK_MS]);
+  const base = keys[LINENEXT_KEY.base];
+  const line = args[LINENEXT_ARG.line];
+  const count = s.num(args[LINENEXT_ARG.count]);
+  const batch = s.num(args[LINENEXT_ARG.batch]);
+  const checkAt = s.now() + s.num(args[LINENEXT_ARG.checkMs]);
   const isQueueOpen = isOpen(s, base);
   typeCheckLine(s, base, line);
   // Its first write is a deletion, so that the line also moves at `maxmemory`.
   planCheck(s, base, line, checkAt);
-  const onlyLane = args.length > ONLY_LANE ? args[ONLY_LANE] : false;
+  const onlyLane = args.length > LINENEXT_ARG.lane ? args[LINENEXT_ARG.lane] : false;
   const search: LineSearch = { base, line, onlyLane, openLane: false, dropped: 0, blocked: 0 };
   const released: Bytes[] = [];
   const change = beginSilentChange(base, true);
-  let units = s.num(args[UNITS]);
+  let units = s.num(args[LINENEXT_ARG.units]);
   let inTurn = 0;
   let next = findNext(s, search, isQueueOpen);
   while (next !== false && released.length < count && (released.length === 0 || next.limiterWait.waitCost <= units)) {

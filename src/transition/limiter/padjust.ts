@@ -4,26 +4,21 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPadjust } from "../check/limiter/padjust.generated.ts";
 import { readSupply } from "../logic/limiter/supply.ts";
 import { refundWindows } from "../logic/limiter/windows.ts";
+import { PADJUST_ARG } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowLimiterWrites, limiterOf, pauseLimiter } from "../store/limits/permits.ts";
-
-/** Positions in the arguments. */
-const PAUSE_MS = 0;
-const REFUND = 1;
-const CHARGED_AT = 2;
-const RATES = 3;
 
 /** Keys: permits, waiting, deferred, usage. Arguments: pause, refund, time of the charge, rate limits. */
 export function padjust(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPadjust(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);
-  const supply = readSupply(s, limiter, 0, args, RATES);
-  const pauseMs = s.num(args[PAUSE_MS]);
+  const supply = readSupply(s, limiter, 0, args, PADJUST_ARG.rest);
+  const pauseMs = s.num(args[PADJUST_ARG.pauseMs]);
   if (pauseMs > supply.pausedMs) pauseLimiter(s, limiter, pauseMs);
-  if (args[REFUND] !== "0") {
+  if (args[PADJUST_ARG.refund] !== "0") {
     allowLimiterWrites(s, limiter);
-    refundWindows(s, limiter, supply.windows, s.num(args[REFUND]), s.num(args[CHARGED_AT]));
+    refundWindows(s, limiter, supply.windows, s.num(args[PADJUST_ARG.refund]), s.num(args[PADJUST_ARG.chargedAt]));
   }
   return Math.max(pauseMs, supply.pausedMs);
 }

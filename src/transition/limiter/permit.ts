@@ -3,6 +3,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { numberIn } from "../bound.ts";
 import { checkPermit } from "../check/limiter/permit.generated.ts";
+import { PERMIT_ARG } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   hasCallers,
@@ -34,8 +35,8 @@ export function permit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const rejection = checkPermit(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);
-  const name = args[0];
-  const leaseMs = s.num(args[1]);
+  const name = args[PERMIT_ARG.permit];
+  const leaseMs = s.num(args[PERMIT_ARG.leaseMs]);
   const wasHeld = isPermitHeld(s, limiter, name);
   const isWanted = hasCallers(s, limiter);
   const hold = readAverageHold(s, limiter);
@@ -44,6 +45,6 @@ export function permit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (leaseMs > 0) leasePermit(s, limiter, name, leaseMs);
   else if (!wasHeld) leaveLine(s, limiter, name);
   // Only callers that wait need an estimate.
-  else if (isWanted) noteHold(s, limiter, hold, s.num(args[2]));
+  else if (isWanted) noteHold(s, limiter, hold, s.num(args[PERMIT_ARG.heldMs]));
   return wasHeld ? 1 : 0;
 }

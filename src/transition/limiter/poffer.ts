@@ -22,6 +22,7 @@ import {
   readSupply,
 } from "../logic/limiter/supply.ts";
 import { affordable, slackMs } from "../logic/limiter/windows.ts";
+import { POFFER_ARG, POFFER_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowanceOf, type Newcomers, readNewcomers, saveNewcomers } from "../store/limits/newcomers.ts";
 import {
@@ -32,18 +33,6 @@ import {
   reportLimits,
 } from "../store/limits/permits.ts";
 import { entryOf, saveWaitingQueue, type WaitingQueue } from "../store/limits/waiting-queues.ts";
-
-/** The position of `permits:lanes` in the keys. */
-const LANES = 4;
-
-/** Positions in the arguments. */
-const QUEUE = 0;
-const WAITING = 1;
-const COST = 2;
-const UNUSED = 3;
-const CONCURRENCY = 4;
-const POLL_MS = 5;
-const RATES = 6;
 
 /** The most offers that one queue holds, and the most turns that it can save up while it is slower than the others. */
 const OFFERS_MAX = 64;
@@ -141,9 +130,9 @@ function firstNewcomer(s: Server, key: Bytes, newcomers: Newcomers, own: Waiting
 
 /** Joins the concurrency and the rate limits with spaces. */
 function joinLimits(args: Bytes[]): Bytes {
-  let limits = args[CONCURRENCY];
+  let limits = args[POFFER_ARG.concurrency];
   const stop = args.length;
-  for (let at = RATES; at < stop; at += 1) limits = `${limits} ${args[at]}`;
+  for (let at = POFFER_ARG.rest; at < stop; at += 1) limits = `${limits} ${args[at]}`;
   return limits;
 }
 
@@ -155,23 +144,23 @@ export function poffer(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const rejection = checkPoffer(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);
-  const supply = readSupply(s, limiter, s.num(args[CONCURRENCY]), args, RATES);
+  const supply = readSupply(s, limiter, s.num(args[POFFER_ARG.concurrency]), args, POFFER_ARG.rest);
   const newcomers = readNewcomers(s, limiter, supply.storedNewcomers);
-  const waitedLanes = countWaitedLanes(s, keys[LANES]);
-  const own = entryOf(s, supply.queues, args[QUEUE]);
-  own.waitingJobs = s.num(args[WAITING]);
-  endOffers(own, s.num(args[UNUSED]), own.nextCost);
-  if (args[COST] === "0") own.isReady = false;
+  const waitedLanes = countWaitedLanes(s, keys[POFFER_KEY.lanes]);
+  const own = entryOf(s, supply.queues, args[POFFER_ARG.queue]);
+  own.waitingJobs = s.num(args[POFFER_ARG.waiting]);
+  endOffers(own, s.num(args[POFFER_ARG.unused]), own.nextCost);
+  if (args[POFFER_ARG.cost] === "0") own.isReady = false;
   else {
     joinTurns(supply, own);
-    own.nextCost = affordable(supply.windows, s.num(args[COST]));
+    own.nextCost = affordable(supply.windows, s.num(args[POFFER_ARG.cost]));
     own.turn = Math.max(own.turn, lowestTurn(supply));
   }
   const allowed = allowanceOf(newcomers) - countOffers(supply);
   // While the limiter waits for newcomers, no turn counts, because the other queues cannot use theirs.
   const lowest = allowed > 0 ? lowestTurn(supply) : NUMBER_MAX;
-  const foundNoJob = own.offers === 0 && (!own.isReady || args[UNUSED] !== "0");
-  const first = firstNewcomer(s, keys[LANES], newcomers, own, foundNoJob);
+  const foundNoJob = own.offers === 0 && (!own.isReady || args[POFFER_ARG.unused] !== "0");
+  const first = firstNewcomer(s, keys[POFFER_KEY.lanes], newcomers, own, foundNoJob);
   let member: Bytes = "";
   // A permit is free, but the backlog has had all that may pass a newcomer. The permit is kept for that job, though
   // only briefly, so that the backlog can still use it if the job does not come (LM7).
@@ -181,12 +170,12 @@ export function poffer(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     if (own.offers === 0) member = first;
   }
   const count = own.isReady ? reserve(s, supply, own, lowest, member === "" ? allowed : 1) : 0;
-  const ms = Math.min(s.num(args[POLL_MS]), nextPollMs(s, supply, own, lowest));
+  const ms = Math.min(s.num(args[POFFER_ARG.pollMs]), nextPollMs(s, supply, own, lowest));
   own.liveUntil = s.now() + ms + LAPSE_MS;
   saveWaitingQueue(s, limiter, supply.queues, own);
   saveNewcomers(s, limiter, newcomers);
   const limits = joinLimits(args);
   if (own.waitingJobs > 0 && supply.storedLimits !== limits) reportLimits(s, limiter, limits);
-  if (waitedLanes > 0 && countWaiting(supply, own) === 0) forgetWaitedLanes(s, keys[LANES]);
+  if (waitedLanes > 0 && countWaiting(supply, own) === 0) forgetWaitedLanes(s, keys[POFFER_KEY.lanes]);
   return [count, ms, member];
 }

@@ -3,6 +3,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPstatus } from "../check/limiter/pstatus.generated.ts";
 import { readSupply } from "../logic/limiter/supply.ts";
+import { PSTATUS_ARG } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { limiterOf } from "../store/limits/permits.ts";
 
@@ -10,7 +11,7 @@ import { limiterOf } from "../store/limits/permits.ts";
 export function pstatus(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPstatus(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const supply = readSupply(s, limiterOf(keys), 0, args, 0);
+  const supply = readSupply(s, limiterOf(keys), 0, args, PSTATUS_ARG.rest);
   const left: TransitionReply[] = [];
   for (const rate of supply.windows) left[left.length] = rate.left;
   const queues: TransitionReply[] = [];

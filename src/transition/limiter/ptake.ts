@@ -24,6 +24,7 @@ import {
   restoreTurn,
 } from "../logic/limiter/supply.ts";
 import { affordable, chargeWindows, windowsAllow } from "../logic/limiter/windows.ts";
+import { PTAKE_ARG, PTAKE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   addNewcomer,
@@ -52,22 +53,6 @@ import {
 } from "../store/limits/permits.ts";
 import { RATE_MAX } from "../store/limits/rate-arithmetic.ts";
 import { entryOf, saveWaitingQueue, type WaitingQueue } from "../store/limits/waiting-queues.ts";
-
-/** The position of `permits:lanes` in the keys. */
-const LANES = 4;
-
-/** Positions in the arguments. */
-const PERMIT = 0;
-const QUEUE = 1;
-const LANE = 2;
-const RANK = 3;
-const OFFER = 4;
-const COST = 5;
-const CONCURRENCY = 6;
-const LEASE_MS = 7;
-const WAIT_MS = 8;
-const PATIENCE = 9;
-const RATES = 10;
 
 /** How long a waiting caller keeps its place after its deadline, which covers the latency of its last call. */
 const WAIT_SLACK_MS = 250;
@@ -127,10 +112,10 @@ function waitInPlace(
   place: number,
   knownMs: number,
 ): boolean {
-  const waitMs = Math.max(s.num(args[WAIT_MS]), args[PATIENCE] === "patient" ? knownMs : 0);
+  const waitMs = Math.max(s.num(args[PTAKE_ARG.waitMs]), args[PTAKE_ARG.patience] === "patient" ? knownMs : 0);
   if (waitMs === 0 || knownMs > waitMs || (place < 0 && supply.waiters >= WAITING_MAX)) return false;
-  const cost = s.num(args[COST]);
-  if (place < 0) joinLine(s, limiter, args[PERMIT], waitMs + WAIT_SLACK_MS);
+  const cost = s.num(args[PTAKE_ARG.cost]);
+  if (place < 0) joinLine(s, limiter, args[PTAKE_ARG.permit], waitMs + WAIT_SLACK_MS);
   if (cost > (supply.waiters === 0 ? 1 : supply.waiterCost)) writeWaiterCost(s, limiter, cost, waitMs);
   return true;
 }
@@ -165,7 +150,8 @@ function dropOutdated(s: Server, limiter: Limiter, supply: PermitSupply): void {
 
 function grant(s: Server, limiter: Limiter, supply: PermitSupply, args: Bytes[], cost: number): void {
   chargeWindows(s, limiter, supply.windows, cost);
-  if (args[CONCURRENCY] !== "0") leasePermit(s, limiter, args[PERMIT], s.num(args[LEASE_MS]));
+  if (args[PTAKE_ARG.concurrency] !== "0")
+    leasePermit(s, limiter, args[PTAKE_ARG.permit], s.num(args[PTAKE_ARG.leaseMs]));
 }
 
 /**
@@ -176,16 +162,16 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkPtake(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);
-  const supply = readSupply(s, limiter, s.num(args[CONCURRENCY]), args, RATES);
-  const cost = affordable(supply.windows, s.num(args[COST]));
-  const own = entryOf(s, supply.queues, args[QUEUE]);
-  const lane = `${args[QUEUE]}\0${args[LANE]}`;
-  let refused = countRefused(s, keys[LANES], lane);
+  const supply = readSupply(s, limiter, s.num(args[PTAKE_ARG.concurrency]), args, PTAKE_ARG.rest);
+  const cost = affordable(supply.windows, s.num(args[PTAKE_ARG.cost]));
+  const own = entryOf(s, supply.queues, args[PTAKE_ARG.queue]);
+  const lane = `${args[PTAKE_ARG.queue]}\0${args[PTAKE_ARG.lane]}`;
+  let refused = countRefused(s, keys[PTAKE_KEY.lanes], lane);
   const newcomers = readNewcomers(s, limiter, supply.storedNewcomers);
-  const rank = args[RANK];
-  const usesOffer = args[OFFER] === "1";
+  const rank = args[PTAKE_ARG.rank];
+  const usesOffer = args[PTAKE_ARG.offer] === "1";
   dropOutdated(s, limiter, supply);
-  const place = findPlaceInLine(s, limiter, args[PERMIT]);
+  const place = findPlaceInLine(s, limiter, args[PTAKE_ARG.permit]);
 
   const demand = demandOf(supply, own, cost, place, rank === "new");
   const offers = countOffers(supply);
@@ -201,9 +187,9 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const knownMs = knownWaitMs(s, supply, demand);
   const waits = !isGranted && waitInPlace(s, limiter, supply, args, place, knownMs);
   // A caller without a queue is not a job, and will join no line.
-  const isRefused = !isGranted && !waits && args[QUEUE] !== "";
+  const isRefused = !isGranted && !waits && args[PTAKE_ARG.queue] !== "";
 
-  if (!waits && place >= 0) leaveLine(s, limiter, args[PERMIT]);
+  if (!waits && place >= 0) leaveLine(s, limiter, args[PTAKE_ARG.permit]);
   if (usesOffer) {
     endOffers(own, 1, cost);
     refused = Math.max(0, refused - 1);
@@ -215,12 +201,12 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     if (rank !== "started") passNewcomers(newcomers, lane, s.now() + LAPSE_MS);
   }
   if (isRefused) {
-    if (isFirstOfLane) noteFirstOfLane(s, keys[LANES], supply, newcomers, lane, toPass);
+    if (isFirstOfLane) noteFirstOfLane(s, keys[PTAKE_KEY.lanes], supply, newcomers, lane, toPass);
     noteRefusal(s, supply, own, cost, usesOffer);
     refused += 1;
   }
   if (usesOffer || isRefused) {
-    writeRefused(s, keys[LANES], lane, refused);
+    writeRefused(s, keys[PTAKE_KEY.lanes], lane, refused);
     saveWaitingQueue(s, limiter, supply.queues, own);
   }
   saveNewcomers(s, limiter, newcomers);

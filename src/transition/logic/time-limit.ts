@@ -9,9 +9,14 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import type { Server } from "../server.ts";
 
+/** The positions of `until`, its time, and the command's own first argument. */
+const KEYWORD = 0;
+const TIME = 1;
+const OWN = 2;
+
 /** No other first argument of these commands can be `until`. With an invalid time, their own check rejects the call. */
 function hasTimeLimit(s: Server, args: Bytes[]): boolean {
-  return args.length > 2 && args[0] === "until" && s.int(args[1], 0, NUMBER_MAX);
+  return args.length > OWN && args[KEYWORD] === "until" && s.int(args[TIME], 0, NUMBER_MAX);
 }
 
 /** Returns a call's arguments without its time limit. */
@@ -19,12 +24,12 @@ export function withoutTimeLimit(s: Server, args: Bytes[]): Bytes[] {
   if (!hasTimeLimit(s, args)) return args;
   const rest: Bytes[] = [];
   const stop = args.length;
-  for (let i = 2; i < stop; i += 1) rest[i - 2] = args[i];
+  for (let i = OWN; i < stop; i += 1) rest[i - OWN] = args[i];
   return rest;
 }
 
 /** Returns the error of the command's own check, or else an error if its time limit has passed, or an empty string. */
 export function rejectIfLate(s: Server, args: Bytes[], rejection: Bytes): Bytes {
-  if (rejection !== "" || !hasTimeLimit(s, args) || s.now() < s.num(args[1])) return rejection;
+  if (rejection !== "" || !hasTimeLimit(s, args) || s.now() < s.num(args[TIME])) return rejection;
   return `EMQSTALE the call arrived too late, at ${s.text(s.now())}`;
 }

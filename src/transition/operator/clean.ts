@@ -10,6 +10,7 @@ import { checkClean } from "../check/operator/clean.generated.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { CLEAN_ARG, CLEAN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { emitRemoved } from "../store/events/events.ts";
 import { hasLockKey, readFields } from "../store/jobs/job.ts";
@@ -30,8 +31,8 @@ export function clean(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkClean(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  const base = keys[3];
-  const state = args[0];
+  const base = keys[CLEAN_KEY.base];
+  const state = args[CLEAN_ARG.state];
   const change = beginChange(s, base);
   const isWatched = hasListeners(s, change);
   const last = args[args.length - 1];
@@ -39,7 +40,7 @@ export function clean(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   const spares = last === "spare" && state !== "dead" && state !== "completed";
   const stop = fails ? args.length - 1 : args.length;
   let removed = 0;
-  for (let i = 1; i < stop; i += 1) {
+  for (let i = CLEAN_ARG.rest; i < stop; i += 1) {
     const id = args[i];
     const row = jobKey(base, id);
     const fields = readFields(s, row, ["state", "group", "dedup", "lock", "steps"]);

@@ -10,6 +10,7 @@ import { checkDrain } from "../check/operator/drain.generated.ts";
 import { markDrained } from "../logic/claim/reservation.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
+import { DRAIN_ARG, DRAIN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { findAudience } from "../store/events/events.ts";
 import { laneChanged } from "../store/lanes/lane-index.ts";
@@ -64,20 +65,25 @@ function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numb
 export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkDrain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
-  const budget = s.num(args[0]);
+  const base = keys[DRAIN_KEY.base];
+  const budget = s.num(args[DRAIN_ARG.budget]);
   const change = beginChange(s, base);
-  const spares = args.length > 2 && args[2] === "spare";
-  const how: Drain = { audience: findAudience(s, base), failure: args.length > 2 ? DISCARDED_ERROR : "", spares };
-  if (args.length > 3) {
-    const removed = keys.length > 2 ? drainScheduled(s, base, s.num(args[3]), budget, how) : 0;
+  const spares = args.length > DRAIN_ARG.parents && args[DRAIN_ARG.parents] === "spare";
+  const how: Drain = {
+    audience: findAudience(s, base),
+    failure: args.length > DRAIN_ARG.parents ? DISCARDED_ERROR : "",
+    spares,
+  };
+  if (args.length > DRAIN_ARG.offset) {
+    const removed =
+      keys.length > DRAIN_KEY.schedule ? drainScheduled(s, base, s.num(args[DRAIN_ARG.offset]), budget, how) : 0;
     noteClaimable(change);
     endChange(s, change);
     return removed;
   }
   let drained = drainWaiting(s, base, false, budget, how);
-  if (keys.length > 2) drained += drainScheduled(s, base, -1, budget - drained, how);
-  if (args[1] === "1") {
+  if (keys.length > DRAIN_KEY.schedule) drained += drainScheduled(s, base, -1, budget - drained, how);
+  if (args[DRAIN_ARG.lanes] === "1") {
     drained += drainRing(s, base, budget - drained, how);
     fillRing(s, base);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.

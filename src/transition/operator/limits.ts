@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLimits } from "../check/operator/limits.generated.ts";
+import { LIMITS_ARG, LIMITS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearBackoff, clearCooldown, typeCheckBackoffs, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
 import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
@@ -22,16 +23,16 @@ const MAX = 2;
 /** Sets or removes the rate limit. */
 function setRate(s: Server, base: Bytes, args: Bytes[]): void {
   const before = readSettings(s, base, ["duration", "burst", "max"]);
-  const burst = burstOf(args, 1);
-  const isAnew = args[1] === "0" || changesCounting(before, args[2], burst);
-  if (!isAnew && before[MAX] === args[1]) return;
+  const burst = burstOf(args, LIMITS_ARG.max);
+  const isAnew = args[LIMITS_ARG.max] === "0" || changesCounting(before, args[LIMITS_ARG.duration], burst);
+  if (!isAnew && before[MAX] === args[LIMITS_ARG.max]) return;
   clearCooldown(s, base, "");
   clearBackoff(s, base, "");
   clearWindowCount(s, base);
   if (isAnew) forgetSpent(s, base, "");
   clearSettings(s, base, ["max", "duration", "burst"]);
-  if (args[1] === "0") return;
-  writeSettings(s, base, ["max", args[1], "duration", args[2]]);
+  if (args[LIMITS_ARG.max] === "0") return;
+  writeSettings(s, base, ["max", args[LIMITS_ARG.max], "duration", args[LIMITS_ARG.duration]]);
   if (burst !== "") writeSettings(s, base, ["burst", burst]);
 }
 
@@ -39,17 +40,17 @@ function setRate(s: Server, base: Bytes, args: Bytes[]): void {
 export function limits(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkLimits(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[3];
+  const base = keys[LIMITS_KEY.base];
   const change = beginChange(s, base);
   typeCheckCooldowns(s, base);
   typeCheckBackoffs(s, base);
   typeCheckRates(s, base);
   typeCheckLeases(s, base);
-  if (args[5] !== "rate") {
+  if (args[LIMITS_ARG.part] !== "rate") {
     clearSetting(s, base, "concurrency");
-    if (args[0] !== "0") writeSettings(s, base, ["concurrency", args[0]]);
+    if (args[LIMITS_ARG.concurrency] !== "0") writeSettings(s, base, ["concurrency", args[LIMITS_ARG.concurrency]]);
   }
-  if (args[5] !== "concurrency") setRate(s, base, args);
+  if (args[LIMITS_ARG.part] !== "concurrency") setRate(s, base, args);
   noteClaimable(change);
   endChange(s, change);
   return 1;

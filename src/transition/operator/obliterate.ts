@@ -11,6 +11,7 @@ import { checkObliterate } from "../check/operator/obliterate.generated.ts";
 import { type Notice, noteLast } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { signalRemoved, startNotified } from "../logic/flow/parent-links.ts";
+import { OBLITERATE_ARG, OBLITERATE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { OBLITERATE_MORE, OBLITERATE_OK } from "../spec-names.generated.ts";
 import { isReadableJob, readFields, unlinkJobs } from "../store/jobs/job.ts";
@@ -94,11 +95,11 @@ function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numbe
 export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkObliterate(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
+  const base = keys[OBLITERATE_KEY.base];
   if (isOpen(s, base)) return s.error("EMQSTATE not paused");
-  if (args[0] === "" && countActive(s, base) > 0) return s.error("EMQSTATE active jobs present");
-  const failure = args.length > 2 ? DISCARDED_ERROR : "";
-  let left = s.num(args[1]);
+  if (args[OBLITERATE_ARG.force] === "" && countActive(s, base) > 0) return s.error("EMQSTATE active jobs present");
+  const failure = args.length > OBLITERATE_ARG.parents ? DISCARDED_ERROR : "";
+  let left = s.num(args[OBLITERATE_ARG.budget]);
   for (const state of ["active", "pending", "scheduled", "awaiting_children", "dead", "completed"])
     left -= wipe(s, base, state, false, left, failure);
   deleteIndex(s, base);

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
+import { PRIORITY_ARG, PRIORITY_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { PRIORITY_GONE, PRIORITY_OK } from "../spec-names.generated.ts";
 import { clearField, orEmpty, readFields, writeField } from "../store/jobs/job.ts";
@@ -22,9 +23,9 @@ const LIMITER_WAIT = 2;
 export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPriority(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[3];
-  const row = keys[0];
-  const id = args[0];
+  const base = keys[PRIORITY_KEY.base];
+  const row = keys[PRIORITY_KEY.row];
+  const id = args[PRIORITY_ARG.id];
   const fields = readFields(s, row, ["state", "group", "limiter_wait"]);
   const state = fields[STATE];
   const lane = fields[LANE];
@@ -34,12 +35,19 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const score = scoreInState(s, base, state, lane, id);
   if (score === false) return s.error("EMQSTATE not waiting");
   clearField(s, row, "priority");
-  if (args[1] !== "0") writeField(s, row, "priority", args[1]);
-  const isLifo = args.length > 2;
+  if (args[PRIORITY_ARG.priority] !== "0") writeField(s, row, "priority", args[PRIORITY_ARG.priority]);
+  const isLifo = args.length > PRIORITY_ARG.lifo;
   if (isLifo) writeField(s, row, "lifo", "1");
   else clearField(s, row, "lifo");
   if (state === "pending" && score !== "-1") {
-    placeOne(s, base, id, lane, s.num(args[1]), isLifo ? FRONT : sideOf(orderOf(s, base, lane), false, false));
+    placeOne(
+      s,
+      base,
+      id,
+      lane,
+      s.num(args[PRIORITY_ARG.priority]),
+      isLifo ? FRONT : sideOf(orderOf(s, base, lane), false, false),
+    );
   }
   const wait = fields[LIMITER_WAIT];
   if (wait !== false) moveInLine(s, base, id, orEmpty(lane), wait);

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPurge } from "../check/operator/purge.generated.ts";
+import { PURGE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { purgeKeys } from "../store/declared-keys.ts";
 import { isOpen } from "../store/settings.ts";
@@ -20,8 +21,8 @@ export function purge(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (rejection !== "") return s.error(rejection);
   const stop = keys.length;
   if (stop > KEYS_MAX + 2) return s.error("ERR EMQ.PURGE bad argument keys");
-  if (isOpen(s, keys[1])) return s.error("EMQSTATE not paused");
+  if (isOpen(s, keys[PURGE_KEY.base])) return s.error("EMQSTATE not paused");
   const toDelete: Bytes[] = [];
-  for (let i = 2; i < stop; i += 1) toDelete[toDelete.length] = keys[i];
+  for (let i = PURGE_KEY.more; i < stop; i += 1) toDelete[toDelete.length] = keys[i];
   return purgeKeys(s, toDelete);
 }

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkQpause } from "../check/operator/qpause.generated.ts";
+import { QPAUSE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearSetting, writeSettings } from "../store/settings.ts";
 
@@ -13,7 +14,7 @@ import { clearSetting, writeSettings } from "../store/settings.ts";
 export function qpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkQpause(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0].slice(0, -4);
+  const base = keys[QPAUSE_KEY.meta].slice(0, -4);
   clearSetting(s, base, "paused");
   writeSettings(s, base, ["paused", "1"]);
   return 1;

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkQresume } from "../check/operator/qresume.generated.ts";
+import { QRESUME_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearSetting } from "../store/settings.ts";
 import { beginSilentChange, endChange, noteWorkerNeeded } from "../store/states/change.ts";
@@ -12,7 +13,7 @@ import { beginSilentChange, endChange, noteWorkerNeeded } from "../store/states/
 export function qresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkQresume(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0].slice(0, -4);
+  const base = keys[QRESUME_KEY.meta].slice(0, -4);
   const change = beginSilentChange(base, true);
   if (clearSetting(s, base, "paused")) noteWorkerNeeded(change);
   endChange(s, change);

@@ -17,6 +17,7 @@ import {
   repairWorkers,
 } from "../logic/repair/repair-key.ts";
 import { repairLane } from "../logic/repair/repair-lane.ts";
+import { REPAIR_ARG, REPAIR_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { deleteStrayKey, hasType } from "../store/declared-keys.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
@@ -29,17 +30,17 @@ const MORE_MAX = 1000;
 
 /** Unlinks a key that is unknown or has the wrong type. */
 function dropKey(s: Server, keys: Bytes[], type: Bytes, mayDestroy: boolean): number {
-  if (keys.length !== 3 || !hasType(s, keys[2], type)) return RIGHT;
+  if (keys.length !== REPAIR_KEY.more + 1 || !hasType(s, keys[REPAIR_KEY.more], type)) return RIGHT;
   if (!mayDestroy) return LEFT;
-  return deleteStrayKey(s, keys[2]) ? REPAIRED : RIGHT;
+  return deleteStrayKey(s, keys[REPAIR_KEY.more]) ? REPAIRED : RIGHT;
 }
 
 /** Repairs the subject and returns 0, 1 or 2. */
 function repairSubject(s: Server, base: Bytes, args: Bytes[], more: Bytes[], open: boolean): number {
-  const subject = args[0];
-  const name = args[1];
-  const mayDestroy = args[3] === "destroy";
-  if (subject === "job") return repairJob(s, base, name, args[2], mayDestroy, more);
+  const subject = args[REPAIR_ARG.subject];
+  const name = args[REPAIR_ARG.name];
+  const mayDestroy = args[REPAIR_ARG.mode] === "destroy";
+  if (subject === "job") return repairJob(s, base, name, args[REPAIR_ARG.lane], mayDestroy, more);
   if (subject === "lane") return repairLane(s, base, name, more);
   if (subject === "wake") return repairWake(s, base, open);
   if (subject === "dedup") return repairDedup(s, base, name);
@@ -48,7 +49,7 @@ function repairSubject(s: Server, base: Bytes, args: Bytes[], more: Bytes[], ope
   if (subject === "limiter") return repairLimiter(s, base);
   if (subject === "tokens") return repairTokens(s, base);
   if (subject === "workers") return repairWorkers(s, base);
-  if (subject === "repeat") return repairRepeat(s, base, args[2], name);
+  if (subject === "repeat") return repairRepeat(s, base, args[REPAIR_ARG.lane], name);
   return repairSetting(s, base, name, mayDestroy);
 }
 
@@ -63,9 +64,10 @@ export function repair(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (stop > MORE_MAX + FIXED) return s.error("ERR EMQ.REPAIR bad argument more");
   const more: Bytes[] = [];
   for (let i = FIXED; i < stop; i += 1) more[more.length] = args[i];
-  const base = keys[1];
+  const base = keys[REPAIR_KEY.base];
   // Delete an invalid key first, because it may be the one that stores the pause.
-  if (args[0] === "key") return dropKey(s, keys, args[1], args[3] === "destroy");
+  if (args[REPAIR_ARG.subject] === "key")
+    return dropKey(s, keys, args[REPAIR_ARG.name], args[REPAIR_ARG.mode] === "destroy");
   const change = beginChange(s, base);
   const outcome = repairSubject(s, base, args, more, change.isQueueOpen);
   if (outcome === REPAIRED) noteClaimable(change);

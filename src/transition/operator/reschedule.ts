@@ -9,6 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { checkReschedule } from "../check/operator/reschedule.generated.ts";
 import { isFollower } from "../logic/deduplication/follower.ts";
+import { RESCHEDULE_ARG, RESCHEDULE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RESCHEDULE_GONE, RESCHEDULE_OK } from "../spec-names.generated.ts";
 import { type Attribute, readFields, replaceField } from "../store/jobs/job.ts";
@@ -51,9 +52,9 @@ function moveStart(
 export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkReschedule(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const base = keys[2];
-  const id = args[0];
+  const row = keys[RESCHEDULE_KEY.row];
+  const base = keys[RESCHEDULE_KEY.base];
+  const id = args[RESCHEDULE_ARG.id];
   const fields = readFields(s, row, [
     "state",
     "expires",
@@ -67,9 +68,9 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const state = fields[STATE];
   const expires = fields[EXPIRES];
   if (state === false) return RESCHEDULE_GONE;
-  const ms = s.num(args[2]);
-  const due = args[1] === "in" ? dueIn(s, ms) : ms;
-  const keepsTurn = args.length > 3;
+  const ms = s.num(args[RESCHEDULE_ARG.ms]);
+  const due = args[RESCHEDULE_ARG.mode] === "in" ? dueIn(s, ms) : ms;
+  const keepsTurn = args.length > RESCHEDULE_ARG.turn;
   if (keepsTurn && state === "pending" && fields[DUE] !== false) return moveStart(s, base, id, fields, "due", due);
   const before = readDueTime(s, base, id);
   if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRevive } from "../check/operator/revive.generated.ts";
 import { FINISHED_ATTEMPTS, FINISHED_STATE, readFinished, reviveDead } from "../logic/retry/revive.ts";
+import { REVIVE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isFinished, removeFromFinished } from "../store/finished/finished.ts";
 import { jobKey } from "../store/keys.ts";
@@ -17,7 +18,7 @@ import { beginChange, endChange, noteClaimable } from "../store/states/change.ts
 export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRevive(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[2];
+  const base = keys[REVIVE_KEY.base];
   const change = beginChange(s, base);
   let revived = 0;
   for (const id of args) {

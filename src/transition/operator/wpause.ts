@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkWpause } from "../check/operator/wpause.generated.ts";
+import { WPAUSE_ARG, WPAUSE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { WPAUSE_GONE, WPAUSE_OK, WPAUSE_UNCHANGED } from "../spec-names.generated.ts";
 import { notifyWorkers } from "../store/events/events.ts";
@@ -15,11 +16,11 @@ import { isPausedEntry, pausedEntry, readWorkerEntry, replaceWorkerEntry } from 
 export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkWpause(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[1];
-  const worker = args[0];
+  const base = keys[WPAUSE_KEY.base];
+  const worker = args[WPAUSE_ARG.worker];
   const entry = readWorkerEntry(s, base, worker);
   if (entry === false || entry.slice(0, 1) !== "{") return WPAUSE_GONE;
-  const isPaused = args[1] === "on";
+  const isPaused = args[WPAUSE_ARG.paused] === "on";
   if (isPausedEntry(entry) === isPaused) return WPAUSE_UNCHANGED;
   notifyWorkers(s, base, "w", worker);
   replaceWorkerEntry(s, base, worker, pausedEntry(entry, isPaused));

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCounts } from "../check/read/counts.generated.ts";
+import { COUNTS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readTally } from "../store/finished/counters.ts";
 import { countOf } from "../store/jobs/job.ts";
@@ -16,10 +17,10 @@ export function counts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const out: number[] = [];
   const sets = keys.length;
-  for (let i = 1; i < sets; i += 1) out[out.length] = countDeclaredSet(s, keys[i]);
+  for (let i = COUNTS_KEY.pending; i < sets; i += 1) out[out.length] = countDeclaredSet(s, keys[i]);
   for (const counter of args) {
-    if (counter === "lanes") out[out.length] = countJobsInLanes(s, keys[0]);
-    else out[out.length] = countOf(s, readTally(s, keys[0], counter));
+    if (counter === "lanes") out[out.length] = countJobsInLanes(s, keys[COUNTS_KEY.base]);
+    else out[out.length] = countOf(s, readTally(s, keys[COUNTS_KEY.base], counter));
   }
   return out;
 }

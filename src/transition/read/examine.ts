@@ -6,6 +6,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExamine } from "../check/read/examine.generated.ts";
 import { type ChildBudget, examineDedup, examineJob, examineLane } from "../logic/repair/evidence.ts";
+import { EXAMINE_ARG, EXAMINE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Arguments before the ids. */
@@ -23,11 +24,13 @@ export function examine(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (rejection !== "") return s.error(rejection);
   const stop = args.length;
   if (stop > EXAMINED_MAX + FIXED) return s.error("ERR EMQ.EXAMINE bad argument id");
-  const base = keys[1];
+  const base = keys[EXAMINE_KEY.base];
   const jobs: TransitionReply[] = [];
   const budget: ChildBudget = { left: CHILDREN_MAX };
-  for (let i = FIXED; i < stop; i += 1) jobs[jobs.length] = examineJob(s, base, args[i], args[0], budget);
-  const lane = args[0] === "" ? [] : examineLane(s, base, args[0], args[2]);
-  const dedup = args[1] === "" ? [] : examineDedup(s, base, args[1]);
+  for (let i = FIXED; i < stop; i += 1)
+    jobs[jobs.length] = examineJob(s, base, args[i], args[EXAMINE_ARG.lane], budget);
+  const lane =
+    args[EXAMINE_ARG.lane] === "" ? [] : examineLane(s, base, args[EXAMINE_ARG.lane], args[EXAMINE_ARG.count]);
+  const dedup = args[EXAMINE_ARG.dedup] === "" ? [] : examineDedup(s, base, args[EXAMINE_ARG.dedup]);
   return [s.now(), lane, dedup, jobs];
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExplain } from "../check/read/explain.generated.ts";
+import { EXPLAIN_ARG, EXPLAIN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFields } from "../store/jobs/job.ts";
 import { isOpen } from "../store/settings.ts";
@@ -37,9 +38,9 @@ const STATE = 8;
 export function explain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExplain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[4];
-  const id = args[0];
-  const base = keys[5];
+  const row = keys[EXPLAIN_KEY.row];
+  const id = args[EXPLAIN_ARG.id];
+  const base = keys[EXPLAIN_KEY.base];
 
   const fields = readFields(s, row, [
     "attempts",

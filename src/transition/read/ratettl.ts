@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { checkRatettl } from "../check/read/ratettl.generated.ts";
+import { RATETTL_ARG, RATETTL_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readWindowCount, windowTtl } from "../store/limits/rates.ts";
 import { readSetting } from "../store/settings.ts";
@@ -13,8 +14,8 @@ import { readSetting } from "../store/settings.ts";
 export function ratettl(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRatettl(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0].slice(0, -7);
-  let text: Bytes | false = args[0];
+  const base = keys[RATETTL_KEY.limiter].slice(0, -7);
+  let text: Bytes | false = args[RATETTL_ARG.max];
   if (text === "0") text = readSetting(s, base, "max");
   if (text === false || !s.int(text, 1, NUMBER_MAX)) return 0;
   const count = readWindowCount(s, base);

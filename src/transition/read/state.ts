@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkState } from "../check/read/state.generated.ts";
+import { STATE_ARG, STATE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isFinished } from "../store/finished/finished.ts";
 import { readFields } from "../store/jobs/job.ts";
@@ -18,9 +19,9 @@ const LANE = 1;
 export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkState(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[5];
-  const row = keys[4];
-  const id = args[0];
+  const base = keys[STATE_KEY.base];
+  const row = keys[STATE_KEY.row];
+  const id = args[STATE_ARG.id];
   for (const listed of ["pending", "active", "scheduled", "dead"]) {
     if (scoreInState(s, base, listed, false, id) !== false) return listed;
   }

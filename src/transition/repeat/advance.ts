@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAdvance } from "../check/repeat/advance.generated.ts";
+import { ADVANCE_ARG, ADVANCE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ADVANCE_ABSENT, ADVANCE_ADVANCED } from "../spec-names.generated.ts";
 import { hasRecord, unindexScheduler, writeNextRun } from "../store/schedulers.ts";
@@ -14,11 +15,11 @@ import { hasRecord, unindexScheduler, writeNextRun } from "../store/schedulers.t
 export function advance(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkAdvance(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const set = keys[0];
-  const record = keys[1];
+  const set = keys[ADVANCE_KEY.set];
+  const record = keys[ADVANCE_KEY.record];
   const exists = hasRecord(s, record);
-  unindexScheduler(s, set, args[0]);
+  unindexScheduler(s, set, args[ADVANCE_ARG.name]);
   if (!exists) return ADVANCE_ABSENT;
-  writeNextRun(s, set, args[0], args[1]);
+  writeNextRun(s, set, args[ADVANCE_ARG.name], args[ADVANCE_ARG.nextAt]);
   return ADVANCE_ADVANCED;
 }

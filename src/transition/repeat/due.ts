@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkDue } from "../check/repeat/due.generated.ts";
+import { DUE_ARG, DUE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   dueSchedulers,
@@ -40,9 +41,9 @@ export function due(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkDue(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const entries: Bytes[] = [];
-  const limit = s.num(args[2]);
-  addDue(s, entries, keys[2], "cron", s.num(args[0]), limit);
-  addDue(s, entries, keys[2], "repeat", s.num(args[1]), limit);
-  const coming = Math.min(firstFutureRun(s, keys[0]), firstFutureRun(s, keys[1]));
+  const limit = s.num(args[DUE_ARG.limit]);
+  addDue(s, entries, keys[DUE_KEY.base], "cron", s.num(args[DUE_ARG.cronOffset]), limit);
+  addDue(s, entries, keys[DUE_KEY.base], "repeat", s.num(args[DUE_ARG.repeatOffset]), limit);
+  const coming = Math.min(firstFutureRun(s, keys[DUE_KEY.repeat]), firstFutureRun(s, keys[DUE_KEY.cron]));
   return [s.now(), coming === ENDED_AT ? -1 : coming, entries];
 }

@@ -17,6 +17,7 @@ import {
   MADE_NONE,
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
+import { FIRE_ARG, FIRE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { FIRE_GONE, FIRE_NOT_DUE } from "../spec-names.generated.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
@@ -71,28 +72,38 @@ function skipReason(outcome: number | Bytes): Bytes {
 export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFire(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const set = keys[0];
-  const record = keys[1];
-  if (!isJobId(args[1])) return s.error(NO_JOB_ID);
-  const name = args[0];
-  const base = keys[3];
+  const set = keys[FIRE_KEY.set];
+  const record = keys[FIRE_KEY.record];
+  if (!isJobId(args[FIRE_ARG.id])) return s.error(NO_JOB_ID);
+  const name = args[FIRE_ARG.name];
+  const base = keys[FIRE_KEY.base];
   const score = readNextRun(s, set, name);
   const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false) {
     unindexScheduler(s, set, name);
     return FIRE_GONE;
   }
-  const due = s.num(args[2]);
-  if (!isNextAt(s, score, args[2]) || due > s.now() || due === ENDED_AT) return FIRE_NOT_DUE;
-  if (args.length > 4 && !isOfRevision(s, fields, args[4])) return FIRE_NOT_DUE;
-  const after = nextOccurrence(s, fields, due, args[3]);
-  const slot = numberAt(s, args, 5, slotCarried(s, fields, due, after, args[3]));
-  const skipped = args.length > 9 ? s.num(args[7]) : 0;
+  const due = s.num(args[FIRE_ARG.dueAt]);
+  if (!isNextAt(s, score, args[FIRE_ARG.dueAt]) || due > s.now() || due === ENDED_AT) return FIRE_NOT_DUE;
+  if (args.length > FIRE_ARG.rev && !isOfRevision(s, fields, args[FIRE_ARG.rev])) return FIRE_NOT_DUE;
+  const after = nextOccurrence(s, fields, due, args[FIRE_ARG.nextAt]);
+  const slot = numberAt(s, args, FIRE_ARG.slot, slotCarried(s, fields, due, after, args[FIRE_ARG.nextAt]));
+  const skipped = args.length > FIRE_ARG.why ? s.num(args[FIRE_ARG.skipped]) : 0;
   const audience = findAudience(s, base);
-  if (skipped > 0 && audience > NO_AUDIENCE) emitSkipped(s, base, name, skipped, args[8], args[9]);
+  if (skipped > 0 && audience > NO_AUDIENCE)
+    emitSkipped(s, base, name, skipped, args[FIRE_ARG.skipSlot], args[FIRE_ARG.why]);
   let outcome: number | Bytes = LEFT_OUT;
   if (!isOverlapping(s, base, fields))
-    outcome = admitOccurrence(s, base, record, fields, name, args[1], slot, numberAt(s, args, 6, 0));
+    outcome = admitOccurrence(
+      s,
+      base,
+      record,
+      fields,
+      name,
+      args[FIRE_ARG.id],
+      slot,
+      numberAt(s, args, FIRE_ARG.delayMs, 0),
+    );
   if (outcome === ID_TAKEN) return FIRE_NOT_DUE;
   const why = skipReason(outcome);
   if (outcome === NO_ROOM) outcome = LEFT_OUT;
@@ -100,9 +111,10 @@ export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (outcome !== MADE_JOB && outcome !== LEFT_OUT && outcome !== MADE_NONE) return s.error(outcome as Bytes);
   const fired = numberOf(s, fields[FIRED_FIELD]) + (outcome === MADE_JOB ? 1 : 0);
   writeNextRun(s, set, name, withinEnd(s, fields, after, fired));
-  if (outcome === MADE_JOB) writeRecordFields(s, record, ["fired", fired, "last", args[1], "last_slot", slot]);
+  if (outcome === MADE_JOB)
+    writeRecordFields(s, record, ["fired", fired, "last", args[FIRE_ARG.id], "last_slot", slot]);
   if (outcome === MADE_JOB && fields[EARLIER_FIELD] !== false) clearRecordFields(s, record, ["earlier"]);
-  if (skipped > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], skipped, args[8], args[9]);
+  if (skipped > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], skipped, args[FIRE_ARG.skipSlot], args[FIRE_ARG.why]);
   if (outcome !== MADE_JOB) {
     const before = numberOf(s, fields[SKIPPED_FIELD]) + skipped;
     noteSkipped(s, record, s.text(before), 1, s.text(slot), why);

@@ -14,6 +14,7 @@ import {
   MADE_NONE,
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
+import { FIRENOW_ARG, FIRENOW_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { FIRENOW_GONE } from "../spec-names.generated.ts";
 import { isJobId, NO_JOB_ID } from "../store/jobs/job.ts";
@@ -23,15 +24,24 @@ import { LANE_FIELD, readNextRun, readRecord, TEMPLATE_FIELD, writeRecordFields 
 export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkFirenow(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const set = keys[0];
-  const record = keys[1];
-  if (!isJobId(args[1])) return s.error(NO_JOB_ID);
+  const set = keys[FIRENOW_KEY.set];
+  const record = keys[FIRENOW_KEY.record];
+  if (!isJobId(args[FIRENOW_ARG.id])) return s.error(NO_JOB_ID);
   const fields = readRecord(s, record);
-  if (fields[TEMPLATE_FIELD] === false || readNextRun(s, set, args[0]) === false) return FIRENOW_GONE;
-  if (isOverlapping(s, keys[3], fields)) return LEFT_OUT;
+  if (fields[TEMPLATE_FIELD] === false || readNextRun(s, set, args[FIRENOW_ARG.name]) === false) return FIRENOW_GONE;
+  if (isOverlapping(s, keys[FIRENOW_KEY.base], fields)) return LEFT_OUT;
   const slot = s.now();
-  const outcome = admitOccurrence(s, keys[3], record, fields, args[0], args[1], slot, 0);
-  if (outcome === NO_ROOM) return s.error(backlogError(readBacklog(s, keys[3]), fields[LANE_FIELD]));
-  if (outcome === MADE_JOB) writeRecordFields(s, record, ["last", args[1], "last_slot", slot]);
+  const outcome = admitOccurrence(
+    s,
+    keys[FIRENOW_KEY.base],
+    record,
+    fields,
+    args[FIRENOW_ARG.name],
+    args[FIRENOW_ARG.id],
+    slot,
+    0,
+  );
+  if (outcome === NO_ROOM) return s.error(backlogError(readBacklog(s, keys[FIRENOW_KEY.base]), fields[LANE_FIELD]));
+  if (outcome === MADE_JOB) writeRecordFields(s, record, ["last", args[FIRENOW_ARG.id], "last_slot", slot]);
   return outcome === ID_TAKEN || outcome === MADE_JOB || outcome === MADE_NONE ? outcome : s.error(outcome as Bytes);
 }

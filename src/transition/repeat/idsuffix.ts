@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkIdsuffix } from "../check/repeat/idsuffix.generated.ts";
+import { IDSUFFIX_ARG, IDSUFFIX_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { hasRecord, readRecordField, writeRecordFields } from "../store/schedulers.ts";
 
@@ -13,10 +14,10 @@ const SUFFIX_MAX = 1048575;
 export function idsuffix(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkIdsuffix(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const record = keys[1];
+  const record = keys[IDSUFFIX_KEY.record];
   if (!hasRecord(s, record)) return -1;
   const stored = readRecordField(s, record, "id_suffix");
-  if (args[1] === "create" && stored !== false && s.int(stored, 0, SUFFIX_MAX)) return s.num(stored);
-  writeRecordFields(s, record, ["id_suffix", args[2]]);
-  return s.num(args[2]);
+  if (args[IDSUFFIX_ARG.mode] === "create" && stored !== false && s.int(stored, 0, SUFFIX_MAX)) return s.num(stored);
+  writeRecordFields(s, record, ["id_suffix", args[IDSUFFIX_ARG.suffix]]);
+  return s.num(args[IDSUFFIX_ARG.suffix]);
 }

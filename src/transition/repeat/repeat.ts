@@ -9,6 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepeat } from "../check/repeat/repeat.generated.ts";
 import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import { pairOf } from "../logic/scheduler/repeat-pairs.ts";
+import { REPEAT_ARG, REPEAT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { REPEAT_ADDED, REPEAT_REPLACED, REPEAT_UNCHANGED } from "../spec-names.generated.ts";
 import { notifyWorkers } from "../store/events/events.ts";
@@ -77,14 +78,14 @@ const PAUSED_AT = 24;
 
 /** Whether the stored definition equals the call's. */
 function isSame(fields: Bytes[], before: (Bytes | false)[], args: Bytes[]): boolean {
-  if (before[EVERY_AT] !== args[2] || before[TEMPLATE_AT] !== args[3]) return false;
+  if (before[EVERY_AT] !== args[REPEAT_ARG.everyMs] || before[TEMPLATE_AT] !== args[REPEAT_ARG.template]) return false;
   for (let i = 2; i < CONTENT; i += 1) if (before[i] !== pairOf(args, fields[i])) return false;
   return true;
 }
 
 /** Whether the call leaves the timing unchanged. */
 function isSameRule(before: (Bytes | false)[], args: Bytes[]): boolean {
-  return before[EVERY_AT] === args[2] && before[RULE_AT] === pairOf(args, "rule");
+  return before[EVERY_AT] === args[REPEAT_ARG.everyMs] && before[RULE_AT] === pairOf(args, "rule");
 }
 
 /** Returns the next occurrence after an upsert: unchanged, `first_at`, or none. */
@@ -95,15 +96,16 @@ function nextAfterChange(
   args: Bytes[],
   fired: number,
 ): number {
-  const first = s.num(args[4]);
+  const first = s.num(args[REPEAT_ARG.firstAt]);
   const limit = pairOf(args, "limit");
   const until = pairOf(args, "until");
   const hasSameEnd = before[UNTIL_AT] === until && before[LIMIT_AT] === limit;
-  const isKept = isSameRule(before, args) && (hasSameEnd || args[1] === "amend");
+  const isKept = isSameRule(before, args) && (hasSameEnd || args[REPEAT_ARG.mode] === "amend");
   const old = score !== false && s.int(score, 0, ENDED_AT) ? s.num(score) : ENDED_AT;
   // A deploy changes the schedule while no worker runs, just after an occurrence fell due. That occurrence must still
   // fire, unless it would use up the new schedule's limit. A score of 0 is no occurrence: it has been lost.
-  const isOwed = args[1] === "amend" && old > 0 && old <= s.now() && limit === false && before[PAUSED_AT] === false;
+  const isOwed =
+    args[REPEAT_ARG.mode] === "amend" && old > 0 && old <= s.now() && limit === false && before[PAUSED_AT] === false;
   const next = (isKept || isOwed) && old < ENDED_AT ? old : first;
   if (limit !== false && fired >= s.num(limit)) return ENDED_AT;
   return until !== false && next > s.num(until) ? ENDED_AT : next;
@@ -129,7 +131,7 @@ function writeContent(
   for (let i = 2; i < CONTENT; i += 1) {
     if (before[i] !== false && pairOf(args, fields[i]) === false) gone[gone.length] = fields[i];
   }
-  const pairsToWrite: Bytes[] = ["every_ms", args[2], "template", args[3]];
+  const pairsToWrite: Bytes[] = ["every_ms", args[REPEAT_ARG.everyMs], "template", args[REPEAT_ARG.template]];
   const stop = args.length;
   for (let i = FIXED; i < stop; i += 1) pairsToWrite[pairsToWrite.length] = args[i];
   if (rev > 0) {
@@ -144,28 +146,28 @@ function writeContent(
 export function upsertRepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRepeat(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const set = keys[0];
-  const record = keys[1];
-  const name = args[0];
+  const set = keys[REPEAT_KEY.set];
+  const record = keys[REPEAT_KEY.record];
+  const name = args[REPEAT_ARG.name];
   const fields = contentFields();
   const before = readRecordFields(s, record, fields);
   const exists = before[TEMPLATE_AT] !== false;
   const score = readNextRun(s, set, name);
-  const mayReplace = args[1] !== "create";
+  const mayReplace = args[REPEAT_ARG.mode] !== "create";
   if (exists && (!mayReplace || (score !== false && isSame(fields, before, args)))) return REPEAT_UNCHANGED;
   if (score === false && countSchedulers(s, set) >= REPEATS_MAX) return s.error("EMQFULL repeats");
   const fired = exists && isSameRule(before, args) ? numberOf(s, before[FIRED_AT]) : 0;
   const kept = pausedOccurrence(s, score, before[PAUSED_AT]);
   const occurrence = nextAfterChange(s, before, kept === false ? score : kept, args, fired);
   const next = kept === false ? occurrence : ENDED_AT;
-  const lane = leavesLane(s, keys[2], before, args) ? before[LANE_AT] : false;
-  if (isEarliestRun(s, set, next)) notifyWorkers(s, keys[2], "r", "");
+  const lane = leavesLane(s, keys[REPEAT_KEY.base], before, args) ? before[LANE_AT] : false;
+  if (isEarliestRun(s, set, next)) notifyWorkers(s, keys[REPEAT_KEY.base], "r", "");
   writeNextRun(s, set, name, next);
   const rev = mayReplace ? Math.max(s.now(), numberOf(s, before[REV_AT]) + 1) : 0;
   writeContent(s, record, fields, before, args, rev);
   if (kept !== false) writeRecordFields(s, record, ["paused", occurrence]);
   else if (before[PAUSED_AT] !== false) clearRecordFields(s, record, ["paused"]);
   if (exists && fired === 0) clearRecordFields(s, record, ["fired"]);
-  if (lane !== false) freeLane(s, keys[2], lane);
+  if (lane !== false) freeLane(s, keys[REPEAT_KEY.base], lane);
   return exists ? REPEAT_REPLACED : REPEAT_ADDED;
 }

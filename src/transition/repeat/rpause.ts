@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRpause } from "../check/repeat/rpause.generated.ts";
+import { RPAUSE_ARG, RPAUSE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RPAUSE_CHANGED, RPAUSE_DONE, RPAUSE_GONE } from "../spec-names.generated.ts";
 import { notifyWorkers } from "../store/events/events.ts";
@@ -30,23 +31,28 @@ import {
 export function rpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRpause(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const set = keys[0];
-  const record = keys[1];
-  const name = args[0];
+  const set = keys[RPAUSE_KEY.set];
+  const record = keys[RPAUSE_KEY.record];
+  const name = args[RPAUSE_ARG.name];
   const score = readNextRun(s, set, name);
   const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false || score === false) return RPAUSE_GONE;
-  if (!isOfRevision(s, fields, args[2])) return RPAUSE_CHANGED;
+  if (!isOfRevision(s, fields, args[RPAUSE_ARG.rev])) return RPAUSE_CHANGED;
   const kept = pausedOccurrence(s, score, readRecordField(s, record, "paused"));
-  if ((kept !== false) === (args[1] === "on")) return RPAUSE_DONE;
+  if ((kept !== false) === (args[RPAUSE_ARG.mode] === "on")) return RPAUSE_DONE;
   if (kept === false) {
     moveNextRun(s, set, name, ENDED_AT);
     writeRecordFields(s, record, ["paused", numberOf(s, score)]);
     return RPAUSE_DONE;
   }
   const keptAt = numberOf(s, kept);
-  const next = withinEnd(s, fields, keptAt > s.now() ? keptAt : s.num(args[3]), numberOf(s, fields[FIRED_FIELD]));
-  notifyWorkers(s, keys[2], "r", "");
+  const next = withinEnd(
+    s,
+    fields,
+    keptAt > s.now() ? keptAt : s.num(args[RPAUSE_ARG.nextAt]),
+    numberOf(s, fields[FIRED_FIELD]),
+  );
+  notifyWorkers(s, keys[RPAUSE_KEY.base], "r", "");
   clearRecordFields(s, record, ["paused"]);
   writeNextRun(s, set, name, next);
   return RPAUSE_DONE;

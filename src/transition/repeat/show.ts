@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkShow } from "../check/repeat/show.generated.ts";
+import { SHOW_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readNextRun, readWholeRecord } from "../store/schedulers.ts";
 
@@ -11,7 +12,7 @@ import { readNextRun, readWholeRecord } from "../store/schedulers.ts";
 export function show(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkShow(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const set = keys[0];
+  const set = keys[SHOW_KEY.set];
   const shown: TransitionReply[] = [];
   for (const name of args) {
     const score = readNextRun(s, set, name);

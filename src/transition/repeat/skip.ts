@@ -7,6 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSkip } from "../check/repeat/skip.generated.ts";
 import { emitSkipped } from "../logic/scheduler/occurrence.ts";
+import { SKIP_ARG, SKIP_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { SKIP_CHANGED, SKIP_GONE, SKIP_SKIPPED } from "../spec-names.generated.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
@@ -29,20 +30,21 @@ import {
 export function skip(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSkip(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const set = keys[0];
-  const record = keys[1];
-  const name = args[0];
+  const set = keys[SKIP_KEY.set];
+  const record = keys[SKIP_KEY.record];
+  const name = args[SKIP_ARG.name];
   const score = readNextRun(s, set, name);
   const fields = readRecord(s, record);
   if (fields[TEMPLATE_FIELD] === false) {
     unindexScheduler(s, set, name);
     return SKIP_GONE;
   }
-  if (!isNextAt(s, score, args[1]) || !isOfRevision(s, fields, args[2])) return SKIP_CHANGED;
-  const next = withinEnd(s, fields, s.num(args[3]), numberOf(s, fields[FIRED_FIELD]));
-  const count = s.num(args[4]);
-  if (count > 0 && findAudience(s, keys[2]) > NO_AUDIENCE) emitSkipped(s, keys[2], name, count, args[5], args[6]);
+  if (!isNextAt(s, score, args[SKIP_ARG.dueAt]) || !isOfRevision(s, fields, args[SKIP_ARG.rev])) return SKIP_CHANGED;
+  const next = withinEnd(s, fields, s.num(args[SKIP_ARG.nextAt]), numberOf(s, fields[FIRED_FIELD]));
+  const count = s.num(args[SKIP_ARG.skipped]);
+  if (count > 0 && findAudience(s, keys[SKIP_KEY.base]) > NO_AUDIENCE)
+    emitSkipped(s, keys[SKIP_KEY.base], name, count, args[SKIP_ARG.skipSlot], args[SKIP_ARG.why]);
   moveNextRun(s, set, name, next);
-  if (count > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], count, args[5], args[6]);
+  if (count > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], count, args[SKIP_ARG.skipSlot], args[SKIP_ARG.why]);
   return SKIP_SKIPPED;
 }

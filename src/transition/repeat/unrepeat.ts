@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkUnrepeat } from "../check/repeat/unrepeat.generated.ts";
 import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
+import { UNREPEAT_ARG, UNREPEAT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
   deleteRecord,
@@ -19,14 +20,14 @@ import {
 export function unrepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkUnrepeat(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const set = keys[0];
-  const record = keys[1];
-  const base = keys[2];
+  const set = keys[UNREPEAT_KEY.set];
+  const record = keys[UNREPEAT_KEY.record];
+  const base = keys[UNREPEAT_KEY.base];
   const fields = readRecord(s, record);
   typeCheckSchedulers(s, set);
   const lane = fields[LANE_FIELD];
   const hasLane = mayFreeLane(s, base, fields[OVERLAP_FIELD], lane);
-  const removed = unindexScheduler(s, set, args[0]);
+  const removed = unindexScheduler(s, set, args[UNREPEAT_ARG.name]);
   deleteRecord(s, record);
   // After the deletions, so that it works at `maxmemory`.
   if (hasLane && lane !== false) freeLane(s, base, lane);

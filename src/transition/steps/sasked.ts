@@ -9,6 +9,7 @@ import { checkSasked } from "../check/steps/sasked.generated.ts";
 import { holderOf } from "../logic/steps/alias-holder.ts";
 import { hasMessage } from "../logic/steps/message-keys.ts";
 import { hasRepeats } from "../logic/steps/reopened-keys.ts";
+import { SASKED_ARG, SASKED_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isUnfinished } from "../store/jobs/job.ts";
 import { nameOwner } from "../store/jobs/names.ts";
@@ -30,14 +31,14 @@ function findAnswerer(s: Server, base: Bytes, name: Bytes, receipt: Bytes): Byte
 export function sasked(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSasked(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
-  const receipt = nameOwner(s, base, args[0]);
+  const base = keys[SASKED_KEY.base];
+  const receipt = nameOwner(s, base, args[SASKED_ARG.receipt]);
   if (receipt === false) return ["", "kexpired"];
   const isHeld = s.char(receipt, 0) === HELD;
   if (!isHeld && isAnswered(s, receipt)) return ["", receipt];
-  const id = isHeld ? receipt.slice(1, 15) : findAnswerer(s, base, args[0], receipt);
+  const id = isHeld ? receipt.slice(1, 15) : findAnswerer(s, base, args[SASKED_ARG.receipt], receipt);
   if (isHeld && !(isUnfinished(s, base, id) && hasRepeats(s, jobKey(base, id)))) return ["", receipt.slice(15)];
   if (id === "") return ["", s.char(receipt, 0) === TAKEN ? "kunanswered" : "kunread"];
-  keepReceipt(s, base, args[0], receipt, s.num(args[1]));
+  keepReceipt(s, base, args[SASKED_ARG.receipt], receipt, s.num(args[SASKED_ARG.waitMs]));
   return [id, ""];
 }

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkScharge } from "../check/steps/scharge.generated.ts";
 import { readEffectiveRate } from "../logic/lane/lane-rate.ts";
+import { SCHARGE_ARG, SCHARGE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearField, orEmpty, readFields, replaceField } from "../store/jobs/job.ts";
 import { readLaneDefaults } from "../store/lanes/lane-defaults.ts";
@@ -43,9 +44,9 @@ function readJobRates(s: Server, base: Bytes, lane: Bytes | false): Rate[] {
 export function scharge(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkScharge(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const base = keys[1];
-  const token = args[1];
+  const row = keys[SCHARGE_KEY.row];
+  const base = keys[SCHARGE_KEY.base];
+  const token = args[SCHARGE_ARG.token];
   const job = readFields(s, row, ["state", "attempts", "group", "cost", "retry_wait"]);
   if (job[STATE] !== "active" || job[ATTEMPTS] !== token) return -1;
   if (job[RETRY_WAIT] === s.text(s.num(token) - 1)) {

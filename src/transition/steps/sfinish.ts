@@ -21,6 +21,7 @@ import { holderOf, noteSuccessor, passNewest, recipientOf, returnAlias } from ".
 import { passMessageKeys } from "../logic/steps/message-keys.ts";
 import { resumeSoon, SOON_MS } from "../logic/steps/resume.ts";
 import { FIRST_MARK, hasUnread, mailboxMark, readLeftMessages } from "../logic/steps/unread-messages.ts";
+import { SFINISH_ARG, SFINISH_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ALL, dropOldest, type Leavers } from "../store/finished/finished.ts";
 import { addToHistory, findHistoryExcess } from "../store/finished/history-index.ts";
@@ -71,17 +72,8 @@ const FOLLOWER = 3;
 const ALIAS = 4;
 const SUCCESSOR = 5;
 
-/** Positions in the arguments. */
-const NEXT_ID = 2;
-const RETENTION_AT = 3;
-const OUTCOME = 6;
-const MAX_ATTEMPTS = 7;
-const DELAY_MS = 8;
-const HISTORY_COUNT = 9;
-const HISTORY_MS = 10;
-
 function isFailure(args: Bytes[]): boolean {
-  return args.length > MAX_ATTEMPTS && args.length <= HISTORY_COUNT;
+  return args.length > SFINISH_ARG.maxAttempts && args.length <= SFINISH_ARG.historyN;
 }
 
 /** Adds a column to a run of one job, unless the job has no value for it. @cold */
@@ -134,11 +126,11 @@ function completeAsHistory(
   completion: Bytes[],
   policy: RetentionPolicy,
 ): void {
-  const id = args[0];
-  const excess = findHistoryExcess(s, base, s.num(args[HISTORY_COUNT]));
+  const id = args[SFINISH_ARG.id];
+  const excess = findHistoryExcess(s, base, s.num(args[SFINISH_ARG.historyN]));
   const leavers: Leavers = { ids: excess.ids, aliases: aliasesOf(s, base, excess.ids) };
   policy.doneCount = ALL;
-  policy.doneMs = args.length > HISTORY_MS ? s.num(args[HISTORY_MS]) : 0;
+  policy.doneMs = args.length > SFINISH_ARG.historyMs ? s.num(args[SFINISH_ARG.historyMs]) : 0;
   const alias = readField(s, row, "alias");
   const isOwner = heldDedup(s, base, alias, id) !== "";
   completeWith(s, base, row, completion, policy);
@@ -151,27 +143,28 @@ function completeAsHistory(
 /** Ends the attempt. Returns `completed`, or the reply of {@link fail}. */
 function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[], leavesMessages: boolean): Bytes {
   const isCompletion = !isFailure(args);
-  const policy = isCompletion ? completedPolicy(s, args, RETENTION_AT) : deadPolicy(s, args, RETENTION_AT);
+  const policy = isCompletion ? completedPolicy(s, args, SFINISH_ARG.keepN) : deadPolicy(s, args, SFINISH_ARG.keepN);
   if (leavesMessages) policy.deletion = ONLY_JOURNAL_KEPT;
   if (isCompletion) {
-    const completion: Bytes[] = [args[0], args[1]];
-    const wantsHistory = args.length > HISTORY_COUNT;
-    if (args.length > OUTCOME && (!wantsHistory || args[OUTCOME] !== "")) completion[2] = args[OUTCOME];
+    const completion: Bytes[] = [args[SFINISH_ARG.id], args[SFINISH_ARG.token]];
+    const wantsHistory = args.length > SFINISH_ARG.historyN;
+    if (args.length > SFINISH_ARG.result && (!wantsHistory || args[SFINISH_ARG.result] !== ""))
+      completion[2] = args[SFINISH_ARG.result];
     if (wantsHistory && policy.doneCount < 0 && !hasQueueRetention(s, base))
       completeAsHistory(s, base, row, args, completion, policy);
     else completeWith(s, base, row, completion, policy);
     return "completed";
   }
-  const delay = args.length > DELAY_MS ? s.num(args[DELAY_MS]) : 0;
+  const delay = args.length > SFINISH_ARG.delayMs ? s.num(args[SFINISH_ARG.delayMs]) : 0;
   const change = beginChange(s, base);
   const state = fail(
     s,
     change,
-    args[0],
+    args[SFINISH_ARG.id],
     readJobFields(s, row),
     delay,
-    s.num(args[MAX_ATTEMPTS]),
-    args[OUTCOME],
+    s.num(args[SFINISH_ARG.maxAttempts]),
+    args[SFINISH_ARG.result],
     policy,
   );
   endChange(s, change);
@@ -212,10 +205,10 @@ function passOn(s: Server, base: Bytes, row: Bytes, alias: Bytes | false, run: B
 export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSfinish(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const base = keys[1];
-  const next = args[NEXT_ID];
-  const verdict = judge(readJobFields(s, row), args[1], "gone", "EMQSTALE complete token mismatch");
+  const row = keys[SFINISH_KEY.row];
+  const base = keys[SFINISH_KEY.base];
+  const next = args[SFINISH_ARG.nextId];
+  const verdict = judge(readJobFields(s, row), args[SFINISH_ARG.token], "gone", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict === "gone" ? verdict : s.error(verdict);
   const job = readFields(s, row, ["steps", "first_payload", "inherited", "next", "alias", "successor"]);
   const isUnread = job[STEPS] !== false && hasUnread(s, row);
@@ -229,7 +222,7 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const nextRow = jobKey(base, next);
   if (mailbox !== false && next !== "" && !(s.branded(next) && isJobId(next))) return s.error(NO_JOB_ID);
   if (mailbox !== false && (next === "" || jobExists(s, nextRow))) return "needs_id";
-  const run: Bytes[] = mailbox === false ? [""] : successorRun(s, base, args[0], next, payload);
+  const run: Bytes[] = mailbox === false ? [""] : successorRun(s, base, args[SFINISH_ARG.id], next, payload);
   const alias = job[ALIAS];
 
   const state = endAttempt(s, base, row, args, mailbox !== false);

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSnote } from "../check/steps/snote.generated.ts";
+import { SNOTE_ARG, SNOTE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFields } from "../store/jobs/job.ts";
 import { hasStarted, markJournal } from "../store/steps/journal.ts";
@@ -19,8 +20,8 @@ const STEPS = 2;
 export function snote(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSnote(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const job = readFields(s, keys[0], ["state", "attempts", "steps"]);
-  if (job[STATE] !== "active" || job[ATTEMPTS] !== args[1] || !hasStarted(job[STEPS])) return 0;
-  markJournal(s, keys[0], "running", args[2]);
+  const job = readFields(s, keys[SNOTE_KEY.row], ["state", "attempts", "steps"]);
+  if (job[STATE] !== "active" || job[ATTEMPTS] !== args[SNOTE_ARG.token] || !hasStarted(job[STEPS])) return 0;
+  markJournal(s, keys[SNOTE_KEY.row], "running", args[SNOTE_ARG.note]);
   return 1;
 }

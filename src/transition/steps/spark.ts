@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpark } from "../check/steps/spark.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { recallMessages } from "../logic/steps/alias-holder.ts";
+import { SPARK_ARG, SPARK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
 import { countOf, hasField, readField, wholeOr, writeField } from "../store/jobs/job.ts";
@@ -45,28 +46,30 @@ function deferHolder(
 export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSpark(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const base = keys[1];
-  const id = args[0];
+  const row = keys[SPARK_KEY.row];
+  const base = keys[SPARK_KEY.base];
+  const id = args[SPARK_ARG.id];
   const jobFields = readJobFields(s, row);
-  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE step token mismatch");
+  const verdict = judge(jobFields, args[SPARK_ARG.token], "EMQSTALE job gone", "EMQSTALE step token mismatch");
   if (verdict !== "") return s.error(verdict);
   if (!hasStarted(readField(s, row, "steps"))) return s.error("EMQSTATE job has no steps");
-  if (wholeOr(s, readJournalFields(s, row, ["version"])[0], 0) !== s.num(args[2])) return 0;
+  if (wholeOr(s, readJournalFields(s, row, ["version"])[0], 0) !== s.num(args[SPARK_ARG.version])) return 0;
   if (jobFields[JOB_CANCEL] !== false && hasUnseenCancel(s, row)) return 0;
-  const due = s.num(args[3]);
-  const needsMessage = due >= PARKED_AT && args[4] !== "1" && args[5] !== "";
+  const due = s.num(args[SPARK_ARG.due]);
+  // With no timer and no children, only a message can resume the job. It may have passed that one to its successor.
+  const needsMessage = due >= PARKED_AT && args[SPARK_ARG.children] !== "1" && args[SPARK_ARG.messages] !== "";
   if (needsMessage && hasField(s, row, "successor") && recallMessages(s, base, id)) return 0;
   const change = beginChange(s, base);
   const group = jobFields[JOB_LANE];
-  if (group !== false && args[4] === "1") deferHolder(s, nestedChange(base, NO_AUDIENCE), id, jobFields, group, due);
+  if (group !== false && args[SPARK_ARG.children] === "1")
+    deferHolder(s, nestedChange(base, NO_AUDIENCE), id, jobFields, group, due);
   else if (group !== false && blocksStartedJob(s, base, id, group)) {
     deferHolder(s, nestedChange(base, findAudience(s, base)), id, jobFields, group, due);
-    addBarrier(s, base, id, group, args[1]);
+    addBarrier(s, base, id, group, args[SPARK_ARG.token]);
   } else defer(s, nestedChange(base, findAudience(s, base)), id, jobFields, due);
-  writeField(s, row, "steps", args[1]);
-  markJournal(s, row, "awaits", args[5]);
-  if (args.length > 6) indexRetry(s, base, id, s.num(args[6]));
+  writeField(s, row, "steps", args[SPARK_ARG.token]);
+  markJournal(s, row, "awaits", args[SPARK_ARG.messages]);
+  if (args.length > SPARK_ARG.retry) indexRetry(s, base, id, s.num(args[SPARK_ARG.retry]));
   noteFreeSlot(change, group);
   if (due < PARKED_AT) noteDue(change, id);
   endChange(s, change);

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpoll } from "../check/steps/spoll.generated.ts";
+import { SPOLL_ARG, SPOLL_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { SPOLL_GONE } from "../spec-names.generated.ts";
 import { readChildResult, readIgnoredError } from "../store/flows/children.ts";
@@ -23,7 +24,7 @@ const SENT = 1;
 function childOutcomes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
   const outcomes: Bytes[] = [];
   const stop = args.length;
-  for (let i = 2; i < stop; i += 1) {
+  for (let i = SPOLL_ARG.rest; i < stop; i += 1) {
     const result = readChildResult(s, row, args[i]);
     const value = result === false ? readIgnoredError(s, row, args[i]) : result;
     if (value !== false) {
@@ -42,11 +43,11 @@ function childOutcomes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
 export function spoll(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSpoll(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
+  const row = keys[SPOLL_KEY.row];
   const fields = readFields(s, row, ["state", "cancel", "steps"]);
   if (fields[STATE] === false) return SPOLL_GONE;
   const counters: (Bytes | false)[] =
     fields[STEPS] === false ? [false, false] : readJournalFields(s, row, ["version", "sent"]);
-  const messages = readMessagesAfter(s, row, s.num(args[1]), wholeOr(s, counters[SENT], 0));
+  const messages = readMessagesAfter(s, row, s.num(args[SPOLL_ARG.seen]), wholeOr(s, counters[SENT], 0));
   return [s.now(), fields[CANCEL], wholeOr(s, counters[VERSION], 0), messages, childOutcomes(s, row, args)];
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSread } from "../check/steps/sread.generated.ts";
+import { SREAD_ARG, SREAD_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { SREAD_GONE } from "../spec-names.generated.ts";
 import { readFields } from "../store/jobs/job.ts";
@@ -21,13 +22,15 @@ const STEPS = 2;
 export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSread(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const fields = readFields(s, keys[0], ["state", "cancel", "steps"]);
+  const fields = readFields(s, keys[SREAD_KEY.row], ["state", "cancel", "steps"]);
   if (fields[STATE] === false) return SREAD_GONE;
   let journal: Bytes[] = [];
   if (fields[STEPS] !== false) {
-    if (args.length > 1 && isLargeJournal(s, keys[0])) journal = readJournalMarks(s, keys[0]);
-    else if (args.length > 1 && args[1] === "headers") journal = readJournalHeaders(s, keys[0]);
-    else journal = readJournal(s, keys[0]);
+    if (args.length > SREAD_ARG.size && isLargeJournal(s, keys[SREAD_KEY.row]))
+      journal = readJournalMarks(s, keys[SREAD_KEY.row]);
+    else if (args.length > SREAD_ARG.size && args[SREAD_ARG.size] === "headers")
+      journal = readJournalHeaders(s, keys[SREAD_KEY.row]);
+    else journal = readJournal(s, keys[SREAD_KEY.row]);
   }
   return [s.now(), fields[CANCEL], fields[STATE], journal];
 }

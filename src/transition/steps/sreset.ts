@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSreset } from "../check/steps/sreset.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
+import { SRESET_ARG, SRESET_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { NO_AUDIENCE } from "../store/events/events.ts";
 import { forgetChildren } from "../store/flows/children.ts";
@@ -20,22 +21,22 @@ import { createJournal, readLastingFields, resetJournal } from "../store/steps/j
 export function sreset(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSreset(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const base = keys[1];
+  const row = keys[SRESET_KEY.row];
+  const base = keys[SRESET_KEY.base];
   const jobFields = readJobFields(s, row);
-  const verdict = judge(jobFields, args[1], "EMQSTALE job gone", "EMQSTALE step token mismatch");
+  const verdict = judge(jobFields, args[SRESET_ARG.token], "EMQSTALE job gone", "EMQSTALE step token mismatch");
   if (verdict !== "") return s.error(verdict);
   if (jobFields[JOB_CANCEL] !== false) return 0;
   const open = isOpen(s, base);
   if (!hasField(s, row, "steps")) createJournal(s, row);
   const kept = readLastingFields(s, row);
-  defer(s, nestedChange(base, NO_AUDIENCE), args[0], jobFields, s.now());
+  defer(s, nestedChange(base, NO_AUDIENCE), args[SRESET_ARG.id], jobFields, s.now());
   forgetChildren(s, row);
   resetJournal(s, row, kept);
   preserveLastError(s, row, "");
   clearFields(s, row, ["stalled", "last_error", "clean_up"]);
-  writeFields(s, row, ["steps", args[1], "suspended", "1", "deferred", args[1]]);
-  if (args.length > 2) writeField(s, row, "payload", args[2]);
-  resumeSteps(s, base, args[0], open);
+  writeFields(s, row, ["steps", args[SRESET_ARG.token], "suspended", "1", "deferred", args[SRESET_ARG.token]]);
+  if (args.length > SRESET_ARG.payload) writeField(s, row, "payload", args[SRESET_ARG.payload]);
+  resumeSteps(s, base, args[SRESET_ARG.id], open);
   return 1;
 }

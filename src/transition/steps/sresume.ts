@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSresume } from "../check/steps/sresume.generated.ts";
 import { resumeSteps } from "../logic/steps/resume.ts";
+import { SRESUME_ARG, SRESUME_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readField } from "../store/jobs/job.ts";
 import { isOpen } from "../store/settings.ts";
@@ -14,9 +15,9 @@ import { markJournal } from "../store/steps/journal.ts";
 export function sresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSresume(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  if (readField(s, keys[0], "steps") !== args[1]) return 0;
-  const open = isOpen(s, keys[1]);
-  markJournal(s, keys[0], "busy", args[2]);
-  resumeSteps(s, keys[1], args[0], open);
+  if (readField(s, keys[SRESUME_KEY.row], "steps") !== args[SRESUME_ARG.token]) return 0;
+  const open = isOpen(s, keys[SRESUME_KEY.base]);
+  markJournal(s, keys[SRESUME_KEY.row], "busy", args[SRESUME_ARG.calls]);
+  resumeSteps(s, keys[SRESUME_KEY.base], args[SRESUME_ARG.id], open);
   return 1;
 }

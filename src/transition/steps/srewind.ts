@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSrewind } from "../check/steps/srewind.generated.ts";
+import { SREWIND_ARG, SREWIND_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFields } from "../store/jobs/job.ts";
 import { hasStarted, hasStep, markJournal } from "../store/steps/journal.ts";
@@ -23,13 +24,14 @@ const FROM_CLEAN_UP = "{}";
 export function srewind(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSrewind(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
-  const step = args[2];
-  const from = args.length > 3 ? FROM_CLEAN_UP : step;
+  const row = keys[SREWIND_KEY.row];
+  const step = args[SREWIND_ARG.step];
+  const from = args.length > SREWIND_ARG.only ? FROM_CLEAN_UP : step;
   const fields = readFields(s, row, ["state", "steps", "blocked"]);
   if (fields[STATE] === false) return "gone";
   const isBlocked = fields[BLOCKED] !== false && (fields[STATE] === "scheduled" || fields[STATE] === "pending");
-  if (args[1] === "blocked" ? !isBlocked : fields[STATE] !== args[1]) return "wrong_state";
+  if (args[SREWIND_ARG.state] === "blocked" ? !isBlocked : fields[STATE] !== args[SREWIND_ARG.state])
+    return "wrong_state";
   if (from !== "" && !hasStarted(fields[STEPS])) return "no_step";
   if (step !== "" && !hasStep(s, row, step)) return "no_step";
   markJournal(s, row, "from", from);

@@ -10,6 +10,7 @@ import { stepHeaders } from "../logic/output/step-headers.ts";
 import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { forgiveCrashes } from "../logic/steps/clean-up.ts";
 import { reopenKeys } from "../logic/steps/reopened-keys.ts";
+import { SSAVE_ARG, SSAVE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { countNotice, publishNotice } from "../store/events/watchers.ts";
 import { notifyWaiters } from "../store/finished/results.ts";
@@ -36,9 +37,6 @@ const STALLED = 4;
 const WATCH = 5;
 const OWNER = 6;
 
-/** The position of the first change in the arguments. */
-const CHANGES_AT = 3;
-
 /** Positions in the journal's fields. */
 const WRITES = 0;
 const BUFFERED = 1;
@@ -61,7 +59,7 @@ function describesMailbox(s: Server, row: Bytes, note: Bytes): boolean {
  * would be deleted unread, and get the reply that was meant for the first.
  */
 function restsOnLostData(s: Server, row: Bytes, args: Bytes[], stop: number, ahead: number): boolean {
-  for (let at = CHANGES_AT; at < stop; at += 2) {
+  for (let at = SSAVE_ARG.rest; at < stop; at += 2) {
     if (ahead > 1 && args[at] === "w:index") return true;
     if (ahead > 0 && args[at] === "w:took" && !describesMailbox(s, row, args[at + 1])) return true;
   }
@@ -70,11 +68,11 @@ function restsOnLostData(s: Server, row: Bytes, args: Bytes[], stop: number, ahe
 
 /** Records which asks the changes take, and stores their replies. @cold */
 function advanceAsks(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
-  for (let at = CHANGES_AT; at < stop; at += 2) {
+  for (let at = SSAVE_ARG.rest; at < stop; at += 2) {
     const field = args[at];
     const isReply = field.slice(0, 2) === "a:";
     if (isReply || field.slice(0, 2) === "m:") {
-      const value = isReply ? args[at + 1] : `${TAKEN}${args[0]}`;
+      const value = isReply ? args[at + 1] : `${TAKEN}${args[SSAVE_ARG.id]}`;
       const name = advanceAsk(s, base, row, wholeOr(s, field.slice(2), -1), value);
       if (isReply && name !== "") notifyWaiters(s, base, name);
     }
@@ -83,11 +81,11 @@ function advanceAsks(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: nu
 
 /** Applies the changes up to position `stop`. Two of them are fields of the job hash, and two also show there. */
 function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
-  const pairs: Bytes[] = ["writes", args[2]];
-  for (let at = CHANGES_AT; at < stop; at += 2) {
+  const pairs: Bytes[] = ["writes", args[SSAVE_ARG.write]];
+  for (let at = SSAVE_ARG.rest; at < stop; at += 2) {
     const field = args[at];
     const value = field === "w:names" && !describesMailbox(s, row, args[at + 1]) ? "" : args[at + 1];
-    if (field === "w:blocked") markBlocked(s, base, row, args[0], value);
+    if (field === "w:blocked") markBlocked(s, base, row, args[SSAVE_ARG.id], value);
     else if (field === "w:version") noteInOptions(s, row, '"versioned":1');
     if (field === "clean_up" || field === "cancel") writeField(s, row, field, value);
     else if (value === "") {
@@ -103,9 +101,9 @@ function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: n
 /** Sends the changed steps to the job's watchers. @cold */
 function announceSteps(s: Server, keys: Bytes[], args: Bytes[], stop: number, notices: Bytes): void {
   let body = "";
-  for (const header of stepHeaders(s, args, CHANGES_AT, stop)) body = `${body}${header}\0`;
-  publishNotice(s, keys[1], args[0], notices, "t", body);
-  countNotice(s, keys[0], notices);
+  for (const header of stepHeaders(s, args, SSAVE_ARG.rest, stop)) body = `${body}${header}\0`;
+  publishNotice(s, keys[SSAVE_KEY.base], args[SSAVE_ARG.id], notices, "t", body);
+  countNotice(s, keys[SSAVE_KEY.row], notices);
 }
 
 /**
@@ -115,17 +113,17 @@ function announceSteps(s: Server, keys: Bytes[], args: Bytes[], stop: number, no
 export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSsave(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const row = keys[0];
+  const row = keys[SSAVE_KEY.row];
   const fields = readFields(s, row, ["attempts", "state", "steps", "cancel", "stalled", "watch", "owner"]);
   if (fields[ATTEMPTS] === false) return s.error("EMQSTALE job gone");
-  if (!isCurrent(fields[ATTEMPTS], args[1])) return s.error("EMQSTALE step token mismatch");
+  if (!isCurrent(fields[ATTEMPTS], args[SSAVE_ARG.token])) return s.error("EMQSTALE step token mismatch");
   if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
-  const stop = endOfChanges(args, CHANGES_AT);
+  const stop = endOfChanges(args, SSAVE_ARG.rest);
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop + 1]))
     return s.error("EMQSTALE step token mismatch");
   const counters: (Bytes | false)[] =
     fields[STEPS] === false ? [false, false, false] : readJournalFields(s, row, ["writes", "buffered", "retry"]);
-  const ahead = s.num(args[2]) - wholeOr(s, counters[WRITES], 0);
+  const ahead = s.num(args[SSAVE_ARG.write]) - wholeOr(s, counters[WRITES], 0);
   if (restsOnLostData(s, row, args, stop, ahead)) return s.error("EMQSTALE step token mismatch");
   if (fields[STEPS] === false) createJournal(s, row);
   let buffered = counters[BUFFERED];
@@ -133,14 +131,15 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (ahead > 0) {
     forgiveCrashes(s, row, fields[STALLED]);
     if (!hasStarted(fields[STEPS])) writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
-    if (buffered !== false) reopenKeys(s, keys[1], args[0], args, CHANGES_AT, stop, counters[RETRY] !== false);
-    if (buffered !== false) advanceAsks(s, keys[1], row, args, stop);
-    applyChanges(s, keys[1], row, args, stop);
+    if (buffered !== false)
+      reopenKeys(s, keys[SSAVE_KEY.base], args[SSAVE_ARG.id], args, SSAVE_ARG.rest, stop, counters[RETRY] !== false);
+    if (buffered !== false) advanceAsks(s, keys[SSAVE_KEY.base], row, args, stop);
+    applyChanges(s, keys[SSAVE_KEY.base], row, args, stop);
     const notices = fields[WATCH];
     if (notices !== false) announceSteps(s, keys, args, stop, notices);
     if (buffered !== false && buffered !== "0") buffered = readJournalFields(s, row, ["buffered"])[0];
   }
   const reply: TransitionReply[] = [s.now(), fields[CANCEL]];
-  if (stop > CHANGES_AT && args[stop - 2] === "unread") reply[reply.length] = wholeOr(s, buffered, 0);
+  if (stop > SSAVE_ARG.rest && args[stop - 2] === "unread") reply[reply.length] = wholeOr(s, buffered, 0);
   return reply;
 }

@@ -12,6 +12,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsend } from "../check/steps/ssend.generated.ts";
 import { bufferMessage, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
+import { SSEND_ARG, SSEND_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isJobId, orEmpty, readField } from "../store/jobs/job.ts";
 import { assignNameFor, nameOwner } from "../store/jobs/names.ts";
@@ -26,26 +27,29 @@ export function ssend(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply
   const args = withoutTimeLimit(s, given);
   const rejection = rejectIfLate(s, given, checkSsend(s, keys, args));
   if (rejection !== "") return s.error(rejection);
-  const hasAlias = args.length > 7;
-  const receipt = args.length > 6 && !(hasAlias && args[5] === NO_RECEIPT) ? args[5] : "";
-  const resume = args.length > 4 ? args[4] : "";
-  const owner = hasAlias ? orEmpty(nameOwner(s, keys[1], args[7])) : "";
-  const id = isJobId(owner) ? owner : args[0];
+  const hasAlias = args.length > SSEND_ARG.alias;
+  const receipt =
+    args.length > SSEND_ARG.receiptMs && !(hasAlias && args[SSEND_ARG.receipt] === NO_RECEIPT)
+      ? args[SSEND_ARG.receipt]
+      : "";
+  const resume = args.length > SSEND_ARG.resume ? args[SSEND_ARG.resume] : "";
+  const owner = hasAlias ? orEmpty(nameOwner(s, keys[SSEND_KEY.base], args[SSEND_ARG.alias])) : "";
+  const id = isJobId(owner) ? owner : args[SSEND_ARG.id];
   const outcome = bufferMessage(
     s,
-    keys[1],
+    keys[SSEND_KEY.base],
     id,
-    args[1],
-    args[2],
-    args[3],
+    args[SSEND_ARG.name],
+    args[SSEND_ARG.data],
+    args[SSEND_ARG.key],
     receipt,
     resume !== "",
     resume === "keep" || resume === "keep_passive",
     resume === "any_passive" || resume === "keep_passive",
   );
   if ((outcome === "sent" || outcome === "kept") && receipt !== "") {
-    const alias = isAsk(receipt) ? orEmpty(readField(s, jobKey(keys[1], id), "alias")) : "";
-    assignNameFor(s, keys[1], receipt, `${id}${alias}`, s.num(args[6]));
+    const alias = isAsk(receipt) ? orEmpty(readField(s, jobKey(keys[SSEND_KEY.base], id), "alias")) : "";
+    assignNameFor(s, keys[SSEND_KEY.base], receipt, `${id}${alias}`, s.num(args[SSEND_ARG.receiptMs]));
   }
   return outcome === MAILBOX_FULL ? s.error(outcome) : outcome;
 }

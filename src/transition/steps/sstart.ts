@@ -12,6 +12,7 @@ import { noteSuccessor, recipientOf } from "../logic/steps/alias-holder.ts";
 import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { isKeyHeldElsewhere, isRepeat, passMessageKeys } from "../logic/steps/message-keys.ts";
 import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
+import { SSTART_ARG, SSTART_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ADMIT_BACKLOG_FULL, ADMIT_LETTER_ALIAS } from "../spec-names.generated.ts";
 import { clearField, hasField, isJobId, jobExists, NO_JOB_ID, orEmpty, writeField } from "../store/jobs/job.ts";
@@ -22,8 +23,7 @@ import { isAsk } from "../store/steps/asks.ts";
 import { numberOfKey, UNKNOWN_KEY } from "../store/steps/journal.ts";
 import { moveMailbox } from "../store/steps/mailbox-move.ts";
 
-/** The position of the job's run in the arguments, and positions in that run. */
-const RUN_AT = 3;
+/** Positions in the job's run. */
 const SHAPE = 0;
 const COUNT = 1;
 const ID = 2;
@@ -43,11 +43,11 @@ function isOneAliasedJob(s: Server, run: Bytes[]): boolean {
 
 /** Returns the run without the letters `dt` at position `at` of its shape, if any. They belong to the message. */
 function withoutReceipt(s: Server, args: Bytes[], at: number): Bytes[] {
-  const shape = args[RUN_AT];
+  const shape = args[SSTART_ARG.rest];
   const run: Bytes[] = [at < 0 ? shape : `${s.between(shape, 0, at)}${s.between(shape, at + 2, shape.length)}`];
-  const stop = args.length - RUN_AT;
+  const stop = args.length - SSTART_ARG.rest;
   for (let i = COUNT; i < stop; i += 1) {
-    if (at < 0 || i < VALUES + at || i > VALUES + at + 1) run[run.length] = args[RUN_AT + i];
+    if (at < 0 || i < VALUES + at || i > VALUES + at + 1) run[run.length] = args[SSTART_ARG.rest + i];
   }
   return run;
 }
@@ -68,13 +68,24 @@ function addJob(s: Server, base: Bytes, run: Bytes[], alias: Bytes, finished: By
 
 /** Buffers a message for the owner of an alias, or behind the messages of the retried jobs that wait for it. */
 function deliver(s: Server, base: Bytes, owner: Bytes, args: Bytes[], receipt: Bytes): Bytes {
-  const key = args[2];
+  const key = args[SSTART_ARG.key];
   const row = jobKey(base, owner);
   if (key !== "" && isKeyHeldElsewhere(s, base, row, key)) return "duplicate";
   let isNewer = hasField(s, row, "successor");
   if (isNewer && key !== "") isNewer = numberOfKey(s, row, key) === UNKNOWN_KEY && !isRepeat(s, base, owner, key, "");
   const id = isNewer ? recipientOf(s, base, owner) : owner;
-  const outcome = bufferMessage(s, base, id, args[0], args[1], key, receipt, true, false, false);
+  const outcome = bufferMessage(
+    s,
+    base,
+    id,
+    args[SSTART_ARG.name],
+    args[SSTART_ARG.data],
+    key,
+    receipt,
+    true,
+    false,
+    false,
+  );
   if (outcome !== "sent") return outcome;
   noteWantedJob(s, jobKey(base, id));
   if (isNewer) clearField(s, jobKey(base, id), "successor");
@@ -86,7 +97,7 @@ function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt:
   const id = run[ID];
   const alias = run[VALUES + run[SHAPE].indexOf(ADMIT_LETTER_ALIAS)];
   const owner = nameOwner(s, base, alias);
-  if (owner === false && isRepeat(s, base, "", args[2], receipt)) return "duplicate";
+  if (owner === false && isRepeat(s, base, "", args[SSTART_ARG.key], receipt)) return "duplicate";
   const outcome = owner === false ? "gone" : deliver(s, base, owner, args, receipt);
   if (outcome === MAILBOX_FULL) return outcome;
   const ownerRow = jobKey(base, orEmpty(owner));
@@ -94,7 +105,8 @@ function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt:
   const row = jobKey(base, id);
   if (jobExists(s, row)) return "id_taken";
   let left = outcome === "finished" ? readLeftByDead(s, ownerRow) : false;
-  if (left !== false && !fitsMailbox(left.count, left.bytes, args[0], args[1])) left = false;
+  if (left !== false && !fitsMailbox(left.count, left.bytes, args[SSTART_ARG.name], args[SSTART_ARG.data]))
+    left = false;
 
   const finished = outcome === "finished" ? owner : false;
   const failure = addJob(s, base, run, alias, finished);
@@ -105,7 +117,18 @@ function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt:
     moveMailbox(s, ownerRow, row, left);
     passMessageKeys(s, ownerRow, row);
   }
-  bufferMessage(s, base, id, args[0], args[1], args[2], "", false, false, false);
+  bufferMessage(
+    s,
+    base,
+    id,
+    args[SSTART_ARG.name],
+    args[SSTART_ARG.data],
+    args[SSTART_ARG.key],
+    "",
+    false,
+    false,
+    false,
+  );
   if (left !== false) writeField(s, row, "inherited", mailboxMark(s, row));
   return "added";
 }
@@ -117,18 +140,18 @@ function sendOrAdd(s: Server, base: Bytes, args: Bytes[], run: Bytes[], receipt:
 export function sstart(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSstart(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const base = keys[0];
-  const receiptAt = args[RUN_AT].indexOf("dt");
+  const base = keys[SSTART_KEY.base];
+  const receiptAt = args[SSTART_ARG.rest].indexOf("dt");
   const run = withoutReceipt(s, args, receiptAt);
   if (!isOneAliasedJob(s, run)) return s.error("ERR EMQ.SSTART bad argument shape");
   const id = run[ID];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
-  if (!fitsMailbox(0, 0, args[0], args[1])) return s.error(MAILBOX_FULL);
-  const receipt = receiptAt < 0 ? "" : args[RUN_AT + VALUES + receiptAt];
+  if (!fitsMailbox(0, 0, args[SSTART_ARG.name], args[SSTART_ARG.data])) return s.error(MAILBOX_FULL);
+  const receipt = receiptAt < 0 ? "" : args[SSTART_ARG.rest + VALUES + receiptAt];
   const outcome = sendOrAdd(s, base, args, run, receipt);
   if (receipt !== "" && (outcome === "sent" || outcome === "added")) {
     const alias = isAsk(receipt) ? run[VALUES + run[SHAPE].indexOf(ADMIT_LETTER_ALIAS)] : "";
-    assignNameFor(s, base, receipt, `${id}${alias}`, s.num(args[RUN_AT + VALUES + receiptAt + 1]));
+    assignNameFor(s, base, receipt, `${id}${alias}`, s.num(args[SSTART_ARG.rest + VALUES + receiptAt + 1]));
   }
   return outcome.indexOf(" ") < 0 ? outcome : s.error(outcome);
 }

@@ -16,6 +16,7 @@ import {
   RECORD_TAILS,
   recordIdAt,
 } from "../logic/stream/stream-records.ts";
+import { SAPPEND_ARG, SAPPEND_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { appendRecord, lastEntryId } from "../store/streams.ts";
 
@@ -29,7 +30,7 @@ function textBetween(s: Server, text: Bytes, from: number, past: number): Bytes 
 export function sappend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSappend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const top = lastEntryId(s, keys[0]);
+  const top = lastEntryId(s, keys[SAPPEND_KEY.stream]);
   const dash = top.indexOf("-");
   const topMs = textBetween(s, top, 0, dash);
   const topTail = textBetween(s, top, dash + 1, top.length);
@@ -37,7 +38,7 @@ export function sappend(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   let ms = s.int(topMs, 0, RECORD_MS_MAX - 1) ? s.num(topMs) : 0;
   let tail = s.int(topTail, 0, RECORD_TAILS) ? s.num(topTail) : RECORD_TAILS;
   const ids: Bytes[] = [];
-  let at = 1;
+  let at: number = SAPPEND_ARG.rest;
   while (at < args.length) {
     const ownMs = s.num(args[at + RECORD_MS]);
     const ownTail = s.num(args[at + RECORD_TAIL]);
@@ -56,7 +57,7 @@ export function sappend(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
     const fields: Bytes[] = ["id", id];
     const past = at + RECORD_FIELDS_AT + 2 * s.num(args[at + RECORD_COUNT]);
     for (let i = at + RECORD_FIELDS_AT; i < past; i += 1) fields[fields.length] = args[i];
-    appendRecord(s, keys[0], ms, tail, fields);
+    appendRecord(s, keys[SAPPEND_KEY.stream], ms, tail, fields);
     ids[ids.length] = id;
     at = past;
   }

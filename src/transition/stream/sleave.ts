@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSleave } from "../check/stream/sleave.generated.ts";
+import { SLEAVE_ARG, SLEAVE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { deleteConsumer, hasPendingRecords } from "../store/streams.ts";
 
@@ -9,7 +10,7 @@ import { deleteConsumer, hasPendingRecords } from "../store/streams.ts";
 export function sleave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSleave(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  if (hasPendingRecords(s, keys[0], args[1], args[2])) return 0;
-  deleteConsumer(s, keys[0], args[1], args[2]);
+  if (hasPendingRecords(s, keys[SLEAVE_KEY.stream], args[SLEAVE_ARG.group], args[SLEAVE_ARG.consumer])) return 0;
+  deleteConsumer(s, keys[SLEAVE_KEY.stream], args[SLEAVE_ARG.group], args[SLEAVE_ARG.consumer]);
   return 1;
 }

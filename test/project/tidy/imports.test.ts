@@ -124,8 +124,12 @@ it("a folder imports only from earlier layers", () => {
 
 it("features do not import an engine implementation", () => {
   const found = importsWhere(({ from, to = from }) => to !== from && ENGINE_USERS[to]?.includes(from) === false);
-  // The names of keys, codes and letters are the same on every engine.
-  const names = ["/transition/store/keys.ts", "/transition/spec-names.generated.ts"];
+  // The names of keys, arguments, codes and letters are the same on every engine.
+  const names = [
+    "/transition/store/keys.ts",
+    "/transition/spec-names.generated.ts",
+    "/transition/positions.generated.ts",
+  ];
   expect(found.filter((place) => !names.some((file) => place.endsWith(file)))).toEqual([]);
 });
 

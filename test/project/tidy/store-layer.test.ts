@@ -14,7 +14,7 @@ const outsideStore = files.filter((file) => !file.startsWith("store/"));
 const SERVER_CALL = /.*\b(?:s|server)\.(?:call|holds|increment|rename)\b.*/g;
 
 /** A template or sum that extends a queue's prefix or a job's key. */
-const KEY_TEMPLATE = /`\$\{(?:\w+\.)?(?:base|row|job|key|keys\[\w+\])\}[^`]|\b(?:base|row) \+ ["`]/g;
+const KEY_TEMPLATE = /`\$\{(?:\w+\.)?(?:base|row|job|key|keys\[[\w.]+\])\}[^`]|\b(?:base|row) \+ ["`]/g;
 
 /** A statement that writes to a hash and names the field `state`. */
 const STATE_WRITE = /(?:call\(\s*"H(?:SET|DEL)"|\b(?:write|clear|replace)Fields?\()[^;]*"state"/g;

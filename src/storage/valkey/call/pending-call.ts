@@ -10,6 +10,7 @@ import type { Timer } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
+import { ADMIT_KEY } from "../../../transition/positions.generated.ts";
 import type { Session } from "../client-types.ts";
 import { Call, type CallContent, type CallOwner } from "./call.ts";
 
@@ -44,12 +45,12 @@ export interface PendingContent extends CallContent {
 
 /** Whether a call is an add that takes its own wake-up signal, for the `TURN` that is sent directly behind it. */
 export function takesSignal({ operation }: Pick<PendingContent, "operation">): boolean {
-  return operation?.command === "ADMIT" && operation.keys.length > 2;
+  return operation?.command === "ADMIT" && operation.keys.length > ADMIT_KEY.wake;
 }
 
 /** A resent add may run after that `TURN`, so it must leave the signal to a waiting worker. */
 function signalling({ head, args, script, operation }: PendingContent): PendingContent {
-  const keys = operation?.keys.slice(0, 2) ?? [];
+  const keys = operation?.keys.slice(0, ADMIT_KEY.wake) ?? [];
   return { head, keys, args, script, operation: operation && { ...operation, keys } };
 }
 

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
+import { CYCLE_ARG } from "../../positions.generated.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { NO_AUDIENCE } from "../../store/events/events.ts";
 import { clearField, countFields, readFields, wholeOr, writeFields } from "../../store/jobs/job.ts";
@@ -31,13 +32,6 @@ import { claimRound } from "../lane/round-robin.ts";
 import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
 import { type Batch, logChange, publishByRef } from "./batch.ts";
 import { promoteByCaller } from "./move-job.ts";
-
-/** Positions in the arguments of `CYCLE`. */
-const NOW = 0;
-const WORKER = 1;
-const LEASE_MS = 2;
-const RATE_MAX = 3;
-const RATE_MS = 4;
 
 /** Positions in a job's entry in {@link Taking.jobs}, after its ID. */
 const TAKEN_REFERENCE = 1;
@@ -102,15 +96,22 @@ function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, arg
     if (claim.jobs[i * CLAIMED_WIDTH + CLAIMED_TOKEN] !== 1)
       gatherFields(more, history, readFields(s, row, history), 0);
     if (fields[USUAL_DOOMED] === false) charged += 1;
-    writeFields(s, row, ["owner", taking.tokens[i], "started_at", args[NOW], "worker", args[WORKER]]);
-    if (args[WORKER] === "") clearField(s, row, "worker");
+    writeFields(s, row, [
+      "owner",
+      taking.tokens[i],
+      "started_at",
+      args[CYCLE_ARG.now],
+      "worker",
+      args[CYCLE_ARG.worker],
+    ]);
+    if (args[CYCLE_ARG.worker] === "") clearField(s, row, "worker");
     logChange(batch, "active", ref, "pending", "");
     if (batch.audience > 0)
       publishByRef(s, batch, "active", id, ref, [
         "name",
         claim.jobs[i * CLAIMED_WIDTH + CLAIMED_NAME] as Bytes,
         "worker",
-        args[WORKER],
+        args[CYCLE_ARG.worker],
       ]);
     jobs[i * TAKEN_WIDTH] = id;
     jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] = ref;
@@ -131,12 +132,12 @@ function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: 
   const features = isDue ? readFeatures(s, base) : found;
   let due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
   const queueMax = features.settings === false ? false : features.settings[META_RATE_MAX];
-  const max = wholeOr(s, queueMax, s.num(args[RATE_MAX]));
+  const max = wholeOr(s, queueMax, s.num(args[CYCLE_ARG.rateMax]));
   const used = max > 0 && windowTtl(s, base) > 0 ? wholeOr(s, readWindowCount(s, base), 0) : 0;
   const want = max > 0 ? Math.max(0, Math.min(taking.tokens.length, max - used)) : taking.tokens.length;
   // The events are published below, by reference.
   features.audience = NO_AUDIENCE;
-  const claim = startClaim(base, features, "-", s.num(args[LEASE_MS]));
+  const claim = startClaim(base, features, "-", s.num(args[CYCLE_ARG.leaseMs]));
   if (features.hasExpiry) effectsOf(claim).takesDoomed = true;
   if (features.hasCooldowns) endCooldowns(s, base, features);
   const room = allowedJobs(s, claim, want);
@@ -148,7 +149,12 @@ function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: 
   endChange(s, change);
   const charged = assignTokens(s, batch, taking, claim, args);
   if (max > 0 && queueMax === false && charged > 0) {
-    writeWindowCount(s, base, used + charged, Math.max(1, used > 0 ? windowTtl(s, base) : s.num(args[RATE_MS])));
+    writeWindowCount(
+      s,
+      base,
+      used + charged,
+      Math.max(1, used > 0 ? windowTtl(s, base) : s.num(args[CYCLE_ARG.rateMs])),
+    );
   }
   if (max > 0 && used + charged >= max) taking.limitedMs = Math.max(0, windowTtl(s, base));
   if (limitedMs >= 0) due = Math.min(due, batch.now + limitedMs);
@@ -215,19 +221,27 @@ function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids:
   const stop = ids.length;
   popReady(s, waitingKey(base, false), stop);
   if (stop >= UNPACK_MIN) unpackLeases(s, base);
-  addLeasesFor(s, base, ids, s.num(args[LEASE_MS]));
+  addLeasesFor(s, base, ids, s.num(args[CYCLE_ARG.leaseMs]));
   for (let i = 0; i < stop; i += 1) {
     const ref = jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] as Bytes;
     const token = taking.tokens[i];
-    if (args[WORKER] === "") markActive(s, rows[i], "1", ["owner", token, "started_at", args[NOW]]);
-    else markActive(s, rows[i], "1", ["owner", token, "started_at", args[NOW], "worker", args[WORKER]]);
+    if (args[CYCLE_ARG.worker] === "") markActive(s, rows[i], "1", ["owner", token, "started_at", args[CYCLE_ARG.now]]);
+    else
+      markActive(s, rows[i], "1", [
+        "owner",
+        token,
+        "started_at",
+        args[CYCLE_ARG.now],
+        "worker",
+        args[CYCLE_ARG.worker],
+      ]);
     logChange(batch, "active", ref, "pending", "");
     if (batch.audience > 0)
       publishByRef(s, batch, "active", ids[i], ref, [
         "name",
         jobs[i * TAKEN_WIDTH + TAKEN_NAME] as Bytes,
         "worker",
-        args[WORKER],
+        args[CYCLE_ARG.worker],
       ]);
   }
 }
@@ -238,7 +252,7 @@ export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[],
   const features = readFeatures(s, base);
   typeCheckLeases(s, base);
   const due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
-  const isSimple = args[RATE_MAX] === "0" && due > batch.now && !deniesTakeFresh(features);
+  const isSimple = args[CYCLE_ARG.rateMax] === "0" && due > batch.now && !deniesTakeFresh(features);
   if (!usesShortcut || !isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
   else if (due < NUMBER_MAX) taking.nextAt = due;
 }

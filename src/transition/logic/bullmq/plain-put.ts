@@ -4,6 +4,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { PUT_ARG, PUT_KEY } from "../../positions.generated.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { appendEnqueued } from "../../store/events/change-log.ts";
@@ -36,7 +37,7 @@ const PAUSED = 3;
 /** Runs the groups at `from` and appends their replies. Returns where it stopped. */
 export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, replies: TransitionReply[]): number {
   if (!isBareAdd(args, from)) return from;
-  const base = keys[0];
+  const base = keys[PUT_KEY.base];
   const level = args[from + 8];
   const settings = readSettings(s, base, ["serial", "changes_left", "order", "paused"]);
   const serial = wholeOr(s, settings[SERIAL], 0);
@@ -61,7 +62,7 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   if (left <= 0 || settings[ORDER] === false || !areDistinct(hasAliases ? free : ids)) return from;
   const found = probeNewJobs(s, base, free);
   if (found === SOME_TAKEN) return from;
-  appendNewJobs(s, keys[1], level, ids);
+  appendNewJobs(s, keys[PUT_KEY.pending], level, ids);
   for (let i = 0; i < count; i += 1) {
     storeNew(s, base, free[i * 2], changes[i * 2], "", args, from + i * BARE_ADD_WIDTH + 2);
     replies[replies.length] = changes[i * 2];
@@ -71,6 +72,6 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   const change = beginSilentChange(base, settings[PAUSED] === false);
   noteClaimable(change);
   endChange(s, change);
-  if (found === FREE_WITH_LISTENERS) publishAdded(s, base, args[0], ids, changes);
+  if (found === FREE_WITH_LISTENERS) publishAdded(s, base, args[PUT_ARG.now], ids, changes);
   return at;
 }

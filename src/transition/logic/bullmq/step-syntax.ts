@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
+import { PUT_ARG } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { isJobId } from "../../store/jobs/job.ts";
 import { badPresence } from "../claim/presence.ts";
@@ -99,7 +100,7 @@ function badPutGroups(s: Server, args: Bytes[], from: number, before: number): B
 export function badPut(s: Server, args: Bytes[], from: number): Bytes {
   let at = from;
   let steps = 0;
-  let time = args[0];
+  let time = args[PUT_ARG.now];
   while (steps < STEPS_MAX && isBareAdd(args, at)) {
     if (!isJobId(args[at + 3]) || !s.branded(args[at + 3])) return "step";
     if (args[at + 4] !== "" && !s.name(args[at + 4])) return "step";

@@ -6,6 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { TURN_ARG } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { emitRemoved, NO_AUDIENCE } from "../../store/events/events.ts";
 import { DEADLINE_REASON } from "../../store/finished/counters.ts";
@@ -100,9 +101,9 @@ export function announceStarts(
   for (let at = from; at < past; at += 2) {
     const row = jobKey(base, args[at]);
     const job = readFields(s, row, ["reserved", "owner", "name", "alias"]);
-    if (job[RESERVED] === args[at + 1] && job[OWNER] === args[0]) {
+    if (job[RESERVED] === args[at + 1] && job[OWNER] === args[TURN_ARG.worker]) {
       if (audience !== NO_AUDIENCE)
-        emitStart(s, base, audience, args[at], orEmpty(job[NAME]), args[0], orEmpty(job[ALIAS]));
+        emitStart(s, base, audience, args[at], orEmpty(job[NAME]), args[TURN_ARG.worker], orEmpty(job[ALIAS]));
       clearFields(s, row, ["reserved", "drained"]);
     }
   }

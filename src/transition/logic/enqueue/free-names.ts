@@ -8,7 +8,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { areNamesFree, assignName } from "../../store/jobs/names.ts";
-import { type Run, startRun } from "./run.ts";
+import { RUN_COUNT, RUN_ROWS, RUN_SHAPE, type Run, startRun } from "./run.ts";
 
 /**
  * Whether `args` is one run of rows with names, all of which are distinct and free.
@@ -16,13 +16,13 @@ import { type Run, startRun } from "./run.ts";
  * @cold
  */
 export function hasFreeNames(s: Server, base: Bytes, args: Bytes[]): boolean {
-  const run = startRun(s, args[0], []);
+  const run = startRun(s, args[RUN_SHAPE], []);
   const width = 2 + run.shape.length;
   const stop = args.length;
   // Modes, lifetimes, lane limits and receipts all need the planning.
-  if (!run.isNamed || run.otherValues > 0 || stop !== 2 + s.num(args[1]) * width) return false;
+  if (!run.isNamed || run.otherValues > 0 || stop !== RUN_ROWS + s.num(args[RUN_COUNT]) * width) return false;
   const names: Bytes[] = [];
-  for (let at = 2; at < stop; at += width) {
+  for (let at = RUN_ROWS; at < stop; at += width) {
     if (run.dedup > 0) names[names.length] = args[at + run.dedup];
     if (run.alias > 0) names[names.length] = args[at + run.alias];
   }

@@ -16,6 +16,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
+import { TURN_ARG } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import {
   TURN_LETTER_ANNOUNCE,
@@ -118,7 +119,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   const hadMovedJobs = settled.hasMovedJobs;
   settled.hasMovedJobs = true;
   if (op === TURN_LETTER_UNCLAIM) {
-    const verdict = unclaim(s, change, id, jobFields, args[0]);
+    const verdict = unclaim(s, change, id, jobFields, args[TURN_ARG.worker]);
     if (verdict === "") run.returned[run.returned.length] = id;
     return verdict;
   }
@@ -189,7 +190,7 @@ function settleRun(
   const run: Requeue = {
     op,
     change,
-    routing: op === TURN_LETTER_DELAY ? startRouting(s, base, args[0]) : false,
+    routing: op === TURN_LETTER_DELAY ? startRouting(s, base, args[TURN_ARG.worker]) : false,
     returned: [],
   };
   let place = position;

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
+import { CHILD_ARG, FLOW_ARG, HOLD_ARG } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { badJob, CHILD_LETTERS, isLike, NAMED_CHILD_LETTERS, PARENT_LETTERS, widthOfJob } from "./flow-job.ts";
 import { badLink, isPolicy } from "./link.ts";
@@ -25,7 +26,7 @@ const PAYLOAD_MAX = 1048576;
 
 /** The position of the first child in `FLOW`, after the parent and child count. */
 export function childrenAt(args: Bytes[]): number {
-  return widthOfJob(args[0]) + 1;
+  return widthOfJob(args[FLOW_ARG.shape]) + 1;
 }
 
 /** The name of the first invalid argument of `FLOW`: parent, number of children, then policy and job of each. */
@@ -36,8 +37,8 @@ export function badFlow(s: Server, args: Bytes[], from: number): Bytes {
   if (at > args.length || !s.int(args[at - 1], 1, FLOW_MAX)) return "n";
   const count = s.num(args[at - 1]);
   const seen: Record<string, boolean> = {};
-  seen[`s:${args[1]}`] = true;
-  let payload = args[2].length;
+  seen[`s:${args[FLOW_ARG.id]}`] = true;
+  let payload = args[FLOW_ARG.payload].length;
   const stop = args.length;
   // The previous child, which is valid, and its number of arguments.
   let previous = 0;
@@ -132,16 +133,16 @@ export function badHold(s: Server, args: Bytes[], from: number): Bytes {
   const isRoot = args[at] === "" && args[at + 1] === "" && args[at + 2] === "";
   const wrong = isRoot ? "" : badLink(s, args, at);
   if (args[at] === args[from - 2]) return "parent_id";
-  return wrong === "" ? badClauses(s, args, at + 3, s.num(args[0]), args[from - 2]) : wrong;
+  return wrong === "" ? badClauses(s, args, at + 3, s.num(args[HOLD_ARG.n]), args[from - 2]) : wrong;
 }
 
 /** The name of the first invalid argument of `CHILD`: link, job, then optionally further links. */
 export function badChild(s: Server, args: Bytes[], from: number): Bytes {
-  const bad = badLink(s, args, 0);
+  const bad = badLink(s, args, CHILD_ARG.parentId);
   if (bad !== "") return bad;
   const wrong = badJob(s, args, from - 3, NAMED_CHILD_LETTERS);
   if (wrong !== "") return wrong;
-  if (args[0] === args[from - 2]) return "parent_id";
+  if (args[CHILD_ARG.parentId] === args[from - 2]) return "parent_id";
   return badClauses(s, args, from - 3 + widthOfJob(args[from - 3]), -1, args[from - 2]);
 }
 

@@ -17,14 +17,19 @@ import { jobKey } from "../../store/keys.ts";
 import { beginSilentChange, endChange, noteNewJobs } from "../../store/states/change.ts";
 import { placeFewNewJobs } from "../../store/states/ready.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
+import { RUN_COUNT, RUN_ROWS, RUN_SHAPE } from "../enqueue/run.ts";
 import { admitSingle } from "./single-admit.ts";
 
 /** Maximum jobs that fit in one command. */
 const JOBS_MAX = 250;
 
+/** The shapes of jobs whose caller waits for the result. Each letter is an option (spec/job/admit.json). */
+const NAME_OPTS_WAIT = "nor";
+const OPTS_WAIT = "or";
+
 /** @cold */
 function publishAdded(s: Server, base: Bytes, args: Bytes[], width: number, hasName: boolean): void {
-  for (let at = 2; at < args.length; at += width) {
+  for (let at = RUN_ROWS; at < args.length; at += width) {
     const name = hasName ? eventField(s, "name", args[at + 2]) : "";
     publishEvent(s, base, "added", args[at], `,"state":"pending"${name}`);
   }
@@ -32,12 +37,12 @@ function publishAdded(s: Server, base: Bytes, args: Bytes[], width: number, hasN
 
 /** Adds the validated rows in `args`. Returns `false` without any effect if they need the general path. */
 export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]): boolean {
-  const shape = args[0];
+  const shape = args[RUN_SHAPE];
   const width = 2 + shape.length;
-  const isAwaited = shape === "nor" || shape === "or";
-  const count = s.num(args[1]);
+  const isAwaited = shape === NAME_OPTS_WAIT || shape === OPTS_WAIT;
+  const count = s.num(args[RUN_COUNT]);
   const isPlain = isAwaited || isPlainShape(shape);
-  if (count > (isPlain ? JOBS_MAX : 1) || args.length !== 2 + count * width) return false;
+  if (count > (isPlain ? JOBS_MAX : 1) || args.length !== RUN_ROWS + count * width) return false;
   const found = countSettings(s, base);
   const hasSettings = found !== 0 && found !== LISTENERS_WEIGHT;
   if (hasSettings || !isPlain) return count === 1 && admitSingle(s, base, args, hasSettings, found >= LISTENERS_WEIGHT);
@@ -46,7 +51,7 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   const rows: Bytes[] = [""];
   const members: Bytes[] = ["0", ""];
   for (let i = 0; i < count; i += 1) {
-    const id = args[2 + i * width];
+    const id = args[RUN_ROWS + i * width];
     if (!isJobId(id)) return false;
     ids[i] = id;
     rows[i] = jobKey(base, id);
@@ -59,7 +64,7 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   if (found > 0) publishAdded(s, base, args, width, hasName);
   placeFewNewJobs(s, pending, members);
   for (let i = 0; i < count; i += 1) {
-    const at = 2 + i * width;
+    const at = RUN_ROWS + i * width;
     createPendingJob(
       s,
       rows[i],

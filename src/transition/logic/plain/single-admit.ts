@@ -19,11 +19,8 @@ import { placeInOrder } from "../../store/states/position.ts";
 import { waitingKey } from "../../store/states/ready.ts";
 import { emitAdded } from "../enqueue/admit-event.ts";
 import { hasTenancy, readBacklog, takeRoom } from "../enqueue/backlog.ts";
-import { type Run, startRun } from "../enqueue/run.ts";
+import { RUN_ROWS, RUN_SHAPE, type Run, startRun } from "../enqueue/run.ts";
 import { enterSingle, readLaneEntry } from "./lane-entry.ts";
-
-/** The position of the row in the arguments. */
-const ROW = 2;
 
 /** Whether the job's only options are a name, priority, lane, `opts`, deduplication ID, alias and TTL. */
 function isSupported(run: Run): boolean {
@@ -32,11 +29,11 @@ function isSupported(run: Run): boolean {
 
 /** The value at this offset of the row; empty if the row has none. */
 function valueAt(args: Bytes[], offset: number): Bytes {
-  return offset > 0 ? args[ROW + offset] : "";
+  return offset > 0 ? args[RUN_ROWS + offset] : "";
 }
 
 function priorityOf(s: Server, run: Run, args: Bytes[]): number {
-  return run.priority > 0 ? s.num(args[ROW + run.priority]) : 0;
+  return run.priority > 0 ? s.num(args[RUN_ROWS + run.priority]) : 0;
 }
 
 function addField(fields: (Bytes | number)[], name: Bytes, value: Bytes | number): void {
@@ -49,20 +46,21 @@ function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[], expires: numb
   const fields: Argument[] = [];
   const name = valueAt(args, run.name);
   if (name !== "" && name !== "default") addField(fields, "name", name);
-  if (valueAt(args, run.opts) !== "") addField(fields, "opts", args[ROW + run.opts]);
-  if (run.lane > 0) addField(fields, "group", args[ROW + run.lane]);
-  if (run.priority > 0 && args[ROW + run.priority] !== "0") addField(fields, "priority", args[ROW + run.priority]);
+  if (valueAt(args, run.opts) !== "") addField(fields, "opts", args[RUN_ROWS + run.opts]);
+  if (run.lane > 0) addField(fields, "group", args[RUN_ROWS + run.lane]);
+  if (run.priority > 0 && args[RUN_ROWS + run.priority] !== "0")
+    addField(fields, "priority", args[RUN_ROWS + run.priority]);
   if (run.isNamed) addField(fields, "dedup", valueAt(args, run.dedup));
-  if (run.alias > 0) addField(fields, "alias", args[ROW + run.alias]);
+  if (run.alias > 0) addField(fields, "alias", args[RUN_ROWS + run.alias]);
   if (expires > 0) addField(fields, "expires", expires);
-  createJob(s, row, "pending", args[ROW + 1], fields);
+  createJob(s, row, "pending", args[RUN_ROWS + 1], fields);
 }
 
 /** Writes the job's hash and starts its TTL. */
 function writeJob(s: Server, base: Bytes, row: Bytes, run: Run, args: Bytes[]): void {
-  const expires = run.expire > 0 ? dueIn(s, s.num(args[ROW + run.expire])) : 0;
+  const expires = run.expire > 0 ? dueIn(s, s.num(args[RUN_ROWS + run.expire])) : 0;
   writeHash(s, row, run, args, expires);
-  if (expires > 0) indexTtl(s, base, args[ROW], expires);
+  if (expires > 0) indexTtl(s, base, args[RUN_ROWS], expires);
 }
 
 /** Returns the queue's order, as `orderOf` does. */
@@ -84,13 +82,13 @@ export function admitSingle(
   hasSettings: boolean,
   hasAudience: boolean,
 ): boolean {
-  const id = args[ROW];
+  const id = args[RUN_ROWS];
   const row = jobKey(base, id);
-  const run = startRun(s, args[0], [row]);
+  const run = startRun(s, args[RUN_SHAPE], [row]);
   if (!isSupported(run) || !isJobId(id)) return false;
   const dedup = valueAt(args, run.dedup);
   const alias = valueAt(args, run.alias);
-  const lane = run.lane > 0 ? args[ROW + run.lane] : false;
+  const lane = run.lane > 0 ? args[RUN_ROWS + run.lane] : false;
   const isTenanted = hasSettings && hasTenancy(s, base);
   const order = readOrder(s, base, hasSettings);
   const entry = lane === false ? false : readLaneEntry(s, base, lane, row, order, isTenanted);
@@ -100,7 +98,7 @@ export function admitSingle(
   const priority = priorityOf(s, run, args);
   if (run.expire > 0) typeCheckTtls(s, base);
 
-  if (hasAudience) emitAdded(s, base, run, args, ROW, id, "pending");
+  if (hasAudience) emitAdded(s, base, run, args, RUN_ROWS, id, "pending");
   if (entry === false) placeInOrder(s, waitingKey(base, false), order, id, priority);
   else enterSingle(s, base, entry, id, priority);
   writeJob(s, base, row, run, args);

@@ -6,13 +6,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
+import { REPEAT_ARG } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_LETTER_LANE, ADMIT_LETTER_OPTS } from "../../spec-names.generated.ts";
 import { badAdmitRow } from "../enqueue/admit-rows.ts";
-
-/** The number of arguments before the pairs, and the template's position. */
-const FIXED = 5;
-const TEMPLATE_AT = 3;
 
 /** The space-delimited option names, in order. */
 const WORDS =
@@ -81,7 +78,7 @@ export function badRepeat(s: Server, args: Bytes[], from: number): Bytes {
     at += 2;
   }
   if (isQueued && shape.indexOf(ADMIT_LETTER_LANE) < 0) return "group";
-  const row: Bytes[] = [shape, "1", "", args[TEMPLATE_AT]];
+  const row: Bytes[] = [shape, "1", "", args[REPEAT_ARG.template]];
   for (const value of values) row[row.length] = value;
   return badAdmitRow(s, row, 0);
 }
@@ -89,6 +86,6 @@ export function badRepeat(s: Server, args: Bytes[], from: number): Bytes {
 /** Returns an option's value, or `false` if it is absent. */
 export function pairOf(args: Bytes[], word: Bytes): Bytes | false {
   const stop = args.length;
-  for (let i = FIXED; i < stop; i += 2) if (args[i] === word) return args[i + 1];
+  for (let i = REPEAT_ARG.rest; i < stop; i += 2) if (args[i] === word) return args[i + 1];
   return false;
 }

@@ -66,7 +66,14 @@ export function hasMessage(s: Server, base: Bytes, id: Bytes, key: Bytes): boole
 const ID_BYTES = 14;
 const KEY_HOLDERS_BYTES_MAX = 140;
 
-/** A retried job has left most keys to its successors, so it notes the owner of its alias as having them. @cold */
+/**
+ * Records in a retried job which other jobs may know its message keys.
+ *
+ * Job A ends, and its alias and message keys go to job B. An operator then retries A, and a sender repeats an old
+ * message. A no longer knows that key, so {@link isKeyHeldElsewhere} asks B, the `owner`, and the jobs that B recorded.
+ *
+ * @cold
+ */
 export function noteKeyHolder(s: Server, base: Bytes, row: Bytes, owner: Bytes): void {
   const ids = `${owner}${orEmpty(readJournalFields(s, jobKey(base, owner), ["keys_in"])[0])}`;
   writeJournal(s, row, ["keys_in", s.between(ids, 0, Math.min(ids.length, KEY_HOLDERS_BYTES_MAX))]);

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
+import { TURN_ITEM_DEADLINES, TURN_ITEM_STEP_JOURNAL } from "../../spec-names.generated.ts";
 import { readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isSmallJournal, readJournal } from "../../store/steps/journal.ts";
@@ -14,10 +15,6 @@ import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "../claim/claim-state.t
 /** Positions in the job's fields. */
 const CANCEL = 0;
 const STEPS = 1;
-
-/** Positions in the reply. */
-const DEADLINES = 6;
-const JOURNAL = 7;
 
 /** Appends what `SREAD` would return, if the journal has at most `fieldsMax` fields. @cold */
 export function appendJournal(s: Server, claim: Claim, reply: TransitionReply[], fieldsMax: number): void {
@@ -28,7 +25,7 @@ export function appendJournal(s: Server, claim: Claim, reply: TransitionReply[],
   // The job is already leased, so a damaged journal must not fail this call.
   if (fields[STEPS] === false || !isSmallJournal(s, row, fieldsMax)) return;
   const deadlines: TransitionReply[] = [];
-  if (reply.length === DEADLINES) reply[DEADLINES] = deadlines;
+  if (reply.length === TURN_ITEM_DEADLINES) reply[TURN_ITEM_DEADLINES] = deadlines;
   const read: TransitionReply[] = [s.now(), fields[CANCEL], "active", readJournal(s, row)];
-  reply[JOURNAL] = read;
+  reply[TURN_ITEM_STEP_JOURNAL] = read;
 }

@@ -1,6 +1,7 @@
 /** Workers' statistics by job name, in one hash for each minute and each hour (docs/protocol/history.md). */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { MEASURE_ARG } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { activeKey, metricsKey, metricsMinutesKey, pendingKey, ringKey, scheduleKey } from "../keys.ts";
 
@@ -27,7 +28,7 @@ function addAmounts(s: Server, key: Bytes, args: Bytes[]): void {
   const stop = args.length;
   let last = "";
   let counted = OTHER_NAME;
-  for (let i = 2; i < stop; i += 2) {
+  for (let i = MEASURE_ARG.rest; i < stop; i += 2) {
     const name = args[i].slice(4);
     if (name !== last) counted = countedName(s, key, name);
     last = name;
@@ -43,8 +44,8 @@ export function isQueueInUse(s: Server, base: Bytes): boolean {
 
 /** Adds amounts to two periods. `args` has the names of a minute and an hour, then pairs of counter and amount. */
 export function addStatistics(s: Server, base: Bytes, args: Bytes[]): void {
-  const minute = metricsMinutesKey(base, args[0]);
-  const hour = metricsMinutesKey(base, args[1]);
+  const minute = metricsMinutesKey(base, args[MEASURE_ARG.minute]);
+  const hour = metricsMinutesKey(base, args[MEASURE_ARG.hour]);
   s.call("HLEN", minute);
   s.call("HLEN", hour);
   addAmounts(s, minute, args);

@@ -55,23 +55,23 @@ const NEXT_DEDUP = 3;
 function readNamesOf(s: Server, base: Bytes, id: Bytes, dedup: Bytes, rowGoes: boolean): Names {
   const call = s.call;
   const own = readFields(s, jobKey(base, id), ["alias", "next"]);
-  const keys: Bytes[] = [];
+  const owned: Bytes[] = [];
   let key = dedup === "" ? "" : deduplicationKey(base, dedup);
   const owner = key === "" ? false : call("GET", key);
-  if (owner === id) keys[0] = key;
+  if (owner === id) owned[0] = key;
   if (!isFree(owner, id)) key = "";
   if (rowGoes && own[OWN_ALIAS] !== false && own[OWN_ALIAS] !== "") {
     const alias = deduplicationKey(base, own[OWN_ALIAS]);
-    if (call("GET", alias) === id) keys[keys.length] = alias;
+    if (call("GET", alias) === id) owned[owned.length] = alias;
   }
   const next = own[OWN_NEXT];
-  if (next === false) return { keys, key, next: "", at: false, alias: "", leader: "" };
+  if (next === false) return { keys: owned, key, next: "", at: false, alias: "", leader: "" };
   const fields = readFields(s, jobKey(base, next), ["state", "alias", "follow_at", "dedup"]);
   // A follower under another name (this job's alias) would never release this one.
   if (fields[NEXT_DEDUP] !== dedup) key = "";
   const score = readDueTime(s, base, next);
   if (fields[NEXT_STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) {
-    return { keys, key, next: "", at: false, alias: "", leader: "" };
+    return { keys: owned, key, next: "", at: false, alias: "", leader: "" };
   }
   let alias = "";
   if (fields[NEXT_ALIAS] !== false && fields[NEXT_ALIAS] !== "") {
@@ -80,7 +80,7 @@ function readNamesOf(s: Server, base: Bytes, id: Bytes, dedup: Bytes, rowGoes: b
   }
   const follows = readField(s, jobKey(base, id), "follows");
   const leader = follows !== false && readField(s, jobKey(base, follows), "next") === id ? follows : "";
-  return { keys, key, next, at: fields[NEXT_FOLLOW_AT], alias, leader };
+  return { keys: owned, key, next, at: fields[NEXT_FOLLOW_AT], alias, leader };
 }
 
 /**

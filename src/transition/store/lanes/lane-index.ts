@@ -56,7 +56,15 @@ export function createIndex(s: Server, base: Bytes): void {
   s.call("ZADD", laneNamesKey(base), 0, "");
 }
 
-/** Creates an index that lacks only the first `head` lanes of the ring, and those off the ring. @cold */
+/**
+ * Creates an index that `GINDEX` has yet to complete.
+ *
+ * The ring has filled up with `head` lanes, and one more arrives. Indexing them all would make that add slow. Later
+ * lanes are indexed as they arrive, so `GINDEX` needs to read only the first `head` lanes of the ring, and those that
+ * are off it, such as paused ones.
+ *
+ * @cold
+ */
 export function createIndexAfter(s: Server, base: Bytes, head: number): void {
   createIndex(s, base);
   s.call("ZADD", laneDepthsKey(base), RING_STAGE, "{stage}", head, "{cursor}");

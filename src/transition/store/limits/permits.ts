@@ -5,6 +5,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { PERMIT_KEY } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { type Quota, storedLevels } from "./quota.ts";
 
@@ -18,7 +19,12 @@ export interface Limiter {
 
 /** Names the keys that `ACQUIRE` and `PERMIT` declare. */
 export function limiterOf(keys: Bytes[]): Limiter {
-  return { permits: keys[0], waiting: keys[1], deferred: keys[2], usage: keys[3] };
+  return {
+    permits: keys[PERMIT_KEY.permits],
+    waiting: keys[PERMIT_KEY.waiting],
+    deferred: keys[PERMIT_KEY.deferred],
+    usage: keys[PERMIT_KEY.usage],
+  };
 }
 
 /** How long after its due time a rescheduled job is still expected to return, in ms. */

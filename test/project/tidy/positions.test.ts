@@ -1,0 +1,21 @@
+/** A command's keys and arguments are read by their names in `spec/` (docs/internals/transitions.md). */
+
+import { expect, it } from "vitest";
+import { readText, trackedFiles } from "./repository.ts";
+
+/** The transitions, and the client code that takes their calls apart. */
+const READERS = /^src\/(?:transition\/[^.]+|storage\/valkey\/call\/(?:legacy-calls|pending-call)|.*\/job-book)\.ts$/;
+
+/** A number as an index, a helper's offset, the bound of a slice, or a length other than 0. */
+const BARE_POSITION = /\b(?:args|keys)(?:\[\d|, \d|\.slice\((?:\w+, )?[1-9]|\.length [<>=!]+ [1-9])/;
+
+it("no key or argument is read by a bare number, where positions.generated.ts has names", () => {
+  const lines = trackedFiles()
+    .filter((path) => READERS.test(path))
+    .flatMap((path) =>
+      readText(path)
+        .split("\n")
+        .flatMap((line, at) => (BARE_POSITION.test(line) ? [`${path}:${at + 1}: ${line.trim()}`] : [])),
+    );
+  expect(lines).toEqual([]);
+});
