@@ -8,6 +8,16 @@ import type { StepInfo } from "../steps/operator/read-steps.ts";
 import { type ExplainState, type Holds, type LaneState, LISTED_NAMES_MAX, type LimitState } from "./explain-state.ts";
 import { isLive, isNameHandled, SILENT_HEARTBEATS, type WorkerInfo } from "./worker-registry.ts";
 
+/** The children that are retrying, blocked or dead, or that wait for such a job. */
+export interface FailingChildren {
+  /** How many are failing among the `sampled` oldest, at most 50, of the `open` unfinished children. */
+  readonly count: number;
+  readonly sampled: number;
+  readonly open: number;
+  /** The first of them, or the job below it that fails. `error` is one line. */
+  readonly cause: ParentName & { readonly isBlocked: boolean; readonly error: string };
+}
+
 /**
  * A job's state, or a reason why it is not running. Timestamps are Unix ms on the server. Fields ending in `Ms` are
  * relative to the time of the query.
@@ -52,6 +62,7 @@ export type Reason =
       readonly open: number;
       readonly children: readonly ParentName[];
       readonly inMs: number | undefined;
+      readonly failing?: FailingChildren | undefined;
     }
   | {
       readonly kind: "dead";
@@ -80,6 +91,7 @@ export type Reason =
       readonly unread?: readonly string[];
       /** Present while its undos run. */
       readonly cleanUp?: "running";
+      readonly failing?: FailingChildren | undefined;
       readonly waiting: readonly Pick<StepInfo, "name" | "kind" | "dueAt" | "for" | "child" | "limiter">[];
     }
   | ({ readonly kind: "limiter" } & AwaitedLimiter)

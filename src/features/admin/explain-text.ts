@@ -4,7 +4,7 @@ import { ERROR_MARKS } from "../../core/support/error-text.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { ParentName } from "../flow/read/flow-parents.ts";
 import { limitsText } from "../permits/reported-limits.ts";
-import type { Reason } from "./explain-reasons.ts";
+import type { FailingChildren, Reason } from "./explain-reasons.ts";
 
 /** Describes the job's parents. */
 export function parentWords(parents: readonly ParentName[]): string[] {
@@ -22,7 +22,7 @@ export function wordsOf(reason: Reason): string {
     case "completed":
       return "It is completed.";
     case "awaiting_children":
-      return childrenWords(reason);
+      return childrenWords(reason) + failingWords(reason.failing);
     case "paused":
       return "The queue is paused: resume it.";
     case "next":
@@ -36,7 +36,7 @@ export function wordsOf(reason: Reason): string {
     case "limiter":
       return limiterWords(reason);
     case "steps":
-      return stepWords(reason);
+      return stepWords(reason) + failingWords(reason.failing);
     case "blocked":
       return `It has been blocked since ${isoOf(reason.since)}, and goes on once matching code is deployed. ${firstLine(reason.message)}.`;
     case "follows":
@@ -167,6 +167,16 @@ function stepWords({ completed, waiting, at, cleanUp, running, unread }: Extract
   const reached = at === undefined ? "" : `, and ${place}`;
   const progress = `It has completed ${completed === 1 ? "1 step" : `${completed} steps`}${reached}.`;
   return [...(cleanUp === "running" ? ["It is cleaning up before it dies."] : []), progress, ...sentences].join(" ");
+}
+
+function failingWords(failing: FailingChildren | undefined): string {
+  if (failing === undefined) return "";
+  const { count, sampled, open, cause } = failing;
+  const among = sampled < open ? `a sample of ${sampled} of its ${open}` : `its ${open}`;
+  const subject =
+    open === 1 ? "Its child is" : `Of ${among} unfinished children, ${count} ${count === 1 ? "is" : "are"}`;
+  const job = `Job ${cause.id} of queue ${quote(cause.queueName)}`;
+  return ` ${subject} failing. ${job} ${cause.isBlocked ? "is blocked" : "failed"}: ${firstLine(cause.error)}.`;
 }
 
 function delayWords({ dueAt, inMs, lastError }: Extract<Reason, { kind: "delayed" }>): string {

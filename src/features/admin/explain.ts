@@ -26,7 +26,7 @@ import { currentSteps } from "../steps/operator/current-steps.ts";
 import { listSteps } from "../steps/operator/read-steps.ts";
 import { readRunning } from "../steps/operator/running-steps.ts";
 import { withoutSuspended } from "../steps/operator/suspended-jobs.ts";
-import { hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
+import { type FailingChildren, hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
 import { type ExplainSource, type ExplainState, infoOf, LISTED_NAMES_MAX, readHolds } from "./explain-state.ts";
 import { parentWords, wordsOf } from "./explain-text.ts";
 import { readWorkers } from "./worker-registry.ts";
@@ -48,7 +48,11 @@ export interface Explanation {
 }
 
 /** Explains why a job is not running. Throws `invalid_id` for a malformed ID without contacting the server. */
-export async function explainJob({ engine, keys }: ExplainSource, id: string): Promise<Explanation> {
+export async function explainJob(
+  { engine, keys }: ExplainSource,
+  id: string,
+  readFailing: (engine: Engine, parent: JobPlace) => Promise<FailingChildren | undefined>,
+): Promise<Explanation> {
   const places = [keys.pending, keys.active, keys.schedule, keys.dead, keys.row(id), keys.base];
   const [reply, workers] = await Promise.all([engine.act("EXPLAIN", places, [id]), readWorkers({ engine, keys })]);
   const info = await withCancellation(engine, keys.row(id), infoOf(decodeExplainReply(reply)));
@@ -62,7 +66,10 @@ export async function explainJob({ engine, keys }: ExplainSource, id: string): P
     ? [{ kind: "follows", id: bytesReply(leader) }, ...pauseOf(info), ...hindrancesOf(info, workers)]
     : reasonsOf(info, workers, holds);
   const job = { id, queueName: keys.queue };
-  const reasons = await withWorkflowState(engine, job, info, await withFlowReasons(engine, job, info, own));
+  const found = await withWorkflowState(engine, job, info, await withFlowReasons(engine, job, info, own));
+  const wait = found.find((reason) => reason.kind === "awaiting_children" || reason.kind === "steps");
+  const failing = wait && (await readFailing(engine, job));
+  const reasons = found.map((reason) => (reason === wait && failing !== undefined ? { ...wait, failing } : reason));
   const text = [...reasons.map(wordsOf), ...parentWords(parents)].join(" ");
   const listed = parents.slice(0, LISTED_NAMES_MAX);
   const explanation = { id, state: info.state, askedAt: info.now, reasons, parents: listed, text };

@@ -92,6 +92,7 @@ import {
 import { type CancelJobsOptions, cancelJobs } from "../search/cancel-jobs.ts";
 import { type CleanOptions, cleanJobs } from "../search/clean-jobs.ts";
 import { type DrainOptions, drainLane, drainQueue } from "../search/drain-jobs.ts";
+import { readFailingChildren } from "../search/failing-children.ts";
 import type { JobFilter } from "../search/job-filter.ts";
 import { countRetryingJobs } from "../search/retrying-jobs.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
@@ -273,7 +274,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async explain(id: string): Promise<Explanation> {
     const context = this.#context.requireOpen();
     const own = await context.idOf(id);
-    return await explainJob({ engine: context.engine, keys: context.keys }, own);
+    return await explainJob({ engine: context.engine, keys: context.keys }, own, readFailingChildren);
   }
 
   /** Returns a job's stored steps in the order in which they started: what it has done, and what it waits for. */

@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import type { Engine } from "../../../core/engine/engine.ts";
-import type { Reason } from "../../../features/admin/explain-reasons.ts";
+import type { FailingChildren, Reason } from "../../../features/admin/explain-reasons.ts";
 import { wordsOf } from "../../../features/admin/explain-text.ts";
 import { listOf } from "../../../features/command/command-reply.ts";
 import { readFields } from "../../../features/command/job-place.ts";
@@ -196,17 +196,27 @@ function blockersOf(reason: Reason, queueName: string): readonly ParentName[] {
       .slice(0, BLOCKERS_MAX)
       .map(({ queue, jobId }) => ({ id: jobId, queueName: queue }));
   }
-  if (reason.kind === "steps") return reason.waiting.flatMap(({ child }) => child ?? []).slice(0, BLOCKERS_MAX);
-  return reason.kind === "awaiting_children" ? reason.children.slice(0, BLOCKERS_MAX) : [];
+  if (reason.kind !== "steps" && reason.kind !== "awaiting_children") return [];
+  const children = reason.kind === "steps" ? reason.waiting.flatMap(({ child }) => child ?? []) : reason.children;
+  const { cause } = reason.failing ?? {};
+  const first = cause === undefined ? [] : [{ id: cause.id, queueName: cause.queueName }];
+  return [...first, ...children.filter(({ id }) => id !== cause?.id)].slice(0, BLOCKERS_MAX);
+}
+
+function shownFailure(failing: FailingChildren | undefined, services: Services): FailingChildren | undefined {
+  if (failing === undefined || !services.directory.isShown(failing.cause.queueName)) return undefined;
+  return { ...failing, cause: { ...failing.cause, error: services.redactor.errorText(failing.cause.error) } };
 }
 
 /** The timeline shows errors in full, and children and the holders of permits become links. */
-function abridged(reason: Reason, { redactor, directory }: Services): Reason {
+function abridged(reason: Reason, services: Services): Reason {
+  const { redactor, directory } = services;
   if (reason.kind === "steps") {
     const waiting = reason.waiting.filter(({ child }) => child === undefined || directory.isShown(child.queueName));
-    return { ...reason, waiting: waiting.slice(0, BLOCKERS_MAX) };
+    return { ...reason, waiting: waiting.slice(0, BLOCKERS_MAX), failing: shownFailure(reason.failing, services) };
   }
-  if (reason.kind === "awaiting_children") return { ...reason, children: [] };
+  if (reason.kind === "awaiting_children")
+    return { ...reason, children: [], failing: shownFailure(reason.failing, services) };
   if (reason.kind === "limiter") return { ...reason, status: reason.status && { ...reason.status, holders: [] } };
   if (reason.kind === "blocked") return redactor.mismatch(reason);
   if (reason.kind === "dead") return { ...reason, error: redactor.errorText(reason.error) };

@@ -72,6 +72,16 @@ it("redacts results and errors, and names no job of a queue that is not shown", 
   expect(await get("download", result)).toMatchObject({ code: "forbidden" });
 });
 
+it.each([
+  [{}, /Its child is failing.*Error: secret/],
+  [{ redact: true }, /Its child is failing.*Error: \[redacted]/],
+  [{ queues: ["q"] }, /^It has completed 0 steps\.$/],
+])("shows the cause of a failing child, with the options %j", async (options, text) => {
+  const { get, started, world } = setup((_, { step }) => step.call("page", { queueName: "pages", name: "a" }), options);
+  world.worker("pages", failing("secret"));
+  expect((await get("job", { id: (await started()).id })).reasons[0].text).toMatch(text);
+});
+
 it("pages through 10,000 steps from the latest, filters them, and asks for slower polling", async () => {
   const { get, started, world } = setup((_, { step }) => step.wait("first"));
   const { id } = await started();
