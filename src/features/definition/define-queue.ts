@@ -30,9 +30,12 @@ import type {
 
 /**
  * Ten attempts over 21 to 43 minutes, which ends within the hour that a parent gives a cancelled child. It is a default
- * of the worker, because storing it would make every waiting job a third larger.
+ * of the worker, because storing it would make every waiting job a third larger. The cap applies from the 16th failure.
  */
-const RETRY_DEFAULTS: WorkerOptions = { attempts: 10, backoff: { type: "exponential", delay: "5s", jitter: 0.5 } };
+const RETRY_DEFAULTS: WorkerOptions = {
+  attempts: 10,
+  backoff: { type: "exponential", delay: "5s", cap: "1d", jitter: 0.5 },
+};
 
 /** Three days cover the retries of common webhook senders. */
 const SEND_DEFAULTS: QueueOptions = { defaultSendOptions: { ifDead: "keep", keyTtl: "3d" } };
