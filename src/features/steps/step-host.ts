@@ -52,8 +52,11 @@ export interface StepHost {
   poll(request: PollRequest): Promise<Signals>;
   /** Releases the job. Returns false, and keeps it, if there are new signals. */
   suspend(suspension: Suspension): Promise<boolean>;
-  /** Like `suspend`, until the next try of a blocked job. `isCancelled`: the run knew of a cancellation. */
-  block(mismatch: Mismatch, isCancelled: boolean): Promise<boolean>;
+  /**
+   * Like `suspend`, until the next try of a blocked job. `isCancelled`: the run knew of a cancellation. `hasReturned`:
+   * its handler ran to the end.
+   */
+  block(mismatch: Mismatch, isCancelled: boolean, hasReturned?: boolean): Promise<boolean>;
   /** Logs that the handler does something unsafe, once for each job name and topic. */
   warn(topic: string, problem: string): void;
   /** Releases the job with an empty journal. Returns false, and keeps it, if it was cancelled. */

@@ -31,7 +31,10 @@ export const FIELD = {
   messageNames: "w:names",
   /** Increases whenever a wait may have ended. It has nothing to do with `step.version`. */
   signalVersion: "version",
-  /** The handler went on after a suspension. Do not suspend it again until it has called more steps than this. */
+  /**
+   * The handler went on after a suspension. Do not suspend it again until it has called more steps than this. With 0, an
+   * operator has tried a blocked job.
+   */
   busy: "busy",
   /** The calls that were waiting at the last suspension, if there were many. See `open-calls.ts`. */
   openCalls: "w:calls",
@@ -48,6 +51,10 @@ export const FIELD = {
   blocked: "w:blocked",
   /** The latest interval between two tries of a blocked job, in ms. */
   blockedInterval: "w:interval",
+  /** How often an operator has tried the job while it was blocked. */
+  operatorTries: "w:tried",
+  /** The token of the latest run that stored a new step after a failure. Its suspension resets the job's failures. */
+  advancedBy: "w:advanced",
   /** The latest `order` when a closing worker handed the job over. The code after that outcome has already run. */
   handedOver: "w:handed",
 

@@ -11,15 +11,24 @@ import { applyOverride, applyRetry } from "./retry-changes.ts";
 
 /** Updates `journal`, and returns the changes to store in groups that must each be atomic. */
 export function applyOperatorChanges(journal: Journal): Change[][] {
-  if (journal.fields.has(FIELD.retry)) return applyRetry(journal);
-  if (journal.fields.has(FIELD.blocked)) {
-    if (journal.fields.has(FIELD.from)) return applyOverride(journal);
-    // Promoting a blocked job only tries it again.
-    return journal.fields.delete(FIELD.due) ? [[[FIELD.due, ""]]] : [];
-  }
+  const { fields } = journal;
+  const tries = fields.has(FIELD.blocked) ? countTry(journal) : [];
+  if (fields.has(FIELD.retry)) return [...tries, ...applyRetry(journal)];
+  if (fields.has(FIELD.blocked)) return fields.has(FIELD.from) ? [...tries, ...applyOverride(journal)] : tries;
   // A wait keeps its timeout, because ending it would decide the workflow.
   const isTimed = ({ kind }: StepEntry) => kind === "sleep" || kind === "run" || kind === "undo";
   return [...moveWaits(journal, FIELD.due, isTimed), ...moveWaits(journal, FIELD.backoffEnd, awaitsRetry)];
+}
+
+/** Counts an operator's try of a blocked job, so that every worker sees it. A promotion is no more than such a try. */
+function countTry(journal: Journal): Change[][] {
+  const { fields } = journal;
+  if (fields.get(FIELD.busy) !== "0" && ![FIELD.due, FIELD.from, FIELD.retry].some((mark) => fields.has(mark)))
+    return [];
+  const tries = String(counterOf(journal, FIELD.operatorTries) + 1);
+  fields.set(FIELD.operatorTries, tries);
+  const used = [FIELD.busy, FIELD.due].filter((mark) => fields.delete(mark));
+  return [[[FIELD.operatorTries, tries], ...used.map((mark): Change => [mark, ""])]];
 }
 
 /** Gives the waiting steps that `isMoved` selects the due time in `field`, if that is set. */

@@ -20,7 +20,9 @@ const INTERVAL_MS_MAX = 600_000;
 /** Releases the job as blocked, and returns how its run ends. */
 export async function block(run: RunParts, handlerEnding: Ending | undefined): Promise<Ending> {
   run.state.phase = "stopped";
-  const isBlocked = await run.host.block(mismatchOf(run, handlerEnding), run.state.cancel.reason !== undefined);
+  const isCancelled = run.state.cancel.reason !== undefined;
+  const hasReturned = handlerEnding !== undefined && "value" in handlerEnding;
+  const isBlocked = await run.host.block(mismatchOf(run, handlerEnding), isCancelled, hasReturned);
   return { error: isBlocked ? new ParkedError() : new RequeueError() };
 }
 

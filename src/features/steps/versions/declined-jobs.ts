@@ -1,40 +1,64 @@
 /**
- * The versioned jobs for which a worker's handler has returned without declaring a version.
+ * The jobs that were blocked after a worker's handler had returned (rule V13).
  *
- * Such a handler, as after a rollback to code without steps, has its effects outside any step. Each further try of the
- * blocked job would repeat them, so the worker blocks it again without calling the handler.
+ * Such a handler has run its last lines, whose effects are outside any step. Each further try of the blocked job would
+ * repeat them, so the worker blocks it again without calling the handler. The tries go on, because another worker may
+ * have matching code.
  */
 
-import type { Mismatch } from "../../job/blocked-state.ts";
+import { blockedOf, type Mismatch } from "../../job/blocked-state.ts";
+import { counterOf, type Journal } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
 import type { StepHost } from "../step-host.ts";
-import { RETURNED_WITHOUT_VERSION } from "./mismatch.ts";
-import { WorkflowVersion } from "./workflow-version.ts";
+import { lowestVersionOf } from "./workflow-version.ts";
 
 /** How many jobs a worker remembers. It forgets the oldest first. */
 const JOBS_MAX = 100_000;
 
+/** For a job that another worker has freed meanwhile, which deleted the first description. */
+const RETURNED_BEFORE =
+  "This worker's handler did not match it and returned, so it waits for another worker, or for an operator to try it.";
+
+/** No try or cancellation helps a handler that lacks a version, so those are remembered by the version. */
+type Declined =
+  | { readonly reason: "version"; readonly lacks: number }
+  | { readonly reason: "step"; readonly situation: string };
+
 /** The declined jobs of one worker. */
 export class DeclinedJobs {
-  readonly #ids = new Set<string>();
+  readonly #jobs = new Map<string, Declined>();
 
   has(id: string): boolean {
-    return this.#ids.size > 0 && this.#ids.has(id);
+    return this.#jobs.size > 0 && this.#jobs.has(id);
   }
 
-  noteBlocked(id: string, { message }: Mismatch): void {
-    // A sandbox sends a copy.
-    if (message !== RETURNED_WITHOUT_VERSION.message) return;
-    const [oldest = id] = this.#ids.add(id);
-    if (this.#ids.size > JOBS_MAX) this.#ids.delete(oldest);
+  add(id: string, { reason }: Mismatch, journal: Journal, isCancelled: boolean): void {
+    if (reason === "version") this.#jobs.set(id, { reason, lacks: lowestVersionOf(journal) });
+    else this.#jobs.set(id, { reason: "step", situation: situationOf(journal, isCancelled) });
+    const [oldest = id] = this.#jobs.keys();
+    if (this.#jobs.size > JOBS_MAX) this.#jobs.delete(oldest);
   }
 
-  /** Blocks a job again, unless an operator has overridden its version. Returns whether it was released. */
+  /** Blocks a job again, or forgets it if the handler should be called. Returns whether the job was released. */
   async blockAgain(id: string, host: StepHost): Promise<boolean> {
     const { journal, cancel } = await host.open();
-    const version = new WorkflowVersion();
-    version.load(journal);
-    if (!version.isMet) return await host.block(RETURNED_WITHOUT_VERSION, cancel !== undefined);
-    this.#ids.delete(id);
-    return false;
+    const declined = this.#jobs.get(id);
+    if (declined === undefined || !stillApplies(declined, journal, cancel !== undefined)) {
+      this.#jobs.delete(id);
+      return false;
+    }
+    const stored = blockedOf("active", journal.fields.get(FIELD.blocked));
+    return await host.block(stored ?? { reason: declined.reason, message: RETURNED_BEFORE }, cancel !== undefined);
   }
+}
+
+function stillApplies(declined: Declined, journal: Journal, isCancelled: boolean): boolean {
+  if (declined.reason === "version") return lowestVersionOf(journal) >= declined.lacks;
+  return situationOf(journal, isCancelled) === declined.situation;
+}
+
+/** Changes when an operator tries the job, when its steps are discarded, and when it needs the handler for its undos. */
+function situationOf(journal: Journal, isCancelled: boolean): string {
+  const isDying = journal.fields.has(FIELD.dying);
+  return [counterOf(journal, FIELD.operatorTries), counterOf(journal, FIELD.epoch), isCancelled, isDying].join();
 }

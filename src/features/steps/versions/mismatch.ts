@@ -18,7 +18,7 @@ const ADVICE =
   "that job.updateData has changed.";
 
 /** A handler without steps shows that it has no version only by running to its end. */
-export const RETURNED_WITHOUT_VERSION: Mismatch = {
+const RETURNED_WITHOUT_VERSION: Mismatch = {
   reason: "version",
   message: "It has a version, but the handler returned without calling step.version. It waits for another worker.",
 };

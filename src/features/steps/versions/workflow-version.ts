@@ -8,6 +8,11 @@ export function isVersioned(opts: string): boolean {
   return opts.includes('"versioned":1');
 }
 
+/** The lowest version that may run a job. */
+export function lowestVersionOf(journal: Journal): number {
+  return counterOf(journal, journal.fields.has(FIELD.lowestVersion) ? FIELD.lowestVersion : FIELD.startedOn);
+}
+
 /**
  * How a run treats its journal (docs/internals/step-engine.md, "The modes of a run").
  *
@@ -49,7 +54,7 @@ export class WorkflowVersion {
 
   load(journal: Journal): void {
     this.startedOn = counterOf(journal, FIELD.startedOn);
-    this.lowest = journal.fields.has(FIELD.lowestVersion) ? counterOf(journal, FIELD.lowestVersion) : this.startedOn;
+    this.lowest = lowestVersionOf(journal);
   }
 
   /** Gives a job that has not started the declared version, and returns the changes to store. */

@@ -35,6 +35,7 @@ import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
 import { supersededChildren } from "../../steps/operator/superseded-children.ts";
 import type { Outgoing } from "../../steps/outgoing/outgoing.ts";
 import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
+import { AdvanceMark } from "../../steps/versions/advance-mark.ts";
 import { blockedMarks } from "../../steps/versions/blocking.ts";
 import type { Attempt } from "../attempt.ts";
 import { leaseLost } from "../handler/child-reader.ts";
@@ -57,6 +58,7 @@ export class AttemptSteps implements StepHost {
   readonly #children: StepChildren;
   readonly #crashChanges = new Map<JournalField, Bytes>();
   #awaitsOwnChildren = false;
+  #advance: AdvanceMark | undefined;
 
   constructor(source: StepsSource, attempt: Attempt) {
     this.#source = source;
@@ -79,6 +81,7 @@ export class AttemptSteps implements StepHost {
       : await this.#readJournal();
     this.#journal.mailbox.mayHaveInherited = isFirstRun && attempt.run.overrides.hasMailbox === true;
     if (journal.fields.has(FIELD.startedOn)) this.#source.onVersion();
+    if (attempt.failureNumber > 1) this.#advance = new AdvanceMark(journal, attempt.claimed.token);
     const isDying = journal.fields.has(FIELD.dying);
     workflowOf(attempt).noteJournal({ isDying, retriesOwnChildren: journal.fields.has(FIELD.baseEpoch) });
     return {
@@ -116,7 +119,7 @@ export class AttemptSteps implements StepHost {
   }
 
   save(changes: readonly Change[]): Promise<void> {
-    return this.#journal.save(changes);
+    return this.#journal.save(this.#advance?.addTo(changes) ?? changes);
   }
 
   saveOnCrash(field: JournalField, value: Bytes | undefined): void {
@@ -169,9 +172,9 @@ export class AttemptSteps implements StepHost {
     });
   }
 
-  async block(mismatch: Mismatch, isCancelled: boolean): Promise<boolean> {
-    this.#source.declined.noteBlocked(this.#attempt.id, mismatch);
+  async block(mismatch: Mismatch, isCancelled: boolean, hasReturned = false): Promise<boolean> {
     const journal = this.#journal.current;
+    if (hasReturned) this.#source.declined.add(this.#attempt.id, mismatch, journal, isCancelled);
     const seen = counterOf(journal, FIELD.sent);
     const { now, version } = await this.poll({
       seen,

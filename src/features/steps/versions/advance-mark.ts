@@ -1,0 +1,35 @@
+/**
+ * Tells the server that a versioned job which has failed before is getting further (rule V14).
+ *
+ * Otherwise failures would add up over a workflow's life, and an outage in its first week would leave it one attempt for
+ * the rest. The server resets them only when this run suspends, because the run itself has already been told whether it
+ * is the last attempt.
+ */
+
+import { type Change, entryField, isEntryField, type Journal, parseEntry } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
+
+/** Watches the writes of one run. */
+export class AdvanceMark {
+  readonly #token: number;
+  readonly #storedSteps: ReadonlySet<string>;
+  #isVersioned: boolean;
+  #isMarked = false;
+
+  constructor({ entries, fields }: Journal, token: number) {
+    this.#token = token;
+    this.#storedSteps = new Set(Array.from(entries.keys(), entryField));
+    this.#isVersioned = fields.has(FIELD.startedOn);
+  }
+
+  /** Adds the mark to the first write that begins or ends a step. Another attempt of a stored step is no progress. */
+  addTo(changes: readonly Change[]): readonly Change[] {
+    this.#isVersioned ||= changes.some(([field]) => field === FIELD.startedOn);
+    if (this.#isMarked || !this.#isVersioned) return changes;
+    this.#isMarked = changes.some(([field, value]) => {
+      if (!isEntryField(field) || value === "") return false;
+      return !this.#storedSteps.has(field) || parseEntry(field, value).state !== "waiting";
+    });
+    return this.#isMarked ? [...changes, [FIELD.advancedBy, String(this.#token)]] : changes;
+  }
+}
