@@ -2,7 +2,7 @@
  * Generated from `spec/` by `npm run generate`. Do not edit: a test fails when this file is stale.
  */
 
-// The positions of each command's keys and arguments. Further keys start at `more`, and repeated arguments at `rest`.
+// The positions of keys and arguments. Further keys start at `more`, and repeated arguments at `rest`.
 
 export const CHILD_KEY = { row: 0, pending: 1, base: 2 } as const;
 export const CHILD_ARG = { parentId: 0, parentQueue: 1, policy: 2, shape: 3, id: 4, payload: 5, rest: 6 } as const;

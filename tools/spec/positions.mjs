@@ -28,7 +28,7 @@ export function positionsModule(commands) {
     ([table, names]) => `export const ${table} = { ${names.map((name, at) => `${name}: ${at}`).join(", ")} } as const;`,
   );
   return `${HEADER}
-// The positions of each command's keys and arguments. Further keys start at \`more\`, and repeated arguments at \`rest\`.
+// The positions of keys and arguments. Further keys start at \`more\`, and repeated arguments at \`rest\`.
 
 ${lines.join("\n")}
 `;

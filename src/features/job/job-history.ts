@@ -96,7 +96,8 @@ function parseAttempt(line: string, traces: unknown[], newerErrors: string[]): J
 
 /**
  * An entry with a length has only the beginning of a repeated error, whose text is that of a later attempt or
- * `last_error` (transition/store/jobs/failed-attempts.ts). It is missing if an earlier release has replaced `last_error` since.
+ * `last_error` (transition/store/jobs/failed-attempts.ts). It is missing if an earlier release has replaced
+ * `last_error` since.
  */
 function wholeError(stored: string, bytes: unknown, newerErrors: readonly string[]): string {
   if (bytes === undefined) return stored;

@@ -58,8 +58,8 @@ import type { RetentionPolicy } from "./retention.ts";
 import { except, retentionFor, type Settled } from "./settled.ts";
 
 /**
- * Completes one job and applies retention. `jobFields` comes from `readJobFields`. Returns the verdict, or an empty string on
- * success.
+ * Completes one job and applies retention. `jobFields` comes from `readJobFields`. Returns the verdict, or an empty
+ * string on success.
  *
  * @cold
  */

@@ -1,6 +1,6 @@
 /**
- * Validates an acknowledgement and releases the lease. `jobFields` is the job's fields as {@link readJobFields} returns them,
- * which include the worker that has its lease.
+ * Validates an acknowledgement and releases the lease. `jobFields` is the job's fields as {@link readJobFields} returns
+ * them, which include the worker that has its lease.
  *
  * The fencing token must be current, and the job active, or stalled and not yet reclaimed. An empty `owner`
  * distinguishes a stalled job from a deliberately requeued one, whose token is spent. Check order: existence, token,
