@@ -74,7 +74,7 @@ const SLOWEST = [
   "worker/heap.long",
   "crash/folder-stress.long",
   "guarantees/memory.long",
-  "conformance/embedded.long",
+  "conformance/embedded",
   "workflows/memory.long",
   "limits/memory.long",
 ];

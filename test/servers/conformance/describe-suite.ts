@@ -28,12 +28,12 @@ export function describeSuite(name: string, open: Open, reason?: string): void {
   describeScenarios(SCENARIOS, name, open, reason);
 }
 
-/**
- * Describes the suite for another client of an engine that {@link describeSuite} covers. The two largest wrong-type
- * scenarios test the engine alone and make most of the calls, so only `npm run test:stress` repeats them here.
- */
-export function describeClientSuite(name: string, open: Open, reason?: string): void {
-  const omitted = IS_STRESS ? [] : ["foreign_types", "flow_foreign_types"];
+/** These scenarios, about keys of the wrong type, test the engine alone and make most of the suite's calls. */
+export const LARGEST_SCENARIOS = ["foreign_types", "flow_foreign_types"];
+
+/** Leaves out the largest scenarios, which another file runs on this engine. `npm run test:stress` repeats them. */
+export function describeShortSuite(name: string, open: Open, reason?: string): void {
+  const omitted = IS_STRESS ? [] : LARGEST_SCENARIOS;
   const scenarios = SCENARIOS.filter((scenario) => !omitted.includes(scenario.name));
   describeScenarios(scenarios, name, open, reason);
 }

@@ -1,18 +1,18 @@
-/** Runs the conformance suite on the embedded engine, with a virtual clock and the declared-keys check. */
+/** Runs the conformance scenarios on the embedded engine that `npm test` leaves out. */
 
-import { EnginePort } from "../../../src/conformance/engine-port.ts";
-import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
-import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
-import { watchedTransitions } from "./declared-keys.ts";
-import { describeSuite } from "./describe-suite.ts";
+import { expect, it, onTestFinished } from "vitest";
+import { nothingExercised } from "../../../src/conformance/checked-engine.ts";
+import { runScenario } from "../../../src/conformance/runner.ts";
+import { SCENARIOS } from "../../../src/conformance/scenarios.ts";
+import { LARGEST_SCENARIOS } from "./describe-suite.ts";
+import { embeddedTarget } from "./embedded-target.ts";
 
-describeSuite("conformance of the embedded engine in memory", async () => {
-  const ports = createTestPorts();
-  const { transitions, faults } = watchedTransitions();
-  const engine = new EmbeddedEngine({ ports, transitions });
-  return {
-    port: new EnginePort({ engine, advance: async (ms) => await ports.clock.advance(ms) }),
-    faults: () => faults.splice(0),
-    close: async () => await engine.close(),
-  };
+it.each(LARGEST_SCENARIOS)("the embedded engine passes %s, and leaves no key behind", async (name) => {
+  const target = await embeddedTarget();
+  onTestFinished(() => target.close());
+  const scenario = SCENARIOS.find((each) => each.name === name)!;
+  const verdict = await runScenario(target.port, scenario, { queue: "conf", exercised: nothingExercised() });
+  expect(verdict).toEqual({ kind: "ok" });
+  expect(target.faults?.()).toEqual([]);
+  expect(await target.port.engine.command(["KEYS", "emq:*"])).toEqual([]);
 });

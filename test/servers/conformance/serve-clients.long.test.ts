@@ -1,17 +1,17 @@
 /** Runs the conformance suite on `echomq serve`, with the clients that `serve.long.test.ts` omits. */
 
-import { describeClientSuite } from "./describe-suite.ts";
+import { describeShortSuite } from "./describe-suite.ts";
 import { servedTarget } from "./served-target.ts";
 
-describeClientSuite(
+describeShortSuite(
   "conformance of echomq serve with ioredis on RESP3 and EMQ commands",
   async () => await servedTarget({ client: "ioredis", protocol: 3, native: "require" }),
 );
-describeClientSuite(
+describeShortSuite(
   "conformance of echomq serve with iovalkey and scripts",
   async () => await servedTarget({ client: "iovalkey", protocol: 2, native: "off" }),
 );
-describeClientSuite(
+describeShortSuite(
   "conformance of echomq serve with ioredis on RESP3 and scripts",
   async () => await servedTarget({ client: "ioredis", protocol: 3, native: "off" }),
 );

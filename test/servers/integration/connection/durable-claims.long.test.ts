@@ -12,6 +12,7 @@ import {
   QueueEvents,
   Worker,
 } from "../../../../src/index.ts";
+import { leaseRenewal } from "../../../support/lease-renewal.ts";
 import { startReplica, startServer, type TestServer } from "../../../support/server/start-server.ts";
 import { until } from "../../../support/until.ts";
 import { recordingPorts } from "../valkey/setup-engine.ts";
@@ -47,11 +48,13 @@ describe("durability.claims", () => {
     const job = await queue.add("charge", {});
     replica.freeze();
     const handler = vi.fn(({ token, crashes }) => ({ token, crashes }));
-    const worker = closing(new Worker("claim", handler, { ...durable(true), lease: 3000 }));
+    const worker = closing(new Worker("claim", handler, durable(true)));
     const completed = new Promise((resolve) => worker.on("completed", (_job, result) => resolve(result)));
     await unconfirmed(worker);
-    // The first lease would expire, and a sweep would count a crash.
-    await sleep(5000);
+    const readExpiry = () => queue[CONTEXT].engine.command(["ZSCORE", "emq:{claim}:active", job.id]);
+    // Twice, because a worker also renews once as it starts.
+    await leaseRenewal(readExpiry);
+    await leaseRenewal(readExpiry);
     expect([await job.getState(), handler.mock.calls.length]).toEqual(["active", 0]);
     replica.thaw();
     expect(await completed).toEqual({ token: 1, crashes: 0 });

@@ -1,6 +1,7 @@
 /** Due times on a real server, whose clock alone counts. */
 
 import { describe, expect, it } from "vitest";
+import { leaseRenewal } from "../../../support/lease-renewal.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 import { until } from "../../../support/until.ts";
 import { pause, portsOff, WorkerSetup } from "./setup-worker.ts";
@@ -56,19 +57,21 @@ describe("a delay", () => {
     const test = setup("skewed", { producerOffMs: FIVE_MINUTES_MS });
     const seen: { readonly at: number; readonly attempt: number; readonly crashes: number }[] = [];
     const workerPorts = portsOff(-2 * 60_000);
+    let leaseLeftMs = 0;
     const lost: unknown[] = [];
-    const handler = async (job: { readonly attempt: number; readonly crashes: number }) => {
+    const handler = async (job: { readonly id: string; readonly attempt: number; readonly crashes: number }) => {
       seen.push({ at: await test.serverNow(), attempt: job.attempt, crashes: job.crashes });
-      // Longer than the lease, which must be renewed and never treated as expired.
-      await pause(5000);
+      const readExpiry = () => test.engine.command(["ZSCORE", "emq:{skewed}:active", job.id]);
+      await leaseRenewal(readExpiry);
+      leaseLeftMs = Number(await readExpiry()) - (await test.serverNow());
     };
-    const worker = test.worker(handler, { lease: 3000 }, workerPorts);
+    const worker = test.worker(handler, { lease: 30_000 }, workerPorts);
     worker.on("lease-lost", (_job, details) => lost.push(details));
     let completed = 0;
     worker.on("completed", () => {
       completed += 1;
     });
-    const other = test.worker(handler, { lease: 3000 }, portsOff(FIVE_MINUTES_MS));
+    const other = test.worker(handler, { lease: 30_000 }, portsOff(FIVE_MINUTES_MS));
     other.on("completed", () => {
       completed += 1;
     });
@@ -80,6 +83,9 @@ describe("a delay", () => {
     console.log(`started ${latenessMs} ms after it was due by the server's clock`);
     expect(latenessMs).toBeGreaterThanOrEqual(0);
     expect(seen[0]).toMatchObject({ attempt: 1, crashes: 0 });
+    // By either worker's clock, the lease would end minutes too early or too late.
+    expect(leaseLeftMs).toBeGreaterThan(0);
+    expect(leaseLeftMs).toBeLessThanOrEqual(30_000);
     expect(lost).toEqual([]);
   });
 });

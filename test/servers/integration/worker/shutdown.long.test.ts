@@ -5,6 +5,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { CLOSE_FLUSH_MS_MAX } from "../../../../src/features/worker/shutdown/worker-lifecycle.ts";
 import { Worker } from "../../../../src/index.ts";
+import { leaseRenewal } from "../../../support/lease-renewal.ts";
 import { startFaultProxy } from "../../../support/server/fault-proxy.ts";
 import { freePort, startServer } from "../../../support/server/start-server.ts";
 import { useServer } from "../../../support/server/use-server.ts";
@@ -67,20 +68,25 @@ describe("closing a worker", () => {
     async (how) => {
       const test = setup(`outlives-${how}`);
       let runs = 0;
+      let finish = () => {};
+      const mayFinish = new Promise<void>((resolve) => {
+        finish = resolve;
+      });
       const handler = async () => {
         runs++;
-        await pause(5000);
+        await mayFinish;
         if (how === "throws") throw new Error("late");
       };
-      // The lease is long enough for a machine with much to do, and far shorter than the handler.
-      const worker = test.worker(handler, { lease: 3000, backoff: 3_600_000 });
-      const rival = test.worker(handler, { lease: 3000 });
+      const worker = test.worker(handler, { backoff: 3_600_000 });
+      const rival = test.worker(handler);
       await rival.pause();
-      await test.queue.add("step", {});
+      const { id } = await test.queue.add("step", {});
       await until(() => runs === 1, "the job never started");
       rival.resume();
-      await pause(500);
-      await worker.close();
+      const closed = worker.close({ timeout: 120_000 });
+      await leaseRenewal(() => test.engine.command(["ZSCORE", `emq:{${test.name}}:active`, id]));
+      finish();
+      await closed;
       const { completed, schedule, active } = await test.queue.getJobCounts();
       expect({ completed, schedule, active }).toEqual(
         how === "succeeds" ? { completed: 1, schedule: 0, active: 0 } : { completed: 0, schedule: 1, active: 0 },

@@ -55,6 +55,22 @@ describe("retries", () => {
     await world.drain({ scheduled: true });
     expect(jobs.map(({ id }) => runs[id])).toEqual([3, 2, 4]);
   });
+
+  it("a job's opts come before defaultJobOptions, also for a job that was added by the queue's name", async () => {
+    const world = openWorld();
+    const payments = defineQueue("payments", {
+      jobs: { charge: { opts: { attempts: 1 } }, receipt: {} },
+      defaultJobOptions: { attempts: 5 },
+    });
+    const runs = { charge: 0, receipt: 0 };
+    world.worker(payments, ({ name }) => {
+      runs[name] += 1;
+      throw new Error("down");
+    });
+    for (const name of Object.keys(runs)) await world.queue("payments").add(name, {});
+    await world.drain({ scheduled: true });
+    expect(runs).toEqual({ charge: 1, receipt: 5 });
+  });
 });
 
 it("a declared result can be read for a minute after its job is deleted", async () => {
@@ -153,7 +169,9 @@ describe("send", () => {
     const [byDefault, without] = [world.queue(billing), world.queue(billing, { defaultSendOptions: {} })];
     expect([await send(byDefault, "a"), await send(byDefault, "a")]).toEqual(["sent", "duplicate"]);
     expect([await send(without, "b"), await send(without, "b")]).toEqual(["sent", "sent"]);
-    world.clock.shift(3 * 24 * 60 * MINUTE + 1);
+    world.clock.shift(3 * 24 * 60 * MINUTE - MINUTE);
+    expect(await send(byDefault, "a")).toBe("duplicate");
+    world.clock.shift(MINUTE + 1);
     expect(await send(byDefault, "a")).toBe("sent");
   });
 });

@@ -194,19 +194,24 @@ describe("a deploy", () => {
     expect(await t.stored()).toMatchObject(outcome);
   });
 
-  test("takes effect at a restart, and older code then leaves the job alone", async () => {
+  test.each([
+    ["after the new code has run again", false, [1, 2]],
+    ["if it claims the job first", true, [1]],
+  ])("takes effect at a restart, and older code leaves the job alone %s", async (_, isOldFirst, versions) => {
     const seen: number[] = [];
     const loop: Code = async (step, version) => {
       await step.run("note", () => void seen.push(version));
       await step.wait("packed");
+      if (isOldFirst) await step.run("pause", () => t.queue.pause());
       await step.restart();
     };
     const t = await setup(() => versioned(1, loop));
     await t.deploy(versioned(2, loop));
     await t.pack();
     await t.deploy();
+    await t.queue.resume();
     await t.pack();
-    expect(seen).toEqual([1, 2]);
+    expect(seen).toEqual(versions);
     expect((await t.stored()).blocked?.reason).toBe("version");
   });
 

@@ -442,13 +442,13 @@ describe("a timeout", () => {
 
   test("of the job overrides the worker's, and 0 means none", async () => {
     const { world, failures } = await setup(
-      async () => await world.pause(500),
+      async () => await world.pause(6000),
       { attempts: 1, timeout: 5000 },
       { opts: { timeout: 100 } },
     );
     await world.add({ opts: { timeout: 0 } });
     await world.advance(20_000);
-    expect(failures).toMatchObject([{ error: { code: "job_timeout" } }]);
+    expect(failures).toMatchObject([{ error: { code: "job_timeout", message: expect.stringContaining("100 ms") } }]);
     expect(await world.counts()).toMatchObject({ completed: 1, dead: 1 });
     await world.closeAll();
   });
