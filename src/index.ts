@@ -112,6 +112,7 @@ export type { JobOptions, SharedJobOptions } from "./features/job/job-options.ts
 export type { AddAndWaitOptions } from "./features/job/job-results.ts";
 export type { JobRules, LaneOf, TagsOf } from "./features/job/job-rules.ts";
 export type { LogEntry } from "./features/job/log-entries.ts";
+export type { ProgressTag } from "./features/job/progress-types.ts";
 export type { ResultOf, ResultTag, WithResult } from "./features/job/result-types.ts";
 export type { ResultOptions } from "./features/job/result-value.ts";
 export type { Telemetry } from "./features/job/telemetry.ts";

@@ -13,7 +13,7 @@ import type { ProgressTag } from "../job/progress-types.ts";
 import type { ResultTag, Tagged } from "../job/result-types.ts";
 import type { CodecOption } from "../payload/payload-codec.ts";
 import type { StandardSchema } from "../payload/schema.ts";
-import type { NotJson, Storable } from "../payload/storable.ts";
+import type { Arrived, NotJson, Storable } from "../payload/storable.ts";
 import type { WorkflowStep } from "../steps/workflow-step.ts";
 import type { WorkflowTag } from "../steps/workflow-types.ts";
 import type { WorkerJob } from "../worker/handler/worker-job.ts";
@@ -126,6 +126,8 @@ export interface JobTypes {
   readonly data: unknown;
   readonly result: unknown;
   readonly progress: unknown;
+  /** What the codec preserves beyond JSON. */
+  readonly codecKeeps?: unknown;
   /** `undefined` for a plain job. */
   readonly workflow: object | undefined;
 }
@@ -134,17 +136,22 @@ export interface JobTypes {
 export type TypesOfNamed<Plain, Flows, Kept, Name> = Name extends keyof Flows
   ? TypesOfJob<
       Flows[Name],
+      Kept,
       { messages: MessagesIn<Flows[Name]>; replies: RepliesIn<Flows[Name]>; codecKeeps: Kept; ifDead: "keep" }
     >
-  : TypesOfJob<Member<Plain, Name>, undefined>;
+  : TypesOfJob<Member<Plain, Name>, Kept, undefined>;
 
-type TypesOfJob<Job, Workflow> = {
-  input: Input<Member<Job, "data">>;
-  data: Output<Member<Job, "data">>;
+type TypesOfJob<Job, Kept, Workflow> = {
+  input: WithoutVoid<Input<Member<Job, "data">>>;
+  data: WithoutVoid<Output<Member<Job, "data">>>;
   result: Output<Member<Job, "result">>;
   progress: Output<Member<Job, "progress">>;
+  codecKeeps: Kept;
   workflow: Workflow;
 } & {};
+
+/** No value would fit `void` once it has a tag. */
+type WithoutVoid<Data> = Data extends void ? undefined : Data;
 
 type AnyJobs<Jobs> = { [Name in keyof Jobs]: JobTypes };
 
@@ -161,7 +168,18 @@ type Unabsorbing<Data> = unknown extends Data ? NonNullable<unknown> | null | un
 
 type WithTags<Data, Tags> = unknown extends Tags ? Data : Tagged<Data, Tags>;
 
-type InputMap<Jobs extends AnyJobs<Jobs>> = { [Name in keyof Jobs]: Entry<Jobs[Name], Jobs[Name]["input"]> } & {};
+/** A job as its callers see it. No schema runs on a result or on progress, so they arrive as they were stored. */
+interface ForCallers<Job extends JobTypes> {
+  input: Job["input"];
+  data: Job["data"];
+  result: Arrived<Job["result"], Job["codecKeeps"]>;
+  progress: Arrived<Job["progress"]>;
+  workflow: Job["workflow"];
+}
+
+type InputMap<Jobs extends AnyJobs<Jobs>> = {
+  [Name in keyof Jobs]: Entry<ForCallers<Jobs[Name]>, Jobs[Name]["input"]>;
+} & {};
 type OutputMap<Jobs extends AnyJobs<Jobs>> = { [Name in keyof Jobs]: Entry<Jobs[Name], Jobs[Name]["data"]> } & {};
 
 /**
@@ -204,7 +222,7 @@ export interface QueueDefinition<Jobs extends AnyJobs<Jobs> = Record<string, Job
     name: Name,
     data: Jobs[Name]["input"],
     opts?: FlowJobOptions,
-  ): DefinedJob<Jobs[Name]["result"], Queue, Name, Jobs[Name]["input"]>;
+  ): DefinedJob<ForCallers<Jobs[Name]>["result"], Queue, Name, Jobs[Name]["input"]>;
   /**
    * Returns the handlers for a worker, a sandbox module or `checkReplay`. Every job needs one. The middleware in `use`
    * wraps each run, the first outermost.

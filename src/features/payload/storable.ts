@@ -13,6 +13,17 @@ export interface NotJson<Advice extends string> {
  */
 export type Storable<Value, Kept = never> = Checked<Value, Kept> | Kept | AnyWhileGeneric<Value>;
 
+/** What a reader gets for a stored `Value`: a `Date`, or anything else with `toJSON`, arrives in its JSON form. */
+export type Arrived<Value, Kept = never> = [Value] extends [Storable<Value, Kept>] ? Value : Converted<Value, Kept>;
+
+type Converted<Value, Kept> = Value extends Kept | string | number | boolean
+  ? Value
+  : Value extends { toJSON(): infer Json }
+    ? Json
+    : Value extends (...args: never) => unknown
+      ? undefined
+      : { [Key in keyof Value]: Arrived<Value[Key], Kept> };
+
 /** What a function that returns `Result` must return. It is `Result` itself if that can be stored. */
 export type StorableReturn<Result, Kept> = [Result] extends [Returned<Result, Kept>]
   ? Result
@@ -44,7 +55,7 @@ type Checked<Value, Kept> = unknown extends Value
 type OptionalItem<List extends readonly unknown[]> = number extends List["length"] ? never : undefined;
 
 /** Whether an object type is not callable and has no private members. Methods are rejected later, as properties. */
-type IsPlain<Value> = Pick<Value, keyof Value> extends Value ? true : false;
+type IsPlain<Value> = { [Key in keyof Value]: Value[Key] } extends Value ? true : false;
 
 /** `never`, but it accepts any value while `Value` is a type parameter, whose contents the compiler cannot know. */
 type AnyWhileGeneric<Value> = { generic: unknown }[[Value] extends [NotJson<never>] ? "generic" : never];

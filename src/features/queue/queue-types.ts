@@ -24,11 +24,15 @@ export type AddArguments<Payloads, Name extends keyof Payloads> = {
   optional: [data?: Payloads[Name] | undefined, options?: JobOptions | undefined];
 }[[Name] extends [NameWithOptionalData<Payloads>] ? "optional" : "required"];
 
-/** The job names whose data may be omitted, because their type accepts the default `{}`. */
+/** The job names whose data may be omitted, because their type accepts the default `{}`, or they have none. */
 type NameWithOptionalData<Payloads> = keyof Payloads &
   string &
   {
-    [Name in keyof Payloads]: Record<string, never> extends Payloads[Name] ? Name : never;
+    [Name in keyof Payloads]: Record<string, never> extends Payloads[Name]
+      ? Name
+      : [Payloads[Name]] extends [undefined]
+        ? Name
+        : never;
   }[keyof Payloads];
 
 /** The result of `add`. Checking `job.name` narrows the data type. */

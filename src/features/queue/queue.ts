@@ -101,11 +101,18 @@ import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
 import type { SendOutcome } from "../steps/journal/step-commands.ts";
 import type { AskArguments, AskName, ReplyTo } from "../steps/messages/ask-types.ts";
-import type { DefaultSendOutcome, MessageFor, MessageWith } from "../steps/messages/send-message.ts";
+import type {
+  DefaultSendOutcome,
+  MessageFor,
+  MessageWith,
+  SendOptions,
+  TypedJobToAdd,
+} from "../steps/messages/send-message.ts";
 import { countBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/operator/read-steps.ts";
 import { retrySingle } from "../steps/operator/single-retry.ts";
+import type { MessageData, MessageName } from "../steps/workflow-types.ts";
 import type { ObliterateOptions } from "./operator.ts";
 import { CONTEXT, QueueContext } from "./queue-context.ts";
 import { checkQueueOptions, type PayloadMap, type QueueOptions } from "./queue-options.ts";
@@ -312,6 +319,13 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @example
    * await queue.send("order-4711", "approve", { by: "ada" }, { key: "click-1" });
    */
+  send<Name extends MessageName<Payloads>>(
+    id: string,
+    name: Name,
+    data: NoInfer<MessageData<Payloads, Name>>,
+    options?: SendOptions<TypedJobToAdd<Payloads>>,
+  ): Promise<DefaultSendOutcome<Payloads>>;
+  /** Sends a message to a job's `step.wait`. `Messages` types it if the queue declares none. */
   send<Messages = Record<string, unknown>>(
     id: string,
     ...message: MessageFor<Payloads, NoInfer<Messages>>
@@ -321,12 +335,12 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     id: string,
     ...message: MessageFor<Payloads, NoInfer<Messages>, "keep">
   ): Promise<SendOutcome | "kept">;
-  /** Repeats the first signature, because `ReturnType` and `Parameters` use the last. */
+  /** Repeats the second signature, because `ReturnType` and `Parameters` use the last. */
   send<Messages = Record<string, unknown>>(
     id: string,
     ...message: MessageFor<Payloads, NoInfer<Messages>>
   ): Promise<DefaultSendOutcome<Payloads>>;
-  async send<Messages>(id: string, ...message: MessageFor<Payloads, Messages, "keep">): Promise<SendOutcome | "kept"> {
+  async send(id: string, ...message: [name: string, data?: unknown, options?: object]): Promise<SendOutcome | "kept"> {
     const context = this.#context.requireOpen();
     return await context.messages.send(context.messageTarget(id), message);
   }
@@ -758,9 +772,20 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @example
    * await queue.sendToJobs({ tag: "user:7" }, "paid", invoice, { key: invoice.id });
    */
-  async sendToJobs<Messages = Record<string, unknown>>(
+  sendToJobs<Name extends MessageName<Payloads>>(
+    filter: JobFilter,
+    name: Name,
+    data: NoInfer<MessageData<Payloads, Name>>,
+    options: SendToJobsOptions,
+  ): Promise<SendToJobsResult>;
+  /** Sends a message to every job that matches. `Messages` types it if the queue declares none. */
+  sendToJobs<Messages = Record<string, unknown>>(
     filter: JobFilter,
     ...message: MessageWith<Payloads, NoInfer<Messages>, SendToJobsOptions>
+  ): Promise<SendToJobsResult>;
+  async sendToJobs(
+    filter: JobFilter,
+    ...message: [name: string, data: unknown, options: SendToJobsOptions]
   ): Promise<SendToJobsResult> {
     const context = this.#context.requireOpen();
     context.warnOfUnknownName(filter);

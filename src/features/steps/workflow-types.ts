@@ -66,6 +66,23 @@ type Declares<Data> = Data extends unknown ? ([TypesOf<Data>] extends [never] ? 
 /** The messages of all the workflows among the data types, as one map. */
 export type MessagesOf<Data> = Merged<MapsOf<Data, "messages">>;
 
+/** The names of the messages that a job map declares. */
+export type MessageName<Payloads> = keyof MessagesOf<Payloads[keyof Payloads]> & string;
+
+/**
+ * The data of one of those. For a union of names, it must fit each.
+ *
+ * A generic argument, such as `await request.json()`, takes its type from the parameter. In a union of argument lists,
+ * that would be the union of all messages, which fits no single name.
+ */
+export type MessageData<Payloads, Name extends MessageName<Payloads>> = (
+  Name extends unknown
+    ? (data: MessagesOf<Payloads[keyof Payloads]>[Name]) => void
+    : never
+) extends (data: infer Data) => void
+  ? Data
+  : never;
+
 /** Their replies, by the name of the message. */
 export type RepliesOf<Data> = Merged<MapsOf<Data, "replies">>;
 

@@ -1,6 +1,7 @@
 /** Ordinary mistakes with a queue definition get short compiler messages, from the oldest and the newest TypeScript. */
 
 import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { installPackages } from "../../support/install-packages.ts";
@@ -95,6 +96,22 @@ describe.each([
       return !message.includes(text) || message.split("\n").length > lines;
     });
     expect(unclear).toEqual([]);
+  });
+
+  it("emits the declarations of everything that a definition types", () => {
+    const source = `
+      import { defineQueue, Queue, QueueEvents, typed, Worker } from "echomq";
+      import { z } from "zod";
+      const job = { data: z.looseObject({ id: z.string() }), result: z.object({ log: z.array(z.object({ at: z.coerce.date() })) }), progress: typed<number>() };
+      export const all = defineQueue("all", { jobs: { a: job, none: {} }, workflows: { b: { ...job, messages: { go: z.number() }, replies: { go: z.number() } } } });
+      export const handlers = all.handlers({ a: () => ({ log: [] }), none() {}, b: async () => ({ log: [] }) });
+      export const queue = new Queue(all);
+      export const others = [new Worker(all, handlers), new QueueEvents(all), all.job("a", { id: "" })] as const;
+      export const calls = [queue.add("b", { id: "" }), queue.getJob(""), queue.addAndWait("a", { id: "" }), queue.send("", "go", 1), queue.ask("", "go", 1)] as const;`;
+    const emitted = compile(compiler, source, "--listEmittedFiles");
+    expect(emitted).not.toContain("error");
+    // Inside this repository, the compiler writes the path of a type that the package does not export.
+    expect(readFileSync(/TSFILE: +(.*\.d\.mts)/.exec(emitted)?.[1] ?? "", "utf8").match(/dist\/.{80}/g)).toBeNull();
   });
 
   it("needs a bounded amount of work for each job of a large definition", () => {
