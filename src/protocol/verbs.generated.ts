@@ -4930,9 +4930,8 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     args: [
       { name: "id", kind: "bytes" },
       { name: "token", kind: "integer", min: 0, max: 9007199254740991 },
-      { name: "calls", kind: "integer", min: 0, max: 9007199254740991 },
     ],
-    optional: [],
+    optional: [{ name: "calls", kind: "integer", min: 0, max: 9007199254740991 }],
     uses: [
       "meta",
       "gexempt",

@@ -31,6 +31,7 @@ interface AskFlags extends ServerOptions {
   readonly key?: string;
   readonly keyTtl?: number;
   readonly timeout?: number;
+  readonly readOnly?: boolean;
 }
 
 /** Creates the `echomq ask` command. */
@@ -47,13 +48,15 @@ export function askCommand(context: CommandContext): Command {
       durationOption("--key-ttl"),
     )
     .option("--timeout <duration>", "how long to wait, such as 30s or 5m (default: 1m)", durationOption("--timeout"))
+    .option("--read-only", "for a status request: it starts no job, and cannot fill the mailbox")
     .action(async (...[queue, id, name, text, options]: Arguments) => {
       const { host } = context;
-      const { key, keyTtl, timeout } = options;
+      const { key, keyTtl, timeout, readOnly } = options;
       assertIdOrJobId(id);
       const data = text === undefined ? undefined : await readJsonArgument(text, "the data", host);
       const call = { context, spec: ASK, options, queue };
-      const reply = (await withQueue(call, (core) => core.ask(id, name, data, { key, keyTtl, timeout }))) ?? null;
+      const reply =
+        (await withQueue(call, (core) => core.ask(id, name, data, { key, keyTtl, timeout, readOnly }))) ?? null;
       if (options.json === true) writeJson(host, { queue, id, reply });
       else host.out.write(`${printable(JSON.stringify(reply))}\n`);
     });

@@ -63,6 +63,20 @@ export const saskedScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "sasked_read_only",
+    contract: "A passive ask starts no successor, whether or not it is taken, and its key outlasts the job.",
+    async run(t) {
+      const id = t.id();
+      const status = (name: string) => t.act("SSEND", [id, "status", "", name, "any_passive", name, RECEIPT_MS]);
+      await t.act("SSTART", ["go", "d", "", "j", "1", id, "p", "ada"]);
+      await t.jobs.claim(t.queue, LEASE_MS);
+      same([await status(RECEIPT), await status("%ak:other")], ["sent", "sent"], "two asks");
+      await t.act("SSAVE", [id, "1", "1", "m:2", "", "a:2", "r7"]);
+      same(await t.act("SFINISH", [id, "1", t.id(), "0", "0", "0", "e", "1"]), "unread", "a death before its message");
+      same([await status(RECEIPT), await read(t)], ["duplicate", ["", "r7"]], "a repeat");
+    },
+  },
+  {
     name: "sasked_pending_retry",
     contract: "A repeat holds the reply back until a pending retry has begun, and drops it if that discards the wait.",
     async run(t) {

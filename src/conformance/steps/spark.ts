@@ -30,6 +30,22 @@ export const sparkScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "spark_resets_failures",
+    contract: "A suspension turns a job's failures into interruptions, if the same run has marked a new step.",
+    async run(t) {
+      const deferredAfter = async (...changes: string[]) => {
+        const id = await withStep(t);
+        await t.command("HSET", t.row(id), "attempts", "3");
+        await t.act("SSAVE", [id, "3", "2", "w:advanced", ...changes]);
+        await t.act("SPARK", [id, "3", "0", NEVER, "0", ""]);
+        return await t.field(id, "deferred");
+      };
+      same(await deferredAfter("3"), "3", "its own mark");
+      same(await deferredAfter("2"), "1", "the mark of an earlier run");
+      same(await deferredAfter("3", "clean_up", "running"), "1", "a dying job");
+    },
+  },
+  {
     name: "spark_cancel",
     contract: "Cancelling a suspended job marks and resumes it, and a crash during its clean-up does not kill it.",
     async run(t) {

@@ -54,15 +54,17 @@ export async function sendMessage(
 
 export async function askJob(
   call: Call,
-  { name, data, timeout: given }: v.InferOutput<typeof ASK>,
+  { name, data, timeout: given, readOnly }: v.InferOutput<typeof ASK>,
 ): Promise<v.InferOutput<typeof REPLY>> {
   const timeout = durationMs((given ?? ASK_MS_DEFAULT) as Duration, "timeout");
   if (timeout > ASK_MS_MAX) throw new Problem(422, "invalid_option", "timeout can be at most 60 seconds");
   const id = await reachableId(call);
   try {
-    return { reply: await call.queue.ask(id, name, data, { ...keyOptions(call), timeout }) };
+    return {
+      reply: await call.queue.ask(id, name, data, { ...keyOptions(call), timeout, readOnly: readOnly ?? false }),
+    };
   } catch (error) {
-    throw askProblem(error);
+    throw askProblem(error, { id, name });
   }
 }
 

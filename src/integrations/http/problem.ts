@@ -2,6 +2,7 @@
 
 import { STATUS_CODES } from "node:http";
 import { isUncertain } from "../../core/engine/connection-errors.ts";
+import { type Ask, noReply } from "../../features/steps/messages/ask-errors.ts";
 import type { ErrorCode } from "../../protocol/error-codes.generated.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { TextReply } from "../hosting/node-listener.ts";
@@ -79,12 +80,12 @@ export function problemOf(error: unknown, writes?: Writes): Problem {
 }
 
 /** Classifies what `queue.ask` threw. Once the message is sent, no error is the fault of the request. */
-export function askProblem(error: unknown): Problem {
+export function askProblem(error: unknown, ask: Ask): Problem {
   if (!isEchoMQError(error)) return problemOf(error, "atomic");
-  const { code, message, details } = error;
+  const { code, details } = error;
   const particulars = { cause: error, mayHaveStored: details["sent"] === true };
-  if (code === "no_reply") return new Problem(409, code, message, particulars);
-  // The message of a timeout can quote the job's last error, which this client may not read.
+  // The messages of these two can quote the job's last error, which this client may not read.
+  if (code === "no_reply") return new Problem(409, code, noReply(ask, String(details["reason"])).message, particulars);
   if (code === "result_timeout") return new Problem(504, code, "The workflow has not replied yet", particulars);
   if (!particulars.mayHaveStored) return problemOf(error, "atomic");
   return serverProblem(code === "closed" || error.retryable ? 503 : 500, code, particulars);

@@ -74,6 +74,7 @@ export const ASK = v.strictObject({
   timeout: v.nullish(
     described(v.union([v.number(), v.string()]), 'Milliseconds, or text such as "5s". At most 60s, default 30s.'),
   ),
+  readOnly: described(v.nullish(v.boolean()), "For a status request: it starts no job, and cannot fill the mailbox."),
 });
 
 export const CANCELLATION = fields({ reason: v.nullish(v.pipe(v.string(), v.maxLength(1024))) });

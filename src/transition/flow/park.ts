@@ -7,6 +7,7 @@ import { dueIn } from "../bound.ts";
 import { checkPark } from "../check/flow/park.generated.ts";
 import { deadPolicy } from "../logic/finish/retention.ts";
 import { kill } from "../logic/retry/requeue.ts";
+import { resetFailuresIfAdvanced } from "../logic/steps/failure-reset.ts";
 import { resumeNow } from "../logic/steps/resume.ts";
 import { PARK_ARG, PARK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -69,6 +70,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     "deferred",
     countOf(s, jobFields[JOB_DEFERRED]) + 1,
   ]);
+  resetFailuresIfAdvanced(s, row, jobFields);
   limitWait(s, change, id, s.num(args[PARK_ARG.timeoutMs]));
   if (args.length > PARK_ARG.lane) {
     const lane = jobFields[JOB_LANE];

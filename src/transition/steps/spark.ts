@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpark } from "../check/steps/spark.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
 import { recallMessages } from "../logic/steps/alias-holder.ts";
+import { resetFailuresIfAdvanced } from "../logic/steps/failure-reset.ts";
 import { SPARK_ARG, SPARK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
@@ -68,6 +69,7 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     addBarrier(s, base, id, group, args[SPARK_ARG.token]);
   } else defer(s, nestedChange(base, findAudience(s, base)), id, jobFields, due);
   writeField(s, row, "steps", args[SPARK_ARG.token]);
+  resetFailuresIfAdvanced(s, row, jobFields);
   markJournal(s, row, "awaits", args[SPARK_ARG.messages]);
   if (args.length > SPARK_ARG.retry) indexRetry(s, base, id, s.num(args[SPARK_ARG.retry]));
   noteFreeSlot(change, group);

@@ -518,7 +518,7 @@ export class CommandSource {
         ]),
       ],
       [1, fenced("SRESET", () => this.#some(1, () => this.#text()))],
-      [1, fenced("SRESUME", () => ["2"])],
+      [1, fenced("SRESUME", () => this.#one([["2"], []]))],
       [2, fenced("SCHARGE", () => [])],
       [2, () => this.#act("SSEND", [this.#claimed(), "go", this.#text(), "%ak:k", "any", "%ak:k", "3600000"])],
       [1, fenced("SSAVE", () => [String(this.#whole(2, 5)), "m:1", "", ...this.#one([[], ["w:took", "1\x001\0"]])])],

@@ -32,11 +32,12 @@ export function markedIfUnsent(error: unknown): unknown {
   return new EchoMQError(error.code, error.message, { cause: error.cause, details: { ...error.details, sent: false } });
 }
 
-export function noReply(ask: Ask, reason: string): EchoMQError {
+/** `lastError` is that of the job, if it has died. */
+export function noReply(ask: Ask, reason: string, lastError?: string): EchoMQError {
   const details = { ...ask, reason, sent: reason !== "gone" && reason !== "finished" };
-  return new EchoMQError("no_reply", `${subjectOf(ask)} gets no reply: ${REASONS[reason] ?? quote(reason)}`, {
-    details,
-  });
+  const message = `${subjectOf(ask)} gets no reply: ${REASONS[reason] ?? quote(reason)}`;
+  if (lastError === undefined) return new EchoMQError("no_reply", message, { details });
+  return new EchoMQError("no_reply", `${message}. The job died: ${lastError}`, { details: { ...details, lastError } });
 }
 
 export function replyTimeout(ask: Ask, cause: TimeoutCause | undefined): EchoMQError {

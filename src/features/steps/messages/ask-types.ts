@@ -12,6 +12,11 @@ export interface AskOptions<Job = never> extends Pick<SendOptions<Job>, "add"> {
   readonly keyTtl?: Duration | undefined;
   /** How long to wait for the reply: up to 24 days, default one minute. A timeout does not withdraw the message. */
   readonly timeout?: Duration | undefined;
+  /**
+   * For a message that only reads, such as a status request. It starts no successor if the job ends first, and throws
+   * `full` once the mailbox is a quarter full, which leaves room for other messages. Not with `add`. Default `false`.
+   */
+  readonly readOnly?: boolean | undefined;
 }
 
 type DataIn<Payloads> = Payloads[keyof Payloads];

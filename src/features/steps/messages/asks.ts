@@ -7,14 +7,18 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { queueStatus } from "../../../core/engine/node-status.ts";
 import { type Duration, durationMs } from "../../../core/support/duration.ts";
-import { assertKnownOptions, assertName, invalidOption } from "../../../core/support/option-check.ts";
+import { assertBoolean, assertKnownOptions, assertName, invalidOption } from "../../../core/support/option-check.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { TAKEN } from "../../../transition/store/steps/asks.ts";
+import { Jobs } from "../../command/job-commands.ts";
+import { readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeSaskedReply } from "../../command/reply/steps/sasked.generated.ts";
 import { decodeOutcome, type Outcome } from "../../command/result-outcome.ts";
 import { askName } from "../../deduplication/dedup-name.ts";
+import { errorLine } from "../../job/error-line.ts";
 import { checkedTimeoutMs, resultValue, type TimeoutCause, type ValueReader } from "../../job/result-value.ts";
 import { GRACE_MS, ResultWaits } from "../../job/result-waits.ts";
 import { type Ask, markedIfUnsent, noReply, replyTimeout, replyTooLarge, unreadReply } from "./ask-errors.ts";
@@ -36,7 +40,7 @@ const LAST_READ_MS_MAX = 500;
 
 const ASK_TABLE = {
   owner: "ask",
-  known: ["key", "keyTtl", "add", "timeout"],
+  known: ["key", "keyTtl", "add", "timeout", "readOnly"],
   foreign: { id: "use key", idempotencyKey: "use key", ifDead: "a dead job cannot reply, so it never keeps an ask" },
 };
 
@@ -76,6 +80,10 @@ export class Asks {
     options: AskOptions<JobToAdd>,
   ): Promise<unknown> {
     assertKnownOptions(options, ASK_TABLE);
+    const { readOnly: isReadOnly = false } = options;
+    assertBoolean(isReadOnly, "readOnly");
+    if (isReadOnly && options.add !== undefined)
+      throw invalidOption("readOnly", "false with add, which starts a job", true);
     const ask: Ask = { id: target.id, name };
     const timeoutMs = checkedTimeoutMs(options.timeout);
     const receipt = this.#receiptName(target.id, options.key);
@@ -83,8 +91,10 @@ export class Asks {
     let isSent = false;
     const send = async () => {
       const message = { key: textOf(receipt), add: options.add };
-      const outcome = await this.#source.messages.send({ ...target, ask: [receipt, receiptMs] }, [name, data, message]);
-      if (outcome === "gone" || outcome === "finished") throw noReply(ask, outcome);
+      const asked: MessageTarget = { ...target, ask: [receipt, receiptMs], isReadOnly };
+      const outcome = await this.#source.messages.send(asked, [name, data, message]);
+      if (outcome === "gone") throw noReply(ask, outcome);
+      if (outcome === "finished") throw noReply(ask, outcome, await this.#readDeath(target, receipt));
       isSent = true;
       return { id: receipt, outcome: outcome === "sent" ? "added" : "duplicate" } as const;
     };
@@ -92,7 +102,9 @@ export class Asks {
       // Its own error would speak of a job that was added.
       throw isSent && isEchoMQError(error) ? unreadReply(ask, error.cause) : error;
     });
-    return await this.#valueOf(ask, outcome ?? (await this.#readLast(ask, receipt)));
+    const last = outcome ?? (await this.#readLast(ask, receipt));
+    if (last.kind === "dead") throw noReply(ask, last.error, await this.#readDeath(target, receipt));
+    return await this.#valueOf(ask, last);
   }
 
   /** Rejects the pending asks with `closed`. */
@@ -140,8 +152,20 @@ export class Asks {
     throw replyTimeout(ask, last && (await unfinished.causeOf(last.jobId)));
   }
 
+  /** Returns the error of the job that took an ask, or else of the one that was asked, if it is dead. Never rejects. */
+  async #readDeath(target: MessageTarget, receipt: Bytes): Promise<string | undefined> {
+    const { engine, queue: queueName } = this.#source;
+    const read = async () => {
+      const stage = await new Jobs(engine).getNamed(queueName, receipt);
+      const job = stage?.startsWith(TAKEN) ? { id: stage.slice(TAKEN.length), queueName } : await target.locate();
+      const [state, error] = await readFields(engine, job, "state", "last_error");
+      return state === "dead" && error ? errorLine(textOf(error)) : undefined;
+    };
+    const reading = read().catch(() => undefined);
+    return (await within(engine.ports.clock, reading, LAST_READ_MS_MAX)) ? await reading : undefined;
+  }
+
   async #valueOf(ask: Ask, outcome: Outcome): Promise<unknown> {
-    if (outcome.kind === "dead") throw noReply(ask, outcome.error);
     if (outcome.kind === "too-large") throw replyTooLarge(ask);
     try {
       return await resultValue(ask.id, outcome, this.#source);

@@ -103,6 +103,8 @@ export interface MessageTarget {
   readonly addTarget?: AddTarget;
   /** The receipt that makes the message an ask. The defaults of `send` do not apply then. */
   readonly ask?: SentMessage["receipt"];
+  /** Sends that ask as a passive message. */
+  readonly isReadOnly?: boolean;
   /** Finds the job. */
   readonly locate: () => JobPlace | Promise<JobPlace>;
   readonly encode: (data: unknown) => Bytes | Promise<Bytes>;
@@ -178,6 +180,7 @@ export class MessageSender {
       key: options.key ?? "",
       receipt,
       ifDead,
+      ...(target.isReadOnly === true && { isPassive: true }),
     });
     if (options.add !== undefined && addTarget !== undefined)
       return await this.#sendAndAdd(addTarget, options.add, encoded());
@@ -252,7 +255,7 @@ async function deliver<Outcome>(
     return await outcome;
   } catch (cause) {
     if (!isEchoMQError(cause, "full")) throw cause;
-    const text = `The message was not sent: job ${id} can buffer 1000 messages or 16 MiB. Send it again when the job has received some.`;
+    const text = `The message was not sent: job ${id} can buffer 1000 messages or 16 MiB, and takes read-only asks up to a quarter of that. Send it again when the job has received some.`;
     throw new EchoMQError("full", text, { cause, details: { id } });
   }
 }

@@ -9,6 +9,7 @@
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
+import { SRESUME_ARG } from "../../../transition/positions.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -34,6 +35,7 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  SRESUME: (args) => (args.length > SRESUME_ARG.calls ? args : [...args, "0"]),
 };
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */

@@ -8,9 +8,9 @@ import type { Server } from "../../server.ts";
 /** Validates the arguments and keys of `EMQ.SRESUME`. Returns the error, or an empty string. */
 export function checkSresume(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 2) return "ERR EMQ.SRESUME takes 2 keys";
-  if (args.length !== 3) return "ERR wrong number of arguments for 'EMQ.SRESUME' command";
+  if (args.length < 2 || args.length > 3) return "ERR wrong number of arguments for 'EMQ.SRESUME' command";
   if (!s.int(args[1], 0, 9007199254740991)) return "ERR EMQ.SRESUME bad argument token";
-  if (!s.int(args[2], 0, 9007199254740991)) return "ERR EMQ.SRESUME bad argument calls";
+  if (args.length > 2 && !s.int(args[2], 0, 9007199254740991)) return "ERR EMQ.SRESUME bad argument calls";
   const base = keys[1];
   if (!s.base(base) || keys[0] !== `${base}job:${args[0]}`)
     return "ERR EMQ.SRESUME keys do not match the wire-4 layout";

@@ -7,6 +7,7 @@ import { allowAtMaxmemory, readFields, wholeOr, writeField } from "../../store/j
 import { jobKey } from "../../store/keys.ts";
 import { isOpen } from "../../store/settings.ts";
 import { readPlace } from "../../store/states/ready.ts";
+import { isAsk } from "../../store/steps/asks.ts";
 import {
   CALLS_NOTE,
   createJournal,
@@ -22,6 +23,7 @@ import {
   rememberMessageKey,
   writeJournal,
 } from "../../store/steps/journal.ts";
+import { noteReadOnlyAsk } from "../../store/steps/read-only-asks.ts";
 import { isRepeat } from "./message-keys.ts";
 import { setRepeatAside } from "./reopened-keys.ts";
 import { resumeNow, resumeSoon, resumeSteps, SOON_MS } from "./resume.ts";
@@ -77,10 +79,13 @@ export function bufferMessage(
   const isFirst = fields[STEPS] === false;
   const isFinished = state === "dead" || state === "completed";
   const message = `${isPassive ? PASSIVE_SIGN : ""}${s.text(s.now())}\0${name}\0${data}`;
-  // Each job gets its own copy of a passive message, also the retried jobs that wait for this one's alias.
+  // Each job gets its own copy of a passive message, also the retried jobs that wait for this one's alias. An ask
+  // has one reply, whichever job gives it.
   const isKnown =
     key !== "" &&
-    (isPassive ? !isFirst && numberOfKey(s, row, key) > REOPENED_KEY : isRepeat(s, base, id, key, receipt));
+    (isPassive && !isAsk(receipt)
+      ? !isFirst && numberOfKey(s, row, key) > REOPENED_KEY
+      : isRepeat(s, base, id, key, receipt));
   if (isKnown) return isFirst || isFinished || setRepeatAside(s, base, id, key, message) ? "duplicate" : MAILBOX_FULL;
   if (state === false) return "gone";
   const isKept = keepsIfDead && state === "dead" && !isCancelled(s, row);
@@ -110,9 +115,13 @@ function storeMessage(
   const buffered = wholeOr(s, journal[BUFFERED], 0) + 1;
   const bytes = wholeOr(s, journal[BUFFERED_BYTES], 0) + message.length;
   if (buffered > MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return false;
-  // Passive messages also reach jobs that never read them, and must not crowd out those that such a job needs.
-  const isHalfFull = buffered * 2 > MESSAGES_MAX || (bytes - message.length) * 2 >= MESSAGE_BYTES_MAX;
-  if (isHalfFull && s.char(message, 0) === PASSIVE_SIGN) return false;
+  // Passive messages also reach jobs that never read them, and must not crowd out those that such a job needs. They
+  // get half of the mailbox. Read-only asks stop at a quarter, or a page that polls would lock out `sendToJobs`.
+  const isPassive = s.char(message, 0) === PASSIVE_SIGN;
+  const isReadOnly = isPassive && isAsk(key);
+  const parts = isReadOnly ? 4 : 2;
+  const sharedBytes = isReadOnly ? bytes : bytes - message.length;
+  if (isPassive && (buffered * parts > MESSAGES_MAX || sharedBytes * parts >= MESSAGE_BYTES_MAX)) return false;
   const open = isOpen(s, base);
   const awaits = journal[AWAITS];
   // A job that died while it was suspended still lists the names that it waited for.
@@ -144,6 +153,7 @@ function storeMessage(
   ]);
   if (journal[CALLS] !== false) logVersion(s, row, []);
   if (key !== "") rememberMessageKey(s, row, key, number);
+  if (isReadOnly) noteReadOnlyAsk(s, row, number);
   if (resumesParent) resumeNow(s, base, id, open);
   else if (isAwaited) resumeSteps(s, base, id, open);
   else if (resumesAny && state === "scheduled") resumeSoon(s, base, id, SOON_MS);

@@ -10,7 +10,8 @@ import type { Server } from "../../server.ts";
 import { DEADLINE_REASON } from "../../store/finished/counters.ts";
 import { hasField, orEmpty, readField, readFields, wholeOr } from "../../store/jobs/job.ts";
 import { markJournal, readJournalFields } from "../../store/steps/journal.ts";
-import { appendMailbox, countPassive, type Mailbox, readMailbox } from "../../store/steps/mailbox-move.ts";
+import { appendMailbox, listPassive, type Mailbox, readMailbox } from "../../store/steps/mailbox-move.ts";
+import { countTakenReads } from "../../store/steps/read-only-asks.ts";
 import { EXPIRED_ERROR } from "../claim/ttl.ts";
 import { listTaken } from "./reopened-keys.ts";
 
@@ -38,13 +39,16 @@ export function hasUnread(s: Server, row: Bytes): boolean {
   return wholeOr(s, readCounters(s, row)[BUFFERED], 0) > 0;
 }
 
-/** Returns a text that changes whenever the job takes a message, or receives one that is not passive. */
+/**
+ * Returns a text that changes whenever the job receives a message that is not passive, or takes one other than a
+ * read-only ask that was sent to it.
+ */
 export function mailboxMark(s: Server, row: Bytes): Bytes {
   const counters = readCounters(s, row);
   if (counters[HAS_PASSIVE] === false) return `${orEmpty(counters[SENT])} ${orEmpty(counters[BUFFERED])}`;
-  const passive = countPassive(s, row, 0);
-  const sent = Math.max(0, wholeOr(s, counters[SENT], 0) - passive);
-  return `${s.text(sent)} ${s.text(Math.max(0, wholeOr(s, counters[BUFFERED], 0) - passive))}`;
+  const passive = listPassive(s, row, 0);
+  const sent = Math.max(0, wholeOr(s, counters[SENT], 0) - passive.length - countTakenReads(s, row, passive));
+  return `${s.text(sent)} ${s.text(Math.max(0, wholeOr(s, counters[BUFFERED], 0) - passive.length))}`;
 }
 
 /** Records that the job's latest message came with a job to add. */

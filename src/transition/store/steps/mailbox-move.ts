@@ -53,13 +53,15 @@ export function readAllButMessages(s: Server, row: Bytes): Bytes[] {
   return readPairs(s, stepsKey(row), listFields(s, row, 0, false));
 }
 
-/** Counts the passive messages from a number on. It reads them all, so check the field `passive` first. @cold */
-export function countPassive(s: Server, row: Bytes, fromNumber: number): number {
+/** Lists the passive messages from a number on. It reads them all, so check the field `passive` first. @cold */
+export function listPassive(s: Server, row: Bytes, fromNumber: number): number[] {
   const messages = readPairs(s, stepsKey(row), listFields(s, row, fromNumber, true));
   const stop = messages.length;
-  let count = 0;
-  for (let i = 1; i < stop; i += 2) if (s.char(messages[i], 0) === PASSIVE_SIGN) count += 1;
-  return count;
+  const numbers: number[] = [];
+  for (let i = 0; i < stop; i += 2) {
+    if (s.char(messages[i + 1], 0) === PASSIVE_SIGN) numbers[numbers.length] = wholeOr(s, messages[i].slice(2), 0);
+  }
+  return numbers;
 }
 
 /** Describes the buffered messages from a number on. Returns `false` if there are none. */
@@ -75,7 +77,7 @@ export function readMailbox(s: Server, row: Bytes, fromNumber: number): Mailbox 
     for (let i = 1; i < stop; i += 2) bytes += messages[i].length;
   }
   if (count === 0) return false;
-  const passive = counters[HAS_PASSIVE] === false ? 0 : countPassive(s, row, fromNumber);
+  const passive = counters[HAS_PASSIVE] === false ? 0 : listPassive(s, row, fromNumber).length;
   return { fromNumber, count, bytes, passive, sent: wholeOr(s, counters[SENT], 0) };
 }
 

@@ -30,6 +30,7 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A job can be resumed without a count of calls": ({ command, args }) => command === "SRESUME" && args.length === 2,
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */

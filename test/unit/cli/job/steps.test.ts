@@ -99,6 +99,14 @@ it("ask prints the reply, and the same one for the same key", async () => {
   });
 });
 
+it("ask --read-only leaves the rest of a mailbox to other messages", async () => {
+  const { runJson, queue, id } = await workflow("go", (_, { step }) => step.wait("go"));
+  await Promise.all(Array.from({ length: 250 }, () => queue.send(id, "note")));
+  const ask = ["ask", "mail", "order", "status", "--timeout", "0s"];
+  expect(await runJson([...ask, "--read-only"])).toMatchObject({ json: { error: { code: "full" } } });
+  expect(await runJson(ask)).toMatchObject({ json: { error: { code: "result_timeout" } } });
+});
+
 it("retry --from-step reruns that step", async () => {
   let runs = 0;
   const { run, queue, id } = await workflow("check", async (_, { step }) => {

@@ -50,6 +50,86 @@ function setup(...options: Parameters<typeof stepWorld>) {
 
 const noReply = (reason: string, sent = true) => ({ code: "no_reply", details: { reason, sent } });
 
+describe("no_reply after a death", () => {
+  const death = {
+    message: expect.stringMatching(/The job died: .*no$/),
+    details: { lastError: "UnrecoverableError: no" },
+  };
+
+  it("has the error of the job that took the message, although a successor has its jobId", async () => {
+    const { queue, answer } = setup(once);
+    const asking = queue.ask("ada", "go", "die", { add });
+    await queue.send("ada", "go", "slow", { add });
+    expect(await answer(asking, "11s")).toMatchObject(death);
+  });
+
+  it("has the error of a job that dies before it reads the message, or is already dead", async () => {
+    const { queue, answer, started } = setup(once);
+    const { id } = await started();
+    const asking = queue.ask(id, "other");
+    await queue.send(id, "go", "die");
+    expect([await answer(asking, "11s"), await answer(queue.ask(id, "go"))]).toMatchObject([death, death]);
+  });
+});
+
+describe("a read-only ask", () => {
+  const readOnly = true;
+
+  it.each([
+    [true, noReply("unread"), 1],
+    [undefined, { length: 2 }, 2],
+  ])("starts no successor: %s", async (isReadOnly, outcome, completed) => {
+    const { queue, answer } = setup(once);
+    await queue.send("ada", "go", "slow", { add });
+    const asking = queue.ask("ada", "go", "a", { readOnly: isReadOnly, timeout: "2m" });
+    expect(Object(await answer(asking, "110s"))).toMatchObject(outcome);
+    expect(await queue.getJobCounts()).toMatchObject({ completed });
+  });
+
+  it("does not keep successors coming for a message that nothing reads", async () => {
+    const { queue, answer } = setup(async (_, { step }) => {
+      await step.reply("reply", await step.wait("status"), "open");
+    });
+    await queue.send("ada", "stray", 1, { add });
+    const status = () => answer(queue.ask("ada", "status", undefined, { readOnly }));
+    expect([await status(), await status(), await status()]).toMatchObject(["open", "open", { code: "no_reply" }]);
+  });
+
+  it("goes along to a successor, and does not strand the message behind it", async () => {
+    const { queue, answer } = setup(once);
+    await queue.send("ada", "go", "slow", { add });
+    const asks = [
+      queue.ask("ada", "go", "a", { readOnly, timeout: "2m" }),
+      queue.ask("ada", "go", "b", { timeout: "2m" }),
+    ];
+    expect(await answer(Promise.all(asks), "110s")).toEqual(["a!", "b!"]);
+  });
+
+  it("leaves room for send and sendToJobs", async () => {
+    const { queue, answer, started } = setup(once);
+    const { id } = await started({ tags: ["ada"] });
+    const asks = Array.from({ length: 251 }, () => queue.ask(id, "status", 1, { readOnly, timeout: 0 }));
+    const outcomes = (await answer(Promise.allSettled(asks))) as PromiseRejectedResult[];
+    expect(outcomes.slice(-2)).toMatchObject([{ reason: { code: "result_timeout" } }, { reason: { code: "full" } }]);
+    expect(await queue.sendToJobs({ tag: "ada" }, "note", 1, { key: "k" })).toMatchObject({ sent: 1 });
+    expect(await queue.send(id, "go", "a")).toBe("sent");
+  });
+
+  it("gets the same reply for its key after the job is gone", async () => {
+    const { queue, answer, started } = setup(once, { worker: { removeOnComplete: true } });
+    const { id } = await started();
+    for (const data of ["a", "b"]) expect(await answer(queue.ask(id, "go", data, { readOnly, key: "k" }))).toBe("a!");
+  });
+
+  it.each([{ readOnly, add }, { readOnly: "yes" as never }])("rejects %j", async (options) => {
+    const asking = setup(once).queue.ask("ada", "go", "a", options);
+    await expect(asking).rejects.toMatchObject({
+      code: "invalid_option",
+      details: { option: "readOnly", sent: false },
+    });
+  });
+});
+
 describe("replies", () => {
   it("reach their own callers, in order with sends and across restarts, without time passing", async () => {
     const { queue, started } = setup(counter);

@@ -79,6 +79,24 @@ describe("an ask", () => {
       expect(await call("jobs/w/ask?lane=a", { name: "go", data }, KEY)).toMatchObject({ status: 200, reply: [1] });
   });
 
+  it("with readOnly leaves the rest of a mailbox to other messages", async () => {
+    const { call, queue } = setup();
+    const { id } = await call("jobs", { name: "wait" });
+    await Promise.all(Array.from({ length: 250 }, () => queue.send(id, "note")));
+    const ask = (readOnly: unknown) => call(`jobs/${id}/ask`, { name: "status", timeout: 0, readOnly });
+    expect(await ask(true)).toMatchObject({ code: "full", mayHaveStored: false });
+    expect(await ask(null)).toMatchObject({ code: "result_timeout" });
+  });
+
+  it("does not quote the error of a dead job", async () => {
+    const { call, queue, world } = setup();
+    const { id } = await call("jobs", { name: "wait" });
+    await world.drain();
+    await queue.cancel(id, "secret", { force: true });
+    await expect(queue.ask(id, "go")).rejects.toThrow("secret");
+    expect(await call(`jobs/${id}/ask`, { name: "go" })).toMatchObject({ detail: expect.stringMatching(/or dead$/) });
+  });
+
   it("has its own action", async () => {
     const authorize = vi.fn<NonNullable<HttpApiOptions["authorize"]>>((_, { action }) => action === "send");
     expect(await setup({ authorize }).call("jobs/w/ask", { name: "go" })).toMatchObject({ status: 403 });
