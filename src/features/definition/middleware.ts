@@ -9,6 +9,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import type { Ending } from "../steps/execution/running-step.ts";
 import type { Context } from "../worker/handler/context.ts";
 import type { WorkerJob } from "../worker/handler/worker-job.ts";
+import { DECIDE_ENDING, type DecidesEnding } from "../worker/settlement/decided-ending.ts";
 
 declare const FROM_NEXT: unique symbol;
 
@@ -27,7 +28,7 @@ export interface RunEnd {
 
 /**
  * Wraps every run of a handler, including a workflow's replays and undos. `next` runs the rest, and rejects if that
- * throws. `Adds` is what the middleware adds to the context, and `Data` what it needs of a job's data.
+ * throws or times out. `Adds` is what the middleware adds to the context, and `Data` what it needs of a job's data.
  *
  * @example
  * const withLogger: Middleware<{ logger: Logger }> = (job, _context, next) =>
@@ -69,29 +70,36 @@ export async function runMiddleware(use: readonly AnyMiddleware[], wrapped: Wrap
   const [middleware, ...others] = use;
   if (middleware === undefined) return await wrapped.run();
   let inner: Promise<Ending | undefined> | undefined;
+  let rejection: { readonly error: unknown } | undefined;
   let hasEnded = false;
   const next = (adds: object | void): Promise<RunEnd> => {
     if (inner !== undefined || hasEnded) throw invalidMiddleware("must call next once, before it returns");
     addMembers(wrapped.context, adds);
     inner = runMiddleware(others, wrapped);
-    const end = inner.then(runEndOf);
+    const end = inner.then((ending) => runEndOf(wrapped.context, ending));
     // The error reaches the job through `inner`, even if the middleware never awaits this promise.
-    end.catch(() => {});
+    end.catch((error: unknown) => {
+      rejection = { error };
+    });
     return end;
   };
   try {
     await middleware(wrapped.job, wrapped.context, next);
   } catch (error) {
-    return { error };
+    // A rethrow changes nothing, so the worker still gets the ending that a timeout or a shutdown has overruled.
+    if (rejection === undefined || rejection.error !== error) return { error };
   } finally {
     hasEnded = true;
   }
   return await (inner ?? { error: invalidMiddleware("returned without calling next") });
 }
 
-function runEndOf(ending: Ending | undefined): RunEnd {
-  if (ending !== undefined && "error" in ending) throw ending.error;
-  return { isSuspended: ending === undefined } as RunEnd;
+function runEndOf(context: Context & Partial<DecidesEnding>, ending: Ending | undefined): RunEnd {
+  if (ending === undefined) return { isSuspended: true } as RunEnd;
+  // A unit test may call a handler with a context of its own.
+  const decided = context[DECIDE_ENDING]?.(ending) ?? ending;
+  if ("error" in decided) throw decided.error;
+  return { isSuspended: false } as RunEnd;
 }
 
 /** The members go on the context itself. It belongs to one run, and a copy would lose its private state. */

@@ -209,7 +209,8 @@ export interface Step {
   restart(data?: unknown): Promise<never>;
   /**
    * Calls `listener` if this run ends before the handler does, as at a suspension, which runs no `finally` block.
-   * Returns a function that removes the listener.
+   * The listener may abort the handler's work: if the handler rejects as the listener runs or settles, the job stays
+   * suspended. Returns a function that removes the listener.
    */
   onSuspend(listener: () => unknown): () => void;
   /** Whether the handler is repeating code that an earlier run has passed. It is `false` inside a step's function. */

@@ -224,7 +224,7 @@ export class StepTasks {
       // Without an entry, a deploy that removes the cancelled step would make this clean-up look like new work.
       const isCleanUp = request.add !== undefined && this.#owner.ledger.journal.fields.has(FIELD.cancelled);
       if (isCleanUp && !call.isStored) await this.record(call, call.entry);
-      await request.add?.();
+      await call.inContext(() => request.add?.());
       this.watchChildren(call, undefined);
     } catch (error) {
       if (request.kind === "call") throw error;
@@ -338,7 +338,7 @@ export class StepTasks {
     if (needsUndoMark(call) && !(await this.#markUndo(call))) return;
     this.#saveRaceEnds();
     try {
-      const add = () => host.addChild(call.name, call.entry, job);
+      const add = () => call.inContext(() => host.addChild(call.name, call.entry, job));
       const child = await withCodecRetries(ports.clock, add, { isRetried: isCodecError });
       ledger.hasStarted = true;
       call.entry = { ...call.entry, failures: undefined, child };

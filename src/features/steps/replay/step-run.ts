@@ -43,6 +43,7 @@ import { StepDriver } from "./step-driver.ts";
 import { isRefused, isWork, type RunState } from "./step-fate.ts";
 import { StepPromise } from "./step-promise.ts";
 import { Scope } from "./step-scope.ts";
+import type { SuspendListeners } from "./suspend-listeners.ts";
 
 /** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
 const THROWS_MAX = 100;
@@ -69,8 +70,8 @@ export interface StepRunSource {
   readonly onCancel: (reason: EchoMQError) => void;
   /** The function of the step with this name in the journal is about to be called. */
   readonly onAttempt: (name: string) => void;
-  /** The run is over, and code of the handler may be left waiting for a step. Called before `onExit`. */
-  readonly onAbandon: () => void;
+  /** They are called before `onExit`, if code of the handler may be left waiting for a step. */
+  readonly suspendListeners: SuspendListeners;
   /** Called once, with how the run has ended. A `ParkedError` means that the job was released. */
   readonly onExit: (ending: Ending) => void;
 }
@@ -114,6 +115,8 @@ export class StepRun {
   #beforeExit: ((ending: Ending) => Promise<Ending>) | undefined;
   /** How many steps the handler had called when the job was suspended. */
   #suspendedAt: number | undefined;
+  /** Whether the handler's `onSuspend` listeners have been called, which may make it reject. */
+  #isReleasing = false;
   #wake: (() => void) | undefined;
   /** When the replay last passed a stored step. */
   #replayedAt = 0;
@@ -379,7 +382,9 @@ export class StepRun {
     if ("value" in ending) this.mistakes.noteReturn();
     // A handler that has returned will declare no other version. One that has thrown might have.
     if ("value" in ending && this.#version.assumed !== undefined) this.#version.declared ??= this.#version.assumed;
-    this.#noteActivity();
+    const { suspendListeners, ports } = this.#source;
+    if ("error" in ending && this.#isReleasing) suspendListeners.unlessInTheirTurn(ports, () => this.#noteActivity());
+    else this.#noteActivity();
     void this.parts.then(async (parts) => {
       if (parts.state.phase !== "forward" || this.#stop !== undefined) return;
       if (this.#version.mode === "check") {
@@ -408,7 +413,8 @@ export class StepRun {
       (isEchoMQError(error, "job_timeout") || error instanceof ParkedError);
     const mustWait = (): boolean => "error" in stop && ((this.#parts?.tasks.count ?? 0) > 0 || isBusy(stop.error));
     while (mustWait()) await this.#idle(NEVER);
-    if (this.#handlerEnding === undefined || this.root.steps > 0) this.#source.onAbandon();
+    if (this.#handlerEnding === undefined || this.root.steps > 0)
+      this.#isReleasing = this.#source.suspendListeners.callAll(this.#source.ports);
     this.#source.onExit(this.#beforeExit === undefined ? stop : await this.#beforeExit(stop));
   }
 

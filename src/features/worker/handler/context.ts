@@ -15,8 +15,11 @@ import type { OutputHost } from "../../output/output-host.ts";
 import { CALLER_RUN, type CallerRun, type LimiterHost } from "../../permits/limiter-host.ts";
 import { unfinishedWorkReason } from "../../retry/unfinished-work.ts";
 import type { StepRun } from "../../steps/replay/step-run.ts";
+import { SuspendListeners } from "../../steps/replay/suspend-listeners.ts";
 import type { Step } from "../../steps/step.ts";
 import type { Attempt } from "../attempt.ts";
+import type { Ending } from "../settlement/decide-settlement.ts";
+import { DECIDE_ENDING, type DecidesEnding, decidedEnding } from "../settlement/decided-ending.ts";
 import { childrenBesideSteps } from "../workflow/children-beside-steps.ts";
 import {
   ContextSteps,
@@ -67,7 +70,7 @@ export interface ContextParts extends StepParts {
 }
 
 /** The context of one attempt. */
-export class JobContext implements Context, AttemptContext, StartsWorkflow {
+export class JobContext implements Context, AttemptContext, StartsWorkflow, DecidesEnding {
   readonly token: number;
   readonly #job: WorkerJob;
   #controller: { readonly signal: Signal; abort(reason: unknown): void } | undefined;
@@ -82,7 +85,7 @@ export class JobContext implements Context, AttemptContext, StartsWorkflow {
   #log: Context["log"] | undefined;
   #progress: Context["progress"] | undefined;
   #output: { readonly parts: HandlerOutput; readonly write: Context["output"] } | undefined;
-  #suspendListeners: Set<() => unknown> | undefined;
+  #suspendListeners: SuspendListeners | undefined;
 
   constructor(job: WorkerJob, attempt: Attempt, parts: ContextParts) {
     this.token = job.token;
@@ -106,7 +109,7 @@ export class JobContext implements Context, AttemptContext, StartsWorkflow {
       excuseWhile: (wait) => wait,
       isHandingOver: () => this.#isHandingOver,
       during: (call) => call,
-      onSuspend: (listener) => this.#onSuspend(listener),
+      onSuspend: (listener) => this.#openSuspendListeners().add(listener, "limiter"),
     };
     return this.#steps?.callerOf(handler) ?? { ...handler, signal: this.signal };
   }
@@ -119,6 +122,10 @@ export class JobContext implements Context, AttemptContext, StartsWorkflow {
       beforeExit: (hook) => run.beforeExit(hook),
       report: (error) => this.#parts.onListenerError(this.#job.id, error),
     };
+  }
+
+  [DECIDE_ENDING](ending: Ending): Ending {
+    return decidedEnding(this.#attempt, ending, this.#stopReason);
   }
 
   get children(): Children {
@@ -229,12 +236,11 @@ export class JobContext implements Context, AttemptContext, StartsWorkflow {
         onCancel: (reason) => this.#abortSignal(reason),
         onAttempt: (name) => this.#output?.parts.noteAttempt(name),
         isHandingOver: () => this.#isHandingOver,
-        onAbandon: () => this.#callSuspendListeners(),
+        suspendListeners: this.#openSuspendListeners(),
       },
       stopReason: () => this.#stopReason,
       signal: () => this.signal,
       stepsIfAny: () => this.stepsIfAny(),
-      onSuspend: (listener) => this.#onSuspend(listener),
     });
     return this.#steps;
   }
@@ -245,21 +251,8 @@ export class JobContext implements Context, AttemptContext, StartsWorkflow {
     runInCleanContext(() => this.#controller?.abort(reason));
   }
 
-  #onSuspend(listener: () => unknown): () => void {
-    // A wrapper, so that a function which is added twice is called twice.
-    const own = () => listener();
-    this.#suspendListeners ??= new Set();
-    this.#suspendListeners.add(own);
-    return () => void this.#suspendListeners?.delete(own);
-  }
-
-  #callSuspendListeners(): void {
-    const listeners = [...(this.#suspendListeners ?? [])].reverse();
-    this.#suspendListeners = undefined;
-    for (const listener of listeners) {
-      new Promise((resolve) => resolve(listener())).catch((error: unknown) =>
-        this.#parts.onListenerError(this.#job.id, error),
-      );
-    }
+  #openSuspendListeners(): SuspendListeners {
+    this.#suspendListeners ??= new SuspendListeners((error) => this.#parts.onListenerError(this.#job.id, error));
+    return this.#suspendListeners;
   }
 }

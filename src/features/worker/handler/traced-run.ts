@@ -6,7 +6,8 @@ import { captureContext } from "../../../core/engine/context-ports.ts";
 import { isThenable } from "../../../core/support/thenable.ts";
 import { type RunSpan, type TracedRunEnd, unlessThrown } from "../../job/telemetry.ts";
 import type { Attempt, AttemptSpan } from "../attempt.ts";
-import { controlOfThrown } from "../settlement/decide-settlement.ts";
+import { controlOfThrown, type Ending } from "../settlement/decide-settlement.ts";
+import { decidedEnding } from "../settlement/decided-ending.ts";
 
 /** Makes the current async context that of the attempt's span. In a sandbox, the worker begins and ends that span. */
 export function adoptSpan(attempt: Pick<Attempt, "span">): void {
@@ -14,25 +15,18 @@ export function adoptSpan(attempt: Pick<Attempt, "span">): void {
 }
 
 /** Calls `handler` exactly once and passes on its result or error. */
-export function tracedRun(
-  begin: () => RunSpan | undefined,
-  handler: () => unknown,
-  attempt: Pick<Attempt, "span">,
-): unknown {
+export function tracedRun(begin: () => RunSpan | undefined, handler: () => unknown, attempt: Attempt): unknown {
   const span = unlessThrown(begin);
   if (span === undefined) return handler();
   const own: AttemptSpan = {};
   attempt.span = own;
-  const end = (how: TracedRunEnd) => {
-    if (own.end !== undefined) unlessThrown(() => span.end(how));
+  const end = (ending: Ending) => {
+    if (own.end !== undefined) unlessThrown(() => span.end(spanEndOf(attempt, ending)));
     own.end = undefined;
   };
-  const threw = (error: unknown) => {
-    const { kind = "unrecoverable" } = controlOfThrown(error) ?? {};
-    return end({ outcome: kind === "unrecoverable" ? "threw" : "put-off", error });
-  };
+  const threw = (error: unknown) => end({ error });
   own.end = threw;
-  const returned = () => end({ outcome: "returned", error: undefined });
+  const returned = () => end({ value: undefined });
   let result: unknown;
   let hasBegun = false;
   const begun = () => {
@@ -52,4 +46,11 @@ export function tracedRun(
   if (result instanceof Promise) result.then(returned, threw);
   else returned();
   return result;
+}
+
+function spanEndOf(attempt: Attempt, ending: Ending): TracedRunEnd {
+  const decided = decidedEnding(attempt, ending, attempt.run.stopReason);
+  if ("value" in decided) return { outcome: "returned", error: undefined };
+  const { kind = "unrecoverable" } = controlOfThrown(decided.error) ?? {};
+  return { outcome: kind === "unrecoverable" ? "threw" : "put-off", error: decided.error };
 }

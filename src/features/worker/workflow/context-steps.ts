@@ -21,7 +21,7 @@ import { workflowOf } from "./workflow-state.ts";
 const NAMES_MAX = 1000;
 
 /** How a context hears from its steps. */
-export type StepHooks = Pick<StepRunSource, "onCancel" | "onAttempt" | "onAbandon" | "isHandingOver">;
+export type StepHooks = Pick<StepRunSource, "onCancel" | "onAttempt" | "suspendListeners" | "isHandingOver">;
 
 /** Creates the steps of contexts. */
 export interface StepParts {
@@ -60,7 +60,6 @@ interface StepOwner {
   readonly stopReason: () => EchoMQError | undefined;
   readonly signal: () => Signal;
   readonly stepsIfAny: () => StepRun | undefined;
-  readonly onSuspend: (listener: () => unknown) => () => void;
 }
 
 /** Whether an earlier run may have left steps, although this run's handler has not taken `step`. */
@@ -90,7 +89,7 @@ export class ContextSteps {
 
   get step(): Step {
     if (this.#step !== undefined) return this.#step;
-    const { job, parts, stopReason, stepsIfAny, onSuspend } = this.#owner;
+    const { job, parts, stopReason, stepsIfAny, hooks } = this.#owner;
     const names = parts.workflowNames;
     if (names !== undefined && names.size < NAMES_MAX) names.add(job.name);
     this.#step = handlerSteps({
@@ -102,7 +101,7 @@ export class ContextSteps {
       },
       // Until the journal has been read, only the claim can tell: a job that has suspended or crashed is replayed.
       isReplaying: () => stepsIfAny()?.isReplaying ?? job.interruptions + job.crashes > 0,
-      onSuspend,
+      onSuspend: (listener) => hooks.suspendListeners.add(listener, "handler"),
     });
     return this.#step;
   }
