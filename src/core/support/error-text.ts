@@ -6,6 +6,7 @@
  */
 
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { mismatchText } from "../../protocol/mismatch-text.ts";
 
 /** Maximum size of the error text in UTF-8: 4 KiB. */
 export const ERROR_BYTES_MAX = 4096;
@@ -134,7 +135,7 @@ function aggregated(thrown: unknown): unknown[] {
 function headline(thrown: unknown): string {
   if (typeof thrown === "string") return thrown === "" ? "(an empty text was thrown)" : thrown;
   if (typeof thrown !== "object" || thrown === null) return plainText(thrown);
-  const message = memberOf(thrown, "message");
+  const message = mismatchText(thrown) ?? memberOf(thrown, "message");
   const name = memberOf(thrown, "name");
   if (typeof message === "string") {
     const title = typeof name === "string" && name !== "" ? name : "Error";

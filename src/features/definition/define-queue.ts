@@ -104,8 +104,11 @@ export function defineQueue(name: string, config: QueueConfig = {}): object {
     workflowNames: workflows.map(([each]) => each),
     store,
     queue: { ...store, ...messageOptions(workflows) },
-    worker: workerOptions(store),
-    defaults: { queue: SEND_DEFAULTS, worker: { ...RETRY_DEFAULTS, ...HISTORY_DEFAULTS } },
+    worker: {
+      ...workerOptions(store),
+      workflows: Object.fromEntries(workflows.map(([each, { messages }]) => [each, { messages }])),
+    },
+    defaults: { queue: SEND_DEFAULTS, worker: { ...RETRY_DEFAULTS, ...HISTORY_DEFAULTS, ifInvalid: "retry" } },
     handlersOf: (handlers) =>
       definitionOf(handlers) === definition ? (handlers as object) : definedHandlers(definition, handlers),
   };

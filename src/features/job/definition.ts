@@ -54,7 +54,7 @@ export interface Definition {
 }
 
 /** Options that only the definition may set, even if it leaves them out. */
-const OWNED = [...STORE_OPTION_NAMES, "messageSchemas", "messageNames"];
+const OWNED = [...STORE_OPTION_NAMES, "messageSchemas", "messageNames", "workflows"];
 
 /** Returns the definition that a value is, or that it came from. */
 export function definitionOf(value: unknown): Definition | undefined {

@@ -304,11 +304,11 @@ export class JobAdder {
 
   /** Validates new data for a stored job, and returns the data to store. Throws `invalid_payload`. */
   validUpdate(id: string, data: unknown): Promise<unknown> {
-    const { engine, queue, logger, options } = this.#options;
+    const { engine, queue, codec, logger, options } = this.#options;
     const { tagsOf } = options;
     const warn: TagCheck["warn"] = (message, fields) => logger.warn(`queue ${quote(queue)}: ${message}`, fields);
     const onValid = tagsOf && ((output: unknown) => warnOfMissingTags({ engine, queue, tagsOf, warn }, id, output));
-    return validUpdate({ engine, queue, schemas: this.#schemas, onValid }, id, data);
+    return validUpdate({ engine, queue, codec, schemas: this.#schemas, onValid }, id, data);
   }
 
   /** Generates an ID for a job that a scheduler or `send` stores. `collisions` counts its IDs that were taken. */

@@ -10,7 +10,7 @@ import { ADMIT_LETTER_RESULT_WAIT } from "../../transition/spec-names.generated.
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { StandardSchema } from "../payload/schema.ts";
-import { type CopiedBy, whenStorable } from "../payload/stored-defaults.ts";
+import type { CopiedBy } from "../payload/stored-defaults.ts";
 import type { WaitingAdd } from "./add-batcher.ts";
 import { AddedJob, type JobActions } from "./job.ts";
 import {
@@ -31,6 +31,7 @@ import {
   withImpliedLane,
   withImpliedTags,
 } from "./job-rules.ts";
+import { whenRunnable } from "./job-schema.ts";
 
 /** A validated job without an ID. */
 export interface Draft {
@@ -123,7 +124,8 @@ export class Drafter {
     if (schema === undefined && laneOf === undefined && tagsOf === undefined) return draft;
     // If the validation fails first, nothing else handles a failure of the codec.
     if (typeof draft.payload !== "string") draft.payload.catch(ignore);
-    return whenStorable(schema, { data: draft.data, copiedBy: use?.copiedBy }, ({ data, output }) => {
+    const given = { data: draft.data, codec: this.#codec, copiedBy: use?.copiedBy };
+    return whenRunnable(schema, given, ({ data, output }) => {
       let { plan } = draft;
       if (laneOf !== undefined) plan = withImpliedLane(plan, laneOf, output);
       if (tagsOf !== undefined) plan = withImpliedTags(plan, tagsOf, output);

@@ -1,4 +1,4 @@
-/** Applies the `schemas` option to data that is written after the add, or by a handler. */
+/** Applies the `schemas` option to data that is about to be stored. */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
@@ -6,15 +6,41 @@ import { textOf } from "../../protocol/bytes.ts";
 import { readFields } from "../command/job-place.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas, type StandardSchema } from "../payload/schema.ts";
-import { storingLike, whenStorable } from "../payload/stored-defaults.ts";
+import {
+  type CopiedBy,
+  checksStoredForm,
+  storingLike,
+  type ValidData,
+  whenStorable,
+} from "../payload/stored-defaults.ts";
 
 /** A queue and its validators. */
 export interface SchemaSource {
   readonly engine: Engine;
   readonly queue: string;
   readonly schemas: CheckedSchemas | undefined;
+  readonly codec: PayloadCodec;
   /** Receives the schema's output for a job that exists. */
   readonly onValid?: ((output: unknown) => Promise<void>) | undefined;
+}
+
+/**
+ * Like {@link whenStorable}, but a definition's schema checks what its worker will check. JSON drops an `undefined`
+ * member, and changes a `Date` or a class instance, so the caller's own object could pass here and fail there.
+ */
+export function whenRunnable<Result>(
+  schema: StandardSchema | undefined,
+  {
+    data,
+    codec,
+    copiedBy,
+  }: { readonly data: unknown; readonly codec: PayloadCodec; readonly copiedBy?: CopiedBy | undefined },
+  use: (valid: ValidData) => Result,
+): Result | Promise<Result> {
+  const decoded = checksStoredForm(schema) ? codec.asDecoded(data) : data;
+  return whenStorable(schema, { data: decoded, copiedBy }, (valid) =>
+    use(Object.is(valid.data, decoded) ? { data, output: valid.output } : valid),
+  );
 }
 
 /**
@@ -24,12 +50,12 @@ export interface SchemaSource {
  * @throws EchoMQError `invalid_payload`.
  */
 export async function validUpdate(source: SchemaSource, id: string, data: unknown): Promise<unknown> {
-  const { engine, queue, schemas, onValid } = source;
+  const { engine, queue, schemas, codec, onValid } = source;
   if (schemas === undefined && onValid === undefined) return data;
   const [state, name = ""] = await readFields(engine, { id, queueName: queue }, "state", "name");
   if (state === undefined) return data;
   const schema = schemas?.[name === "" ? NAME_DEFAULT : textOf(name)];
-  const valid = await whenStorable(schema, { data }, (result) => result);
+  const valid = await whenRunnable(schema, { data, codec }, (result) => result);
   await onValid?.(valid.output);
   return valid.data;
 }
@@ -44,11 +70,12 @@ export function schemasForWrites(
   bytesMax: number,
 ): CheckedSchemas | undefined {
   if (schemas === undefined) return undefined;
+  const reread = async (data: unknown) =>
+    codec.isJson ? codec.asDecoded(data) : await codec.decode(await codec.encode(data, bytesMax), bytesMax);
   const adapted: [string, StandardSchema][] = [];
   for (const [name, schema] of Object.entries(schemas)) {
     if (schema === undefined) continue;
-    const validate = async (data: unknown) =>
-      await schema["~standard"].validate(await codec.decode(await codec.encode(data, bytesMax), bytesMax));
+    const validate = async (data: unknown) => await schema["~standard"].validate(await reread(data));
     adapted.push([
       name,
       storingLike<StandardSchema>(schema, { "~standard": { version: 1, vendor: "echomq", validate } }),

@@ -54,6 +54,11 @@ export function decodePayload(payload: Bytes): unknown {
   }
 }
 
+/** Returns a copy of `data` that has been through JSON. Throws `invalid_payload`. */
+export function throughJson(data: unknown): unknown {
+  return JSON.parse(jsonOf(data, LOST));
+}
+
 function jsonOf(data: unknown, rejected: readonly ObjectType[]): string {
   let text: string | undefined;
   try {

@@ -10,7 +10,7 @@ import { isThenable } from "../../core/support/thenable.ts";
 import { arrayOf, type Bytes, bytesFrom, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { assertPayloadSize, decodePayload, encodePayload } from "./json-codec.ts";
+import { assertPayloadSize, decodePayload, encodePayload, throughJson } from "./json-codec.ts";
 import { HEADER_FIRST, HEADER_MARK, headerOf, readHeader } from "./payload-header.ts";
 
 /** Converts job data to and from bytes. */
@@ -131,9 +131,19 @@ export class PayloadCodec {
     return this.isPlain ? encodePayload(data, bytesMax) : this.#encodeBy(this.#writer, data, bytesMax);
   }
 
+  /** Whether it writes JSON, with or without layers. */
+  get isJson(): boolean {
+    return this.#writer.name === json.name;
+  }
+
+  /** What a worker would decode, if the format is JSON, and otherwise `data` itself. It calls no layer. */
+  asDecoded(data: unknown): unknown {
+    return this.isJson && data !== undefined ? throughJson(data) : data;
+  }
+
   /** The data of a job that was added without any: `{}` for JSON. Other codecs decide what `undefined` means. */
   defaultData(): unknown {
-    return this.#writer.name === json.name ? {} : undefined;
+    return this.isJson ? {} : undefined;
   }
 
   /**

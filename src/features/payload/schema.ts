@@ -7,6 +7,7 @@
 
 import { invalidOption } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { pathText } from "../../protocol/mismatch-text.ts";
 
 /** The part of the Standard Schema interface (version 1) that is used. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -90,9 +91,4 @@ export function isStandardSchema(value: unknown): value is StandardSchema {
 function issueText(issue: SchemaIssue): string {
   const path = pathText(issue);
   return path === "" ? issue.message : `${path}: ${issue.message}`;
-}
-
-/** Formats an issue's path with dots, as in `to.0.address`. */
-function pathText(issue: SchemaIssue | undefined): string {
-  return (issue?.path ?? []).map((part) => String(typeof part === "object" ? part.key : part)).join(".");
 }

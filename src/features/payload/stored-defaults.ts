@@ -56,7 +56,7 @@ export interface ValidData {
 
 /**
  * Makes producers store a schema's defaults with the job, so that one such as `randomUUID()` is the same in every run.
- * `defineQueue` does this for all its jobs.
+ * They also validate JSON data as a worker will read it. `defineQueue` does this for all its jobs.
  *
  * @throws EchoMQError `invalid_option`.
  * @example
@@ -91,6 +91,12 @@ export function whenStorable<Result>(
     if (source === undefined || added.length === 0) return use({ data, output });
     return runValidations(source, completed({ data, output }, added, copiedBy), use);
   }) as Result | Promise<Result>;
+}
+
+/** Whether a schema is one of a definition, or stores defaults like one. `typed()` checks nothing, so it is not. */
+export function checksStoredForm(schema: StandardSchema | undefined): boolean {
+  const source = schema && sourceOf(schema);
+  return source !== undefined && source["~standard"].vendor !== "echomq";
 }
 
 function sourceOf(schema: object): StandardSchema | undefined {

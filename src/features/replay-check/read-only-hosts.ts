@@ -91,6 +91,7 @@ export function readOnlyStepHost(
     noteUse: ignore,
     noteFailure: ignore,
     noteEmptied: ignore,
+    checkMessage: ignore,
     extendTimeout: onProgress,
     noteFunction: ignore,
     poll: unreachable,

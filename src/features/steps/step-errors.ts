@@ -7,6 +7,7 @@ import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { mismatchText } from "../../protocol/mismatch-text.ts";
 import { quote } from "../../protocol/quote.ts";
 import { type JobError, parseJobError } from "../job/job-error.ts";
 import { controlOf } from "../retry/control-error.ts";
@@ -40,7 +41,7 @@ export function storedError(thrown: unknown): StepError {
   return stepErrorOf({
     ...parseJobError(text),
     name: typeof name === "string" ? name : undefined,
-    message: typeof message === "string" ? message : text,
+    message: mismatchText(thrown) ?? (typeof message === "string" ? message : text),
     code: typeof code === "string" ? code : Number.isFinite(code) ? Number(code) : undefined,
   });
 }

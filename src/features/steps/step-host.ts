@@ -26,6 +26,8 @@ export interface OpenedJournal {
   readonly attempts: number;
   readonly timeoutMs: number;
   readonly stopGraceMs: number;
+  /** The names and patterns of the messages that this release knows for the job, if it declares them. */
+  readonly messageNames?: readonly string[] | undefined;
 }
 
 /** How a job dies. */
@@ -93,6 +95,8 @@ export interface StepHost {
   runAlone(): Promise<void>;
   /** Reports a failed attempt of a step's function or an undo. */
   noteFailure(failure: AttemptFailure): void;
+  /** Warns if a message that a wait has just taken fails its schema. */
+  checkMessage(name: string, data: unknown): void;
   /** Records that the handler has called a step. */
   noteUse(): void;
   /** Reports that storing a step's result dropped the data of an instance of this class. */

@@ -100,7 +100,8 @@ export class WorkerCommands implements JobActions {
   async updateData(id: string, data: unknown, token?: number): Promise<"ok" | "gone"> {
     const encode = async (value: unknown) => arrayOf(await this.#codec.encode(value, this.#payloadBytesMax));
     const given = await encode(data);
-    const valid = await validUpdate({ engine: this.#engine, queue: this.#queue, schemas: this.#schemas }, id, data);
+    const source = { engine: this.#engine, queue: this.#queue, schemas: this.#schemas, codec: this.#codec };
+    const valid = await validUpdate(source, id, data);
     const payload = valid === data ? given : await encode(valid);
     return unlessStale(await this.#jobs.updateData(this.#queue, id, payload, token));
   }

@@ -62,6 +62,7 @@ import {
 import { isWarningCode, WARNING_CODES, type WarningCode } from "../steps/warning-codes.ts";
 import { idleIntervalMs } from "./claim/poll-pace.ts";
 import type { PoisonHook } from "./lease/poison-reporter.ts";
+import { checkedWorkflows, type DeclaredWorkflows } from "./workflow/declared-workflows.ts";
 
 /** The job options that a worker applies, as opposed to those that decide when a job runs. */
 export const RUN_OPTIONS: readonly string[] = [
@@ -108,6 +109,16 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly timeouts?: { readonly [Name in keyof Payloads]?: Duration };
   /** Defaults by job name. They override the worker's other options, and a job's own options override them. */
   readonly jobOptions?: Readonly<Record<string, RunOptions>>;
+  /**
+   * What happens to a job whose data fails its schema: it is `dead` at once, or gets at least ten attempts, over 21 to
+   * 43 minutes. Default `retry` with a definition, and otherwise `dead`.
+   */
+  readonly ifInvalid?: "retry" | "dead";
+  /**
+   * The job names that are workflows, with the schemas of their messages. The worker leaves other messages to a later
+   * release, and likewise a job of another name that has started as a workflow. A definition sets it.
+   */
+  readonly workflows?: Readonly<Record<string, { readonly messages?: Readonly<Record<string, StandardSchema>> }>>;
   /** Returns the lane in which a job with this data belongs. The worker warns of a job that is not there. */
   readonly laneOf?: LaneOf;
   /** Returns the tags that a job with this data needs. The worker warns if a sampled job lacks one. */
@@ -207,6 +218,8 @@ export interface WorkerSettings {
   readonly timeoutsMs: ReadonlyMap<string, number> | undefined;
   /** By name; `undefined` for none. */
   readonly jobOptions: ReadonlyMap<string, JobOverrides> | undefined;
+  readonly ifInvalid: "retry" | "dead";
+  readonly workflows: DeclaredWorkflows | undefined;
   readonly laneOf: LaneOf | undefined;
   readonly tagsOf: TagsOf | undefined;
   readonly stopGraceMs: number;
@@ -249,6 +262,8 @@ const WORKER_TABLE = {
     "timeout",
     "timeouts",
     "jobOptions",
+    "ifInvalid",
+    "workflows",
     "laneOf",
     "tagsOf",
     "stopGrace",
@@ -348,6 +363,8 @@ export function workerSettings(
     idleMs: slowsDown ? idleIntervalMs(heartbeatMs, leaseMs) : heartbeatMs,
     ...timeLimits(options),
     jobOptions: checkedJobOptions(options, engine),
+    ifInvalid: checkedIfInvalid(options),
+    workflows: checkedWorkflows(options.workflows),
     laneOf: checkedRule(options.laneOf, "laneOf", "lane"),
     tagsOf: checkedRule(options.tagsOf, "tagsOf", "tags"),
     backoff: checkedWorkerBackoff(options.backoff),
@@ -441,6 +458,11 @@ function checkedHook(hook: PoisonHook | undefined): PoisonHook | undefined {
   if (hook === undefined) return undefined;
   if (typeof hook !== "function") throw invalidOption("onPoison", "a function", hook);
   return (job, details) => runInCleanContext(hook, job, details);
+}
+
+function checkedIfInvalid({ ifInvalid = "dead" }: WorkerOptions): "retry" | "dead" {
+  if (ifInvalid !== "retry" && ifInvalid !== "dead") throw invalidOption("ifInvalid", '"retry" or "dead"', ifInvalid);
+  return ifInvalid;
 }
 
 function checkedWarningCodes({ silenceWarnings = [] }: WorkerOptions): WarningCode[] {

@@ -8,7 +8,8 @@
 import { type Definition, definitionOf } from "../../job/definition.ts";
 import { overridingOptions, type SharedJobOptions } from "../../job/job-options.ts";
 import { impliedLane, impliedTags } from "../../job/job-rules.ts";
-import { whenStorable } from "../../payload/stored-defaults.ts";
+import { whenRunnable } from "../../job/job-schema.ts";
+import { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { FlowJob } from "./flow-literal.ts";
 
 /** The member of a job that holds its {@link AppliedDefinition}. */
@@ -38,7 +39,7 @@ export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] =
   if (store !== undefined) {
     const { schemas = {}, laneOf, tagsOf, defaultJobOptions = {}, jobOptions = {}, codec } = store;
     const schema = Object.hasOwn(schemas, name) ? schemas[name] : undefined;
-    const valid = await whenStorable(schema, { data }, (result) => result);
+    const valid = await whenRunnable(schema, { data, codec: new PayloadCodec(codec) }, (result) => result);
     if (valid.data !== data) copy["data"] = valid.data;
     copy[APPLIED] = {
       defaultJobOptions: overridingOptions(defaultJobOptions, jobOptions[name] ?? {}),

@@ -16,6 +16,11 @@ export class Inbox {
     return this.#stubs.size > 0;
   }
 
+  /** The newest message of each name. */
+  get newest(): Message[] {
+    return [...this.#byName.values()].flatMap((messages) => messages.slice(-1));
+  }
+
   add(message: Message): void {
     const messages = this.#byName.get(message.name) ?? [];
     messages.splice(messages.findLastIndex(({ number }) => number < message.number) + 1, 0, message);

@@ -7,6 +7,7 @@
 
 import type { Clock } from "../../../core/engine/ports.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
+import { KnownNames } from "../../job/job-rules.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
 import { counterOf, type Journal, type Message, type StepEntry } from "../journal/journal.ts";
 import { FIELD, PREFIX } from "../journal/journal-fields.ts";
@@ -26,6 +27,10 @@ export const CHILD_STOP_MS_MAX = 3_600_000;
 /** The bounds of the growing interval at which a suspended job looks for the end of cancelled descendants. */
 const DESCENDANT_POLL_MS_MIN = 1000;
 const DESCENDANT_POLL_MS_MAX = 60_000;
+
+/** The bounds of the pause after which a job with an unknown message runs again. */
+const RECHECK_MS_MIN = 5000;
+const RECHECK_MS_MAX = 3_600_000;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -135,6 +140,19 @@ export class WaitingSteps {
     }
     const waits = { messages: [...names], permits: [...permits.values()], otherDueAt, retryAt };
     return { version: this.#version, dueAt, hasChildren: [...this.calls].some(hasChildren), ...waits };
+  }
+
+  /**
+   * When to run again for an unread message that is not among `declared`. A message resumes its job only once, and in a
+   * rolling deploy an old worker may get that run. The pause is the message's age, so it doubles each time.
+   */
+  recheckAt(declared: readonly string[] | undefined): number | undefined {
+    if (this.#inbox.size === 0) return undefined;
+    const known = new KnownNames("message", declared);
+    const unknown = this.#inbox.newest.filter(({ name }) => known.entryFor(name) === undefined);
+    if (unknown.length === 0) return undefined;
+    const ageMs = this.#serverAt - Math.max(...unknown.map(({ sentAt }) => sentAt));
+    return this.#serverAt + Math.min(Math.max(ageMs, RECHECK_MS_MIN), RECHECK_MS_MAX);
   }
 
   /** Takes the journal as the first snapshot, if it was read at the server time `now`. */

@@ -47,6 +47,8 @@ export const FIELD = {
   startedOn: "w:version",
   /** The lowest version that may run the job, if a restart or an operator has set one. It outlasts a restart. */
   lowestVersion: "w:lowest",
+  /** Flag: it started on a worker that lists its name under `workflows`. It outlasts a restart. */
+  workflow: "w:workflow",
   /** Why the job is blocked, as JSON. The server copies it to the job hash, and lists the job. */
   blocked: "w:blocked",
   /** The latest interval between two tries of a blocked job, in ms. */

@@ -109,6 +109,8 @@ export interface Suspension {
   readonly otherDueAt: number;
   /** If steps wait for a retry, when the last of them is due. */
   readonly retryAt?: number | undefined;
+  /** When to run again for an unread message that this release does not know. */
+  readonly recheckAt?: number | undefined;
 }
 
 /** An encoded message. `key` is empty for none. */

@@ -44,6 +44,7 @@ export async function deliverOutcome(run: RunParts, call: StepCall, handler: Out
   if (handler.isStopped()) return;
   call.decoded = undefined;
   if (call.hasStarted !== true) handler.onReplayed();
+  else checkMessage(run, call, data);
   state.position.noteDelivered(entry);
   run.causes.noteDelivered(call);
   if (endedByCancel(entry)) ledger.allowCleanUp();
@@ -63,6 +64,11 @@ export async function deliverOutcome(run: RunParts, call: StepCall, handler: Out
   // The handler goes on as if the child had done nothing, so its work is undone first.
   handler.onChange();
   void undos.run([call], name).then(([failure]) => handler.reject(call, failure ?? error));
+}
+
+function checkMessage({ host, opened }: RunParts, { entry: { state, message } }: StepCall, data: unknown): void {
+  if (state === "completed" && message !== undefined && opened.messageNames !== undefined)
+    host.checkMessage(message, data);
 }
 
 function deliverCancelled(

@@ -200,10 +200,11 @@ export class StepDriver {
     const mayPark = !hasTasks && !isCancelDue && calls.every(waitsOnlyForChildren) && !state.position.hasCallAhead;
     // In that state, the server applies the wait's timeout and stores no outcome. The next replay would stop at the
     // wait again with later steps expected, and block the job. A versioned job therefore keeps the timer itself.
+    // So does a job that must look at an unknown message again.
     const needsOutcome =
       state.version.mode === "versioned" &&
       calls.some(({ request }) => "deadline" in request && request.deadline !== undefined);
-    if (first !== undefined && mayPark && !needsOutcome) {
+    if (first !== undefined && mayPark && !needsOutcome && this.#recheckAt === undefined) {
       waiting.calls.delete(first);
       return this.#release(first);
     }
@@ -252,7 +253,11 @@ export class StepDriver {
     if (pollInMs === 0 || this.#waiting.isStale) return await this.#poll();
     if (this.#parts.tasks.count > 0 || this.#parts.sideCalls.isBusy || this.#lingerMs() > 0)
       return await this.#owner.idle(pollInMs);
-    await this.#suspend(this.#waiting.suspension, this.#owner.countCalls());
+    await this.#suspend({ ...this.#waiting.suspension, recheckAt: this.#recheckAt }, this.#owner.countCalls());
+  }
+
+  get #recheckAt(): number | undefined {
+    return this.#waiting.recheckAt(this.#parts.opened.messageNames);
   }
 
   async #suspend(suspension: Suspension, calls: number | undefined): Promise<void> {

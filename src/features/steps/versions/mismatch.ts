@@ -1,6 +1,7 @@
 /** Tells whether a versioned handler has called every stored step that is due, and describes the difference. */
 
 import { causeText } from "../../../protocol/cause-text.ts";
+import { mismatchText } from "../../../protocol/mismatch-text.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { Mismatch } from "../../job/blocked-state.ts";
 import type { Ending } from "../execution/running-step.ts";
@@ -21,6 +22,12 @@ const ADVICE =
 const RETURNED_WITHOUT_VERSION: Mismatch = {
   reason: "version",
   message: "It has a version, but the handler returned without calling step.version. It waits for another worker.",
+};
+
+/** A release has moved the job's name from `jobs` to `workflows`, and this worker is from before that. */
+export const STARTED_AS_WORKFLOW: Mismatch = {
+  reason: "version",
+  message: "It started as a workflow, but this worker defines it as a plain job. It waits for another worker.",
 };
 
 /** Whether a versioned run has yet to reach what its journal holds. No step starts meanwhile. */
@@ -90,7 +97,7 @@ export function mismatchOf({ state: { version, position }, open }: RunParts, end
 
 /** Describes a replay that has thrown. */
 export function errorMismatch(error: unknown, goal = "the end of its stored steps"): Mismatch {
-  const text = causeText(error).slice(0, ERROR_CHARACTERS_MAX);
+  const text = (mismatchText(error) ?? causeText(error)).slice(0, ERROR_CHARACTERS_MAX);
   return { reason: "error", message: `The replay failed before it reached ${goal}: ${text}` };
 }
 

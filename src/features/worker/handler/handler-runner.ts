@@ -22,6 +22,7 @@ import { GeneratedData } from "./generated-data.ts";
 import type { HandlerTable } from "./handler-table.ts";
 import { hasExpired, hostedHandler } from "./hosted-handler.ts";
 import { OptionCache } from "./option-cache.ts";
+import { PassedOnData } from "./passed-on-data.ts";
 import type { HandlerRunnerOptions } from "./runner-options.ts";
 import { tracedRun } from "./traced-run.ts";
 import { withinTimeout } from "./within-timeout.ts";
@@ -38,12 +39,14 @@ const TAG_CHECK_INTERVAL_MS = 10_000;
 export class HandlerRunner {
   readonly #parsed: OptionCache;
   readonly #generated: GeneratedData;
+  readonly #passedOn: PassedOnData;
   readonly #options: HandlerRunnerOptions;
   #tagsCheckedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: HandlerRunnerOptions) {
     this.#options = options;
     this.#generated = new GeneratedData(options);
+    this.#passedOn = new PassedOnData(options.settings.codec, options.workflows.warnings);
     this.#parsed = new OptionCache((error) =>
       options.log.warn("options", `ignored an invalid option of a job: ${causeText(error)}`, { error }),
     );
@@ -145,12 +148,17 @@ export class HandlerRunner {
 
   #decoded(attempt: Attempt, data: unknown): void {
     if (attempt.phase !== "running") return;
-    const job = this.#createJob(attempt, data);
-    if (this.#options.workflows.takeDeclined(attempt)) return;
+    this.#createJob(attempt, data);
+    if (!this.#options.workflows.takeDeclined(attempt, this.#accepted)) this.#accepted(attempt);
+  }
+
+  readonly #accepted = (attempt: Attempt): void => {
+    const { job } = attempt.run;
+    if (attempt.phase !== "running" || job === undefined) return;
     const schema = this.#options.settings.schemas?.[job.name];
     if (schema === undefined) this.#run(attempt, job);
-    else void this.#validateAndRun(attempt, schema, data);
-  }
+    else void this.#validateAndRun(attempt, schema, job.data);
+  };
 
   async #validateAndRun(attempt: Attempt, schema: StandardSchema, decoded: unknown): Promise<void> {
     const { ports, limits } = this.#options;
@@ -159,10 +167,11 @@ export class HandlerRunner {
       const validating = Promise.resolve(validated(schema, decoded));
       data = await withinTimeout(ports.clock, validating, limits.timeoutOf(attempt), "The schema");
     } catch (error) {
-      // The same data would fail again. A validator that throws may succeed next time.
+      // A validator that throws has not judged the data, so that is an ordinary failure.
       this.#rejectData(attempt, error, isEchoMQError(error, "invalid_payload"));
       return;
     }
+    attempt.run.watchData(this.#passedOn.watch({ job: attempt.claimed, schema, input: decoded, output: data }));
     this.#generated.note(attempt.claimed, schema, decoded, data);
     if (attempt.phase === "running") this.#run(attempt, this.#createJob(attempt, data));
   }

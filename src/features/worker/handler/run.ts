@@ -64,11 +64,22 @@ export class Run {
   timer: Timer | undefined;
   /** How long the handler ran. */
   runMs = 0;
+  #checkWrite: ((data: unknown) => void) | undefined;
 
   setOptions(options: Pick<Run, "overrides" | "retention">, isLast: boolean): void {
     this.overrides = options.overrides;
     this.retention = options.retention;
     this.isLast = isLast;
+  }
+
+  /** Sets the check for the first write that replaces the data which this run has read. */
+  watchData(check: (data: unknown) => void): void {
+    this.#checkWrite = check;
+  }
+
+  noteNewData(data: unknown): void {
+    this.#checkWrite?.(data);
+    this.#checkWrite = undefined;
   }
 
   setJob(job: WorkerJob): void {

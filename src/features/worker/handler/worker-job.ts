@@ -21,6 +21,7 @@ interface JobAttempt {
   readonly claimed: TurnJob;
   readonly run: {
     readonly isLast: boolean;
+    noteNewData(data: unknown): void;
     readonly context: { stepsIfAny?(): RunningSteps | undefined } | undefined;
   };
 }
@@ -132,6 +133,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
     this.#updating = updating;
     try {
       const reply = await updating;
+      if (reply === "ok" && !isMadeUp) this.#attempt.run.noteNewData(data);
       if (reply === "ok") (this as { data: Data }).data = data;
       return reply;
     } finally {

@@ -8,13 +8,19 @@
 
 import type { Ports } from "../../../core/engine/ports.ts";
 import { BACKOFF_MS_DEFAULT } from "../../../core/support/defaults.ts";
+import { errorBytes } from "../../../core/support/error-text.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { backoffDelayMs, checkedBackoff } from "../../retry/backoff.ts";
 import type { Attempt } from "../attempt.ts";
 import type { PrefetchSizer } from "../claim/prefetch-size.ts";
 import { encodeResult, type ResultSource } from "../handler/result-encoder.ts";
 import { awaitsChildren, decideSettlement, type Ending } from "./decide-settlement.ts";
 import { BACKOFF_RESULT_MS_MAX, retryDelayMs } from "./retry-delay.ts";
 import { requeued, type Settlement } from "./settlement.ts";
+
+/** The retries of data that fails its schema. They leave 21 to 43 minutes to finish a deploy, or to roll it back. */
+const INVALID_ATTEMPTS_MIN = 10;
+const INVALID_BACKOFF = { type: "exponential", delay: "5s", jitter: 0.5, cap: "1h" } as const;
 
 /** Dependencies of {@link AttemptEnder}. */
 export interface AttemptEnderOptions extends ResultSource {
@@ -80,6 +86,7 @@ export class AttemptEnder {
     const decision = decideSettlement(attempt, ending);
     if (decision.reason === "completed") this.#complete(attempt, decision.value);
     else if (decision.reason === "failed") this.#fail(attempt, decision.error);
+    else if (decision.reason === "invalid") this.#failInvalid(attempt, decision.error);
     else if (decision.reason === "awaiting_children") this.#suspend(attempt);
     else if (decision.reason === "lease_lost") this.drop(attempt);
     else if (decision.reason === "sandbox_died") this.#requeueAfterCrash(attempt, decision.error, decision.saveCrash);
@@ -110,6 +117,18 @@ export class AttemptEnder {
       this.#options.log.warn("skipped-call", `${problem} Rethrow that error to make the job wait for a permit.`);
     }
     this.settle(attempt, { reason: "completed", value, result });
+  }
+
+  /** The job's own retry options are meant for its handler, which has not run. For that reason, its TTL goes on too. */
+  #failInvalid(attempt: Attempt, error: unknown): void {
+    const { settings, ports } = this.#options;
+    if (settings.ifInvalid === "dead")
+      return this.settle(attempt, { reason: "unrecoverable", error, text: errorBytes(error) });
+    const { run, failureNumber, expiry } = attempt;
+    const attempts = Math.max(run.overrides.attempts ?? settings.attempts, INVALID_ATTEMPTS_MIN);
+    const delayMs = backoffDelayMs(checkedBackoff(INVALID_BACKOFF), failureNumber, () => ports.random());
+    const keepsTtl = expiry !== undefined && failureNumber < attempts;
+    this.settle(attempt, { reason: "failed", error, delayMs, attempts, keepsTtl });
   }
 
   #fail(attempt: Attempt, error: unknown): void {

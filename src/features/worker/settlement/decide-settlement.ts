@@ -11,7 +11,7 @@ import { type Control, controlOf } from "../../retry/control-error.ts";
 import type { Attempt } from "../attempt.ts";
 import { cancelled, requeued, type Settlement } from "./settlement.ts";
 
-/** What a handler returned or threw. `isInvalid`: the job's data fails its schema, as it would in every retry. */
+/** What a handler returned or threw. `isInvalid`: the job's data fails its schema. */
 export type Ending = { readonly value: unknown } | { readonly error: unknown; readonly isInvalid?: boolean };
 
 /** A settlement, or the reason for one that needs more work first, or for none. */
@@ -20,6 +20,8 @@ export type Decision =
   | Exclude<Settlement, { reason: "failed" }>
   /** The retry delay is still missing, because a backoff function may be async. */
   | { readonly reason: "failed"; readonly error: unknown }
+  /** The data fails its schema. The worker's `ifInvalid` decides. */
+  | { readonly reason: "invalid"; readonly error: unknown }
   /** The crash must be recorded in the journal before the job is requeued. */
   | { readonly reason: "sandbox_died"; readonly error: unknown; readonly saveCrash: () => Promise<void> }
   /** The command that suspends the job also ends its lease. */
@@ -70,7 +72,8 @@ function afterError(attempt: EndedAttempt, { error, isInvalid }: Extract<Ending,
   if (abort?.code === "cancelled") return cancelled(abort);
   if (hasTimedOut)
     return run.hasWaitedForServer ? serverTrouble(attempt, stopReason) : { reason: "failed", error: stopReason };
-  if (isInvalid === true || workflow?.isFinal(error) === true) return afterControl(attempt, error, UNRECOVERABLE);
+  if (isInvalid === true) return { reason: "invalid", error };
+  if (workflow?.isFinal(error) === true) return afterControl(attempt, error, UNRECOVERABLE);
   const control = controlOfThrown(error) ?? swallowedRefusal(attempt);
   if (control !== undefined) return afterControl(attempt, error, control);
   return isServerTrouble(error) ? serverTrouble(attempt, error) : { reason: "failed", error };

@@ -56,8 +56,14 @@ export type RequeueReason =
 export type Settlement =
   /** `result` is the encoded `value`, if one is stored. */
   | { readonly reason: "completed"; readonly value: unknown; readonly result: Bytes | undefined }
-  /** The job is retried after `delayMs`, or is dead after `attempts` failures. */
-  | { readonly reason: "failed"; readonly error: unknown; readonly delayMs: number; readonly attempts: number }
+  /** The job is retried after `delayMs`, or is dead after `attempts` failures. With `keepsTtl`, it can still expire. */
+  | {
+      readonly reason: "failed";
+      readonly error: unknown;
+      readonly delayMs: number;
+      readonly attempts: number;
+      readonly keepsTtl?: boolean;
+    }
   /** The job is dead, with `text` as its `lastError`. Listeners get `error`. */
   | { readonly reason: "unrecoverable" | "cancelled" | "workflow_died"; readonly error: unknown; readonly text: Bytes }
   /** The handler asked to run again after a delay, or at a server time. */
@@ -88,6 +94,11 @@ export function requeued<Reason extends RequeueReason>(
   reason: Reason,
 ): { readonly reason: Reason } | ReturnType<typeof cancelled> {
   return run.stopReason?.code === "cancelled" ? cancelled(run.stopReason) : { reason };
+}
+
+/** Whether a failed job gets its TTL back, which only a `TURN` can do. */
+export function failsWithTtl(settlement: Settlement | undefined): boolean {
+  return settlement?.reason === "failed" && settlement.keepsTtl === true;
 }
 
 /** The operation that carries a settlement to the server. */

@@ -77,8 +77,11 @@ export class AttemptJournal {
     return stored;
   }
 
-  save(changes: readonly Change[]): Promise<void> {
-    if (changes.some(([field]) => field === FIELD.startedOn)) this.#source.onVersion();
+  save(given: readonly Change[]): Promise<void> {
+    const isStart = given.some(([field]) => field === FIELD.startedOn);
+    if (isStart) this.#source.onVersion();
+    const startsWorkflow = isStart && this.#source.settings.workflows?.(this.#attempt.claimed.name) !== undefined;
+    const changes: readonly Change[] = startsWorkflow ? [...given, [FIELD.workflow, "1"]] : given;
     this.openCalls.noteChanges(changes);
     // If the note cannot be stored, neither can the changes behind it.
     for (const note of this.mailbox.changes.splice(0)) this.#writer.save([note]).catch(() => {});

@@ -9,8 +9,10 @@ import { BACKOFF_MS_DEFAULT } from "../../../core/support/defaults.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { mismatchText } from "../../../protocol/mismatch-text.ts";
+import { quote } from "../../../protocol/quote.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
-import { readEach } from "../../command/job-place.ts";
+import { readEach, readFields } from "../../command/job-place.ts";
 import { DEAD_KEEP_DEFAULT, RetentionPolicy } from "../../command/retention-policy.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import type { FlowJob } from "../../flow/add/flow-literal.ts";
@@ -20,6 +22,7 @@ import { isCrashError } from "../../job/clean-up-state.ts";
 import { validUpdate } from "../../job/job-schema.ts";
 import { warnOfDistantStep } from "../../job/timestamp-warning.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
+import { validated } from "../../payload/schema.ts";
 import type { AttemptFailure } from "../../retry/attempt-failure.ts";
 import { type Change, counterOf, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
 import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts";
@@ -91,6 +94,7 @@ export class AttemptSteps implements StepHost {
       attempts,
       timeoutMs: attempt.run.timeoutMs,
       stopGraceMs: settings.stopGraceMs,
+      messageNames: settings.workflows?.(attempt.claimed.name)?.messageNames,
       isLastAttempt: attempt.failureNumber >= attempts + (isDying ? Math.max(attempts, CLEAN_UP_ATTEMPTS_MIN) : 0),
       hasCrashed: attempt.claimed.stalled > 0,
     };
@@ -159,7 +163,14 @@ export class AttemptSteps implements StepHost {
     const { isIntact = true, areMarked = true } = suspension.hasChildren
       ? await this.#children.noteOpenCalls(this.#awaitsOwnChildren)
       : {};
-    const waits = isIntact ? suspension : { ...suspension, dueAt: 0, otherDueAt: 0 };
+    const { recheckAt = PARKED_AT } = suspension;
+    const mustRecall = recheckAt < PARKED_AT && (await this.#mustRecall(suspension));
+    const latest = !isIntact ? 0 : mustRecall ? PARKED_AT : recheckAt;
+    const waits = {
+      ...suspension,
+      dueAt: Math.min(suspension.dueAt, latest),
+      otherDueAt: Math.min(suspension.otherDueAt, latest),
+    };
     return await releaseLease(this.#source, this.#attempt, async () => {
       const reply = await this.#journal.commands.suspend(claimed.token, waits);
       // The server may have given the job the messages that waited behind it.
@@ -167,9 +178,23 @@ export class AttemptSteps implements StepHost {
       // The job joins its lines before its attempt is dropped, because a closing worker waits only for attempts.
       const { permits, otherDueAt } = waits;
       if (reply === true) for (const permit of permits) this.#source.lines.join(this.#attempt, permit, otherDueAt);
+      if (reply === true && mustRecall) await this.resume(counterOf(this.#journal.current, FIELD.busy));
       if (reply === true && !areMarked) await markIfHolding(engine, { id, queueName }).catch(() => {});
       return reply;
     });
+  }
+
+  /**
+   * Whether a retried job waits only for messages that go to its successor, which in turn waits for it. The server
+   * hands them back only at a suspension without a timer. So the job is suspended without its recheck and resumed at
+   * once. Its next run has no successor, and sets the timer.
+   */
+  async #mustRecall({ dueAt, hasChildren, messages }: Suspension): Promise<boolean> {
+    const { id, run } = this.#attempt;
+    if (run.overrides.hasMailbox !== true || dueAt < PARKED_AT || hasChildren || messages.length === 0) return false;
+    const { engine, queue: queueName, calls } = this.#source;
+    const [successor] = await calls.retrying(this.#attempt, () => readFields(engine, { id, queueName }, "successor"));
+    return successor !== undefined;
   }
 
   async block(mismatch: Mismatch, isCancelled: boolean, hasReturned = false): Promise<boolean> {
@@ -185,7 +210,7 @@ export class AttemptSteps implements StepHost {
     });
     const { changes, retryAt } = blockedMarks(journal, mismatch, now);
     await this.save(isCancelled ? [...changes, [FIELD.cancelSeen, "1"]] : changes);
-    this.#source.warnings.blocked(this.#attempt.claimed, mismatch);
+    this.#source.warnings.blocked(this.#attempt.claimed, mismatch, isCancelled);
     await this.#source.lines.declineOffer(this.#attempt);
     const hasChildren = [...journal.entries.values()].some(
       ({ state, kind }) => state === "waiting" && (kind === "call" || kind === "children"),
@@ -197,14 +222,26 @@ export class AttemptSteps implements StepHost {
     this.#source.warnings.once(this.#attempt.claimed, topic, problem);
   }
 
+  checkMessage(name: string, data: unknown): void {
+    const { workflows, codec } = this.#source.settings;
+    const schema = workflows?.(this.#attempt.claimed.name)?.schemaOf(name);
+    // The schema gets a copy, because the handler must receive the same data in every replay.
+    const check = async () => schema && (await validated(schema, codec.asDecoded(data)));
+    check().catch((error: unknown) => {
+      const problem = mismatchText(error);
+      if (problem !== undefined) this.warn("invalid_message", `took an invalid message ${quote(name)}. ${problem}.`);
+    });
+  }
+
   async restart(data: unknown): Promise<boolean> {
     const { codec, resultBytesMax } = this.#source.settings;
     const { id, claimed } = this.#attempt;
     const encode = (value: unknown) =>
       withCodecRetries(this.#source.engine.ports.clock, () => codec.encode(value, resultBytesMax));
     const given = data === undefined ? undefined : await encode(data);
-    const valid = data === undefined ? undefined : await validUpdate(this.#source, id, data);
+    const valid = data === undefined ? undefined : await validUpdate({ ...this.#source, codec }, id, data);
     const payload = valid === data ? given : await encode(valid);
+    if (data !== undefined) this.#attempt.run.noteNewData(data);
     return await releaseLease(this.#source, this.#attempt, () =>
       this.#journal.commands.restart(claimed.token, payload),
     );

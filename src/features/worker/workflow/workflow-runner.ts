@@ -8,12 +8,14 @@ import { RequeueError } from "../../retry/control-error.ts";
 import { CLEAN_UP_MS_DEFAULT } from "../../steps/clean-up/run-phases.ts";
 import { hasUsedSteps } from "../../steps/journal/journal.ts";
 import { JournalCache } from "../../steps/journal/journal-cache.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
 import { StepRun } from "../../steps/replay/step-run.ts";
 import type { RunSlot, StepHost } from "../../steps/step-host.ts";
 import { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
 import { KnownMismatches } from "../../steps/versions/known-mismatches.ts";
-import { errorMismatch } from "../../steps/versions/mismatch.ts";
-import { isVersioned } from "../../steps/versions/workflow-version.ts";
+import { errorMismatch, STARTED_AS_WORKFLOW } from "../../steps/versions/mismatch.ts";
+import { isVersioned, lowestVersionOf } from "../../steps/versions/workflow-version.ts";
 import type { Attempt } from "../attempt.ts";
 import type { TimeLimits } from "../handler/time-limits.ts";
 import { AttemptSteps } from "./attempt-steps.ts";
@@ -32,12 +34,14 @@ export interface WorkflowRunnerOptions
 
 /** The workflows of one worker. */
 export class WorkflowRunner implements Workflows {
+  readonly warnings: StepsSource["warnings"];
   readonly #source: StepsSource;
   readonly #limits: TimeLimits;
   readonly #slotOf: WorkflowRunnerOptions["slotOf"];
   readonly #mismatches = new KnownMismatches();
 
   constructor(options: WorkflowRunnerOptions) {
+    this.warnings = options.warnings;
     this.#limits = options.limits;
     this.#slotOf = options.slotOf;
     this.#source = {
@@ -102,19 +106,43 @@ export class WorkflowRunner implements Workflows {
     void this.#block(attempt, async (host) => {
       const { isLastAttempt, cancel, journal } = await host.open();
       // A successor has its predecessor's options, but has not run yet.
-      if (hasUsedSteps(journal) && (isInvalid || isLastAttempt))
-        return await host.block(errorMismatch(error, "its handler"), cancel !== undefined);
+      if (hasUsedSteps(journal) && (isInvalid || isLastAttempt)) {
+        const { reason, message } = errorMismatch(error, "its handler");
+        // Undos are declared by the handler, and on raw data they could refund another amount than was charged.
+        const isEnding = cancel !== undefined || journal.fields.has(FIELD.dying);
+        const advice = isEnding ? "Its undos wait for a rollback of the deploy, or for updateData. " : "";
+        return await host.block({ reason, message: advice + message }, cancel !== undefined);
+      }
       this.#source.ender.threw(attempt, error, isInvalid);
       return true;
     });
     return true;
   }
 
-  takeDeclined(attempt: Attempt): boolean {
-    const { declined } = this.#source;
-    if (!declined.has(attempt.id)) return false;
-    void this.#block(attempt, (host) => declined.blockAgain(attempt.id, host));
+  takeDeclined(attempt: Attempt, carryOn: (attempt: Attempt) => void): boolean {
+    const { declined, settings, ender } = this.#source;
+    const { id, name, opts, token } = attempt.claimed;
+    if (declined.has(id)) {
+      void this.#block(attempt, (host) => declined.blockAgain(id, host));
+      return true;
+    }
+    const { workflows } = settings;
+    if (token === 1 || workflows === undefined || workflows(name) !== undefined || !isVersioned(opts)) return false;
+    this.#needsWorkflow(attempt).then(
+      (isNeeded) => (isNeeded ? this.#block(attempt, blockAsWorkflow) : carryOn(attempt)),
+      (error: unknown) => ender.threw(attempt, error),
+    );
     return true;
+  }
+
+  /**
+   * Whether a job has started under `workflows`, and no operator has overridden that. Its version alone does not tell,
+   * because a handler in JavaScript can call `step.version` under `jobs`.
+   */
+  async #needsWorkflow({ id }: Attempt): Promise<boolean> {
+    const commands = new StepCommands(this.#source.engine, { id, queueName: this.#source.queue });
+    const [mark, lowest, startedOn] = await commands.readFields([FIELD.workflow, FIELD.lowestVersion, FIELD.startedOn]);
+    return mark !== undefined && Number(lowest ?? startedOn) > 0;
   }
 
   /** Ends an attempt without its handler. `block` resolves to false if the job is still active, and it is requeued. */
@@ -145,4 +173,10 @@ export class WorkflowRunner implements Workflows {
   get #stepGraceMs(): number {
     return Math.max(this.#source.settings.stopGraceMs, STOP_GRACE_MS_DEFAULT);
   }
+}
+
+/** Opening the journal applies an operator's override, after which the job is requeued instead. */
+async function blockAsWorkflow(host: StepHost): Promise<boolean> {
+  const { journal, cancel } = await host.open();
+  return lowestVersionOf(journal) > 0 && (await host.block(STARTED_AS_WORKFLOW, cancel !== undefined));
 }

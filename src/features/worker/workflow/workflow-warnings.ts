@@ -17,7 +17,7 @@ export class WorkflowWarnings {
   readonly #logger: Logger;
   readonly #subject: string;
   readonly #silenced: readonly string[];
-  readonly #blocked: ThrottledLog<Mismatch["reason"]>;
+  readonly #blocked: ThrottledLog<Mismatch["reason"] | "cancelled">;
   readonly #given = new Set<string>();
 
   constructor(clock: Clock, { logger, silencedWarnings }: WorkerSettings, subject: string) {
@@ -27,11 +27,11 @@ export class WorkflowWarnings {
     this.#blocked = new ThrottledLog(clock, logger, subject);
   }
 
-  /** Warns at most once a minute for each reason, and logs every try at the debug level. */
-  blocked(job: TurnJob, { message, ...fields }: Mismatch): void {
+  /** Warns at most once a minute for each reason and for cancelled jobs, and logs every try at the debug level. */
+  blocked(job: TurnJob, { message, ...fields }: Mismatch, isCancelled: boolean): void {
     const text = `${labelOf(job)} is blocked. ${message}`;
     this.#logger.debug(`${this.#subject}: ${text}`, { id: job.id, ...fields });
-    this.#blocked.warn(fields.reason, text, { id: job.id, ...fields });
+    this.#blocked.warn(isCancelled ? "cancelled" : fields.reason, text, { id: job.id, ...fields });
   }
 
   /** Logs once for each job name and topic. A topic that is a warning code can be silenced. */

@@ -8,17 +8,19 @@
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import type { Attempt } from "../attempt.ts";
+import type { WorkflowWarnings } from "./workflow-warnings.ts";
 
 /** The workflows of one worker. A method whose name begins with `take` returns whether it will end the attempt. */
 export interface Workflows {
+  readonly warnings: WorkflowWarnings;
   /** Tells a job with steps of its cancellation, and gives it time to clean up. */
   cancel(attempt: Attempt, reason: EchoMQError): void;
   /** After a codec error, returns further tries to decode the data. `undefined` if the job cannot have steps yet. */
   decodeAgain(attempt: Attempt, error: unknown): Promise<unknown> | undefined;
   /** Takes a versioned job whose data cannot be decoded or, with `isInvalid`, fails its schema. */
   takeUnusableData(attempt: Attempt, error: unknown, isInvalid: boolean): boolean;
-  /** Takes a blocked job that this worker's handler is known not to match. */
-  takeDeclined(attempt: Attempt): boolean;
+  /** Takes a job that this worker's handler may not match. If a read shows that it does, `carryOn` gets it back. */
+  takeDeclined(attempt: Attempt, carryOn: (attempt: Attempt) => void): boolean;
   /** Creates the worker's side of the steps that a sandbox runs. */
   hostOf(attempt: Attempt): StepHost;
 }

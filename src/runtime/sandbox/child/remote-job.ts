@@ -142,6 +142,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
       void remote("noteFailure")({ ...failure, error: packError(failure.error) }).catch(() => {}),
     saveOnCrash: (field, value) => void remote("saveOnCrash")(field, value).catch(() => {}),
     noteEmptied: (step, className) => void remote("noteEmptied")(step, className).catch(() => {}),
+    checkMessage: (name, data) => void remote("checkMessage")(name, data).catch(() => {}),
     noteUse: () => void remote("noteUse")().catch(() => {}),
     noteFunction: (name, change) => void remote("noteFunction")(name, change).catch(() => {}),
     extendTimeout: (ms) => void remote("extendTimeout")(ms).catch(() => {}),

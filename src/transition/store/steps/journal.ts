@@ -205,8 +205,8 @@ export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
 }
 
 /**
- * Returns the fields and values that outlast a restart: the mailbox's counters and notes, the lowest version and the
- * next epoch.
+ * Returns the fields and values that outlast a restart: the mailbox's counters and notes, what code may run the job
+ * and the next epoch.
  */
 export function readLastingFields(s: Server, row: Bytes): Bytes[] {
   const journal = stepsKey(row);
@@ -216,6 +216,7 @@ export function readLastingFields(s: Server, row: Bytes): Bytes[] {
     "buffered_bytes",
     "version",
     "w:lowest",
+    "w:workflow",
     "w:names",
     "keys_in",
     "passive",

@@ -25,3 +25,10 @@ export function openWorld(): TestWorld {
   onTestFinished(() => world.close());
   return world;
 }
+
+/** The warnings so far that contain a text. */
+export function warningsOf(world: TestWorld, text: string): string[] {
+  return world.logger.lines.flatMap(({ level, message }) =>
+    level === "warn" && message.includes(text) ? message : [],
+  );
+}

@@ -1,0 +1,34 @@
+/** The worker option `workflows`: which job names are workflows, and which messages each of them knows. */
+
+import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { assertKnownOptions } from "../../../core/support/option-check.ts";
+import { KnownNames } from "../../job/job-rules.ts";
+import { checkedSchemas, type StandardSchema } from "../../payload/schema.ts";
+
+/** What this release knows of one workflow. */
+interface DeclaredWorkflow {
+  /** Names and patterns. */
+  readonly messageNames: readonly string[];
+  readonly schemaOf: (message: string) => StandardSchema | undefined;
+}
+
+/** Looks up a claimed job's name. Returns `undefined` for a plain job. */
+export type DeclaredWorkflows = (name: string) => DeclaredWorkflow | undefined;
+
+/** Validates the option. Throws `invalid_option`, `unknown_option` and `invalid_name`. */
+export function checkedWorkflows(
+  option: Readonly<Record<string, { readonly messages?: object }>> | undefined,
+): DeclaredWorkflows | undefined {
+  if (option === undefined) return undefined;
+  const example = "{ order: { messages: { paid: schema } } }";
+  assertKnownOptions(option, { owner: "workflows", known: Object.keys(option ?? {}), example });
+  const byName = new Map<string, DeclaredWorkflow>();
+  for (const [name, workflow = {}] of Object.entries(option)) {
+    assertKnownOptions(workflow, { owner: `workflows.${name}`, known: ["messages"], example });
+    const schemas = checkedSchemas(workflow.messages, `workflows.${name}.messages`);
+    const messageNames = Object.keys(schemas ?? {});
+    const known = new KnownNames("message", messageNames);
+    byName.set(name, { messageNames, schemaOf: (message) => schemas?.[known.entryFor(message) ?? message] });
+  }
+  return (name) => byName.get(name || NAME_DEFAULT);
+}

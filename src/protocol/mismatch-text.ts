@@ -1,0 +1,31 @@
+/** Describes a schema mismatch for logs and stored errors. Validators such as Valibot quote the values they reject. */
+
+import { isEchoMQError } from "./errors.ts";
+
+const PATHS_SHOWN = 10;
+
+interface Issue {
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+/** Returns a message that names only the rejected paths, or `undefined` for any other error. Never throws. */
+export function mismatchText(thrown: unknown): string | undefined {
+  try {
+    if (isEchoMQError(thrown, "invalid_bulk")) return mismatchText(thrown.cause);
+    if (!isEchoMQError(thrown, "invalid_payload") || !("issues" in thrown.details)) return undefined;
+    const { issues, path } = thrown.details;
+    // Issues that hold functions cannot leave a sandbox, but the first one's path can.
+    const all = Array.isArray(issues) ? Array.from(issues, pathText) : [String(path)];
+    const paths = [...new Set(all)].map((each) => each || "its top level");
+    const more = paths.length > PATHS_SHOWN ? " and more" : "";
+    return `The payload does not match its schema at ${paths.slice(0, PATHS_SHOWN).join(", ")}${more}`;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Formats an issue's path with dots, as in `to.0.address`. */
+export function pathText(issue: Issue | undefined): string {
+  // ArkType's paths are a subclass of Array, whose `map` would add an item to an empty path.
+  return Array.from(issue?.path ?? [], (part) => String(typeof part === "object" ? part.key : part)).join(".");
+}
