@@ -9,6 +9,7 @@ import {
   FLOW_JOBS_MAX,
 } from "../../core/support/defaults.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
+import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/read/flow-tree.ts";
@@ -63,7 +64,8 @@ export function flowCommand(context: CommandContext): Command {
       const tree = await withEngine({ context, spec: FLOW, options }, async (engine) => {
         await assertPresent({ context, spec: FLOW, options, queue }, engine);
         const readers = new Map<string, FlowReader<QueueCore>>();
-        const request = { id, queueName: queue, depth: options.depth, maxChildren: options.children };
+        const root = await findLatestRun(engine, queue, id);
+        const request = { id: root, queueName: queue, depth: options.depth, maxChildren: options.children };
         try {
           const read = await readFlow({ engine, queueOf: (name) => readerOf(engine, readers, name) }, request);
           return read && (await described(engine, read));

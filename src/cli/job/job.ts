@@ -3,6 +3,7 @@
  */
 
 import type { Command } from "commander";
+import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -39,7 +40,7 @@ export function jobCommand(context: CommandContext): Command {
       const { host } = context;
       const report = await withQueue({ context, spec: JOB, options, queue }, async (core, engine) => {
         // Also read the raw hash, for fields that the library does not expose.
-        const job = await core.getJob(id);
+        const job = await core.getJob(await findLatestRun(engine, queue, id));
         if (job === undefined) return undefined;
         const [row, state] = await Promise.all([core.jobs.getRow(queue, job.id), core.getState(job.id)]);
         return (await withActivity(engine, queue, [jobReport(job, state, row)]))[0];

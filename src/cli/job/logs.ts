@@ -1,6 +1,7 @@
 /** `echomq logs`: the log lines of a job, oldest first. */
 
 import type { Command } from "commander";
+import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import type { LogEntry } from "../../features/job/log-entries.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -33,7 +34,9 @@ export function logsCommand(context: CommandContext): Command {
     .action(async (queue: string, id: string, options: ServerOptions & { readonly timestamps?: boolean }) => {
       assertIdOrJobId(id);
       const { host } = context;
-      const found = await withQueue({ context, spec: LOGS, options, queue }, (core) => core.getLogEntries(id));
+      const found = await withQueue({ context, spec: LOGS, options, queue }, async (core, engine) =>
+        core.getLogEntries(await findLatestRun(engine, queue, id)),
+      );
       const isGone = found === "gone";
       const entries = isGone ? [] : found;
       const lines = entries.map(({ line }) => line);

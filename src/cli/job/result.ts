@@ -4,6 +4,7 @@
 
 import type { Command } from "commander";
 import { RESULT_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { durationOption } from "../argument/duration-option.ts";
@@ -50,9 +51,13 @@ export function resultCommand(context: CommandContext): Command {
         throw new CliError("usage", "--timeout requires --wait");
       }
       const timeoutMs = options.wait === true ? (options.timeout ?? RESULT_TIMEOUT_MS_DEFAULT) : 0;
-      const report = await withQueue({ context, spec: RESULT, options, queue }, (core) =>
-        resultReport(core.result(id, { timeout: timeoutMs })),
-      );
+      const report = await withQueue({ context, spec: RESULT, options, queue }, async (core, engine) => {
+        // A job that is removed during the wait must not get the result of an earlier run.
+        const isStored = (await core.getState(id)) !== "absent";
+        const current = await resultReport(core.result(id, { timeout: timeoutMs }));
+        if (isStored || current.outcome !== "gone") return current;
+        return await resultReport(core.result(await findLatestRun(engine, queue, id), { timeout: 0 }));
+      });
       printResult(context, { queue, id, report, isJson: options.json === true });
     });
 }

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
+import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { isUnfinished } from "../../features/command/job-place.ts";
 import type { StoredJob } from "../../features/job/job.ts";
@@ -68,7 +69,7 @@ export function stepsCommand(context: CommandContext): Command {
 }
 
 async function readReport(core: QueueCore, engine: Engine, id: string): Promise<StepsReport | undefined> {
-  const job = await core.getJob(id);
+  const job = await core.getJob(await findLatestRun(engine, core.name, id));
   if (job === undefined) return undefined;
   const place = { id: job.id, queueName: core.name };
   const read = await readJournal(new StepCommands(engine, place));

@@ -29,8 +29,8 @@ const EXPORT: ServerCommandSpec = {
   summary: "export queues to a file",
   description:
     "Export queues as JSON Lines to stdout or a file, without changing them. The export runs the doctor, " +
-    "reads everything twice and fails if a queue changes. First pause the queues, let active jobs finish and " +
-    "stop producers, or use --running.",
+    "reads everything twice and fails if a queue changes. First stop all producers and workers, or use " +
+    "--running for queues without workflows or flows.",
   example: "export mail --out mail.ndjson",
   memory: "blind",
   isReadonly: true,

@@ -6,8 +6,14 @@
  */
 
 import type { Command } from "commander";
+import { spanText } from "../../core/support/duration-text.ts";
 import { EXPORT_FORMAT } from "../../features/admin/transfer/export-line.ts";
-import { type ImportReport, importChunks, verifyExport } from "../../features/admin/transfer/import-queues.ts";
+import {
+  countOverdue,
+  type ImportReport,
+  importChunks,
+  verifyExport,
+} from "../../features/admin/transfer/import-queues.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -77,12 +83,16 @@ async function printContent(
   chunks: AsyncIterable<Uint8Array>,
   { wireVersion = WIRE_VERSION, json = false }: ImportCommandOptions,
 ): Promise<void> {
-  const { header, trailer } = await verifyExport(chunks, { wireVersion });
+  let overdueWaits = 0;
+  const { header, trailer } = await verifyExport(chunks, { wireVersion }, (record) => {
+    overdueWaits += countOverdue(record, host.unixMs());
+  });
   const { wire, exportedAt } = header;
   const { queues, isExact } = trailer;
-  if (json) writeJson(host, { wire, exportedAt, isExact, queues });
+  if (json) writeJson(host, { wire, exportedAt, isExact, overdueWaits, queues });
   else {
     const lines = queues.map(({ queue, jobs }) => `${paint(host.out, "strong", printable(queue))}  ${jobCount(jobs)}`);
+    lines.push(ageText(host, exportedAt, overdueWaits));
     const when = new Date(exportedAt).toISOString();
     host.out.write(
       `${[...lines, `valid export from ${when}${isExact ? "" : ", taken while the queues were changing"}`].join("\n")}\n`,
@@ -112,13 +122,23 @@ async function runImport(
   else host.out.write(reportText(report, host));
 }
 
-function reportText({ queues, jobs }: ImportReport, { out }: Host): string {
+/** Time has not stood still for the jobs: a wait that was answered after the export may now time out instead. */
+function ageText(host: Host, exportedAt: number, overdueWaits: number): string {
+  const age = `the export is ${spanText(Math.max(0, host.unixMs() - exportedAt))} old`;
+  if (overdueWaits === 0) return `${age}; no wait is overdue`;
+  const waits = overdueWaits === 1 ? "1 wait is" : `${overdueWaits} waits are`;
+  return paint(host.out, "note", `${age}; ${waits} overdue, and will end or time out as soon as workers run`);
+}
+
+function reportText({ queues, jobs, exportedAt, overdueWaits }: ImportReport, host: Host): string {
+  const { out } = host;
   const lines = queues.map(({ queue, jobs, repaired, isPaused }) => {
     const notes = [...(isPaused ? ["still paused"] : []), ...(repaired > 0 ? [`${repaired} repaired`] : [])];
     const note = notes.length === 0 ? "" : paint(out, "note", `  ${notes.join(", ")}`);
     return `${paint(out, "strong", printable(queue))}  ${jobCount(jobs)}${note}`;
   });
   lines.push(
+    ageText(host, exportedAt, overdueWaits),
     `${paint(out, "good", "imported")}  ${jobCount(jobs)} of ${queueCount(queues.length)}; the doctor found ` +
       "no problems",
   );

@@ -9,6 +9,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { laneKey } from "../../transition/store/keys.ts";
 import { listKey } from "../admin/list-key.ts";
+import { findLatestRun } from "../command/history-lookup.ts";
 import { findId } from "../command/id-lookup.ts";
 import { cursorAfter, readScoredPage } from "../command/id-page.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -90,7 +91,10 @@ export class JobScan {
     if (position === undefined) return [];
     if (this.#filter.id !== undefined) {
       this.#position = undefined;
-      return await this.select([await findId(jobs, queue, this.#filter.id)], this.#states);
+      const { id } = this.#filter;
+      const withHistory = !this.#isBulk && this.#states.includes("completed");
+      const found = await (withHistory ? findLatestRun(engine, queue, id) : findId(jobs, queue, id));
+      return await this.select([found], this.#states);
     }
     if (this.#filter.tag !== undefined && !this.#isBulk)
       return await this.#stepInTag(this.#filter.tag, position, { wanted, most });

@@ -8,6 +8,8 @@
  *   with an append-only file.
  * - The version key is missing, which only the first clients to reconnect can see.
  * - A queue has none left of the schedulers or limits that it had after this engine last changed them.
+ *
+ * A server that has lost only its latest writes is noticed by counter-watch.ts.
  */
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
@@ -18,6 +20,7 @@ import { splitQueueKey } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import { cronKey, laneLimitsKey, metaKey, ratesKey, repeatsKey, seriesKey } from "../../transition/store/keys.ts";
+import type { FallenCounter } from "./counter-watch.ts";
 import type { RunCommand } from "./fence.ts";
 import { infoField } from "./suitability.ts";
 
@@ -100,8 +103,18 @@ export class DataLossWatch {
     this.#warn(`${server} has restarted empty, so any jobs, schedulers and limits on it are lost.`);
   }
 
-  #warn(problem: string): void {
-    if (this.#throttle.shouldLog(CODE)) this.#engine.ports.logger.warn(`${problem} ${ADVICE}`, { code: CODE });
+  /** Warns of a server that has come back with older data. */
+  noteFallen({ key, before, after }: FallenCounter): void {
+    const unless = splitQueueKey(key) === undefined ? "" : ", unless the queue was obliterated";
+    this.#warn(
+      `The server has older data than before the reconnect${unless}.`,
+      `The counter ${quote(textOf(key))} fell from ${before} to ${after}. After a restore or a failover, finished work ` +
+        "can run again, and recent jobs, messages and cancellations are lost. Compare the queues with your own records.",
+    );
+  }
+
+  #warn(problem: string, advice = ADVICE): void {
+    if (this.#throttle.shouldLog(CODE)) this.#engine.ports.logger.warn(`${problem} ${advice}`, { code: CODE });
   }
 
   /** Call this with the first key and the reply of each command that can change a scheduler or a limit. */

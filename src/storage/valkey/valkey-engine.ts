@@ -32,6 +32,7 @@ import { ClusterMap } from "./cluster/cluster-map.ts";
 import { ClusterSite } from "./cluster/cluster-site.ts";
 import { behindNat, borrowNodes, type NodeSource } from "./cluster/node-source.ts";
 import { parseConnection, type ValkeyConnectionOptions } from "./connection.ts";
+import { CounterWatch } from "./counter-watch.ts";
 import { changesSettings, DataLossWatch, writesLimits } from "./data-loss-watch.ts";
 import { isConfirmedChannel } from "./durability/confirmed-commands.ts";
 import { ConfirmedMessages } from "./durability/confirmed-messages.ts";
@@ -106,6 +107,7 @@ export class ValkeyEngine implements Engine {
   readonly #native: NativeForm;
   readonly #durableWrites: DurableWrites | undefined;
   readonly #dataLoss: DataLossWatch;
+  readonly #counters: CounterWatch;
   readonly #site: Site;
   readonly isCluster: boolean;
   readonly #board: StatusBoard;
@@ -151,6 +153,7 @@ export class ValkeyEngine implements Engine {
     });
     this.#subscriber = new Subscriber({ ports, timeoutMs, start: () => this.#site.startSubscriber() });
     this.#dataLoss = new DataLossWatch(this);
+    this.#counters = new CounterWatch(this, (counter) => this.#dataLoss.noteFallen(counter));
     this.#site = open({
       ports,
       heartbeatMs: options.beatMs ?? HEARTBEAT_MS_DEFAULT,
@@ -204,6 +207,7 @@ export class ValkeyEngine implements Engine {
       this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command, key: keys[0] }) ?? end, isLast);
     });
     if (changesSettings(command, args)) this.#dataLoss.noteChange(keys[0] ?? "", reply);
+    this.#counters.noteOperation(command, keys);
     return reply;
   }
 
@@ -222,6 +226,7 @@ export class ValkeyEngine implements Engine {
       this.#dispatcher.start({ head, args }, guarded ?? end);
     });
     if (writesLimits(head.name, args)) this.#dataLoss.noteChange(args[0] ?? "", reply);
+    this.#counters.noteCommand(head.name, args, reply);
     return reply;
   }
 

@@ -1,8 +1,8 @@
 /**
  * Exports queues as a stream of lines that any engine can import. Commands are short, so queues may change during the
  * export. Everything is therefore read twice, and the export is *exact* if both passes agree. An inexact export fails
- * unless the caller allows it. It always fails if flows are open, because a child that finished between two reads would
- * leave its parent waiting forever.
+ * unless the caller allows it. It always fails with flows or workflows. A child that finished between two reads would
+ * leave its parent waiting forever, and a job that is read at another time than its steps would not match them.
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
@@ -197,10 +197,13 @@ class Export {
   assertMayChange(running: boolean): void {
     const family = this.#tallies.find(({ hasFamilies }) => hasFamilies);
     if (running && family === undefined) return;
-    const rest = "pause the queues, let active jobs finish, stop producers, and export again";
-    const message = running
-      ? `The queues changed during the export, and ${quote(family?.name)} has jobs waiting for children: ${rest}`
-      : `The queues changed during the export: ${rest}, or allow it (running: true, --running)`;
+    // A pause is not enough, because workers still promote the due jobs of a paused queue.
+    const advice = "Stop all producers and workers and export again";
+    const message =
+      family === undefined
+        ? `The queues changed during the export. ${advice}, or allow changes (running: true, --running).`
+        : `The queues changed during the export, and ${quote(family.name)} has workflows or flows, which need an ` +
+          `exact copy. ${advice}, or back up the running server with a snapshot.`;
     throw new EchoMQError("queue_changed", message, { details: { queues: this.#tallies.map(({ name }) => name) } });
   }
 
@@ -355,7 +358,8 @@ class LineWriter {
 /** Rejects a queue with doctor findings or an unfinished import. */
 async function assertSound(engine: Engine, queue: string): Promise<void> {
   if ((await importMark(engine, queue)) !== undefined) {
-    throw new EchoMQError("queue_unsound", `An import into the queue ${quote(queue)} is incomplete: finish it first`, {
+    const message = `An import into the queue ${quote(queue)} is incomplete: finish it first, by running it again`;
+    throw new EchoMQError("queue_unsound", message, {
       details: { queue },
     });
   }
@@ -366,7 +370,7 @@ async function assertSound(engine: Engine, queue: string): Promise<void> {
   const what = [...codes, ...report.unchecked].join(", ");
   throw new EchoMQError(
     "queue_unsound",
-    `The doctor found problems in the queue ${quote(queue)} (${what}): run echomq doctor --repair`,
+    `The doctor found problems in the queue ${quote(queue)} (${what}): run echomq doctor <queue> --repair`,
     { details: { queue, counts: report.counts } },
   );
 }

@@ -15,6 +15,7 @@ import { quote } from "../../../protocol/quote.ts";
 import { numberReply, pairsOf } from "../../command/command-reply.ts";
 import { keyPages } from "../../command/key-pages.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { readServerNow } from "../../command/server-clock.ts";
 import { inspectQueue } from "../../doctor/doctor.ts";
 import type { Item, KeyRecord } from "./export-line.ts";
 import {
@@ -58,6 +59,8 @@ export interface ImportReport {
   readonly isExact: boolean;
   /** When the export started, in Unix ms on the source server. */
   readonly exportedAt: number;
+  /** Scheduled jobs whose delay, sleep or timeout has ended. They go on as soon as a worker claims them. */
+  readonly overdueWaits: number;
 }
 
 const TABLE = { owner: "an import", known: ["connection", "queues", "onProgress"] } as const;
@@ -94,10 +97,11 @@ export async function importChunks(
   return await taking.finish(trailer);
 }
 
-/** Validates a whole export and returns its summary. */
+/** Validates a whole export and returns its summary. `onKey` receives each of its keys. */
 export async function verifyExport(
   chunks: ExportChunks,
   engine: Pick<Engine, "wireVersion">,
+  onKey?: (record: KeyRecord) => void,
 ): Promise<{ readonly header: ExportHeader; readonly trailer: ExportTrailer }> {
   let header: ExportHeader | undefined;
   let trailer: ExportTrailer | undefined;
@@ -106,9 +110,15 @@ export async function verifyExport(
       header = part.header;
       assertSameWire(header, engine.wireVersion);
     } else if (part.kind === "trailer") trailer = part.trailer;
+    else if (part.kind === "key") onKey?.(part.record);
   }
   if (header === undefined || trailer === undefined) throw new EchoMQError("internal", "The export has no trailer");
   return { header, trailer };
+}
+
+/** Counts the jobs that are due by `now`, if the record is part of a queue's schedule. */
+export function countOverdue({ suffix, items }: KeyRecord, now: number): number {
+  return suffix === "schedule" ? items.filter((score, at) => at % 2 === 1 && Number(score) <= now).length : 0;
 }
 
 /** A queue being imported. */
@@ -128,6 +138,8 @@ class Import {
   readonly #arrivals = new Map<string, Arrival>();
   readonly #onWay: Promise<unknown>[] = [];
   #bytesOnWay = 0;
+  #beganAt = 0;
+  #overdueWaits = 0;
   #current: Arrival | undefined;
   #jobs = 0;
 
@@ -144,6 +156,7 @@ class Import {
 
   /** Checks all target queues, then sets their import markers. */
   async begin(): Promise<void> {
+    this.#beganAt = await readServerNow(this.#engine);
     for (const queue of this.#wanted) {
       const keys = new QueueKeys(queue);
       this.#arrivals.set(queue, { queue, keys, stage: await this.#stageOf(keys), settings: new Map() });
@@ -167,6 +180,7 @@ class Import {
       for (let at = 0; at < items.length; at += 2) arrival.settings.set(String(items[at]), String(items[at + 1]));
       return;
     }
+    this.#overdueWaits += countOverdue(record, this.#beganAt);
     if (arrival.stage === "done") return;
     for (const command of commandsFor(arrival.keys.base + record.suffix, record)) await this.#send(command);
     if (!record.isFirst || !/^job:[^:]+$/.test(record.suffix)) return;
@@ -199,7 +213,7 @@ class Import {
     }
     const { isExact } = trailer;
     const jobs = queues.reduce((sum, queue) => sum + queue.jobs, 0);
-    return { queues, jobs, isExact, exportedAt: this.#header.exportedAt };
+    return { queues, jobs, isExact, exportedAt: this.#header.exportedAt, overdueWaits: this.#overdueWaits };
   }
 
   async #stageOf(keys: QueueKeys): Promise<Arrival["stage"]> {
@@ -232,7 +246,7 @@ class Import {
       throw new EchoMQError(
         "queue_unsound",
         `The doctor found problems in the imported queue ${quote(queue)}, which stays paused ` +
-          `(${[...codes, ...report.unchecked].join(", ")}): run echomq doctor --repair and import again`,
+          `(${[...codes, ...report.unchecked].join(", ")}): run echomq doctor <queue> --repair and import again`,
         { details: { queue, counts: report.counts } },
       );
     }
