@@ -122,6 +122,7 @@ export type { LaneObstacle, LaneStatus, OwnLaneSettings } from "./features/lane/
 export type { TopLanesOptions } from "./features/lane/top-lanes.ts";
 export type { LimiterUse } from "./features/limiter/limiter.ts";
 export type { LimiterKeyOptions, LimiterRunOptions } from "./features/limiter/limiter-options.ts";
+export type { ServerMemory } from "./features/memory/server-memory.ts";
 export type { WatchEvent, WatchOptions } from "./features/output/watch-event.ts";
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";

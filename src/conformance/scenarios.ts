@@ -28,6 +28,7 @@ import { enqueueScenarios } from "./job/enqueue.ts";
 import { extendScenarios } from "./job/extend.ts";
 import { extendmScenarios } from "./job/extendm.ts";
 import { givebackScenarios } from "./job/giveback.ts";
+import { htrimScenarios } from "./job/htrim.ts";
 import { logScenarios } from "./job/log.ts";
 import { maintainScenarios } from "./job/maintain.ts";
 import { measureScenarios } from "./job/measure.ts";
@@ -172,6 +173,7 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     ownedScenarios,
     overdueScenarios,
     tpruneScenarios,
+    htrimScenarios,
     completeScenarios,
     retryScenarios,
     delayScenarios,

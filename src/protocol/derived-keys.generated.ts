@@ -546,6 +546,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "ring",
     "wake",
   ],
+  HTRIM: ["completed", "expiry"],
   LOG: [],
   MAINTAIN: [
     "active",

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "c00ef2060ca75c6a";
+export const REVISION: string = "1321152104f66ef4";

@@ -31,6 +31,7 @@ export type Verb =
   | "EXTEND"
   | "EXTENDM"
   | "GIVEBACK"
+  | "HTRIM"
   | "LOG"
   | "MAINTAIN"
   | "MEASURE"
@@ -1486,6 +1487,37 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "g:<group>:away",
       "gimplicit",
       "gindex:<part>",
+    ],
+  },
+  HTRIM: {
+    plane: "job",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "base", type: "" },
+      { name: "completed", type: "completed" },
+    ],
+    moreKeys: [],
+    args: [],
+    optional: [],
+    rest: { kind: "ids" },
+    uses: [
+      "completed",
+      "de:<dedup>",
+      "expiry",
+      "gindex:<part>",
+      "job:<id>",
+      "job:<id>:children",
+      "job:<id>:dependencies",
+      "job:<id>:failed",
+      "job:<id>:lock",
+      "job:<id>:logs",
+      "job:<id>:parents",
+      "job:<id>:processed",
+      "job:<id>:sent",
+      "job:<id>:states",
+      "job:<id>:steps",
+      "job:<id>:unsuccessful",
     ],
   },
   LOG: {

@@ -27,6 +27,7 @@ import { enqueue } from "./job/enqueue.ts";
 import { extend } from "./job/extend.ts";
 import { extendm } from "./job/extendm.ts";
 import { giveback } from "./job/giveback.ts";
+import { htrim } from "./job/htrim.ts";
 import { log } from "./job/log.ts";
 import { maintain } from "./job/maintain.ts";
 import { measure } from "./job/measure.ts";
@@ -155,6 +156,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   EXTEND: extend,
   EXTENDM: extendm,
   GIVEBACK: giveback,
+  HTRIM: htrim,
   LOG: log,
   MAINTAIN: maintain,
   MEASURE: measure,

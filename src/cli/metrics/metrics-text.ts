@@ -6,6 +6,7 @@
 
 import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import { LIMITER_GAUGES } from "../../runtime/telemetry/limiter-samples.ts";
+import { MEMORY_GAUGES } from "../../runtime/telemetry/memory-gauges.ts";
 import { QUEUE_STATES } from "../../runtime/telemetry/queue-states.ts";
 import type { QueueReading } from "./queue-reading.ts";
 
@@ -56,6 +57,9 @@ const FAMILIES: readonly Family[] = [
     "Dead jobs whose clean-up failed.",
     ({ counts }) => [[counts["failed_clean_ups"] ?? 0]],
   ],
+  ...MEMORY_GAUGES.map(
+    ({ name, help, field }): Family => [name, help, ({ memory }) => (memory ? [[memory[field]]] : [])],
+  ),
   ...LIMITER_GAUGES.map(({ name, help, samplesOf }): Family => [name, help, ({ limiters }) => samplesOf(limiters)]),
   ["echomq_lane_pending_jobs", "Pending jobs of one of the busiest lanes.", perLane(({ depth }) => depth)],
   ["echomq_lane_active_jobs", "Active jobs of the lane.", perLane(({ active }) => active)],

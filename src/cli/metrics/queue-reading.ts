@@ -11,6 +11,7 @@ import { ALL_COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import { countRunnable } from "../../features/lane/runnable-count.ts";
 import { readTopLanes } from "../../features/lane/top-lanes.ts";
+import { readServerMemory, type ServerMemory } from "../../features/memory/server-memory.ts";
 import { type QueueLimiter, readQueueLimiters } from "../../features/permits/queue-limiters.ts";
 import { countRetryingJobs } from "../../features/search/retrying-jobs.ts";
 import { countBlockedJobs } from "../../features/steps/operator/blocked-jobs.ts";
@@ -44,11 +45,12 @@ export interface QueueReading {
   readonly workerCount: number;
   readonly lanes: readonly LaneStatus[];
   readonly limiters: readonly QueueLimiter[];
+  readonly memory: ServerMemory | undefined;
 }
 
 export async function readQueue(engine: Engine, queue: string, laneCount: number): Promise<QueueReading> {
   const jobs = new Jobs(engine);
-  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters, blockedCount, retryingCount] =
+  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters, blockedCount, retryingCount, memory] =
     await Promise.all([
       jobs.getCounts(queue, ALL_COUNT_WORDS),
       countRunnable(engine, queue),
@@ -59,6 +61,7 @@ export async function readQueue(engine: Engine, queue: string, laneCount: number
       readQueueLimiters(engine, queue),
       countBlockedJobs(engine, queue),
       countRetryingJobs(engine, queue),
+      readServerMemory(engine, queue),
     ]);
   return {
     counts,
@@ -70,6 +73,7 @@ export async function readQueue(engine: Engine, queue: string, laneCount: number
     limiters,
     blockedCount,
     retryingCount,
+    memory,
   };
 }
 

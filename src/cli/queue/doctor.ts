@@ -24,6 +24,7 @@ import { type Host, type Output, paint } from "../host.ts";
 import { isConfirmed } from "../terminal/confirm.ts";
 import { jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { memoryAdvice } from "./memory-advice.ts";
+import { memoryLines, readMemoryReport } from "./memory-report.ts";
 
 const INSPECTION: ServerCommandSpec = {
   name: "doctor",
@@ -31,7 +32,7 @@ const INSPECTION: ServerCommandSpec = {
   description:
     "Check a queue for orphaned or duplicated jobs, inconsistent counters and lanes, and stray keys. Workers " +
     "can keep running. --repair fixes problems and asks before deleting anything. Exits with 1 if problems " +
-    "remain.",
+    "remain. It also estimates which jobs take the server's memory.",
   example: "doctor mail",
   memory: "blind",
   isReadonly: true,
@@ -66,13 +67,17 @@ export function doctorCommand(context: CommandContext): Command {
       }
       const spec = options.repair === true ? REPAIR : INSPECTION;
       const { host } = context;
-      const { report, advice } = await withQueue({ context, spec, options, queue }, async (core, engine) => {
+      const { report, advice, memory } = await withQueue({ context, spec, options, queue }, async (core, engine) => {
         const found = await examine(core, host, options);
         const keys = options.json === true ? 0 : found.scanned.keys;
-        return { report: found, advice: await memoryAdvice(engine, keys) };
+        return {
+          report: found,
+          advice: await memoryAdvice(engine, keys),
+          memory: await readMemoryReport(engine, queue),
+        };
       });
-      if (options.json === true) writeJson(host, report);
-      else host.out.write(reportText(report, host.out));
+      if (options.json === true) writeJson(host, { ...report, memory });
+      else host.out.write(reportText(report, memoryLines(memory, host.out), host.out));
       if (advice !== undefined) host.out.write(`${paint(host.out, "note", `advice: ${advice}`)}\n`);
       context.setExitCode(report.isClean ? EXIT.ok : EXIT.failed);
     });
@@ -111,7 +116,7 @@ function joined(first: DoctorReport, second: DoctorReport): DoctorReport {
   return { ...second, findings: [...repaired, ...second.findings], counts, passes };
 }
 
-function reportText(report: DoctorReport, out: Output): string {
+function reportText(report: DoctorReport, memory: readonly string[], out: Output): string {
   const { queue, findings, omitted, unchecked, scanned, isClean, blockedCount } = report;
   const lines = [paint(out, "strong", printable(queue)), ""];
   lines.push(...findings.map((finding) => findingText(finding, out).trimEnd()));
@@ -121,7 +126,7 @@ function reportText(report: DoctorReport, out: Output): string {
     const advice = `the deployed code does not match their steps. List them: echomq search ${shellWord(queue)} --blocked`;
     lines.push(paint(out, "note", printable(`${jobCount(blockedCount, "blocked")}: ${advice}`)));
   }
-  if (lines.length > 2) lines.push("");
+  lines.push(...memory, "");
   const size = `${scanned.keys} keys, ${scanned.lanes} lanes`;
   lines.push(isClean ? paint(out, "good", `clean  ${size}`) : paint(out, "bad", `${leftText(report)}  ${size}`));
   const destructive = findings.filter(({ outcome, destroys }) => outcome === "left" && destroys).length;

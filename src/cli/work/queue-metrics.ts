@@ -8,6 +8,7 @@ import { readWorkers } from "../../features/admin/worker-registry.ts";
 import { Jobs } from "../../features/command/job-commands.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import type { CountWord } from "../../features/command/state-names.ts";
+import { readServerMemory } from "../../features/memory/server-memory.ts";
 import { readQueueLimiters } from "../../features/permits/queue-limiters.ts";
 import { countRetryingJobs } from "../../features/search/retrying-jobs.ts";
 import { countBlockedJobs } from "../../features/steps/operator/blocked-jobs.ts";
@@ -27,6 +28,7 @@ export function queueMetrics(engine: Engine, queue: string): PrometheusMetrics |
     workers: () => readWorkers({ engine, keys }),
     getBlockedCount: () => countBlockedJobs(engine, queue),
     getRetryingCount: () => countRetryingJobs(engine, queue),
+    getMemory: () => readServerMemory(engine, queue),
     limiters: () => readQueueLimiters(engine, queue),
   };
   try {

@@ -122,8 +122,10 @@ export interface Engine extends ConnectionStatus {
   /**
    * Runs one plain command, given as name and arguments. Every engine supports the commands in
    * `src/storage/embedded/command/`. The Valkey engine supports those of its server.
+   *
+   * @param nodeKey sends a command without a key, such as `INFO`, to the cluster primary that holds this key.
    */
-  command(parts: readonly Bytes[]): Promise<Reply>;
+  command(parts: readonly Bytes[], nodeKey?: Bytes): Promise<Reply>;
 
   /**
    * Returns one command runner per primary, for node-local commands such as `SCAN` without a hash tag. Absent for a

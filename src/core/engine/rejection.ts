@@ -38,7 +38,10 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ["NOAUTH", "Set a username and password on the connection."],
   ["WRONGPASS", "Check the connection's username and password."],
   ["MOVED", "The server is a cluster node, which needs a redis-cluster:// or rediss-cluster:// URL."],
-  ["OOM", "Raise maxmemory or let workers drain the queue."],
+  [
+    "OOM",
+    "Find the jobs that take the memory with echomq doctor <queue> and delete finished ones with echomq clean, or raise maxmemory.",
+  ],
 ]);
 
 /** A node that serves reads while its cluster is down rejects the writes of a script or module with plain `ERR`. */

@@ -29,6 +29,7 @@ import { type DoctorOptions, inspectOptions } from "../admin/doctor-options.ts";
 import { type Explanation, explainJob } from "../admin/explain.ts";
 import type { MinuteCount, PageOptions } from "../admin/queue-queries.ts";
 import { readWorkers, type WorkerInfo } from "../admin/worker-registry.ts";
+import { findLatestRun } from "../command/history-lookup.ts";
 import type { IdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import type { QueueNamesOptions } from "../command/queue-names.ts";
@@ -67,6 +68,7 @@ import { type LanePage, type LanePageOptions, readLanePage } from "../lane/lane-
 import type { LaneStatus } from "../lane/lane-status.ts";
 import { countRunnable } from "../lane/runnable-count.ts";
 import { readTopLanes, type TopLanesOptions } from "../lane/top-lanes.ts";
+import { readServerMemory, type ServerMemory } from "../memory/server-memory.ts";
 import type { WatchEvent, WatchOptions } from "../output/watch-event.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import { type QueueLimiter, readQueueLimiters } from "../permits/queue-limiters.ts";
@@ -274,13 +276,14 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   }
 
   /**
-   * Explains why a job is or is not running, as structured `reasons` and readable `text`. Read-only.
+   * Explains why a job is or is not running, as structured `reasons` and readable `text`. Read-only. A `jobId` that no
+   * job holds means its newest run in the workflow history.
    *
    * @throws EchoMQError `invalid_id` for a malformed id.
    */
   async explain(id: string): Promise<Explanation> {
     const context = this.#context.requireOpen();
-    const own = await context.idOf(id);
+    const own = await findLatestRun(context.engine, context.queue, id);
     return await explainJob({ engine: context.engine, keys: context.keys }, own, readFailingChildren);
   }
 
@@ -593,6 +596,15 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async getRetryingCount(): Promise<number> {
     const context = this.#context.requireOpen();
     return await countRetryingJobs(context.engine, context.queue);
+  }
+
+  /**
+   * Returns the memory of the server or cluster primary that holds the queue, or `undefined` if it has no `maxmemory`
+   * or does not allow `INFO`.
+   */
+  async getMemory(): Promise<ServerMemory | undefined> {
+    const context = this.#context.requireOpen();
+    return await readServerMemory(context.engine, context.queue);
   }
 
   /** Returns the number of pending and scheduled jobs, including those in lanes. */

@@ -26,6 +26,7 @@ import { isBatchDone } from "../flow/read/flow-progress.ts";
 import { ChildResultRelay } from "../flow/relay/child-result-relay.ts";
 import type { Definition } from "../job/definition.ts";
 import { schemasForWrites } from "../job/job-schema.ts";
+import { MemoryWatch } from "../memory/memory-watch.ts";
 import { OutputCommands } from "../output/output-commands.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
@@ -76,6 +77,7 @@ interface WorkerPartsOptions {
   readonly engine: Engine;
   readonly settings: WorkerSettings;
   readonly definition: Definition | undefined;
+  readonly hasDefaultHistory: boolean;
   readonly handlers: HandlerTable;
   readonly reporter: WorkerReporter;
   readonly isClosing: () => boolean;
@@ -101,6 +103,7 @@ export class WorkerParts {
   readonly sweeper: StalledJobSweeper;
   readonly deadlines: DeadlineKeeper;
   readonly tagPruner: TagPruner;
+  readonly memory: MemoryWatch;
   readonly control: ControlChannel;
   readonly flowRelay: ChildResultRelay | undefined;
   readonly flowWatch: FlowWatch;
@@ -182,6 +185,7 @@ export class WorkerParts {
     this.sweeper = this.#createSweeper(keys);
     this.deadlines = this.#createDeadlineKeeper(keys);
     this.tagPruner = new TagPruner({ ...this.#upkeepOptions("pruning the tag index"), keys });
+    this.memory = new MemoryWatch({ ...options, ...this.#upkeepOptions("watching the server's memory") });
     this.repairer = isSharedMode(engine) ? this.#createRepairer(keys) : undefined;
     this.flowRelay = settings.relaysChildResults ? this.#createFlowRelay() : undefined;
     this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
@@ -209,6 +213,7 @@ export class WorkerParts {
     if (diesOfCrashes(attempt)) this.poison?.report([attempt.id]);
     this.deadlines.noteEnd(attempt);
     this.tagPruner.noteEnd();
+    if (attempt.workflow?.usesSteps === true) this.memory.noteWorkflowEnd();
   }
 
   #createStarter(): (attempt: Attempt) => void {

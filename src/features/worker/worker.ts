@@ -73,6 +73,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       engine,
       settings,
       definition,
+      hasDefaultHistory: definition !== undefined && options.workflowHistory === undefined,
       handlers,
       reporter,
       isClosing: () => this.#life.isClosing,

@@ -10,6 +10,7 @@ import { within } from "../../core/support/with-deadline.ts";
 import type { MinuteCount } from "../../features/admin/queue-queries.ts";
 import { isLive, type WorkerInfo } from "../../features/admin/worker-registry.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
+import { readServerMemory, type ServerMemory } from "../../features/memory/server-memory.ts";
 import type { QueueOverview } from "../../index.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
@@ -17,6 +18,7 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
 import type { QueueDirectory } from "./queue-directory.ts";
 import { type QueueTrouble, readTrouble } from "./queue-trouble.ts";
+import { ReadCache } from "./read-cache.ts";
 
 /** The page's polling interval, and how early a poll may arrive. */
 const POLL_MS = 2000;
@@ -43,6 +45,7 @@ export interface QueueSample extends QueueOverview {
   readonly name: string;
   readonly blockedCount: number;
   readonly trouble: QueueTrouble;
+  readonly memory: ServerMemory | undefined;
   readonly workers: readonly (Omit<WorkerInfo, "lastSeenAt" | "heartbeatInterval"> & { readonly isSilent: boolean })[];
   /** Only the minutes in which jobs finished. */
   readonly minutes: readonly MinuteCount[];
@@ -58,6 +61,7 @@ export class Sampler {
   queueCount = 0;
   readonly #engine: Engine;
   readonly #directory: QueueDirectory;
+  readonly #memories: ReadCache;
   #pass: { listed: Promise<unknown>; done: Promise<void> } | undefined;
   #nextPassAt = 0;
   #lastPassAt = 0;
@@ -67,6 +71,7 @@ export class Sampler {
   constructor(engine: Engine, directory: QueueDirectory) {
     this.#engine = engine;
     this.#directory = directory;
+    this.#memories = new ReadCache(engine.ports.clock, POLL_MS / 2);
   }
 
   /** The estimated server time. */
@@ -95,10 +100,12 @@ export class Sampler {
   /** Reads one queue now. `hasChanged` says that an action has just changed it. */
   async read(name: string, { hasChanged = false } = {}): Promise<QueueSample> {
     const queue = await this.#directory.get(name);
-    const [overview, workers, blockedCount] = await Promise.all([
+    const [overview, workers, blockedCount, memory] = await Promise.all([
       queue.getOverview(),
       queue.workers(),
       queue.getBlockedCount(),
+      // The queues of a single server share one read.
+      this.#memories.get(this.#engine.isCluster ? name : "", () => readServerMemory(this.#engine, name)),
     ]);
     const { now } = this;
     const last = this.samples.get(name)?.trouble;
@@ -119,6 +126,7 @@ export class Sampler {
       name,
       blockedCount,
       trouble,
+      memory,
       minutes: minutes.filter(({ completed, failed }) => completed + failed > 0),
       workers: workers.map((worker) => ({ ...worker, isSilent: !isLive(worker, now) })),
     };

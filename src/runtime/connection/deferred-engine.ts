@@ -100,8 +100,8 @@ export class DeferredEngine implements Engine {
     );
   }
 
-  command(parts: readonly Bytes[]): Promise<Reply> {
-    return this.#engine?.command(parts) ?? this.#loaded().then((engine) => engine.command(parts));
+  command(parts: readonly Bytes[], nodeKey?: Bytes): Promise<Reply> {
+    return this.#engine?.command(parts, nodeKey) ?? this.#loaded().then((engine) => engine.command(parts, nodeKey));
   }
 
   async primaries(): Promise<readonly ((parts: readonly Bytes[]) => Promise<Reply>)[]> {

@@ -10,6 +10,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { ALL_COUNT_WORDS, type CountName, type CountWord, type DeathWord } from "../../features/command/state-names.ts";
+import type { ServerMemory } from "../../features/memory/server-memory.ts";
 import type { QueueLimiter } from "../../features/permits/queue-limiters.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -17,6 +18,7 @@ import { nodePorts } from "../platform/node-ports.ts";
 import { peerPackage } from "../platform/peer-package.ts";
 import { ClosedQueues } from "./closed-queues.ts";
 import { LIMITER_GAUGES } from "./limiter-samples.ts";
+import { MEMORY_GAUGES } from "./memory-gauges.ts";
 import { countConnectionsDown, type DiagnosticsMessages } from "./node-diagnostics.ts";
 import { QUEUE_STATES } from "./queue-states.ts";
 
@@ -31,6 +33,7 @@ export interface MeasuredQueue {
   workers(): Promise<readonly unknown[]>;
   getBlockedCount?(): Promise<number>;
   getRetryingCount?(): Promise<number>;
+  getMemory?(): Promise<ServerMemory | undefined>;
   limiters?(): Promise<readonly QueueLimiter[]>;
 }
 
@@ -97,8 +100,9 @@ export function prometheusMetrics(options: PrometheusOptions = {}): PrometheusMe
     text: () => registry.metrics(),
     stop: () => {
       stopCounting();
-      for (const name of [...PROCESS_NAMES, CONNECTIONS_NAME, ...QUEUE_NAMES]) registry.removeSingleMetric(name);
-      for (const { name } of LIMITER_GAUGES) registry.removeSingleMetric(name);
+      for (const name of [...PROCESS_NAMES, CONNECTIONS_NAME, ...QUEUE_NAMES, ...TOTAL_NAMES])
+        registry.removeSingleMetric(name);
+      for (const { name } of [...LIMITER_GAUGES, ...MEMORY_GAUGES]) registry.removeSingleMetric(name);
     },
   };
 }
@@ -225,13 +229,16 @@ const QUEUE_NAMES = [
   "echomq_queue_workers",
   "echomq_queue_jobs_completed",
   "echomq_queue_jobs_died",
+  "echomq_queue_blocked_jobs",
+  "echomq_queue_retrying_jobs",
+] as const;
+
+const TOTAL_NAMES = [
   // Appending _total to the two gauge names would repeat their family names in OpenMetrics.
   "echomq_queue_completed_jobs_total",
   "echomq_queue_died_jobs_total",
   "echomq_queue_cancelled_jobs_total",
   "echomq_queue_failed_clean_ups_total",
-  "echomq_queue_blocked_jobs",
-  "echomq_queue_retrying_jobs",
 ] as const;
 
 /** A queue's state in one scrape; `undefined` on timeout. */
@@ -245,6 +252,7 @@ interface QueueReading {
         readonly blockedCount: number;
         readonly retryingCount: number;
         readonly workerCount: number;
+        readonly memory: ServerMemory | undefined;
         readonly limiters: readonly QueueLimiter[];
       }
     | undefined;
@@ -287,8 +295,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
       },
     });
   };
-  const [up, jobs, oldest, paused, workers, completed, died, ...rest] = QUEUE_NAMES;
-  const [completedTotal, diedTotal, cancelled, failedCleanUps, blocked, retrying] = rest;
+  const [up, jobs, oldest, paused, workers, completed, died, blocked, retrying] = QUEUE_NAMES;
   gauge(up, "1 if the queue was scraped successfully, otherwise 0.", (made, { queue, found }) =>
     made.set({ queue }, found === undefined ? 0 : 1),
   );
@@ -306,6 +313,8 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
     };
     gauge(name, help, fill, labelNames);
   }
+  for (const { name, help, field } of MEMORY_GAUGES)
+    gauge(name, help, (made, { queue, found }) => found?.memory && made.set({ queue }, found.memory[field]));
   const single = (name: string, help: string, valueOf: (found: NonNullable<QueueReading["found"]>) => number) =>
     gauge(name, help, (made, { queue, found }) => {
       if (found !== undefined) made.set({ queue }, valueOf(found));
@@ -321,6 +330,11 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
   single(workers, "Number of live workers.", ({ workerCount }) => workerCount);
   single(completed, "Jobs completed by all workers.", ({ counts }) => counts.completed);
   single(died, "Jobs that failed permanently, across all workers.", ({ counts }) => counts.failed);
+  measureTotals(client, registry, read);
+}
+
+function measureTotals(client: Client, registry: Registry, read: () => Promise<readonly QueueReading[]>): void {
+  const [completedTotal, diedTotal, cancelled, failedCleanUps] = TOTAL_NAMES;
   const total = (name: string, help: string, word: CountWord | DeathWord): void => {
     const made: Counter = new client.Counter({
       name,
@@ -349,8 +363,8 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
   });
   const timer = nodePorts().clock.after(timeoutMs, giveUp);
   const found = (async () => {
-    const [counts, oldestMs, isPaused, workers, limiters = [], blockedCount = 0, retryingCount = 0] = await Promise.all(
-      [
+    const [counts, oldestMs, isPaused, workers, limiters = [], blockedCount = 0, retryingCount = 0, memory] =
+      await Promise.all([
         queue.getJobCounts(...ALL_COUNT_WORDS),
         queue.oldestPendingAge(),
         queue.isPaused(),
@@ -358,9 +372,9 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
         queue.limiters?.(),
         queue.getBlockedCount?.(),
         queue.getRetryingCount?.(),
-      ],
-    );
-    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blockedCount, retryingCount };
+        queue.getMemory?.(),
+      ]);
+    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blockedCount, retryingCount, memory };
   })();
   try {
     return { queue: queue.name, found: await Promise.race([found, late]) };

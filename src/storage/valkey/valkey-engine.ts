@@ -211,7 +211,7 @@ export class ValkeyEngine implements Engine {
     return reply;
   }
 
-  command(parts: readonly Bytes[]): Promise<Reply> {
+  command(parts: readonly Bytes[], nodeKey?: Bytes): Promise<Reply> {
     const head = commandHead(parts[0] ?? "");
     const args = parts.slice(1);
     const reply = new Promise<Reply>((resolve, reject) => {
@@ -223,7 +223,10 @@ export class ValkeyEngine implements Engine {
       }
       const end = { onDone: resolve, onFailed: reject };
       const guarded = this.#durableWrites?.guard(end, { command: head.name.toUpperCase(), key: args[0] });
-      this.#dispatcher.start({ head, args }, guarded ?? end);
+      this.#dispatcher.start(
+        { head, args, slot: nodeKey === undefined ? undefined : keySlot(nodeKey) },
+        guarded ?? end,
+      );
     });
     if (writesLimits(head.name, args)) this.#dataLoss.noteChange(args[0] ?? "", reply);
     this.#counters.noteCommand(head.name, args, reply);

@@ -28,7 +28,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["pool"],
     ["payload", "retry", "deduplication"],
     ["command"],
-    ["id", "retention", "rate-limit"],
+    ["id", "memory", "retention", "rate-limit"],
     ["job"],
     ["flow"],
     ["permits"],

@@ -206,6 +206,7 @@ async function operateQueue(queue: Queue, name: string, usage: Usage): Promise<v
   expect(await queue.getRunnableCount()).toBe(0);
   expect(await queue.getBlockedCount()).toBe(0);
   expect(await queue.getRetryingCount()).toBe(0);
+  expect(await queue.getMemory()).toBeUndefined();
   expect(await queue.limiters()).toEqual([]);
   expect([await queue.send(later.id, "hello", 1), await queue.getSteps(later.id)]).toEqual(["sent", []]);
   expect((await queue.retryFlow(later.id)).outcome).toBe("not_dead");

@@ -26,11 +26,13 @@ describe("export and import", () => {
     expect(await source.run(["export", "mail", "--out", path])).toMatchObject({ code: 0, err: "" });
     expect(statSync(path).mode & 0o777).toBe(0o600);
     const dry = await target.run(["import", path, "--dry-run"]);
-    expect(dry.out).toMatch(/^mail {2}one job\nvalid export from \d{4}-\d\d-\d\dT/);
+    expect(dry.out).toMatch(
+      /^mail {2}one job\nthe export is .* old; no wait is overdue\nvalid export from \d{4}-\d\d-\d\dT/,
+    );
     const { code, out } = await target.run(["import", path]);
     expect(code).toBe(0);
-    expect(out).toContain(
-      "mail  one job  still paused\nimported  one job of one queue; the doctor found no problems\n",
+    expect(out).toMatch(
+      /mail {2}one job {2}still paused\nthe export is .*\nimported {2}one job of one queue; the doctor found no problems\n/,
     );
     expect(await target.queue.getJobCounts("pending")).toEqual({ pending: 1 });
   });

@@ -7,6 +7,7 @@ import { Action, FormDialog } from "../dialog.tsx";
 import { plural } from "../format.ts";
 import { Loaded } from "../parts.tsx";
 import { href } from "../route.ts";
+import { QueueMemory } from "./memory.tsx";
 
 type Report = Output<"doctor">;
 
@@ -78,7 +79,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
   );
 }
 
-export function Doctor({ queue }: { queue: string }) {
+function IntegrityCheck({ queue }: { queue: string }) {
   const [reading, setReading] = useState<Reading<Report>>();
   const show = (data: Report) => setReading({ data });
   function check() {
@@ -104,5 +105,14 @@ export function Doctor({ queue }: { queue: string }) {
         </Empty>
       )}
     </Card>
+  );
+}
+
+export function Doctor({ queue, status }: { queue: string; status: Output<"queue"> }) {
+  return (
+    <>
+      <IntegrityCheck queue={queue} />
+      <QueueMemory queue={queue} memory={status.memory} />
+    </>
   );
 }

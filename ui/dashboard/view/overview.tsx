@@ -7,6 +7,7 @@ import { type Input, type Output, type Reading, useRead } from "../api.ts";
 import { compact, number, plural, SHOWN_STATES, type ShownState } from "../format.ts";
 import { Loaded, Pager, SearchBox, Stat } from "../parts.tsx";
 import { href, hrefWith, useView } from "../route.ts";
+import { LowMemory } from "./memory.tsx";
 
 type Data = Output<"overview">;
 type Summary = Data["alerts"][number];
@@ -57,6 +58,8 @@ const CONCERNS = {
     text: (queue: Summary) => `${waiting(queue)}, more than finished in 15 minutes`,
   },
   paused: { tone: "pending", label: "Paused", text: (queue: Summary) => `Paused with ${waiting(queue)}` },
+  "server-full": { tone: "bad", label: "Server full", text: waiting },
+  "low-memory": { tone: "warn", label: "Low memory", text: waiting },
   none: { tone: "good", label: "Healthy", text: waiting },
 };
 
@@ -222,6 +225,7 @@ export function Overview({ overview }: { overview: Reading<Data> }) {
         {(data) => (
           <>
             <Totals {...data} />
+            {data.lowMemory && <LowMemory {...data.lowMemory} />}
             <Attention {...data} />
             <div class="halves">
               <Chart

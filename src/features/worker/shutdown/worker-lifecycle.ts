@@ -136,6 +136,7 @@ export class WorkerLifecycle {
     this.#parts.sweeper.start();
     this.#parts.deadlines.start();
     this.#parts.tagPruner.start();
+    this.#parts.memory.start();
     this.#parts.control.start();
     this.#parts.flowRelay?.start();
     this.#parts.flowWatch.start();
@@ -260,6 +261,7 @@ export class WorkerLifecycle {
       this.#parts.sweeper,
       this.#parts.deadlines,
       this.#parts.tagPruner,
+      this.#parts.memory,
       this.#parts.control,
       this.#parts.flowRelay,
       this.#parts.flowWatch,

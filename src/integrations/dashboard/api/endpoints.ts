@@ -10,6 +10,7 @@ import { addJob, changeJob, editJob } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
 import { bulk, cancelCount, cancelJobs, count, jobs, stepCounts, waitCounts } from "./job-lists.ts";
 import { lanes, limiters, setLane, setLimits } from "./limits.ts";
+import { sizes } from "./memory.ts";
 import { output } from "./output.ts";
 import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
@@ -50,6 +51,7 @@ export const READS = {
   workers,
   streams,
   doctor,
+  sizes,
   activity,
 };
 

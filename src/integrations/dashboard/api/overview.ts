@@ -1,6 +1,7 @@
 /** Totals, charts and the queues that need attention. */
 
 import * as v from "valibot";
+import { isMemoryLow, usedShare } from "../../../features/memory/server-memory.ts";
 import { failingPeriod } from "../../../features/stats/recent-attempts.ts";
 import { RECENT_MINUTES } from "../queue-trouble.ts";
 import { HISTORY_MINUTES, LIVE_WINDOW_MS, type QueueSample, type Sampler } from "../sampler.ts";
@@ -28,8 +29,13 @@ const CONCERNS = [
   "retrying",
   "backlog",
   "paused",
+  "server-full",
+  "low-memory",
   "none",
 ] as const;
+
+/** Memory concerns every queue of a server, so the overview reports it once instead of in an alert for each. */
+const WITHOUT_ALERT: readonly string[] = ["server-full", "low-memory", "none"];
 
 /** It reads only the sampler, which viewers already share. */
 export const overview = {
@@ -43,7 +49,9 @@ export const overview = {
       const matching = samples.filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
       if (sort !== undefined) matching.sort((a, b) => shownCounts(b)[sort] - shownCounts(a)[sort]);
       const history = historyOf(samples, now);
-      const alerts = samples.map((sample) => summaryOf(sample, now)).filter(({ concern }) => concern !== "none");
+      const alerts = samples
+        .map((sample) => summaryOf(sample, now))
+        .filter(({ concern }) => !WITHOUT_ALERT.includes(concern));
       alerts.sort(
         (a, b) =>
           CONCERNS.indexOf(a.concern) - CONCERNS.indexOf(b.concern) ||
@@ -51,6 +59,7 @@ export const overview = {
           b.recentDead - a.recentDead ||
           b.counts.pending - a.counts.pending,
       );
+      const [fullest] = samples.map(({ memory }) => memory).sort((a, b) => usedShare(b) - usedShare(a));
       const all = samples.map(shownCounts);
       const totals = SHOWN_STATES.map((state) => [state, all.reduce((sum, counts) => sum + counts[state], 0)]);
       return {
@@ -61,6 +70,7 @@ export const overview = {
         live: liveOf(sampler, history),
         history,
         alerts: alerts.slice(0, ALERTS_MAX),
+        lowMemory: isMemoryLow(fullest) ? fullest : undefined,
         alertCount: alerts.length,
         errors: [...errors].slice(0, ALERTS_MAX),
         queues: matching.slice(offset, offset + PAGE_QUEUES).map((sample) => ({
@@ -98,6 +108,8 @@ export function summaryOf(sample: QueueSample, now: number) {
     retrying: counts.retrying > recentCompleted * RETRYING_SHARE,
     backlog: !isPaused && counts.pending > Math.max(100, recentCompleted + recentDead),
     paused: isPaused,
+    "server-full": usedShare(sample.memory) >= 1,
+    "low-memory": isMemoryLow(sample.memory),
     none: true,
   };
   return {

@@ -9,7 +9,7 @@ const FINDINGS_MAX = 200;
 /** Counts and settings. */
 export const queue = queueEndpoint({}, async (core, _, { sampler }) => {
   const [sample, retention, limits] = await Promise.all([sampler.read(core.name), core.retention(), core.limits()]);
-  return { ...summaryOf(sample, sampler.now), retention: retention.removeOnComplete, limits };
+  return { ...summaryOf(sample, sampler.now), retention: retention.removeOnComplete, limits, memory: sample.memory };
 });
 
 /** Throughput and timings. */

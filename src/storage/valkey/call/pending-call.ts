@@ -41,6 +41,8 @@ export interface PendingContent extends CallContent {
   readonly script?: LoadableScript | undefined;
   /** Absent for a plain command. */
   readonly operation?: Operation | undefined;
+  /** The hash slot, if the arguments do not determine it. */
+  readonly slot?: number | undefined;
 }
 
 /** Whether a call is an add that takes its own wake-up signal, for the `TURN` that is sent directly behind it. */
@@ -86,6 +88,7 @@ export class PendingCall extends Call {
     super(owner, content);
     this.script = content.script;
     this.operation = content.operation;
+    this.slot = content.slot;
     this.end = end;
   }
 

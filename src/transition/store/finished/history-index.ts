@@ -9,8 +9,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
+import { aliasesOf } from "../jobs/name-release.ts";
 import { completedKey, historyIndexKey } from "../keys.ts";
-import { TRIM_MAX } from "./finished.ts";
+import { countFinished, dropOldest, type Leavers, TRIM_MAX, typeCheckExpiry } from "./finished.ts";
 
 /** The oldest entries of the index, which are over its count. */
 export interface HistoryExcess {
@@ -27,11 +28,28 @@ export function findHistoryExcess(s: Server, base: Bytes, count: number): Histor
   const key = historyIndexKey(base);
   const excess = Math.min(s.call("ZCARD", key) + 1 - count, TRIM_MAX);
   const entries: Bytes[] = excess > 0 ? s.call("ZRANGE", key, 0, excess - 1) : [];
+  return { entries, ids: historyAmong(s, base, entries) };
+}
+
+/** Returns the jobs that are still history. */
+function historyAmong(s: Server, base: Bytes, entries: Bytes[]): Bytes[] {
   const ids: Bytes[] = [];
   for (const id of entries) {
-    if (s.call("ZSCORE", completedKey(base), id) === s.call("ZSCORE", key, id)) ids[ids.length] = id;
+    const listedAt = s.call("ZSCORE", historyIndexKey(base), id);
+    if (listedAt !== false && s.call("ZSCORE", completedKey(base), id) === listedAt) ids[ids.length] = id;
   }
-  return { entries, ids };
+  return ids;
+}
+
+/** Drops entries, and deletes the jobs of those that are not stale. Returns how many jobs it has deleted. */
+export function dropHistory(s: Server, base: Bytes, entries: Bytes[]): number {
+  const ids = historyAmong(s, base, entries);
+  const leavers: Leavers = { ids, aliases: aliasesOf(s, base, ids) };
+  const before = countFinished(s, base, "completed");
+  typeCheckExpiry(s, base);
+  removeMembers(s, historyIndexKey(base), entries);
+  dropOldest(s, base, "completed", leavers);
+  return before - countFinished(s, base, "completed");
 }
 
 /** Lists a job that has just completed and is kept for `ms`, or 0 for no limit, in place of the excess. @cold */

@@ -132,7 +132,7 @@ describe.each(CLIENTS)("with %s,", (client) => {
       expect(error).toMatchObject({
         code: "out_of_memory",
         retryable: true,
-        message: expect.stringMatching(/^OOM .*\. Raise maxmemory or let workers drain the queue\.$/),
+        message: expect.stringMatching(/^OOM .*\. Find .* echomq doctor .* echomq clean, or raise maxmemory\.$/),
       });
       expect(tookMs).toBeLessThan(10_000);
       const claimed = await jobs.claim("q", 1000);

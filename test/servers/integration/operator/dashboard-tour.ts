@@ -84,6 +84,7 @@ export async function tourDashboard(connection: string): Promise<void> {
     changeScheduler: [{ id: "yearly", change: "remove" }],
     changeWorker: [{ queue: "c", id: worker, change: "pause" }],
     repair: [{ queue: "b", destroy: false }, { isClean: true }],
+    sizes: [{}, expect.arrayContaining([expect.objectContaining({ state: "pending" })])],
     doctor: [{}, { findings: [] }],
     activity: [
       all,

@@ -2,7 +2,7 @@
 
 import * as bullmq from "bullmq";
 import { expect, it, onTestFinished } from "vitest";
-import { Queue } from "../../../../src/index.ts";
+import { Queue, Worker } from "../../../../src/index.ts";
 import { createBackend } from "../../../../src/integrations/bullmq/index.ts";
 import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
 import { startFaultProxy } from "../../../support/server/fault-proxy.ts";
@@ -96,4 +96,34 @@ it("is silent if the data has survived, or if this process removed it", async ()
   await queue.removeJobScheduler("report");
   await queue.setLimits({ concurrency: null });
   expect(await survive(saveAndRestart)).toEqual([]);
+});
+
+const OLDER = "The server has older data than before the reconnect";
+
+it("warns in a producer whose IDs were reserved after the snapshot", async () => {
+  const server = await ownServer();
+  const { queue, survive } = await setup(server);
+  await server.command("SAVE");
+  await queue.add("welcome", {});
+  expect(await survive(() => server.restart())).toEqual([OLDER]);
+});
+
+it.each([
+  ["completed", "lost"],
+  ["dead", "lost"],
+  ["completed", "saved"],
+  ["completed", "obliterated"],
+] as const)("warns in a worker only of a loss: a job was %s, and then %s", async (end, fate) => {
+  const server = await ownServer();
+  const { engine, queue, survive } = await setup(server);
+  await queue.add("welcome", {}, { attempts: 1 });
+  await server.command("SAVE");
+  const worker = new Worker("mail", () => end === "dead" && Promise.reject(new Error("no")), { connection: engine });
+  await new Promise((resolve) => worker.once(end, resolve));
+  await worker.close();
+  if (fate === "obliterated") await queue.pause().then(() => queue.obliterate());
+  if (fate !== "lost") await server.command("SAVE");
+  expect(await survive(() => server.restart())).toEqual(
+    fate === "lost" ? [`${OLDER}, unless the queue was obliterated`] : [],
+  );
 });

@@ -19,7 +19,7 @@ describe("a server error", () => {
       "OOM command not allowed when used memory > 'maxmemory'. script: f00, on @user_script:1",
       "out_of_memory",
       "OOM command not allowed when used memory > 'maxmemory'. script: f00, on @user_script:1. " +
-        "Raise maxmemory or let workers drain the queue.",
+        "Find the jobs that take the memory with echomq doctor <queue> and delete finished ones with echomq clean, or raise maxmemory.",
     ],
   ])("gets advice appended if it names only the problem: %s", (text, code, message) => {
     expect(errorFromReply(text)).toMatchObject({ code, message });

@@ -1,0 +1,145 @@
+/**
+ * A worker's watch on its server's memory. It warns before adds fail, and gives up history that nobody asked for.
+ *
+ * Large workflows can fill the last tenth of a small server within milliseconds, so a timer alone is too slow. The
+ * watch also reads when a workflow ends, and the sooner the less room is left.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { queueStatus } from "../../core/engine/node-status.ts";
+import type { Logger, Timer } from "../../core/engine/ports.ts";
+import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { HistoryTrimmer } from "./history-trimmer.ts";
+import { isMemoryLow, readServerMemory, type ServerMemory, usageText, usedShare } from "./server-memory.ts";
+
+/** Shares of `maxmemory`: from which history is deleted, and below which a queue's history is not worth deleting. */
+const TRIM_FROM_SHARE = 0.9;
+const SPARED_SHARE = 0.01;
+
+/** The longest time between two reads. A server without a limit is read only to notice that it has been given one. */
+const READ_EVERY_MS = 10_000;
+const UNLIMITED_READ_EVERY_MS = 300_000;
+
+/** Faster than a server can be filled. Reads are spaced so that the room that is left lasts at this speed. */
+const FILL_BYTES_PER_MS = 1_000_000;
+const GAP_MS_MIN = 5;
+
+/** A busy queue with a small history would otherwise have every job measured, to no effect. */
+const GAP_MS_PER_MEASURED_JOB = 10;
+
+/** Deletions start with one job and double, with a read after each, so that little more goes than is needed. */
+const JOBS_PER_TRIM_MAX = 25;
+const TRIMS_PER_ROUND_MAX = 50;
+
+const LOG_EVERY_MS = 600_000;
+
+/** Dependencies of {@link MemoryWatch}. */
+export interface MemoryWatchOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly logger: Logger;
+  /** Whether the worker keeps history only because a definition does so by default. */
+  readonly hasDefaultHistory: boolean;
+}
+
+/** The service that reads the memory of one queue's server. */
+export class MemoryWatch extends PeriodicService {
+  readonly #options: MemoryWatchOptions;
+  readonly #history: HistoryTrimmer;
+  readonly #loggedAt = new Map<string, number>();
+  #hasLimit = true;
+  #earliestReadAt = 0;
+  #earlyRead: Timer | undefined;
+  #unloggedJobs = 0;
+
+  constructor(options: MemoryWatchOptions) {
+    super(options);
+    this.#options = options;
+    this.#history = new HistoryTrimmer(options.engine, new QueueKeys(options.queue).base, () => this.isRunning);
+  }
+
+  override start(): void {
+    if (this.#options.engine.kind !== "embedded") super.start();
+  }
+
+  override stop(): Promise<void> {
+    this.#earlyRead?.cancel();
+    return super.stop();
+  }
+
+  /** Brings the next read forward, because the history may have grown. */
+  noteWorkflowEnd(): void {
+    if (this.#earlyRead !== undefined || !this.isRunning) return;
+    const { clock } = this.#options;
+    const read = (): void => {
+      this.#earlyRead = undefined;
+      this.kick();
+    };
+    const waitMs = Math.min(this.#earliestReadAt - clock.now(), READ_EVERY_MS);
+    if (waitMs <= 0) read();
+    else this.#earlyRead = clock.after(waitMs, read, { background: true });
+  }
+
+  protected override firstDelayMs(): number {
+    return 0;
+  }
+
+  protected override nextDelayMs(): number {
+    return this.#hasLimit ? READ_EVERY_MS : UNLIMITED_READ_EVERY_MS;
+  }
+
+  protected override async round(): Promise<void> {
+    const { engine, queue, clock, hasDefaultHistory } = this.#options;
+    if (queueStatus(engine, queue).state !== "ready") return;
+    // A workflow that ended during the previous round could not know the gap which that round would set.
+    const gapMs = this.#earliestReadAt - clock.now();
+    if (gapMs > 0 && gapMs <= READ_EVERY_MS) return this.noteWorkflowEnd();
+    let memory = await this.#read();
+    for (let trims = 0; trims < TRIMS_PER_ROUND_MAX; trims++) {
+      if (!hasDefaultHistory || memory === undefined || usedShare(memory) < TRIM_FROM_SHARE) break;
+      const deleted = await this.#history.trim(Math.min(2 ** trims, JOBS_PER_TRIM_MAX), memory.maxBytes * SPARED_SHARE);
+      if (deleted === undefined) {
+        this.#setGap(memory, this.#history.measuredCount * GAP_MS_PER_MEASURED_JOB);
+        break;
+      }
+      this.#unloggedJobs += deleted;
+      memory = await this.#read();
+    }
+    if (!isMemoryLow(memory)) this.#history.forget();
+    this.#report(memory);
+  }
+
+  async #read(): Promise<ServerMemory | undefined> {
+    const memory = await readServerMemory(this.#options.engine, this.#options.queue);
+    this.#hasLimit = memory !== undefined;
+    this.#setGap(memory, 0);
+    return memory;
+  }
+
+  #setGap(memory: ServerMemory | undefined, leastMs: number): void {
+    const roomMs = memory === undefined ? READ_EVERY_MS : (memory.maxBytes - memory.usedBytes) / FILL_BYTES_PER_MS;
+    this.#earliestReadAt =
+      this.#options.clock.now() + Math.min(Math.max(Math.floor(roomMs), leastMs, GAP_MS_MIN), READ_EVERY_MS);
+  }
+
+  #report(memory: ServerMemory | undefined): void {
+    if (memory !== undefined && isMemoryLow(memory)) {
+      const text = `${usageText(memory)}. Run echomq doctor on this queue to see which jobs take the memory.`;
+      this.#warn(usedShare(memory) >= 1 ? "MEMORY_FULL" : "MEMORY_LOW", text, memory);
+    }
+    const jobs = this.#unloggedJobs;
+    if (jobs === 0) return;
+    const text = `deleted the oldest ${jobs} of its completed workflows to free memory. Set workflowHistory to keep them.`;
+    if (this.#warn("HISTORY_EXPIRED", text, { jobs })) this.#unloggedJobs = 0;
+  }
+
+  /** Returns whether the line was logged. */
+  #warn(code: string, text: string, fields: object): boolean {
+    const { clock, logger, queue } = this.#options;
+    if (Math.abs(clock.now() - (this.#loggedAt.get(code) ?? Number.NEGATIVE_INFINITY)) < LOG_EVERY_MS) return false;
+    this.#loggedAt.set(code, clock.now());
+    logger.warn(`queue ${queue}: ${text}`, { code, queue, ...fields });
+    return true;
+  }
+}

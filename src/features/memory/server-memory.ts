@@ -1,0 +1,55 @@
+/** Reads how full the server of a queue is. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+
+/** The memory of a server, which all queues on it share. */
+export interface ServerMemory {
+  /** What counts towards the limit. Started work can take it beyond `maxBytes`. */
+  readonly usedBytes: number;
+  /** The server's `maxmemory`, above which it refuses new jobs. */
+  readonly maxBytes: number;
+}
+
+const LOW_FROM_SHARE = 0.8;
+
+/** Returns the used share of the limit, or 0 for a server without one. */
+export function usedShare(memory: ServerMemory | undefined): number {
+  return memory === undefined ? 0 : memory.usedBytes / memory.maxBytes;
+}
+
+/** Whether operators should be warned. */
+export function isMemoryLow(memory: ServerMemory | undefined): boolean {
+  return usedShare(memory) >= LOW_FROM_SHARE;
+}
+
+/** Says how full a server is, and what follows from that. */
+export function usageText(memory: ServerMemory): string {
+  const share = usedShare(memory);
+  const effect = share >= 1 ? "refuses new jobs" : "will refuse new jobs at 100%";
+  return `the server uses ${Math.floor(share * 100)}% of its maxmemory, and ${effect}`;
+}
+
+/** Resolves to `undefined` if the server has no `maxmemory`, or does not allow `INFO`. */
+export async function readServerMemory(engine: Engine, queue: string): Promise<ServerMemory | undefined> {
+  if (engine.kind === "embedded") return undefined;
+  const { meta } = new QueueKeys(queue);
+  try {
+    // `INFO` is never redirected, so a command with a key has to notice first that the queue has moved.
+    if (engine.isCluster === true) await engine.command(["EXISTS", meta]);
+    return memoryOf(String(await engine.command(["INFO", "memory"], meta)));
+  } catch (error) {
+    if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return undefined;
+    throw error;
+  }
+}
+
+/** The server does not count its buffers for replicas and the append-only file towards the limit. */
+function memoryOf(info: string): ServerMemory | undefined {
+  const field = (name: string) => Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)?.[1] ?? 0);
+  const maxBytes = field("maxmemory");
+  return maxBytes === 0
+    ? undefined
+    : { usedBytes: field("used_memory") - field("mem_not_counted_for_evict"), maxBytes };
+}
