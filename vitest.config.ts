@@ -122,8 +122,6 @@ const compiledSource: Plugin = {
 
 export default defineConfig({
   plugins: process.env["ECHOMQ_BUILT"] === "1" ? [compiledSource] : [],
-  // `imports` in package.json points at the build, which source files must not load.
-  resolve: { alias: { "#embedded-engines": join(SOURCE, "runtime/connection/embedded-engines.ts") } },
   test: {
     server: { deps: { external: [/\/dist\//] } },
     include: long && !all ? (repeats === "only" ? REPEATS : LONG) : ["test/**/*.test.ts"],

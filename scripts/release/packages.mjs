@@ -7,7 +7,6 @@ import { basename, join } from "node:path";
 import { packedOf } from "./npm-pack.mjs";
 import { publishedPage, repositoryFields } from "./published-page.mjs";
 import { pythonWith, run } from "./run.mjs";
-import { withoutDocstrings } from "./without-docstrings.mjs";
 
 /** Resolves to the path of each package in `out`. */
 export async function buildPackages(release) {
@@ -36,9 +35,6 @@ export async function packNode({ root, out, scratch, version, repository }) {
     // npm shows the README without the package's other files.
     const isIncluded = (target) => path !== "README.md" && existsSync(join(copy, target));
     edit(join(copy, path), (text) => publishedPage(text, { path, repository, version, isIncluded }));
-  }
-  for (const { path } of files.filter((file) => /^dist\/.*\.js$/.test(file.path))) {
-    edit(join(copy, path), withoutDocstrings);
   }
   edit(join(copy, "package.json"), (text) => {
     const manifest = { ...JSON.parse(text), ...(repository === undefined ? {} : repositoryFields(repository)) };

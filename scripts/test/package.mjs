@@ -16,7 +16,8 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
 /** What the tarball may contain besides package.json. Source maps are excluded because the sources are not shipped. */
 const ALLOWED = [
-  /^dist\/(?!playground\/).+\.c?js$/,
+  /^dist\/(?:cjs|entry|esm)\/.+\.js$/,
+  /^dist\/(?:cli\/main\.js|.+\.cjs)$/,
   /^dist\/(?:cjs|entry)\/.+\.d\.ts$/,
   /^dist\/cjs\/package\.json$/,
   /^dist\/integrations\/dashboard\/LICENSES\.txt$/,
@@ -54,7 +55,7 @@ function citedPages(paths) {
 
 function problemsOf(paths, manifest) {
   const strange = paths.filter((path) => path !== "package.json" && !ALLOWED.some((pattern) => pattern.test(path)));
-  const targets = targetsOf(manifest.exports);
+  const targets = targetsOf([manifest.exports, manifest.imports, manifest.browser]);
   const promised = [...targets, ...Object.values(manifest.bin)].map((path) => path.slice(2));
   const missing = promised.filter((path) => !paths.includes(path));
   const entries = Object.entries(manifest.exports).filter(([subpath]) => subpath !== "./package.json");

@@ -11,7 +11,7 @@ import type { CommandContext } from "./command-context.ts";
 import { type OpenEngine, openServer } from "./connection/open-server.ts";
 import { writeJson } from "./connection/server-command.ts";
 import { EXIT } from "./exit-codes.ts";
-import { type Host, paint } from "./host.ts";
+import { type Host, paint, processHost } from "./host.ts";
 import { createProgram } from "./program.ts";
 import { printableLines } from "./terminal/printable.ts";
 
@@ -20,6 +20,11 @@ const USAGE_CODES = /^(?:invalid|unknown)_|^(?:kind|end_before_start|never_occur
 
 /** How long a user's module may keep the process alive after its command, in ms. */
 const END_MS = 1000;
+
+/** Runs the command line of this process. */
+export function runProcess(): Promise<number> {
+  return runCli(process.argv.slice(2), processHost());
+}
 
 /** Runs one command line and returns its exit code. Never rejects. */
 export async function runCli(

@@ -1,11 +1,10 @@
 #!/usr/bin/env node
 /**
- * The `echomq` entry point.
+ * The `echomq` entry point. The package build points its import at the bundle.
  *
  * It sets the exit code without forcing an exit, so piped output is flushed. Commands must close what they open.
  */
 
-import { runCli } from "./cli.ts";
-import { processHost } from "./host.ts";
+import { runProcess } from "./cli.ts";
 
-process.exitCode = await runCli(process.argv.slice(2), processHost());
+process.exitCode = await runProcess();

@@ -25,7 +25,10 @@ function entryPoints() {
   return new Map(
     Object.entries(exports)
       .filter(([, entry]) => esmFile(entry).endsWith(".js"))
-      .map(([name, entry]) => [join(root, esmFile(entry).replace(/\.js$/, ".d.ts")), name.replace(".", "echomq")]),
+      .map(([name, entry]) => [
+        join(root, esmFile(entry).replace(/esm\/(.+)\.js$/, "$1.d.ts")),
+        name.replace(".", "echomq"),
+      ]),
   );
 }
 

@@ -1,65 +1,14 @@
 /**
- * Bundles the compiled modules into `dist/cjs/`, and writes the ES module wrappers in `dist/entry/`.
- *
- * Node.js loads this one bundle for both `import` and `require`, which is much faster than loading hundreds of modules.
+ * Writes what the package ships from the compiled modules: the bundles in `dist/cjs/` and `dist/esm/`, the wrappers
+ * through which Node.js imports the first, and the declarations.
  */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, isAbsolute, join, posix, relative } from "node:path";
-import { fileURLToPath } from "node:url";
-import { build } from "rolldown";
+import { dirname, join, posix } from "node:path";
+import { dist, root } from "./bundle.mjs";
+import { bundleCommonJs } from "./bundle-commonjs.mjs";
+import { bundleModules } from "./bundle-modules.mjs";
 import { entryPoints } from "./entry-points.mjs";
-import { ignoreList } from "./ignore-list.mjs";
-
-const root = fileURLToPath(new URL("../..", import.meta.url));
-const dist = join(root, "dist");
-
-/** Keeps `import.meta.url` pointing at the compiled module, so that files next to it are still found. */
-const moduleUrls = {
-  name: "module-urls",
-  transform: {
-    filter: { code: "import.meta.url" },
-    handler(code, id) {
-      const path = JSON.stringify(`/../${relative(dist, id).replaceAll("\\", "/")}`);
-      const url = `process.getBuiltinModule("node:url").pathToFileURL(__dirname + ${path}).href`;
-      return code.replaceAll("import.meta.url", url);
-    },
-  },
-};
-
-/** The dashboard's assets are large and import nothing, so the bundle loads the same file as the modules do. */
-const sharedAssets = {
-  name: "shared-assets",
-  resolveId: {
-    filter: { id: /^\.\/assets\.cjs$/ },
-    handler: () => ({ id: "../integrations/dashboard/http/assets.cjs", external: true }),
-  },
-};
-
-async function bundle(entries) {
-  const { output } = await build({
-    cwd: dist,
-    input: Object.fromEntries(entries.map(({ name, module }) => [name, join(dist, module)])),
-    external: (id) => !/^[.#]/.test(id) && !isAbsolute(id),
-    platform: "node",
-    preserveEntrySignatures: "strict",
-    plugins: [moduleUrls, sharedAssets],
-    makeAbsoluteExternalsRelative: false,
-    checks: { pluginTimings: false },
-    write: false,
-    output: {
-      format: "cjs",
-      strict: true,
-      exports: "named",
-      comments: { jsdoc: false },
-      chunkFileNames: "chunk-[name].js",
-      keepNames: true,
-      // Jest has no import() by default.
-      dynamicImportInCjs: false,
-    },
-  });
-  return output;
-}
 
 /**
  * Copies a declaration file and those it imports. These copies are the only declarations that the package ships.
@@ -83,16 +32,20 @@ function write(files) {
     mkdirSync(dirname(path), { recursive: true });
     if (!existsSync(path) || readFileSync(path, "utf8") !== text) writeFileSync(path, text);
   }
-  for (const name of readdirSync(join(dist, "cjs"))) {
-    if (name !== "types" && !files.has(`cjs/${name}`)) rmSync(join(dist, "cjs", name));
+  for (const folder of ["cjs", "esm"]) {
+    for (const name of readdirSync(join(dist, folder), { recursive: true })) {
+      const path = `${folder}/${name.replaceAll("\\", "/")}`;
+      if (/\.[jt]s$/.test(path) && !files.has(path)) rmSync(join(dist, path));
+    }
   }
 }
 
 const entries = entryPoints(root);
-const chunks = await bundle(entries);
+const [chunks, modules] = await Promise.all([bundleCommonJs(entries), bundleModules(entries)]);
 const files = new Map(chunks.map(({ fileName, code }) => [`cjs/${fileName}`, code]));
 files.set("cjs/package.json", '{ "type": "commonjs" }\n');
-files.set(".npmignore", ignoreList(root));
+for (const { fileName, code } of modules) files.set(`esm/${fileName}`, code);
+files.set("cli/main.js", readFileSync(join(dist, "cli/main.js"), "utf8").replace('"./cli.js"', '"../cjs/cli.js"'));
 for (const { name, module } of entries) {
   const names = chunks.find(({ fileName }) => fileName === `${name}.js`).exports.join(", ");
   files.set(`entry/${name}.js`, `import bundle from "../cjs/${name}.js";\nexport const { ${names} } = bundle;\n`);

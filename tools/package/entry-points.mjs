@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 /**
  * @param {string} root
- * @returns {{ name: string, module: string }[]} `module` is relative to `dist/`.
+ * @returns {{ name: string, module: string }[]} `module` is the compiled module, relative to `dist/`.
  */
 export function entryPoints(root) {
   const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
@@ -30,6 +30,6 @@ export function entryPoints(root) {
       if (!existsSync(join(root, "src", "entry", `${name}.ts`))) {
         throw new Error(`Add src/entry/${name}.ts, which re-exports the source of ${module}`);
       }
-      return { name, module: module.slice("./dist/".length) };
+      return { name, module: module.slice("./dist/esm/".length) };
     });
 }

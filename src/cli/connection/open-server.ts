@@ -13,11 +13,9 @@ import { DeferredEngine } from "../../runtime/connection/deferred-engine.ts";
 import { parseFileConnection } from "../../runtime/connection/file-connection.ts";
 import { splitConnection } from "../../runtime/connection/shared-engines.ts";
 import { truePath } from "../../runtime/platform/canonical-path.ts";
-import { openFileEngine } from "../../runtime/platform/node-file-engine.ts";
 import { nodeFileLayer } from "../../runtime/platform/node-file-layer.ts";
-import { openFolderCopy } from "../../runtime/platform/node-folder-copy.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
-import { hasStore } from "../../storage/embedded/journal/store-repair.ts";
+import { hasStore } from "../../storage/embedded/journal/folder-name.ts";
 import { ValkeyEngine } from "../../storage/valkey/valkey-engine.ts";
 import { connectionOf, type TlsFlags, type TlsPrefix } from "./tls-options.ts";
 
@@ -73,6 +71,18 @@ function openFolder(request: EngineRequest): Engine {
   }
   const ports = { ...nodePorts(), logger };
   const place = { kind: "embedded", ports, wireVersion: WIRE_VERSION } as const;
-  if (isCopy) return new DeferredEngine(place, async () => await openFolderCopy({ ports, folder }));
-  return new DeferredEngine(place, async () => await openFileEngine({ ports, folder, fsync: fsync ?? "everysec" }));
+  if (isCopy)
+    return new DeferredEngine(
+      place,
+      async () => await (await import("../../runtime/platform/node-folder-copy.ts")).openFolderCopy({ ports, folder }),
+    );
+  return new DeferredEngine(
+    place,
+    async () =>
+      await (await import("../../runtime/platform/node-file-engine.ts")).openFileEngine({
+        ports,
+        folder,
+        fsync: fsync ?? "everysec",
+      }),
+  );
 }

@@ -5,8 +5,6 @@
  */
 
 import { Command } from "commander";
-import { EnginePort } from "../../conformance/engine-port.ts";
-import { runConformance } from "../../conformance/runner.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { connect } from "../../runtime/connection/connect.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -50,6 +48,8 @@ async function conformance(options: ConformanceCommandOptions, host: Host): Prom
   try {
     await firstReply(lease.engine.ready(), { host, url });
     const isServer = lease.engine.kind === "valkey";
+    const { EnginePort } = await import("../../conformance/engine-port.ts");
+    const { runConformance } = await import("../../conformance/runner.ts");
     const port = new EnginePort({
       engine: lease.engine,
       ...(isServer ? { open: () => openAnother(url, options) } : {}),

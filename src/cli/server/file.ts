@@ -9,14 +9,9 @@ import { realpathSync } from "node:fs";
 import { Command } from "commander";
 import { nodeFileLayer } from "../../runtime/platform/node-file-layer.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import { hasStore } from "../../storage/embedded/journal/folder-name.ts";
 import type { Break } from "../../storage/embedded/journal/store-reading.ts";
-import {
-  type ClosedStore,
-  checkStore,
-  hasStore,
-  repairStore,
-  type StoreReport,
-} from "../../storage/embedded/journal/store-repair.ts";
+import type { ClosedStore, StoreReport } from "../../storage/embedded/journal/store-repair.ts";
 import { folderPath } from "../argument/non-empty-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -42,6 +37,7 @@ export function fileCommand(context: CommandContext): Command {
     .option("--json", "print only JSON")
     .addHelpText("after", "\nExample:\n  echomq file check ./data\n\nThe exit code is 1 when the store is damaged.")
     .action(async (folder: string, options: FileOptions) => {
+      const { checkStore } = await import("../../storage/embedded/journal/store-repair.ts");
       const report = await checkStore(storeAt(folder, host));
       if (options.json === true) writeJson(host, report);
       else host.out.write(`${reportText(report, host)}\n`);
@@ -76,6 +72,7 @@ function storeAt(path: string, host: Host): ClosedStore {
 }
 
 async function repairAt(store: ClosedStore, options: FileOptions, host: Host): Promise<number> {
+  const { checkStore, repairStore } = await import("../../storage/embedded/journal/store-repair.ts");
   const report = await checkStore(store);
   const isJson = options.json === true;
   if (report.break === undefined) {

@@ -6,11 +6,9 @@
 
 import { Command, Option } from "commander";
 import { durationText } from "../../core/support/duration-text.ts";
-import { createServer } from "../../integrations/server/index.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
-import { openFileEngine } from "../../runtime/platform/node-file-engine.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
-import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
+import type { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import type { FsyncMode } from "../../storage/embedded/journal/journal-start.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { folderPath, givenText, listenHost } from "../argument/non-empty-text.ts";
@@ -105,6 +103,7 @@ async function serve(options: ServeOptions, host: Host): Promise<number> {
   const password = await readPassword(options.passwordFile, PASSWORD_VARIABLE, host);
   const engine = await openStore(options, host);
   try {
+    const { createServer } = await import("../../integrations/server/index.ts");
     const server = await createServer({
       engine,
       maxClients: options.maxClients,
@@ -129,10 +128,15 @@ async function openStore({ file, fsync, wireVersion }: ServeOptions, host: Host)
   const ports = { ...nodePorts(), logger: hostLogger(host) };
   if (file === undefined) {
     if (fsync !== undefined) throw new CliError("usage", "--fsync requires --file");
-    return new EmbeddedEngine({ ports, ...(wireVersion === undefined ? {} : { wireVersion: bytesOf(wireVersion) }) });
+    const embedded = await import("../../storage/embedded/embedded-engine.ts");
+    return new embedded.EmbeddedEngine({
+      ports,
+      ...(wireVersion === undefined ? {} : { wireVersion: bytesOf(wireVersion) }),
+    });
   }
   if (wireVersion !== undefined)
     throw new CliError("usage", "file storage supports only this package's protocol version: omit --wire-version");
+  const { openFileEngine } = await import("../../runtime/platform/node-file-engine.ts");
   return await openFileEngine({ ports, folder: file, fsync: fsync ?? "everysec" });
 }
 

@@ -7,7 +7,6 @@ import type { UntypedQueue } from "../../features/job/definition.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { type ReplayReport, replayWorkflows } from "../../features/replay-check/check-replay.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
-import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,
@@ -76,6 +75,7 @@ async function checkExport(
   source: string | UntypedQueue,
   check: (queue: QueueCore) => Promise<ReplayReport>,
 ): Promise<ReplayReport> {
+  const { EmbeddedEngine } = await import("../../storage/embedded/embedded-engine.ts");
   const engine = new EmbeddedEngine({ ports: nodePorts() });
   const queue = new QueueCore(source, borrowed(engine));
   try {

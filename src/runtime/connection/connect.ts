@@ -3,13 +3,13 @@
  * load no client library.
  */
 
-import { openFolder } from "#embedded-engines";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { processWide } from "../../protocol/package-copies.ts";
 import { truePath } from "../platform/canonical-path.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { publishConnectionState } from "../telemetry/node-diagnostics.ts";
 import type { ConnectionInput, ConnectOptions } from "./connection-input.ts";
+import { openFolder } from "./embedded-engines.ts";
 import { EngineRegistry } from "./engine-registry.ts";
 import { warnOfUnprocessedAtExit } from "./unprocessed-warning.ts";
 

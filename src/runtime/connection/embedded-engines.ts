@@ -1,6 +1,6 @@
 /**
- * Opens the engines of `memory:` and `file:`. Import this file as `#embedded-engines`, which the export condition
- * `echomq-no-embedded` points at no-embedded-engines.ts instead.
+ * Opens the engines of `memory:` and `file:`. The package build loads this file on demand in Node.js, and lets the
+ * export condition `echomq-no-embedded` replace it with no-embedded-engines.ts.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";

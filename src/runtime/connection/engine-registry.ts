@@ -2,7 +2,6 @@
  * Finds the engine for a connection. In-memory stores live until the process exits, so a reopened queue keeps its jobs.
  */
 
-import { openMemory } from "#embedded-engines";
 import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed, type EngineLease } from "../../core/support/engine-lease.ts";
 import { checkedLogger } from "../../core/support/option-check.ts";
@@ -18,6 +17,7 @@ import {
   type UrlObject,
 } from "./connection-input.ts";
 import { parseDurability, unsupportedDurability } from "./durability-option.ts";
+import { openMemory } from "./embedded-engines.ts";
 import { type FileConnectionOptions, isFileConnection } from "./file-connection.ts";
 import { SharedEngines, type SharedEnginesOptions } from "./shared-engines.ts";
 

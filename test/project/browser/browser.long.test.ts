@@ -40,7 +40,7 @@ describe("a bundle for browsers", () => {
     const imports = all.flatMap((chunk) => [...chunk.imports, ...chunk.dynamicImports]);
     expect(imports.filter((name) => !files.has(name))).toEqual([]);
     const modules = all.flatMap((chunk) => Object.keys(chunk.modules));
-    expect(modules.length).toBeGreaterThan(100);
+    expect(modules).toContainEqual(expect.stringMatching(/dist\/esm\/runtime\/platform\/absent-engines\.js$/));
     // What a bundler puts in the place of a module of Node.js is called so.
     expect(modules.filter((name) => /browser-external|^node:|iovalkey|ioredis|commander/.test(name))).toEqual([]);
     const packages = modules.flatMap((name) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(name)?.[1] ?? []);

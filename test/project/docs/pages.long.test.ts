@@ -36,7 +36,7 @@ function fileOf({ page, line }: Block): string {
 
 /** The compiler's settings: those of the tests, with the package's names leading to what was built. */
 function config(): object {
-  const declarations = (path: string) => join(root, path.replace(/\.js$/, ".d.ts"));
+  const declarations = (path: string) => join(root, path.replace(/esm\/(.+)\.js$/, "$1.d.ts"));
   return {
     extends: join(root, "test", "tsconfig.json"),
     compilerOptions: {

@@ -73,7 +73,7 @@ describe.each(ENTRY_POINTS)("%s", (specifier, wanted) => {
 
   it("has a declaration file", () => {
     const path = manifest.exports[specifier.replace("echomq", ".")]!.default;
-    expect(existsSync(join(root, path.replace(/\.js$/, ".d.ts")))).toBe(true);
+    expect(existsSync(join(root, path.replace(/esm\/(.+)\.js$/, "cjs/types/$1.d.ts")))).toBe(true);
   });
 });
 

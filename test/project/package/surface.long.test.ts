@@ -17,7 +17,7 @@ const entries = Object.entries(exports).flatMap(([name, { default: path }]) => (
 
 /** Every name that the declarations export, types included. */
 function declaredNames(path: string): string[] {
-  const declarations = join(root, path.replace(/\.js$/, ".d.ts"));
+  const declarations = join(root, path.replace(/esm\/(.+)\.js$/, "cjs/types/$1.d.ts"));
   const { module } = parseSync(declarations, readFileSync(declarations, "utf8"));
   return module.staticExports.flatMap(({ entries: all }) => all.map(({ exportName }) => exportName.name ?? "*"));
 }

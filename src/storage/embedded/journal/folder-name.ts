@@ -8,6 +8,7 @@
  *     lock-000003           the folder's owner; see folder-lock.ts
  */
 
+import type { FileLayer } from "./file-layer.ts";
 import type { FileKind } from "./record-format.ts";
 
 const DIGITS = 6;
@@ -55,4 +56,14 @@ export function sortNames(names: readonly string[]): FolderContent {
   }
   for (const numbers of [journals, snapshots, locks]) numbers.sort((one, other) => one - other);
   return { journals, snapshots, locks, unfinished, foreign };
+}
+
+/** Whether there is a store in a folder. */
+export function hasStore(layer: FileLayer, folder: string): boolean {
+  try {
+    const { journals, snapshots } = sortNames(layer.list(folder));
+    return journals.length + snapshots.length > 0;
+  } catch {
+    return false;
+  }
 }

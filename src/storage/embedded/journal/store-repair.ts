@@ -10,7 +10,6 @@ import { CommandTable } from "../command/command-table.ts";
 import { Keyspace } from "../store/keyspace.ts";
 import type { FileLayer } from "./file-layer.ts";
 import { FolderLock } from "./folder-lock.ts";
-import { sortNames } from "./folder-name.ts";
 import { Replay } from "./replay.ts";
 import { type Break, readStore, type StoreReading } from "./store-reading.ts";
 import { writeAll } from "./write-all.ts";
@@ -32,16 +31,6 @@ export interface StoreReport {
   readonly bytes: number;
   /** The first unreadable position; `undefined` if the store is intact. */
   readonly break: Break | undefined;
-}
-
-/** Whether there is a store in a folder. */
-export function hasStore(layer: FileLayer, folder: string): boolean {
-  try {
-    const { journals, snapshots } = sortNames(layer.list(folder));
-    return journals.length + snapshots.length > 0;
-  } catch {
-    return false;
-  }
 }
 
 /**

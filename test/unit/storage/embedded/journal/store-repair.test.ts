@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
+import { hasStore } from "../../../../../src/storage/embedded/journal/folder-name.ts";
 import { HEADER_BYTES } from "../../../../../src/storage/embedded/journal/record-format.ts";
-import { checkStore, hasStore, repairStore } from "../../../../../src/storage/embedded/journal/store-repair.ts";
+import { checkStore, repairStore } from "../../../../../src/storage/embedded/journal/store-repair.ts";
 import { errorOf } from "../../../features/queue/scripted-engine.ts";
 import { MemoryFiles } from "./memory-files.ts";
 import { everything, FOLDER, openStore } from "./open-store.ts";

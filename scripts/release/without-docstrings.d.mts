@@ -1,3 +1,0 @@
-/** Types of without-docstrings.mjs, for its tests. */
-
-export function withoutDocstrings(code: string): string;
