@@ -1,4 +1,4 @@
-/** Redacts error messages and log lines. They often quote payload values, and have no fields to select. */
+/** Redacts error messages, log lines and tags. They often quote payload values, and have no fields to select. */
 
 import type { Mismatch } from "../../features/job/blocked-state.ts";
 import { withCause } from "../../features/job/error-line.ts";
@@ -17,10 +17,13 @@ export type ShownJob = JobSummary & { readonly activity: string | undefined };
 
 /** Applies the `redactText` option. */
 export class TextRedactor {
+  /** A definition derives tags from the data, and no list of fields says which, so any redaction hides them all. */
+  readonly hidesTags: boolean;
   readonly #rule: NonNullable<DashboardOptions["redactText"]>;
 
   constructor({ redact, redactText = Boolean(redact) }: DashboardOptions) {
     this.#rule = redactText;
+    this.hidesTags = Boolean(redact) || this.isActive;
   }
 
   get isActive(): boolean {
@@ -40,12 +43,13 @@ export class TextRedactor {
   }
 
   /** The error includes its innermost cause. A redacted one has its code instead, to tell its causes apart. */
-  summary({ errorCode = "", errorCause, ...job }: JobSummary): ShownJob {
+  summary({ errorCode = "", errorCause, tags, ...job }: JobSummary): ShownJob {
     const code = this.isActive && ERROR_CODE.test(errorCode) ? ` (code ${errorCode})` : "";
     const blocked = job.blocked && { blocked: this.mismatch(job.blocked) };
     return {
       ...job,
       ...blocked,
+      ...(tags !== undefined && !this.hidesTags && { tags }),
       error: job.error && (this.isActive ? this.errorText(job.error) + code : withCause(job.error, errorCause)),
       activity: activityText(job, false),
     };

@@ -1,8 +1,9 @@
 /** The jobs of all queues, in any choice of states, and optionally of one lane or tag. */
 
+import { useStore } from "../../component/store.ts";
 import { Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
-import { useRead } from "../api.ts";
+import { useRead, viewer } from "../api.ts";
 import { SHOWN_STATES, type ShownState } from "../format.ts";
 import { JobLink, Loaded, Pager, SearchBox, StateBadge, Time } from "../parts.tsx";
 import { go, href, hrefWith, useView } from "../route.ts";
@@ -39,9 +40,10 @@ export function AllJobs() {
   const chosen = ALL.filter((one) => state.split(",").includes(one));
   const states = chosen.length > 0 ? chosen : ALL;
   const scope = [tag && `Tag ${tag}`, lane && `Lane ${lane}`].filter(Boolean).join(", ");
+  const { isRedacted, isTextRedacted } = useStore(viewer);
   const tools = (
     <>
-      <SearchBox key={`tag ${tag}`} name="tag" label="Tag" />
+      {!isRedacted && !isTextRedacted && <SearchBox key={`tag ${tag}`} name="tag" label="Tag" />}
       <SearchBox key={lane} name="lane" label="Lane" />
       <SearchBox name="search" label="Queue, name or ID" />
     </>

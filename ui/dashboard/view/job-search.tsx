@@ -81,7 +81,11 @@ function onSubmit(event: Event): void {
 
 export function JobSearch({ params }: { params: Params }) {
   const { isRedacted, isTextRedacted } = useStore(viewer);
-  const hidden: Record<string, boolean> = { payload: isRedacted, error: isTextRedacted };
+  const hidden: Record<string, boolean> = {
+    payload: isRedacted,
+    error: isTextRedacted,
+    tag: isRedacted || isTextRedacted,
+  };
   const fields = Object.entries(TEXT_FIELDS).filter(([name]) => !hidden[name]);
   const applied = Object.entries(LABELS).filter(([name]) => params[name]);
   return (

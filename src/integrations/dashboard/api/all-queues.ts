@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { SHOWN_STATES, type ShownState, searchShown, shownCounts } from "../shown-states.ts";
 import type { ShownJob } from "../text-redactor.ts";
-import { endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
+import { assertTagSearchable, endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
 import { samplesOf } from "./overview.ts";
 
 const PAGE_JOBS = 50;
@@ -48,6 +48,7 @@ export async function scanQueues<Row>(
   services: Services,
   { states, lane, tag, search = "", cursor, rowOf }: Scan<Row>,
 ) {
+  assertTagSearchable(services, tag);
   const [firstState, firstQueue, firstCursor] = cursor === undefined ? [states[0], ""] : placeOf(cursor);
   const samples = (await samplesOf(services, undefined)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const sets = states

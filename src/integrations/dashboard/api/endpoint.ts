@@ -111,3 +111,9 @@ export function ignoreDenied(error: unknown): undefined {
 export function assertUnredacted({ options }: Services, feature: string): void {
   if (options.redact) throw new EchoMQError("forbidden", `${feature} is not available while payloads are redacted.`);
 }
+
+/** @throws EchoMQError `forbidden` while tags are hidden, because a filter would show which jobs have a guessed tag. */
+export function assertTagSearchable({ redactor }: Services, tag: string | undefined): void {
+  if (tag !== undefined && redactor.hidesTags)
+    throw new EchoMQError("forbidden", "Tag search is not available while payloads or error messages are redacted.");
+}

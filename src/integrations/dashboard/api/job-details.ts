@@ -136,7 +136,7 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
     details: head && {
       name: head.name,
       lane: head.lane,
-      tags: head.tags,
+      tags: redactor.hidesTags ? undefined : head.tags,
       jobId: head.jobId,
       deduplicationId: head.deduplicationId,
       schedulerId: head.schedulerId,

@@ -23,6 +23,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
 import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
 import {
+  assertTagSearchable,
   assertUnredacted,
   type InputOf,
   OPTIONAL_TEXT,
@@ -64,6 +65,7 @@ const FILTER = {
 
 /** A filter on redacted text would reveal it. */
 function assertSearchable(filter: InputOf<typeof FILTER>, services: Services): void {
+  assertTagSearchable(services, filter.tag);
   if (filter.payload !== undefined) assertUnredacted(services, "Payload search");
   if (filter.error !== undefined && services.redactor.isActive)
     throw new EchoMQError("forbidden", "Error search is not available while error messages are redacted.");

@@ -355,6 +355,25 @@ it("gives authorize the address that the browser used", async () => {
   expect(urls).toEqual([`http://${address}`, `https://${address}`]);
 });
 
+it.each([
+  [{}, true],
+  [{ redact: true }, false],
+  [{ redact: ["card"], redactText: false }, false],
+  [{ redactText: (text: string) => text }, false],
+])("with the options %o, tags are shown and searchable: %s", async (options, isShown) => {
+  const { get, post, queue } = await setup(options);
+  const tag = "to:ada@example.com";
+  const { id } = await queue.add("drip", {}, { tags: [tag] });
+  const lists = (filter: object) => [
+    get("jobs", { state: "pending", ...filter }),
+    get("allJobs", { queue: undefined, states: ["pending"], ...filter }),
+  ];
+  for (const page of await Promise.all([get("job", { id }), ...lists({})]))
+    expect([page.status, (await page.text()).includes(tag)]).toEqual([200, isShown]);
+  const removal = post("bulk", { change: "remove", state: "pending", limit: 1, tag });
+  for (const search of await Promise.all([...lists({ tag }), removal])) expect(search.status).toBe(isShown ? 200 : 403);
+});
+
 it("keeps error codes and Python frames apart under redaction", async () => {
   const { get, queue, connection, id } = await setup({ redact: true });
   await queue.addBulk([{ name: "ECONNRESET" }, { name: "ETIMEDOUT" }].map((job) => ({ ...job, data: {} })));
