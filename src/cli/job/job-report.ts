@@ -4,6 +4,7 @@
  * Payloads may be any bytes. Binary ones are shown by length, and as base64 in JSON, so they cannot corrupt output.
  */
 
+import { headlineOf } from "../../core/support/error-headline.ts";
 import { exceededJsonLimit } from "../../core/support/json-limits.ts";
 import type { StoredJob } from "../../features/job/job.ts";
 import type { JobAttempt } from "../../features/job/job-history.ts";
@@ -192,10 +193,10 @@ function fieldRows({ fields = {}, isWorkflow, waitKind }: JobReport): [label: st
 
 /** The stack and the causes take many lines, so only full output has them. */
 function errorRows(error: string | undefined, isFull: boolean): [label: string, line: string][] {
-  const [headline, ...rest] = error?.split("\n") ?? [];
-  if (headline === undefined) return [];
+  if (error === undefined) return [];
   // The short form keeps the innermost cause, because a headline such as "fetch failed" does not say what went wrong.
-  const shown = isFull ? rest : rest.filter((line) => line.startsWith("caused by ")).slice(-1);
+  const causes = error.split(/\n(?=caused by )/).slice(1);
+  const [headline = "", ...shown] = isFull ? error.split("\n") : [error, ...causes.slice(-1)].map(headlineOf);
   return [["error", headline], ...shown.map((line): [string, string] => ["", line])];
 }
 

@@ -12,7 +12,9 @@ export const SILENT_LOGGER: Logger = { debug() {}, info() {}, warn() {}, error()
 /** Logs one line per message to stderr, omitting `debug`. */
 export function hostLogger({ error }: Host): Logger {
   const write = (level: string, message: string, fields: Record<string, unknown> = {}) => {
-    const info = Object.entries(fields).map(([name, value]) => ` ${name}=${shown(value)}`);
+    const info = Object.entries(fields)
+      .filter(([name, value]) => name !== "error" || !message.includes(shown(value)))
+      .map(([name, value]) => ` ${name}=${shown(value)}`);
     error.write(`${level} ${printable(message + info.join(""))}\n`);
   };
   return {

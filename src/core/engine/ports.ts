@@ -25,7 +25,7 @@ export interface Clock {
   after(ms: number, action: () => void, options?: { readonly background?: boolean; readonly isPoll?: boolean }): Timer;
 }
 
-/** Receives log messages. Most logging libraries match this interface. */
+/** Receives log messages. A message includes the text of `fields.error`, for loggers that ignore the fields. */
 export interface Logger {
   debug(message: string, fields?: Record<string, unknown>): void;
   info(message: string, fields?: Record<string, unknown>): void;

@@ -141,6 +141,11 @@ function headline(thrown: unknown): string {
     const title = typeof name === "string" && name !== "" ? name : "Error";
     return message === "" ? title : `${title}: ${message}`;
   }
+  // A `Response` has no enumerable members. Its URL is left out, because that can hold a key.
+  if (memberOf(thrown, Symbol.toStringTag) === "Response") {
+    const status = memberOf(thrown, "status");
+    if (typeof status === "number") return `Response: HTTP ${status}`;
+  }
   return objectText(thrown);
 }
 
@@ -176,10 +181,10 @@ function stackLines(thrown: unknown, frames: number): string {
   return lines.join("\n");
 }
 
-function memberOf(value: unknown, name: string): unknown {
+function memberOf(value: unknown, name: string | symbol): unknown {
   if (typeof value !== "object" || value === null) return undefined;
   try {
-    return (value as Record<string, unknown>)[name];
+    return (value as Record<string | symbol, unknown>)[name];
   } catch {
     return undefined;
   }

@@ -6,11 +6,11 @@
 
 import { bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { printable } from "../../protocol/printable.ts";
 import { quote } from "../../protocol/quote.ts";
 import { runInCleanContext } from "../engine/context-ports.ts";
 import type { Logger } from "../engine/ports.ts";
 import { NAME_BYTES_MAX } from "./defaults.ts";
+import { logMessage } from "./log-message.ts";
 
 /** The options that a class or method accepts. */
 export interface OptionTable {
@@ -126,8 +126,8 @@ export function checkedLogger(logger: Logger | undefined, otherwise: Logger): Lo
     throw new EchoMQError("invalid_option", text, { details: { option: "logger" } });
   }
   const write = (level: (typeof LEVELS)[number], text: string, fields?: Record<string, unknown>): void => {
-    const message = printable(text);
     try {
+      const message = logMessage(text, fields);
       runInCleanContext(() => (fields === undefined ? logger[level](message) : logger[level](message, fields)));
     } catch {
       // There is nowhere to report a logger failure.
@@ -139,7 +139,8 @@ export function checkedLogger(logger: Logger | undefined, otherwise: Logger): Lo
     warn: (message, fields) => write("warn", message, fields),
     error: (message, fields) => write("error", message, fields),
   };
-  guardedLoggers.set(logger, guarded);
+  // A wrapper that is passed on must not be wrapped again, which would append its errors twice.
+  guardedLoggers.set(logger, guarded).set(guarded, guarded);
   return guarded;
 }
 

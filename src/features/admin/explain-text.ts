@@ -1,5 +1,6 @@
 /** Describes in English why a job is not running. The compiler requires a text for every kind of reason. */
 
+import { headlineOf } from "../../core/support/error-headline.ts";
 import { ERROR_MARKS } from "../../core/support/error-text.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { ParentName } from "../flow/read/flow-parents.ts";
@@ -87,7 +88,7 @@ function rateEnd({ inMs, cost }: { readonly inMs: number; readonly cost: number 
 
 /** An error without its stack and final full stop. */
 function firstLine(error: string): string {
-  return error.replace(/\.?(?:\n.*|$)/s, "");
+  return headlineOf(error).replace(/\.$/, "");
 }
 
 function deathWords({ cause, error, failedChild, cleanUp }: Extract<Reason, { kind: "dead" }>): string {

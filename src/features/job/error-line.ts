@@ -3,16 +3,9 @@
  * does not say what went wrong, so the line also has the innermost cause.
  */
 
+import { headlineOf } from "../../core/support/error-headline.ts";
 import { ENDING_MARK } from "../../core/support/error-text.ts";
 import { type JobError, parseJobError } from "./job-error.ts";
-
-/** The longest headline, and the longest cause. */
-const CHARACTERS_MAX = 500;
-
-/** Returns the first line of an error's text. */
-export function headlineOf(text: string): string {
-  return text.slice(0, CHARACTERS_MAX).split("\n", 1)[0] ?? "";
-}
 
 /** Returns the headline of the innermost cause, or `undefined` if there is none or the error's own has its message. */
 export function innermostHeadline(text: string): string | undefined {
@@ -39,3 +32,5 @@ export function withCause(headline: string, cause: string | undefined): string {
 export function errorLine(text: string): string {
   return withCause(headlineOf(text), innermostHeadline(text));
 }
+
+export { headlineOf };

@@ -79,14 +79,19 @@ function onSubmit(event: Event): void {
   go(hrefWith(changes));
 }
 
-export function JobSearch({ params }: { params: Params }) {
+/** The text fields, without those whose values are redacted. */
+function useTextFields() {
   const { isRedacted, isTextRedacted } = useStore(viewer);
   const hidden: Record<string, boolean> = {
     payload: isRedacted,
     error: isTextRedacted,
     tag: isRedacted || isTextRedacted,
   };
-  const fields = Object.entries(TEXT_FIELDS).filter(([name]) => !hidden[name]);
+  return Object.entries(TEXT_FIELDS).filter(([name]) => !hidden[name]);
+}
+
+export function JobSearch({ params }: { params: Params }) {
+  const fields = useTextFields();
   const applied = Object.entries(LABELS).filter(([name]) => params[name]);
   return (
     <form class="row" onSubmit={onSubmit}>

@@ -5,6 +5,7 @@
  * job must die, a later run replays the handler to collect them.
  */
 
+import { headlineOf } from "../../../core/support/error-headline.ts";
 import {
   combinedErrorBytes,
   ENDING_MARK,
@@ -250,5 +251,5 @@ function tooSlow(timeoutMs: number): EchoMQError {
 }
 
 function headline(text: Bytes): string {
-  return textOf(text).split("\n", 1)[0] ?? "";
+  return headlineOf(textOf(text));
 }

@@ -1,0 +1,33 @@
+/**
+ * Finds the one line of an error's text that says what went wrong.
+ *
+ * That is usually the first. Later ones often hold data, such as the parameters of a query, so they are used only if the
+ * first merely introduces them: Zod's message starts with `[`, and Prisma's with an empty line.
+ */
+
+import { ENDING_MARK, ERROR_BYTES_MAX, ERROR_MARKS } from "./error-text.ts";
+
+const CHARACTERS_MAX = 500;
+
+const INTRODUCTION = /^$|[:,>[{(]$/;
+const { code, member, cause } = ERROR_MARKS;
+const MESSAGE_END = new RegExp(["\n +at ", code, member, cause, ENDING_MARK].join("|"));
+
+/** An issue in Zod's JSON, which a stored error may have cut short. A long pattern can precede these two members. */
+const ISSUE = /"path": \[([^\]]*)\], "message": "((?:[^"\\]|\\.)*)"/g;
+
+/** Returns one line of at most 500 characters, without the stack and the causes. */
+export function headlineOf(text: string): string {
+  const [first = ""] = text.slice(0, CHARACTERS_MAX).split("\n", 1);
+  if (!INTRODUCTION.test(first.trim())) return first;
+  const [message = ""] = text.slice(0, ERROR_BYTES_MAX).split(MESSAGE_END, 1);
+  const joined = message.replace(/\s+/g, " ").trim();
+  const issues = [...joined.matchAll(ISSUE)].map(([, path = "", problem = ""]) => issueText(path, problem));
+  const line = first.endsWith("[") && issues.length > 0 ? first.slice(0, -1) + issues.join("; ") : joined;
+  return line.slice(0, CHARACTERS_MAX);
+}
+
+function issueText(path: string, problem: string): string {
+  const place = path.trim().replaceAll('"', "").replaceAll(", ", ".");
+  return (place === "" ? problem : `${place}: ${problem}`).replaceAll('\\"', '"');
+}
