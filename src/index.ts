@@ -29,6 +29,7 @@ export type { Engine, EngineState } from "./core/engine/engine.ts";
 export type { Clock, Logger, Ports, Timer } from "./core/engine/ports.ts";
 export type { Duration } from "./core/support/duration.ts";
 export type { EngineLease } from "./core/support/engine-lease.ts";
+export type { WarningCode } from "./core/support/mistake-log.ts";
 export type { Rate, RateLimitAlgorithm } from "./core/support/rate.ts";
 export type { SliceOptions } from "./core/support/slice-options.ts";
 export type { DoctorOptions } from "./features/admin/doctor-options.ts";
@@ -205,7 +206,6 @@ export type {
   Undo,
   UndoContext,
 } from "./features/steps/step.ts";
-export type { WarningCode } from "./features/steps/warning-codes.ts";
 export type { WorkflowStep } from "./features/steps/workflow-step.ts";
 export type { Workflow, WorkflowTag } from "./features/steps/workflow-types.ts";
 export type {

@@ -16,6 +16,7 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { CLOSE_MS_MAX, firstContact, type QueueCall, withEngine, writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
+import { schemaAdvice } from "../input/csv/schema-advice.ts";
 import { type JobFile, readJobFile } from "../input/job-file.ts";
 import { badRecord, type JobRecord } from "../input/job-record.ts";
 import { canReread } from "../input/text-input.ts";
@@ -95,7 +96,8 @@ async function* validRecords(
     try {
       await drafter.check({ ...draft, data: parsedRecord(record) }, schema);
     } catch (cause) {
-      throw badRecord(printable(`${record.unit} ${record.position}: ${causeText(cause)}`), cause);
+      const advice = record.unit === "row" ? schemaAdvice(cause, parsedRecord(record) as object) : "";
+      throw badRecord(printable(`${record.unit} ${record.position}: ${causeText(cause)}${advice}`), cause);
     }
     yield record;
   }

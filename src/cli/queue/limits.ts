@@ -150,7 +150,7 @@ function rateText(text: string): Rate | Word {
     throw new InvalidArgumentError(`Expected a rate such as 100/1s, or ${NONE}.`);
   }
   const period = /^[a-z]+$/i.test(duration) ? `1${duration}` : duration;
-  return { max: Number(max), duration: durationOption("--rate")(period) };
+  return { max: Number(max), duration: `${durationOption("--rate")(period)}ms` };
 }
 
 function jsonOf({ concurrency, rate, ...more }: QueueLimits): object {

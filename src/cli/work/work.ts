@@ -7,7 +7,7 @@
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { CONCURRENCY_DEFAULT, CONCURRENCY_MAX, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { durationText } from "../../core/support/duration-text.ts";
-import { isWarningCode, WARNING_CODES, type WarningCode } from "../../features/steps/warning-codes.ts";
+import { isWarningCode, WARNING_CODES, type WarningCode } from "../../core/support/mistake-log.ts";
 import { SandboxHost } from "../../runtime/sandbox/sandbox-host.ts";
 import { SANDBOX_MODES, type SandboxMode } from "../../runtime/sandbox/sandbox-options.ts";
 import type { PrometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
@@ -98,7 +98,11 @@ export function workCommand(context: CommandContext): Command {
         .argParser(readMode)
         .preset("process"),
     )
-    .option("--silence-warnings <codes>", "do not log these warnings about workflows, separated by commas", readCodes)
+    .option(
+      "--silence-warnings <codes>",
+      "do not log these warnings about likely mistakes, separated by commas",
+      readCodes,
+    )
     .addOption(definitionsOption())
     .addHelpText("after", WORK_HELP)
     .action(async (queue: string, module: string, options: WorkOptions) => {

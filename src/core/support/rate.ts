@@ -5,7 +5,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { type Duration, durationMs } from "./duration.ts";
+import { type Duration, durationMs, lacksUnit } from "./duration.ts";
+import type { MistakeLog } from "./mistake-log.ts";
 import { assertKnownOptions } from "./option-check.ts";
 import { releasedNames, renamedOption, withAliases } from "./renamed.ts";
 
@@ -82,6 +83,17 @@ export function rateArguments(
   if (burst !== undefined && algorithm !== "bucket") throw invalid(`rate.burst requires ${option} "bucket"`, algorithm);
   if (burst !== undefined) assertClaims(burst, "burst", bounds);
   return [String(max), String(ms), algorithm, String(burst ?? 0)];
+}
+
+/** A bare number up to this was probably meant as seconds, which many other rate limiters take. */
+const LIKELY_SECONDS_MAX = 60;
+
+/** Warns if a validated rate has a `duration` such as 60, which allows a thousand times as much as `"60s"`. */
+export function warnOfShortRate(rate: Rate | null | false | undefined, mistakes: MistakeLog): void {
+  if (!rate || !lacksUnit(rate.duration) || Number(rate.duration) > LIKELY_SECONDS_MAX) return;
+  const ms = Number(rate.duration);
+  const problem = `a rate allows ${rate.max} per ${ms} milliseconds. Give its duration a unit: "${ms}s" or "${ms}ms".`;
+  mistakes.warn("rate_in_milliseconds", problem, String(ms));
 }
 
 /** Parses a stored rate limit. Returns `undefined` if it is missing or invalid. */

@@ -12,6 +12,7 @@ type WorkerTopic =
   | "interrupted"
   | "dropped-result"
   | "generated-data"
+  | "limits"
   | "long-running"
   | "missing-tags"
   | "options"

@@ -18,6 +18,7 @@ import { PayloadCodec } from "../payload/payload-codec.ts";
 import { isStandardSchema, type StandardSchema } from "../payload/schema.ts";
 import { withStoredDefaults } from "../payload/stored-defaults.ts";
 import type { QueueOptions } from "../queue/queue-options.ts";
+import { assertLimits, type LimitsChange } from "../rate-limit/limits.ts";
 import { RUN_OPTIONS, type WorkerOptions } from "../worker/worker-options.ts";
 import { definedHandlers } from "./defined-handlers.ts";
 import type {
@@ -49,16 +50,16 @@ const ACCEPT_ALL: StandardSchema = { "~standard": { version: 1, vendor: "echomq"
 
 const CONFIG_TABLE = {
   owner: "defineQueue",
-  known: ["jobs", "workflows", "lane", "tags", "defaultJobOptions", "codec", "codecKeeps"],
+  known: ["jobs", "workflows", "lane", "tags", "limits", "defaultJobOptions", "codec", "codecKeeps"],
   example: 'defineQueue("mail", { jobs: { send: { data: schema } } })',
   foreign: {
     connection: "pass it to the Queue and the Worker",
-    concurrency: "pass it to the Worker",
+    concurrency: "pass it to the Worker, or put it in limits for a total across workers",
     laneOf: "it is called lane",
     tagsOf: "it is called tags",
     schemas: "give each job its own: jobs: { name: { data: schema } }",
     messages: "list them in their workflow",
-    limits: "call queue.setLimits in a deploy script",
+    rate: "put it in limits",
     schedulers: "call queue.syncJobSchedulers in a deploy script",
     use: "pass it to handlers",
     ...Object.fromEntries(SHARED_OPTIONS.map((name) => [name, "put it in defaultJobOptions"])),
@@ -78,7 +79,7 @@ const JOB_FOREIGN = {
 /**
  * Defines a queue's jobs, schemas and options once, for producers and workers. Pass the result in place of the name.
  *
- * @throws EchoMQError `invalid_queue`, `invalid_name`, `invalid_option`, `unknown_option`.
+ * @throws EchoMQError `invalid_queue`, `invalid_name`, `invalid_option`, `unknown_option`, `invalid_limit`, `invalid_rate`.
  * @example
  * const mail = defineQueue("mail", { jobs: { send: { data: mailSchema } }, lane: (data) => data.tenantId });
  * await new Queue(mail).add("send", { tenantId: "acme", to: "ada@example.com" });
@@ -102,6 +103,7 @@ export function defineQueue(name: string, config: QueueConfig = {}): object {
   const definition: Definition = {
     name,
     workflowNames: workflows.map(([each]) => each),
+    limits: checkedLimits(config, names),
     store,
     queue: { ...store, ...messageOptions(workflows) },
     worker: {
@@ -114,6 +116,7 @@ export function defineQueue(name: string, config: QueueConfig = {}): object {
   };
   return Object.freeze({
     name,
+    limits: definition.limits ?? Object.freeze({}),
     [DEFINITION]: definition,
     // The symbol is enumerable, so that `{ ...mail.job(…), children }` keeps the definition.
     job(job: string, data: unknown, opts?: FlowJobOptions) {
@@ -159,6 +162,19 @@ function checkedJobs(jobs: Readonly<Record<string, WorkflowDefinition>> = {}, gr
 
 function assertSchema(schema: unknown, option: string): void {
   if (!isStandardSchema(schema)) throw invalidOption(option, "a Standard Schema, or typed()", schema);
+}
+
+/** Returns a frozen copy without `undefined` members. */
+function checkedLimits({ limits, lane }: QueueConfig, jobNames: KnownNames): LimitsChange | undefined {
+  if (limits === undefined) return undefined;
+  assertLimits(limits, { jobNames, derivesLanes: lane !== undefined }, "limits");
+  if (limits.lanes?.ordered !== undefined) {
+    const message =
+      "lanes.ordered must be stored before the first add, which can come before any worker. " +
+      "Call queue.setLimits({ lanes: { ordered: true } }) in a deploy script.";
+    throw new EchoMQError("invalid_option", message, { details: { option: "limits.lanes.ordered" } });
+  }
+  return JSON.parse(JSON.stringify(limits), (_, value: unknown) => Object.freeze(value)) as LimitsChange;
 }
 
 function storeOptions(config: QueueConfig, jobs: readonly NamedJob[]): StoreOptions {

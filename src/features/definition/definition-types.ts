@@ -14,6 +14,7 @@ import type { ResultTag, Tagged } from "../job/result-types.ts";
 import type { CodecOption } from "../payload/payload-codec.ts";
 import type { StandardSchema } from "../payload/schema.ts";
 import type { Arrived, NotJson, Storable } from "../payload/storable.ts";
+import type { LimitsChange } from "../rate-limit/limits.ts";
 import type { WorkflowStep } from "../steps/workflow-step.ts";
 import type { WorkflowTag } from "../steps/workflow-types.ts";
 import type { WorkerJob } from "../worker/handler/worker-job.ts";
@@ -57,6 +58,8 @@ export interface QueueConfig<Plain = JobDefinitions, Flows = WorkflowDefinitions
   readonly lane?: (data: NoInfer<DataIn<Plain> | DataIn<Flows>>) => string | undefined;
   /** Returns a job's tags, such as `user:7`, from its validated data. */
   readonly tags?: (data: NoInfer<DataIn<Plain> | DataIn<Flows>>) => readonly string[] | undefined;
+  /** Limits as for `setLimits`, except `lanes.ordered`. A starting worker stores those that the queue lacks. */
+  readonly limits?: LimitsChange;
   /** Default options for every job. */
   readonly defaultJobOptions?: SharedJobOptions;
   /** The codec of data, messages and results. Default JSON. */
@@ -213,6 +216,8 @@ export type DefinedHandlers<Payloads = unknown> = Handlers<Payloads> & { readonl
 export interface QueueDefinition<Jobs extends AnyJobs<Jobs> = Record<string, JobTypes>, Queue extends string = string>
   extends DefinedQueue<InputMap<Jobs>, OutputMap<Jobs>> {
   readonly name: Queue;
+  /** The declared limits. To change the stored ones, pass these to `queue.setLimits` in a deploy script. */
+  readonly limits: LimitsChange;
   /**
    * Describes a job for `step.call`, `step.add`, `children.run` or a flow. Whatever stores it applies this definition.
    *

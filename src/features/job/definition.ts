@@ -9,6 +9,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { CodecOption } from "../payload/payload-codec.ts";
 import type { StandardSchema } from "../payload/schema.ts";
+import type { LimitsChange } from "../rate-limit/limits.ts";
 import { JOB_RULE_NAMES, type JobRules } from "./job-rules.ts";
 
 /** The key under which a definition, its jobs and its handlers carry their {@link Definition}. */
@@ -42,6 +43,8 @@ export const STORE_OPTION_NAMES: readonly string[] = [...JOB_RULE_NAMES, "schema
 export interface Definition {
   readonly name: string;
   readonly workflowNames: readonly string[];
+  /** The limits that a worker stores if the queue lacks them. */
+  readonly limits: LimitsChange | undefined;
   /** For flows, children and the outbox. */
   readonly store: StoreOptions;
   /** For a `Queue`: those of `store`, and the options of messages. */

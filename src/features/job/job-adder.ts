@@ -10,6 +10,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { PENDING_ADDS_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
+import type { MistakeLog } from "../../core/support/mistake-log.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
@@ -43,6 +44,7 @@ import type { JobRules } from "./job-rules.ts";
 import { validUpdate } from "./job-schema.ts";
 import { type TagCheck, warnOfMissingTags } from "./missing-tags.ts";
 import { ResultMarks } from "./result-marks.ts";
+import { SharedKeyWatch } from "./shared-key-watch.ts";
 import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
 import { withReceipt } from "./with-receipt.ts";
 
@@ -64,6 +66,7 @@ export interface JobAdderOptions {
   readonly options: AddSettings;
   readonly codec: PayloadCodec;
   readonly logger: Logger;
+  readonly mistakes: MistakeLog;
   /** Receives errors of batches and ID reservations. */
   readonly onError: (error: unknown) => void;
 }
@@ -94,6 +97,7 @@ export class JobAdder {
   readonly #batcher: AddBatcher;
   readonly #idSource: IdGeneratorSource;
   readonly #names: NamedQueues;
+  readonly #sharedKeys: SharedKeyWatch;
   readonly #sequence: AddSequence;
   /** Whether the queue is open, so that an outage is worth waiting for. */
   #mayRetry = true;
@@ -103,6 +107,7 @@ export class JobAdder {
     const { engine, jobs, queue, codec, onError } = options;
     const { retryOnDisconnect, schemas, maxPending, node } = options.options;
     this.#options = options;
+    this.#sharedKeys = new SharedKeyWatch(engine, options.mistakes);
     this.#sequence = new AddSequence(engine.ports);
     this.#drafter = new Drafter(options.options, codec, { engine, logger: options.logger, retryOnDisconnect });
     this.#schemas = checkedSchemas(schemas);
@@ -183,6 +188,10 @@ export class JobAdder {
       index += 1;
     }
     const { jobs, failures } = await bulk.ended;
+    // `jobs` has a hole for each failure, which `forEach` skips.
+    jobs.forEach((job, at) => {
+      if (drafts[at]?.plan.idempotencyKey !== undefined) this.#sharedKeys.note(this.#options.queue, job);
+    });
     if (failures.size === 0) return jobs;
     const failed = [...failures.keys()].sort((a, b) => a - b);
     const first = failures.get(failed[0] ?? 0);
@@ -194,6 +203,7 @@ export class JobAdder {
   async drained(): Promise<void> {
     await this.#sequence.emptied();
     await this.#batcher.idle();
+    await this.#sharedKeys.idle();
   }
 
   /** Stops retries and closes the ID source. */
@@ -286,6 +296,8 @@ export class JobAdder {
     const { actions, engine } = this.#options;
     const add = new DraftAdd(actions, withReceipt(draft, own.id, draft.plan.retryMs, engine.ports), own);
     this.#batcher.push(add);
+    if (draft.plan.idempotencyKey !== undefined)
+      add.promise.then((job) => this.#sharedKeys.note(this.#options.queue, job)).catch(() => {});
     return add.promise;
   }
 

@@ -128,6 +128,7 @@ export interface JobPlan {
   readonly payloadBytesMax: number;
   /** The retry window in ms; 0 disables retries. */
   readonly retryMs: number;
+  readonly idempotencyKey?: string | undefined;
 }
 
 /** One option's row in {@link JOB_OPTIONS}. */
@@ -379,7 +380,16 @@ function planOf(options: JobOptions): JobPlan {
   const tags = options.tags === undefined ? "" : encodeTags(options.tags);
   if (tags !== "") add(ADMIT_LETTER_TAGS, tags);
   const retryMs = retryMsOf(options.retryOnDisconnect);
-  return { id, shape, namedShape: ADMIT_LETTER_NAME + shape, values, payloadBytesMax: sizeLimit, retryMs };
+  const { idempotencyKey } = options;
+  return {
+    id,
+    shape,
+    namedShape: ADMIT_LETTER_NAME + shape,
+    values,
+    payloadBytesMax: sizeLimit,
+    retryMs,
+    idempotencyKey,
+  };
 }
 
 /** Returns the time of a `delay` that is a `Date`, which may come from another realm; otherwise `undefined`. */

@@ -10,13 +10,16 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { assertOwnWire, isSharedMode } from "../../core/engine/shared-mode.ts";
 import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
+import type { MistakeLog } from "../../core/support/mistake-log.ts";
 import { assertBoolean } from "../../core/support/option-check.ts";
-import type { Rate } from "../../core/support/rate.ts";
+import { type Rate, warnOfShortRate } from "../../core/support/rate.ts";
 import type { SliceOptions } from "../../core/support/slice-options.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
+import { quote } from "../../protocol/quote.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import type { KnownNames } from "../job/job-rules.ts";
 import { countLimited } from "../permits/limiter-lines.ts";
 import { NAME_LANE, setLaneRate } from "../rate-limit/limits.ts";
 import { countsOf, type LaneStatus, readLaneStatuses } from "./lane-status.ts";
@@ -28,6 +31,8 @@ export interface LanePlace {
   /** Defaults to the engine's logger. */
   readonly logger?: Logger;
   readonly queue: string;
+  /** What the warnings about a setting need from the queue. */
+  readonly checks?: { readonly mistakes: MistakeLog; readonly derivesLanes: boolean; readonly jobNames: KnownNames };
   /** Drains this lane. */
   readonly drain: (options: SliceOptions & { readonly suspended?: boolean }) => Promise<number>;
   /** Throws `closed` once the queue is closed. */
@@ -48,6 +53,7 @@ export class Lane {
   /** Pauses the lane until {@link resume}. Jobs that workers have already claimed still run. */
   async pause(): Promise<void> {
     await this.#lanes.pause(this.#queue, this.name);
+    this.#warnIfBypassed();
     await this.#route();
   }
 
@@ -66,6 +72,7 @@ export class Lane {
   async limit(limit: number | null | false): Promise<void> {
     if (limit === false) assertOwnWire(this.#place.engine, "Lane defaults");
     await this.#lanes.limit(this.#queue, this.name, limit);
+    if (limit) this.#warnIfBypassed();
     await this.#route();
   }
 
@@ -79,6 +86,8 @@ export class Lane {
   async rate(rate: Rate | null | false): Promise<void> {
     assertOwnWire(this.#place.engine, "Rates");
     await setLaneRate({ engine: this.#place.engine, lanes: this.#lanes, queue: this.#queue }, this.name, rate);
+    if (rate) this.#warnIfBypassed();
+    if (this.#place.checks !== undefined) warnOfShortRate(rate, this.#place.checks.mistakes);
   }
 
   /**
@@ -90,6 +99,7 @@ export class Lane {
   async maxWaiting(cap: number | null | false): Promise<void> {
     assertOwnWire(this.#place.engine, "Backlog caps");
     await this.#lanes.maxWaiting(this.#queue, this.name, cap);
+    if (cap) this.#warnIfBypassed();
   }
 
   /**
@@ -99,6 +109,7 @@ export class Lane {
    */
   async weight(weight: number | null): Promise<void> {
     await this.#lanes.weight(this.#queue, this.name, weight);
+    if (weight) this.#warnIfBypassed();
     await this.#route();
   }
 
@@ -118,6 +129,7 @@ export class Lane {
     const { engine, logger = engine.ports.logger } = this.#place;
     if (isOrdered) warnIfShared(engine, logger, "ordered lanes");
     await this.#lanes.order(this.#queue, this.name, isOrdered);
+    if (isOrdered) this.#warnIfBypassed();
     await this.#route();
   }
 
@@ -158,6 +170,18 @@ export class Lane {
    */
   async reassign(id: string): Promise<"reassigned" | "noop" | "not_found" | "not_pending"> {
     return await this.#lanes.reassign(this.#queue, id, this.name);
+  }
+
+  /** The lane of a job name gets only jobs without a lane, so it stays empty if the queue derives one for each. */
+  #warnIfBypassed(): void {
+    const { checks } = this.#place;
+    if (checks?.derivesLanes !== true || !this.name.startsWith(NAME_LANE)) return;
+    // A derived lane can start with the same character, as a user's handle does.
+    if (checks.jobNames.problemOf(this.name.slice(NAME_LANE.length)) !== undefined) return;
+    const problem =
+      `limits and other settings of the lane ${quote(this.name)} skip jobs that have a lane, and this queue derives ` +
+      "one. Give the job its own queue, or use a Limiter.";
+    checks.mistakes.warn("ignored_name_limit", problem, this.name);
   }
 
   /** Starts or stops routing jobs to the lane of a job name, after one of its settings has changed. */

@@ -3,6 +3,7 @@
 import type { Logger } from "../../core/engine/ports.ts";
 import { LEASE_MS_DEFAULT, LEASE_MS_MAX, LEASE_MS_MIN } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
+import type { WarningCode } from "../../core/support/mistake-log.ts";
 import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
 import { type Rate, rateArguments } from "../../core/support/rate.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -26,6 +27,8 @@ export interface LimiterOptions {
   readonly lease?: Duration;
   /** Receives warnings. Default: one line each on stderr. */
   readonly logger?: Logger;
+  /** The warnings about likely mistakes that it must not log, by their code. Default: none. */
+  readonly silenceWarnings?: readonly WarningCode[];
 }
 
 /** Selects one copy of a limiter. */
@@ -76,7 +79,7 @@ export function limiterSettings(
   assertKnownOptions(options, {
     owner: "Limiter",
     example: EXAMPLE,
-    known: ["connection", "concurrency", "rate", "maxWait", "lease", "logger"],
+    known: ["connection", "concurrency", "rate", "maxWait", "lease", "logger", "silenceWarnings"],
     foreign: { max: "write rate: { max, duration }", duration: "write rate: { max, duration }" },
   });
   const { concurrency, rate = [], maxWait = WAIT_MS_DEFAULT, lease = LEASE_MS_DEFAULT, logger } = options ?? {};

@@ -3,6 +3,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
+import { MistakeLog } from "../../core/support/mistake-log.ts";
 import { checkedLogger } from "../../core/support/option-check.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -54,6 +55,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly keys: QueueKeys;
   readonly actions: JobActions;
   readonly logger: Logger;
+  readonly mistakes: MistakeLog;
   readonly codec: PayloadCodec;
   readonly codecOption: QueueOptions["codec"];
   readonly payloadBytesMax: number;
@@ -75,6 +77,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
 
   constructor({ engine, queue, actions, options, definition }: ContextParts) {
     const logger = checkedLogger(options.logger, engine.ports.logger);
+    const mistakes = new MistakeLog(logger, `queue ${quote(queue)}`, options.silenceWarnings);
     const codec = new PayloadCodec(options.codec);
     const payloadBytesMax = options.defaultJobOptions?.sizeLimit ?? PAYLOAD_BYTES_MAX_DEFAULT;
     const jobs = new Jobs(engine);
@@ -84,6 +87,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
     this.keys = new QueueKeys(queue);
     this.actions = actions;
     this.logger = logger;
+    this.mistakes = mistakes;
     this.codec = codec;
     this.codecOption = options.codec;
     this.payloadBytesMax = payloadBytesMax;
@@ -96,7 +100,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
     this.queries = new QueueQueries(engine, jobs, queue);
     this.operator = new Operator(engine, jobs, queue);
     const onError = (error: unknown) => this.reporter.report(error);
-    this.adder = new JobAdder({ queue, engine, jobs, actions, logger, options, codec, onError });
+    this.adder = new JobAdder({ queue, engine, jobs, actions, logger, mistakes, options, codec, onError });
     const parts = { engine, queue, adder: this.adder, codec, payloadBytesMax, logger };
     const unfinished = new UnfinishedJobs(engine, queue);
     this.results = new JobResults({ ...parts, jobs, unfinished, rules: options });

@@ -5,6 +5,7 @@
 import type { Logger } from "../../core/engine/ports.ts";
 import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
+import type { WarningCode } from "../../core/support/mistake-log.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { NODE_MAX } from "../../protocol/id-generator.ts";
 import { checkedEventsOption, type EventsOption } from "../event/event-storage.ts";
@@ -60,6 +61,8 @@ export interface QueueOptions<Payloads extends PayloadMap<Payloads> = Record<str
   readonly telemetry?: Telemetry;
   /** Receives warnings when there is no `error` listener. Default: stderr. */
   readonly logger?: Logger;
+  /** The warnings about likely mistakes that it must not log, by their code. Default: none. */
+  readonly silenceWarnings?: readonly WarningCode[];
 }
 
 const QUEUE_TABLE = {
@@ -79,6 +82,7 @@ const QUEUE_TABLE = {
     "telemetry",
     "events",
     "logger",
+    "silenceWarnings",
   ],
   example: "new Queue(name, { connection })",
   foreign: {

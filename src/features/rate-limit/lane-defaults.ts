@@ -44,7 +44,8 @@ export interface TenantLimitsChange {
   readonly fairness?: Fairness | null;
 }
 
-const NO_DEFAULTS = { concurrency: null, rate: null, ordered: null, maxWaiting: null } as const;
+/** What `lanes: null` stands for. */
+export const NO_DEFAULTS = { concurrency: null, rate: null, ordered: null, maxWaiting: null } as const;
 
 /** The position of the queue's cap in the arguments of `GDEFAULTS`. */
 const MAX_WAITING = 7;
@@ -57,11 +58,14 @@ const REVIEW_PAGE = 100;
  *
  * @throws EchoMQError `invalid_limit`, `invalid_rate`, `invalid_option`, `unknown_option`.
  */
-export function tenantArguments({ lanes, maxWaiting, fairness }: TenantLimitsChange): Bytes[] | undefined {
+export function tenantArguments(
+  { lanes, maxWaiting, fairness }: TenantLimitsChange,
+  owner = "setLimits",
+): Bytes[] | undefined {
   if (lanes === undefined && maxWaiting === undefined && fairness === undefined) return undefined;
   const defaults = lanes === null ? NO_DEFAULTS : lanes === undefined ? {} : lanes;
   assertKnownOptions(defaults, {
-    owner: "setLimits.lanes",
+    owner: `${owner}.lanes`,
     known: Object.keys(NO_DEFAULTS),
     example: "setLimits({ lanes: { concurrency: 2 } })",
     foreign: { limit: "use concurrency", max: "use rate: { max, duration }", weight: "use queue.lane(name).weight" },
@@ -83,7 +87,8 @@ export function tenantArguments({ lanes, maxWaiting, fairness }: TenantLimitsCha
   ];
 }
 
-function countArgument(value: number | null | undefined, option: string): Bytes {
+/** Encodes a limit that is a count. Throws `invalid_limit`. */
+export function countArgument(value: number | null | undefined, option: string): Bytes {
   if (value === undefined) return "";
   if (value === null) return "0";
   if (Number.isInteger(value) && value >= 1 && value <= LANE_LIMIT_MAX) return String(value);

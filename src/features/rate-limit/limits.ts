@@ -7,8 +7,9 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import type { MistakeLog } from "../../core/support/mistake-log.ts";
 import { assertKnownOptions, isName } from "../../core/support/option-check.ts";
-import { type Rate, rateArguments, rateOf } from "../../core/support/rate.ts";
+import { type Rate, rateArguments, rateOf, warnOfShortRate } from "../../core/support/rate.ts";
 import { withAliases } from "../../core/support/renamed.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -21,6 +22,7 @@ import { ratedLanePages } from "../command/lane-names.ts";
 import { requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import {
+  countArgument,
   readTenantLimits,
   setTenantLimits,
   type TenantLimits,
@@ -78,10 +80,19 @@ interface NameRules {
  * @throws EchoMQError `invalid_limit`, `invalid_rate`, `invalid_lane` for an invalid name,
  *   `unknown_option`, `invalid_option`, `shared_mode`, `full`.
  */
-export async function setQueueLimits(place: LimitsPlace & NameRules, change: LimitsChange): Promise<void> {
-  const { engine, jobs, lanes, queue } = place;
+export async function setQueueLimits(
+  place: LimitsPlace & NameRules & { readonly mistakes: MistakeLog },
+  change: LimitsChange,
+): Promise<void> {
+  assertLimits(change, place, "setLimits");
+  warnOfShortRates(change, place.mistakes);
+  await storeLimits(place, change);
+}
+
+/** Validates a change without a server. `owner` names it in errors. */
+export function assertLimits(change: LimitsChange, rules: NameRules, owner: string): void {
   assertKnownOptions(change, {
-    owner: "setLimits",
+    owner,
     known: ["concurrency", "rate", "names", "lanes", "maxWaiting", "fairness"],
     foreign: {
       limiter: "use rate",
@@ -96,7 +107,19 @@ export async function setQueueLimits(place: LimitsPlace & NameRules, change: Lim
   if (rate !== undefined) rateArguments(rate);
   for (const [, named] of rates) rateArguments(named);
   // Any limit can be removed, even that of a job which the queue no longer has.
-  for (const [name, named] of rates) if (named !== null) assertLimitable(name, place);
+  for (const [name, named] of rates) if (named !== null) assertLimitable(name, rules);
+  countArgument(concurrency, "concurrency");
+  tenantArguments(change, owner);
+}
+
+export function warnOfShortRates({ rate, lanes, names = {} }: LimitsChange, mistakes: MistakeLog): void {
+  for (const each of [rate, lanes?.rate, ...Object.values(names)]) warnOfShortRate(each, mistakes);
+}
+
+/** Applies a validated change. */
+export async function storeLimits({ engine, jobs, lanes, queue }: LimitsPlace, change: LimitsChange): Promise<void> {
+  const { concurrency, rate, names = {} } = change;
+  const rates = Object.entries(names).filter(([, named]) => named !== undefined);
   const tenancy = tenantArguments(change);
   assertOwnWire(engine, "Limits");
   if (tenancy !== undefined) await setTenantLimits(engine, new QueueKeys(queue), tenancy);
@@ -106,8 +129,8 @@ export async function setQueueLimits(place: LimitsPlace & NameRules, change: Lim
   for (const [name, named] of rates) await setLaneRate({ engine, lanes, queue }, NAME_LANE + name, named);
 }
 
-/** Reads the queue's current limits. */
-export async function readQueueLimits({ engine, queue }: LimitsPlace): Promise<QueueLimits> {
+/** Reads the queue's current limits. With `names`, it reads only their rates, which needs no permission to scan. */
+export async function readQueueLimits({ engine, queue }: LimitsPlace, names?: readonly string[]): Promise<QueueLimits> {
   const keys = new QueueKeys(queue);
   const [settings, rest, tenancy] = await Promise.all([
     engine.command(["HMGET", keys.meta, "concurrency", "max", "duration", "burst"]),
@@ -119,7 +142,7 @@ export async function readQueueLimits({ engine, queue }: LimitsPlace): Promise<Q
   const limits = {
     concurrency: Number.isSafeInteger(ceiling) && ceiling > 0 ? ceiling : undefined,
     rate: rateOf(max ?? null, duration ?? null, burst ?? null),
-    names: await readNameRates(engine, keys),
+    names: await readNameRates(engine, queue, names ?? (await listRatedNames(engine, keys))),
     restsUntil: rest === null ? 0 : Number(bytesReply(rest)),
     ...tenancy,
   };
@@ -157,17 +180,20 @@ export async function readLaneRate(engine: Engine, queue: string, lane: string):
   return rateOf(max ?? null, duration ?? null, burst ?? null);
 }
 
-async function readNameRates(engine: Engine, keys: QueueKeys): Promise<Record<string, Rate>> {
-  const rates: [string, Rate][] = [];
-  if ((await engine.command(["HEXISTS", ratesKey(keys.base), "n"])) !== 1) return {};
+async function listRatedNames(engine: Engine, keys: QueueKeys): Promise<string[]> {
+  const names: string[] = [];
+  if ((await engine.command(["HEXISTS", ratesKey(keys.base), "n"])) !== 1) return [];
   for await (const lanes of ratedLanePages(engine, keys)) {
     for (const lane of lanes) {
-      if (!lane.startsWith(NAME_LANE) || rates.length >= NAMES_MAX) continue;
-      const rate = await readLaneRate(engine, keys.queue, textOf(lane));
-      if (rate !== undefined) rates.push([textOf(lane.slice(NAME_LANE.length)), rate]);
+      if (lane.startsWith(NAME_LANE) && names.length < NAMES_MAX) names.push(textOf(lane.slice(NAME_LANE.length)));
     }
   }
-  return Object.fromEntries(rates.sort(([left], [right]) => (left < right ? -1 : 1)));
+  return names.sort();
+}
+
+async function readNameRates(engine: Engine, queue: string, names: readonly string[]): Promise<Record<string, Rate>> {
+  const rates = await Promise.all(names.map((name) => readLaneRate(engine, queue, NAME_LANE + name)));
+  return Object.fromEntries(names.flatMap((name, at) => (rates[at] === undefined ? [] : [[name, rates[at]]])));
 }
 
 function assertLimitable(name: string, { jobNames, derivesLanes }: NameRules): void {

@@ -90,6 +90,7 @@ export function readOnlyStepHost(
     saveOnCrash: ignore,
     noteUse: ignore,
     noteFailure: ignore,
+    noteDateWait: ignore,
     noteEmptied: ignore,
     checkMessage: ignore,
     extendTimeout: onProgress,

@@ -61,6 +61,8 @@ export interface StepHost {
   block(mismatch: Mismatch, isCancelled: boolean, hasReturned?: boolean): Promise<boolean>;
   /** Logs that the handler does something unsafe, once for each job name and topic. */
   warn(topic: string, problem: string): void;
+  /** A step has started to wait until a date, as opposed to a duration. */
+  noteDateWait(atMs: number): void;
   /** Releases the job with an empty journal. Returns false, and keeps it, if it was cancelled. */
   restart(data: unknown): Promise<boolean>;
   /** Resumes the job, because its handler went on after a suspension at `calls` steps. Retains no job data. */
@@ -111,4 +113,9 @@ export interface StepHost {
     name: string,
     change: { readonly startedAt?: number; readonly hasReturned?: boolean; readonly remainingMs: number },
   ): void;
+}
+
+/** A port that only a test world has. It receives the dates of {@link StepHost.noteDateWait}. */
+export interface DateWaitPort {
+  readonly onDateWait?: (atMs: number) => void;
 }

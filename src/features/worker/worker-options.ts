@@ -27,6 +27,7 @@ import {
 } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { WARN_AFTER_MS_DEFAULT } from "../../core/support/long-run-watch.ts";
+import { checkedWarningCodes, type WarningCode } from "../../core/support/mistake-log.ts";
 import {
   assertBoolean,
   assertKnownOptions,
@@ -59,7 +60,6 @@ import {
   type CheckedBackoff,
   checkedBackoff,
 } from "../retry/backoff.ts";
-import { isWarningCode, WARNING_CODES, type WarningCode } from "../steps/warning-codes.ts";
 import { idleIntervalMs } from "./claim/poll-pace.ts";
 import type { PoisonHook } from "./lease/poison-reporter.ts";
 import { checkedWorkflows, type DeclaredWorkflows } from "./workflow/declared-workflows.ts";
@@ -197,7 +197,7 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly telemetry?: Telemetry;
   /** Receives warnings, and errors that have no listener. Default: one line each on stderr. */
   readonly logger?: Logger;
-  /** The warnings about likely mistakes in a workflow that the worker must not log, by their code. Default: none. */
+  /** The warnings about likely mistakes that the worker must not log, by their code. Default: none. */
   readonly silenceWarnings?: readonly WarningCode[];
 }
 
@@ -381,7 +381,7 @@ export function workerSettings(
     relaysChildResults,
     telemetry: checkedTelemetry(options.telemetry, engine),
     logger,
-    silencedWarnings: checkedWarningCodes(options),
+    silencedWarnings: checkedWarningCodes(options.silenceWarnings),
   };
 }
 
@@ -463,15 +463,6 @@ function checkedHook(hook: PoisonHook | undefined): PoisonHook | undefined {
 function checkedIfInvalid({ ifInvalid = "dead" }: WorkerOptions): "retry" | "dead" {
   if (ifInvalid !== "retry" && ifInvalid !== "dead") throw invalidOption("ifInvalid", '"retry" or "dead"', ifInvalid);
   return ifInvalid;
-}
-
-function checkedWarningCodes({ silenceWarnings = [] }: WorkerOptions): WarningCode[] {
-  const expected = `an array of the codes ${WARNING_CODES.join(", ")}`;
-  if (!Array.isArray(silenceWarnings)) throw invalidOption("silenceWarnings", expected, silenceWarnings);
-  return Array.from(silenceWarnings, (code: unknown) => {
-    if (!isWarningCode(code)) throw invalidOption("silenceWarnings", expected, code);
-    return code;
-  });
 }
 
 function boundedMs(value: Duration, name: string, range: { readonly min: number; readonly max: number }): number {

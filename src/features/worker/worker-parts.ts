@@ -10,6 +10,7 @@ import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { FLOW_DEPTH_DEFAULT, NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { HandlerTracker } from "../../core/support/handler-tracker.ts";
 import { LongRunWatch } from "../../core/support/long-run-watch.ts";
+import { MistakeLog } from "../../core/support/mistake-log.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { OlderWorkerWatch } from "../admin/older-workers.ts";
@@ -29,6 +30,7 @@ import { schemasForWrites } from "../job/job-schema.ts";
 import { MemoryWatch } from "../memory/memory-watch.ts";
 import { OutputCommands } from "../output/output-commands.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
+import { storeDeclaredLimits } from "../rate-limit/declared-limits.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { StatsRecorder } from "../stats/stats-recorder.ts";
 import { tryBlockedJobs } from "../steps/operator/blocked-jobs.ts";
@@ -117,6 +119,7 @@ export class WorkerParts {
   readonly poison: PoisonReporter | undefined;
   readonly deaths: DeathReporter;
   readonly outputRepair: OutputRepair;
+  readonly #mistakes: MistakeLog;
   readonly #olderWorkers: OlderWorkerWatch;
   readonly #options: WorkerPartsOptions;
   readonly #engine: Engine;
@@ -131,6 +134,7 @@ export class WorkerParts {
     this.#ports = engine.ports;
     this.#settings = settings;
     this.#reporter = options.reporter;
+    this.#mistakes = new MistakeLog(settings.logger, options.reporter.subject, settings.silencedWarnings);
     this.status = queueStatus(engine, name);
     this.host = handlers.host;
     this.tracker = new HandlerTracker(engine.ports, options.workerId);
@@ -191,6 +195,16 @@ export class WorkerParts {
     this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
     this.laneCleaner = new ImplicitLaneCleaner(this.#upkeepOptions("deleting unused lane limits"));
     this.repeats = settings.runsSchedulers ? this.#createSchedulerLoop() : undefined;
+  }
+
+  /** Whether the queue's definition declares limits. */
+  get hasDeclaredLimits(): boolean {
+    return this.#options.definition?.limits !== undefined;
+  }
+
+  storeDeclaredLimits(): Promise<void> {
+    const { engine, queue, definition } = this.#options;
+    return storeDeclaredLimits(engine, queue, definition?.limits ?? {}, this.#mistakes);
   }
 
   /** Makes the queue discoverable before it has any job. */
@@ -296,6 +310,7 @@ export class WorkerParts {
       queue: this.#options.queue,
       settings: this.#settings,
       log: this.#reporter.log,
+      mistakes: this.#mistakes,
       calls: family.calls,
       emptied: new EmptiedResults(this.#settings.logger),
       isHosted: this.host !== undefined,
@@ -381,7 +396,7 @@ export class WorkerParts {
     return new WorkflowRunner({
       ...parts,
       lines: this.lines,
-      warnings: new WorkflowWarnings(this.#ports.clock, this.#settings, this.#reporter.subject),
+      warnings: new WorkflowWarnings(this.#ports.clock, this.#settings.logger, this.#reporter.subject),
       poisonRetention: this.poison && new RetentionPolicy({ completed: undefined, dead: this.#keepStalled() }),
       onCancelled: (attempt, reason) => this.runner.cancel(attempt, reason),
       slotOf: (attempt) => ({

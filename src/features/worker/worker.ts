@@ -119,7 +119,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     return this.#life.isPaused;
   }
 
-  /** Resolves when the connection and any sandbox are ready. Rejects on a permanent error of either. */
+  /** Resolves when the connection, any sandbox and any declared limits are ready. Rejects on a permanent error. */
   waitUntilReady(): Promise<void> {
     return this.#life.ready();
   }

@@ -32,6 +32,7 @@ import {
   missText,
 } from "./added-job.ts";
 import { readAdded } from "./added-reader.ts";
+import { clockWarning } from "./clock-warning.ts";
 import type { Faults } from "./faults.ts";
 import { QuietTime } from "./quiet-time.ts";
 import { createTestPorts, type RecordingLogger, type TestPorts } from "./test-ports.ts";
@@ -68,7 +69,7 @@ const WAITED_STATES: readonly string[] = [...LISTED_STATES, "absent"] satisfies 
 export interface TestWorldOptions {
   /** The integer random seed, which also determines job IDs; 1 by default. */
   readonly seed?: number;
-  /** The clock's start time, in Unix ms. Default 2024-07-01T00:00:00Z. */
+  /** The clock's start time, in Unix ms. Default 2024-07-01T00:00:00Z. Pass `Date.now()` if handlers compute dates. */
   readonly now?: number;
   /**
    * Makes an add wait until existing workers have run the job and any jobs it adds. On a queue created by the world,
@@ -196,7 +197,8 @@ export class TestWorld implements AsyncDisposable {
     assertWhole(seed, "seed", { min: 0, max: Number.MAX_SAFE_INTEGER });
     assertBoolean(inline, "inline");
     const clock = new VirtualClock({ ...(now === undefined ? {} : { now }), quietUntil: () => this.#quiet.until() });
-    this.ports = createTestPorts({ seed, beatMs: HEARTBEAT_MS, clock });
+    const ports = createTestPorts({ seed, beatMs: HEARTBEAT_MS, clock });
+    this.ports = now === undefined ? { ...ports, ...clockWarning(ports) } : ports;
     this.clock = this.ports.clock;
     this.logger = this.ports.logger;
     this.#isInline = inline;

@@ -3,9 +3,10 @@
  */
 
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import { quote } from "../../../protocol/quote.ts";
 import { emptiedClasses } from "../../payload/emptied-classes.ts";
 import { backoffDelayMs } from "../../retry/backoff.ts";
-import { controlOf, type PermitWait } from "../../retry/control-error.ts";
+import { controlOf, type PermitWait, unthrownProblem } from "../../retry/control-error.ts";
 import type { StepEntry } from "../journal/journal.ts";
 import { finalStepError, storedError, withFailure } from "../step-errors.ts";
 import type { StepHost } from "../step-host.ts";
@@ -59,6 +60,8 @@ export async function judgeAttempt(
       isUndo: request.kind === "undo",
     });
   if ("value" in ending) {
+    const problem = unthrownProblem(ending.value);
+    if (problem !== undefined) host.warn("unthrown_error", `has a step ${quote(name)} that ${problem}`);
     try {
       const result = ending.value === undefined ? undefined : await values.encode(ending.value);
       const completed = { ...entry, state: "completed", result } as const;

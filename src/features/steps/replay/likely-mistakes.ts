@@ -3,11 +3,12 @@
  * only cause a warning.
  */
 
+import type { WarningCode } from "../../../core/support/mistake-log.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { KnownNames } from "../../job/job-rules.ts";
 import { enclosingPermits } from "../../permits/enclosing-permits.ts";
 import type { StepHost } from "../step-host.ts";
-import type { WarningCode } from "../warning-codes.ts";
+import type { StepRequest } from "../step-request.ts";
 import type { StepPromise } from "./step-promise.ts";
 
 /** A call of a step method: the name of its step, or the method if that takes none. */
@@ -50,9 +51,12 @@ export class LikelyMistakes {
     );
   }
 
-  /** A wait for these messages starts for the first time. */
-  noteWait(names: readonly string[]): void {
-    for (const name of names) {
+  /** A step starts for the first time. */
+  noteStart(request: StepRequest): void {
+    const deadline = "deadline" in request ? request.deadline : undefined;
+    if (deadline !== undefined && "atMs" in deadline) this.#host.noteDateWait(deadline.atMs);
+    if (request.kind !== "wait") return;
+    for (const name of request.names) {
       const problem = this.messages?.problemOf(name);
       if (problem !== undefined)
         this.#report("undeclared_message", `waits for a message that send refuses. ${problem}`);

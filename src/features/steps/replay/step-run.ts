@@ -572,7 +572,7 @@ export class StepRun {
       // The handler's own wait for `context.children` does not make it a workflow.
       if (!call.isStored && kind !== "children" && this.#version.mode === "unversioned")
         this.mistakes.noteUnversioned(publicName(call.name));
-      if (!call.isStored && call.request.kind === "wait") this.mistakes.noteWait(call.request.names);
+      if (!call.isStored) this.mistakes.noteStart(call.request);
       guesses?.noteCalled(call);
       undos.declare(call);
       this.causes.noteCalled(call);

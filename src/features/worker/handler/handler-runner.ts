@@ -46,7 +46,7 @@ export class HandlerRunner {
   constructor(options: HandlerRunnerOptions) {
     this.#options = options;
     this.#generated = new GeneratedData(options);
-    this.#passedOn = new PassedOnData(options.settings.codec, options.workflows.warnings);
+    this.#passedOn = new PassedOnData(options.settings.codec, options.mistakes);
     this.#parsed = new OptionCache((error) =>
       options.log.warn("options", `ignored an invalid option of a job: ${causeText(error)}`, { error }),
     );

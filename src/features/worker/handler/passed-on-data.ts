@@ -5,13 +5,13 @@
  * schema has stripped is lost. Either can be intended, so writes store what they are given, and these checks only log.
  */
 
+import type { MistakeLog } from "../../../core/support/mistake-log.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { differences, memberAt, type Path } from "../../payload/added-members.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
 import { checksStoredForm } from "../../payload/stored-defaults.ts";
-import type { Workflows } from "../workflow/workflows.ts";
 
 /** The first this many runs of a name are examined, and then one in this many. */
 const SAMPLE = 100;
@@ -27,13 +27,13 @@ interface ParsedData {
 /** The checks of one worker. One that throws has found nothing: a write that the schema rejects fails by itself. */
 export class PassedOnData {
   readonly #codec: PayloadCodec;
-  readonly #warnings: Workflows["warnings"];
+  readonly #mistakes: MistakeLog;
   /** By the names that have a schema. */
   readonly #runs = new Map<string, number>();
 
-  constructor(codec: PayloadCodec, warnings: Workflows["warnings"]) {
+  constructor(codec: PayloadCodec, mistakes: MistakeLog) {
     this.#codec = codec;
-    this.#warnings = warnings;
+    this.#mistakes = mistakes;
   }
 
   /** A handler is about to get the output. Returns the check for the data with which it replaces the input. */
@@ -55,7 +55,7 @@ export class PassedOnData {
     const problem =
       `has a schema that changes its own output at ${labelOf(path)}. Passing job.data to step.restart, updateData or ` +
       "another job applies the transform again. Convert the value in the handler instead.";
-    this.#warnings.once(parsed.job, "repeated_transform", problem);
+    this.#mistakes.warnOfJob(parsed.job, "repeated_transform", problem);
   }
 
   async #checkWrite(earlier: ParsedData, written: unknown): Promise<void> {
@@ -67,7 +67,7 @@ export class PassedOnData {
       const problem =
         `has replaced its data without the stored member ${labelOf(dropped)}, which its schema strips. ` +
         "Declare that member, or use a schema that keeps unknown ones.";
-      this.#warnings.once(parsed.job, "dropped_member", problem);
+      this.#mistakes.warnOfJob(parsed.job, "dropped_member", problem);
     }
     await this.#checkTransform(parsed);
   }

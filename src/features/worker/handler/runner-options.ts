@@ -4,6 +4,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
+import type { MistakeLog } from "../../../core/support/mistake-log.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Attempt } from "../attempt.ts";
 import type { AttemptEnder } from "../settlement/attempt-ender.ts";
@@ -33,6 +34,7 @@ export interface HandlerRunnerOptions {
   readonly log: ThrottledLog;
   readonly settings: WorkerSettings;
   readonly ports: Ports;
+  readonly mistakes: MistakeLog;
   readonly limits: TimeLimits;
   readonly ender: AttemptEnder;
   readonly workflows: Workflows;

@@ -9,8 +9,10 @@
 import type { Ports } from "../../../core/engine/ports.ts";
 import { BACKOFF_MS_DEFAULT } from "../../../core/support/defaults.ts";
 import { errorBytes } from "../../../core/support/error-text.ts";
+import type { MistakeLog } from "../../../core/support/mistake-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { backoffDelayMs, checkedBackoff } from "../../retry/backoff.ts";
+import { unthrownProblem } from "../../retry/control-error.ts";
 import type { Attempt } from "../attempt.ts";
 import type { PrefetchSizer } from "../claim/prefetch-size.ts";
 import { encodeResult, type ResultSource } from "../handler/result-encoder.ts";
@@ -25,6 +27,7 @@ const INVALID_BACKOFF = { type: "exponential", delay: "5s", jitter: 0.5, cap: "1
 /** Dependencies of {@link AttemptEnder}. */
 export interface AttemptEnderOptions extends ResultSource {
   readonly ports: Ports;
+  readonly mistakes: MistakeLog;
   readonly prefetchSizer: PrefetchSizer;
   /** Called once the attempt's settlement is recorded. */
   readonly onSettled: (attempt: Attempt) => void;
@@ -100,6 +103,8 @@ export class AttemptEnder {
   }
 
   #complete(attempt: Attempt, value: unknown): void {
+    const problem = unthrownProblem(value);
+    if (problem !== undefined) this.#options.mistakes.warnOfJob(attempt.claimed, "unthrown_error", problem);
     const result = value === undefined ? undefined : encodeResult(this.#options, attempt, value);
     if (result === undefined || typeof result === "string") {
       this.#completeWith(attempt, value, result);

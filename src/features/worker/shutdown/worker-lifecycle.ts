@@ -6,6 +6,7 @@ import type { ConnectionStatus, EngineState } from "../../../core/engine/engine.
 import { FOLDER_RETRY_MS, isFolderUnavailable, reportUnhandledFatal } from "../../../core/engine/fatal-error.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { EngineLease } from "../../../core/support/engine-lease.ts";
+import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -24,6 +25,9 @@ const STEPS_STORE_MS_MAX = 500;
  */
 export const CLOSE_FLUSH_MS_MAX = 1000;
 
+/** The delay between attempts to store the declared limits. */
+const LIMITS_RETRY_MS = 1000;
+
 /** Starts, pauses and closes one worker. */
 export class WorkerLifecycle {
   readonly #lease: EngineLease;
@@ -37,6 +41,7 @@ export class WorkerLifecycle {
   #begunAt = 0;
   #running: Promise<void> | undefined;
   #endRun: () => void = () => {};
+  #storingLimits: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #deadline: CloseDeadline | undefined;
   /** Waiting for the engine to reconnect or fail permanently. */
@@ -69,11 +74,12 @@ export class WorkerLifecycle {
     return this.#begunAt;
   }
 
-  /** Resolves when the engine has connected and any sandboxed handlers have loaded. */
+  /** Resolves when the engine has connected, any sandboxed handlers have loaded, and declared limits are stored. */
   ready(): Promise<void> {
-    const { host } = this.#parts;
-    if (host === undefined) return this.#status.ready();
-    return Promise.all([this.#status.ready(), host.ready()]).then(() => {});
+    const { host, hasDeclaredLimits } = this.#parts;
+    let ready = this.#status.ready();
+    if (hasDeclaredLimits) ready = ready.then(() => (this.#storingLimits ??= this.#storeLimits()));
+    return host === undefined ? ready : Promise.all([ready, host.ready()]).then(() => {});
   }
 
   /** Starts the worker once. Resolves when it closes or fails permanently. */
@@ -126,6 +132,21 @@ export class WorkerLifecycle {
         }
       },
     );
+  }
+
+  /** Waits for a server that is unreachable or full, because no job may run without the declared limits. */
+  async #storeLimits(): Promise<void> {
+    const { log } = this.#reporter;
+    while (this.#closing === undefined) {
+      try {
+        return await this.#parts.storeDeclaredLimits();
+      } catch (error) {
+        if (!isServerTrouble(error) || this.isClosing) throw error;
+        log.warn("limits", `claims no job until it has stored the declared limits: ${causeText(error)}`);
+      }
+      await new Promise<void>((resolve) => this.#ports.clock.after(LIMITS_RETRY_MS, resolve));
+    }
+    throw new EchoMQError("closed", "The worker was closed before it had stored the declared limits");
   }
 
   #begin(): void {

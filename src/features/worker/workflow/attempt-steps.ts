@@ -37,7 +37,7 @@ import type {
 import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
 import { supersededChildren } from "../../steps/operator/superseded-children.ts";
 import type { Outgoing } from "../../steps/outgoing/outgoing.ts";
-import type { Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
+import type { DateWaitPort, Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
 import { AdvanceMark } from "../../steps/versions/advance-mark.ts";
 import { blockedMarks } from "../../steps/versions/blocking.ts";
 import type { Attempt } from "../attempt.ts";
@@ -219,7 +219,7 @@ export class AttemptSteps implements StepHost {
   }
 
   warn(topic: string, problem: string): void {
-    this.#source.warnings.once(this.#attempt.claimed, topic, problem);
+    this.#source.mistakes.warnOfJob(this.#attempt.claimed, topic, problem);
   }
 
   checkMessage(name: string, data: unknown): void {
@@ -254,6 +254,11 @@ export class AttemptSteps implements StepHost {
   noteFailure(failure: AttemptFailure): void {
     this.#source.stats.recordStep(this.#attempt.run, "failed");
     this.#source.onFailure(this.#attempt, failure);
+  }
+
+  noteDateWait(atMs: number): void {
+    const { engine, mistakes } = this.#source;
+    if (!mistakes.isSilenced("test_clock_behind")) (engine.ports as DateWaitPort).onDateWait?.(atMs);
   }
 
   noteEmptied(step: string, className: string): void {

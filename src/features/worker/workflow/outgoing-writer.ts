@@ -16,6 +16,7 @@ import type { AddedFlowJob } from "../../flow/add/flow-writer.ts";
 import { withinLease } from "../../flow/commands/within-lease.ts";
 import { COLLISIONS_MAX, idCollision } from "../../id/id-collision.ts";
 import { type Draft, rowOf } from "../../job/job-draft.ts";
+import { SharedKeyWatch } from "../../job/shared-key-watch.ts";
 import { beginAdd, tracedAdd, tracedDraft } from "../../job/telemetry.ts";
 import { withLastingReceipt } from "../../job/with-receipt.ts";
 import { MessageSender } from "../../steps/messages/send-message.ts";
@@ -28,16 +29,21 @@ import type { StepsSource } from "./steps-source.ts";
 /** How long a write is recognised. It covers the time until another worker takes over after a crash or an outage. */
 const RECEIPT_MS = 24 * 60 * 60 * 1000;
 
-type WriterSource = Pick<StepsSource, "engine" | "queue" | "settings" | "schemas" | "calls" | "adder" | "onAdded">;
+type WriterSource = Pick<
+  StepsSource,
+  "engine" | "queue" | "settings" | "schemas" | "calls" | "adder" | "mistakes" | "onAdded"
+>;
 
 /** One worker's writes for `step.add` and `step.send`. */
 export class OutgoingWriter {
   readonly #source: WriterSource;
   readonly #names: NamedQueues;
+  readonly #sharedKeys: SharedKeyWatch;
 
   constructor(source: WriterSource) {
     this.#source = source;
     this.#names = new NamedQueues(source.engine);
+    this.#sharedKeys = new SharedKeyWatch(source.engine, source.mistakes);
   }
 
   /** Implements `StepHost.sendOut`. */
@@ -76,6 +82,7 @@ export class OutgoingWriter {
     const adding = this.#admit(engine, queueName, tracedDraft(draft, span?.carrier));
     const added = await (span === undefined ? adding : tracedAdd(span, adding, () => false));
     this.#source.onAdded([added]);
+    if (draft.plan.idempotencyKey !== undefined) this.#sharedKeys.note(queueName, added);
     return added.id;
   }
 

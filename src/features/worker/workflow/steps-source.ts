@@ -1,6 +1,7 @@
 /** What the steps of an attempt need from their worker. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
+import type { MistakeLog } from "../../../core/support/mistake-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
@@ -45,6 +46,7 @@ export interface StepsSource {
   readonly emptied: EmptiedResults;
   readonly lines: Pick<LineKeeper, "join" | "declineOffer">;
   readonly journals: JournalCache;
+  readonly mistakes: MistakeLog;
   readonly warnings: WorkflowWarnings;
   readonly extendTimeout: (attempt: Attempt, stepsMs: number) => void;
   /** Resolves when the attempt has the worker to itself. */

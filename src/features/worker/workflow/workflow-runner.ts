@@ -34,14 +34,12 @@ export interface WorkflowRunnerOptions
 
 /** The workflows of one worker. */
 export class WorkflowRunner implements Workflows {
-  readonly warnings: StepsSource["warnings"];
   readonly #source: StepsSource;
   readonly #limits: TimeLimits;
   readonly #slotOf: WorkflowRunnerOptions["slotOf"];
   readonly #mismatches = new KnownMismatches();
 
   constructor(options: WorkflowRunnerOptions) {
-    this.warnings = options.warnings;
     this.#limits = options.limits;
     this.#slotOf = options.slotOf;
     this.#source = {

@@ -8,11 +8,9 @@
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import type { Attempt } from "../attempt.ts";
-import type { WorkflowWarnings } from "./workflow-warnings.ts";
 
 /** The workflows of one worker. A method whose name begins with `take` returns whether it will end the attempt. */
 export interface Workflows {
-  readonly warnings: WorkflowWarnings;
   /** Tells a job with steps of its cancellation, and gives it time to clean up. */
   cancel(attempt: Attempt, reason: EchoMQError): void;
   /** After a codec error, returns further tries to decode the data. `undefined` if the job cannot have steps yet. */

@@ -3,6 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { isMainThread } from "node:worker_threads";
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
+import { unthrownProblem } from "../../../features/retry/control-error.ts";
 import { hasUnfinishedWork } from "../../../features/retry/unfinished-work.ts";
 import type { Ending } from "../../../features/steps/execution/running-step.ts";
 import { KnownMismatches } from "../../../features/steps/versions/known-mismatches.ts";
@@ -82,6 +83,12 @@ export class JobRunner {
       attempt.run.noteThrow();
       if (hasUnfinishedWork(error)) context.stopUnfinishedWork();
       ending = { error };
+    }
+    // The worker receives a clone of the result, in which it cannot recognise a control error.
+    const problem = "value" in ending ? unthrownProblem(ending.value) : undefined;
+    if (problem !== undefined) {
+      const args = ["unthrown_error", problem];
+      this.#calls.forward({ run: run.run, target: "steps", method: "warn", args }).catch(() => {});
     }
     const steps = context.stepsIfAny();
     if (steps === undefined) finish(ending);

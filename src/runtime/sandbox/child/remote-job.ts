@@ -141,6 +141,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     noteFailure: (failure) =>
       void remote("noteFailure")({ ...failure, error: packError(failure.error) }).catch(() => {}),
     saveOnCrash: (field, value) => void remote("saveOnCrash")(field, value).catch(() => {}),
+    noteDateWait: (atMs) => void remote("noteDateWait")(atMs).catch(() => {}),
     noteEmptied: (step, className) => void remote("noteEmptied")(step, className).catch(() => {}),
     checkMessage: (name, data) => void remote("checkMessage")(name, data).catch(() => {}),
     noteUse: () => void remote("noteUse")().catch(() => {}),

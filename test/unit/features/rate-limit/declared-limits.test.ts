@@ -1,0 +1,152 @@
+/** A worker stores the limits of its definition that the queue lacks, and changes no others. */
+
+import { expect, it, onTestFinished, vi } from "vitest";
+import { defineQueue, type LimitsChange } from "../../../../src/index.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
+
+const rate = { max: 50, duration: "1s" } as const;
+const ALL: LimitsChange = {
+  concurrency: 2,
+  rate: { ...rate, algorithm: "bucket" },
+  names: { constructor: { ...rate, algorithm: "sliding" as const } },
+  lanes: { concurrency: 3, rate, maxWaiting: 40 },
+  maxWaiting: 100,
+  fairness: "slots",
+};
+
+function setUp(limits: LimitsChange) {
+  const world = createTestWorld();
+  onTestFinished(() => world.close());
+  const mail = defineQueue("mail", { jobs: { send: {}, constructor: {} }, limits });
+  const queue = world.queue(mail);
+  const seen = { active: 0, peak: 0, done: 0 };
+  const handler = async () => {
+    seen.peak = Math.max(seen.peak, ++seen.active);
+    await new Promise<void>((resolve) => world.clock.after(100, resolve));
+    seen.active--;
+    seen.done++;
+  };
+  const addSix = () => queue.addBulk(Array.from({ length: 6 }, () => ({ name: "send", data: {} })));
+  return { world, mail, queue, seen, addSix, start: () => world.worker(mail, handler, { concurrency: 6 }) };
+}
+
+it("stores what setLimits would, before the first claim", async () => {
+  const { world, mail, queue, seen, addSix, start } = setUp(ALL);
+  await addSix();
+  await start().waitUntilReady();
+  const stored = await queue.limits();
+  await world.queue("other").setLimits(mail.limits);
+  expect(stored).toEqual(await world.queue("other").limits());
+  await world.clock.advance("1s");
+  expect(seen).toMatchObject({ peak: 2, done: 6 });
+});
+
+it.each<LimitsChange>([ALL, { concurrency: null, fairness: "jobs", lanes: null, names: { gone: null } }])(
+  "neither writes nor warns after the deploy script: %#",
+  async (limits) => {
+    const { world, mail, queue, start } = setUp(limits);
+    await queue.setLimits(mail.limits);
+    const act = vi.spyOn(world.connection, "act");
+    await start().waitUntilReady();
+    expect(act.mock.calls.filter(([command]) => /^(?:LIMITS|GDEFAULTS|GRATE)$/.test(command))).toEqual([]);
+    expect(world.logger.messages("warn")).toEqual([]);
+  },
+);
+
+it("keeps stored limits that differ, adds the missing ones, and warns once", async () => {
+  const { world, queue, start } = setUp({ ...ALL, maxWaiting: null });
+  await queue.setLimits({ concurrency: 5, maxWaiting: 7, lanes: { rate: { max: 1, duration: "1m" } } });
+  await start().waitUntilReady();
+  expect(await queue.limits()).toMatchObject({
+    concurrency: 5,
+    maxWaiting: 7,
+    rate: { max: 50 },
+    lanes: { concurrency: 3, rate: { max: 1 } },
+  });
+  expect(world.logger.messages("warn")).toEqual([
+    expect.stringContaining(
+      '"concurrency" is 5 instead of 2; "maxWaiting" is 7 instead of unset; "lanes.rate" is 1 per 60000 ms (window) ' +
+        "instead of 50 per 1000 ms (window). To change them, call queue.setLimits(definition.limits)",
+    ),
+  ]);
+});
+
+it("restores a removed limit only when a worker starts", async () => {
+  const { queue, start } = setUp({ concurrency: 2 });
+  const worker = start();
+  await worker.waitUntilReady();
+  await queue.setLimits({ concurrency: null });
+  await worker.waitUntilReady();
+  expect((await queue.limits()).concurrency).toBeUndefined();
+  await start().waitUntilReady();
+  expect((await queue.limits()).concurrency).toBe(2);
+});
+
+it.each(["server_busy", "out_of_memory"] as const)("claims nothing while it waits out %s", async (code) => {
+  const { world, seen, addSix, start } = setUp({ concurrency: 2 });
+  await addSix();
+  world.faults.rejectNext({ command: "LIMITS", times: 3, code });
+  start();
+  await world.clock.advance("2s");
+  expect(seen.peak).toBe(0);
+  await world.clock.advance("2s");
+  expect(seen).toMatchObject({ peak: 2, done: 6 });
+  expect(world.logger.messages("warn")).toEqual([expect.stringContaining("claims no job until")]);
+});
+
+it("stops trying when the worker closes", async () => {
+  const { world, queue, start } = setUp({ concurrency: 2 });
+  world.faults.rejectNext({ command: "LIMITS" });
+  const worker = start();
+  await world.clock.settle();
+  await worker.close();
+  await world.clock.advance("5s");
+  await expect(worker.waitUntilReady()).rejects.toMatchObject({ code: "closed" });
+  expect((await queue.limits()).concurrency).toBeUndefined();
+});
+
+it("fails, and names the deploy script, if it may not store a limit", async () => {
+  const { world, seen, addSix, start } = setUp({ concurrency: 2 });
+  await addSix();
+  world.faults.rejectNext({ command: "LIMITS", code: "permission" });
+  const worker = start();
+  const ready = worker.waitUntilReady();
+  await expect(ready).rejects.toMatchObject({ code: "permission" });
+  await expect(ready).rejects.toThrow("queue.setLimits(definition.limits) in a deploy script");
+  await world.clock.advance("5s");
+  expect([worker.health().reason, seen.peak]).toEqual(["failed", 0]);
+});
+
+it("a test world waits for the limits in a drain and in an inline add", async () => {
+  const { world, mail, addSix } = setUp(ALL);
+  await addSix();
+  world.worker(mail, () => {}, { autorun: false });
+  expect((await world.drain()).completed).toBe(6);
+  await using inline = createTestWorld({ inline: true });
+  const handler = vi.fn<() => void>();
+  inline.worker(mail, handler);
+  await inline.queue(mail).add("send", {});
+  expect(handler).toHaveBeenCalledOnce();
+});
+
+it.each([
+  [null, "invalid_option"],
+  [{ concurency: 1 }, "unknown_option"],
+  [{ concurrency: 0 }, "invalid_limit"],
+  [{ lanes: { rate: { max: 1 } } }, "invalid_rate"],
+  [{ lanes: { ordered: true } }, "invalid_option"],
+  [{ names: { sned: rate } }, "invalid_name"],
+  [{ names: { send: rate } }, "invalid_limit"],
+])("defineQueue refuses the limits %j", (limits, code) => {
+  expect(() => defineQueue("mail", { jobs: { send: {} }, lane: () => "acme", limits: limits as never })).toThrow(
+    expect.objectContaining({ code }),
+  );
+});
+
+it("a definition has its own copy of the limits, and an empty one by default", () => {
+  const limits = { lanes: { concurrency: 2 } };
+  const mail = defineQueue("mail", { jobs: { send: {} }, limits });
+  limits.lanes.concurrency = 0;
+  expect(mail.limits).toEqual({ lanes: { concurrency: 2 } });
+  expect(defineQueue("mail", { jobs: { send: {} } }).limits).toEqual({});
+});
