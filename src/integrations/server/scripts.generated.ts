@@ -123,7 +123,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["ea1cae7e24748d90201c14cdef09418b8f095219", "SPARK"],
   ["cb744b651c0c9a641019c4e6943ef36485738472", "SPOLL"],
   ["a834ff587c3f5df15d0333279a429c3e99d3d200", "SREAD"],
-  ["cb94ee68120cb8ca9b6046c5c971890f2daf2bb8", "SRESET"],
+  ["1968e7235e8d4cbe0f7779aa6282fb40dfc775e5", "SRESET"],
   ["e46e3cc7da56d60445b46f7f0c4d824826a35812", "SRESUME"],
   ["8a097963532284f5270cd68f83ea138f44eda394", "SREWIND"],
   ["c26cc0ff1a65797d83e19c63de81cf6b856c1dcc", "SSAVE"],

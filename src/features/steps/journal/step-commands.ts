@@ -226,8 +226,9 @@ export class StepCommands {
     await this.#engine.act("SNOTE", [this.#row, this.#base], [this.#id, String(token), note]);
   }
 
-  async resume(token: number, calls: number): Promise<void> {
-    await this.#engine.act("SRESUME", [this.#row, this.#base], [this.#id, String(token), String(calls)]);
+  async resume(token: number, calls: number | undefined): Promise<void> {
+    const busy = calls === undefined ? [] : [String(calls)];
+    await this.#engine.act("SRESUME", [this.#row, this.#base], [this.#id, String(token), ...busy]);
   }
 
   /** With the `alias` under which this job was found, the message goes to the job that has it when it arrives. */

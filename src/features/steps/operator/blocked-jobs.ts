@@ -37,11 +37,16 @@ export async function readBlocked(engine: Engine, job: JobPlace): Promise<Blocke
 /**
  * Makes a job ready if it is blocked, and returns whether it is. The server resumes only the suspension that blocked
  * it, so a job that matching code has freed meanwhile is left asleep, where a promotion would end that sleep.
+ * Only an operator's try makes a worker call a handler that has already returned for the job.
  */
-export async function tryBlockedJob(engine: Engine, job: JobPlace): Promise<boolean> {
+export async function tryBlockedJob(
+  engine: Engine,
+  job: JobPlace,
+  by: "operator" | "worker" = "operator",
+): Promise<boolean> {
   const [state, blocked, token] = await readFields(engine, job, "state", "blocked", "attempts");
   if (blockedOf(state, blocked) === undefined) return false;
-  await new StepCommands(engine, job).resume(Number(token), 0);
+  await new StepCommands(engine, job).resume(Number(token), by === "operator" ? 0 : undefined);
   return true;
 }
 
@@ -54,7 +59,7 @@ export async function tryBlockedJobs(engine: Engine, queueName: string, isStoppe
     await readEach(
       page.map((id) => bytesReply(id)),
       async (id) => {
-        const isBlocked = isValidId(id) && (await tryBlockedJob(engine, { id, queueName }));
+        const isBlocked = isValidId(id) && (await tryBlockedJob(engine, { id, queueName }, "worker"));
         if (!isBlocked) await engine.command(["ZREM", key, id]);
       },
     );

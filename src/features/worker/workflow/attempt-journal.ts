@@ -18,6 +18,7 @@ import {
   type StoredJournal,
   storedJournalOf,
 } from "../../steps/journal/step-commands.ts";
+import { AdvanceMark } from "../../steps/versions/advance-mark.ts";
 import type { Attempt } from "../attempt.ts";
 import { inSharedTick } from "../claim/shared-tick.ts";
 import { callWithLease } from "./leased-calls.ts";
@@ -41,6 +42,7 @@ export class AttemptJournal {
   #journal: Journal = parseJournal(new Map());
   #index = this.#indexOf(this.#journal);
   #writeCount = 0;
+  #advance: AdvanceMark | undefined;
   /** A journal that was read in pages lacks the times at which children ended. */
   #lacksChildTimes = false;
 
@@ -71,6 +73,7 @@ export class AttemptJournal {
     });
     const { journal } = stored;
     this.#journal = journal;
+    if (this.#attempt.failureNumber > 1) this.#advance = new AdvanceMark(journal, this.#attempt.claimed.token);
     this.#index = this.#indexOf(journal);
     this.#writeCount = counterOf(journal, FIELD.writes);
     if (journal.messages.length > 0) workflowOf(this.#attempt).setUnread(true);
@@ -85,7 +88,7 @@ export class AttemptJournal {
     this.openCalls.noteChanges(changes);
     // If the note cannot be stored, neither can the changes behind it.
     for (const note of this.mailbox.changes.splice(0)) this.#writer.save([note]).catch(() => {});
-    const saving = this.#writer.save(this.#index.withHeaders(changes));
+    const saving = this.#writer.save(this.#index.withHeaders(this.#advance?.addTo(changes) ?? changes));
     const missing = this.#index.takeMissingHeaders();
     return missing.length === 0 ? saving : Promise.all([saving, this.#writer.save(missing)]).then(() => {});
   }

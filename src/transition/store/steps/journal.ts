@@ -220,6 +220,8 @@ export function readLastingFields(s: Server, row: Bytes): Bytes[] {
     "w:names",
     "keys_in",
     "passive",
+    "reads",
+    "reads_from",
   ]);
   kept[kept.length] = "epoch";
   kept[kept.length] = s.text(wholeOr(s, s.call("HGET", journal, "epoch"), 0) + 1);

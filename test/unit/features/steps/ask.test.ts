@@ -86,9 +86,11 @@ describe("a read-only ask", () => {
     expect(await queue.getJobCounts()).toMatchObject({ completed });
   });
 
-  it("does not keep successors coming for a message that nothing reads", async () => {
-    const { queue, answer } = setup(async (_, { step }) => {
+  it("does not keep successors coming for a message that nothing reads, also across a restart", async () => {
+    const { queue, answer } = setup(async ({ data }, { step }) => {
+      if (data === "done") return;
       await step.reply("reply", await step.wait("status"), "open");
+      await step.restart("done");
     });
     await queue.send("ada", "stray", 1, { add });
     const status = () => answer(queue.ask("ada", "status", undefined, { readOnly }));

@@ -52,6 +52,17 @@ it.each<[string, (scene: Scene) => Promise<unknown>]>([
   expect(scene.outside.mails).toBe(2);
 });
 
+it("does not take the start of another worker for an operator's try", async () => {
+  const { world, outside, pass, stored } = await setup();
+  const before = (await stored())!.attempts;
+  world.worker("billing", { other() {} });
+  await world.clock.advance(10);
+  expect((await stored())!.attempts).toBeGreaterThan(before);
+  await world.clock.advance("3m");
+  await pass();
+  expect(outside.mails).toBe(1);
+});
+
 it("is undone by a cancellation once its handler matches again", async () => {
   const { outside, queue, id, pass, stored } = await setup();
   outside.isOn = true;
