@@ -5,7 +5,7 @@ import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { readFields } from "../command/job-place.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import { type CheckedSchemas, checkedSchemas, type StandardSchema } from "../payload/schema.ts";
+import { type CheckedSchemas, checkedSchemas, runSchema, type StandardSchema } from "../payload/schema.ts";
 import {
   type CopiedBy,
   checksStoredForm,
@@ -75,7 +75,7 @@ export function schemasForWrites(
   const adapted: [string, StandardSchema][] = [];
   for (const [name, schema] of Object.entries(schemas)) {
     if (schema === undefined) continue;
-    const validate = async (data: unknown) => await schema["~standard"].validate(await reread(data));
+    const validate = async (data: unknown) => await runSchema(schema, await reread(data));
     adapted.push([
       name,
       storingLike<StandardSchema>(schema, { "~standard": { version: 1, vendor: "echomq", validate } }),

@@ -6,29 +6,69 @@ const DEPTH_MAX = 64;
 /** The keys that lead to a member. */
 export type Path = readonly string[];
 
+/**
+ * A position in the input. Positions link to their parents, because a path for each member would multiply the memory.
+ */
+interface Place {
+  /** `undefined` for the input itself. */
+  readonly parent: Place | undefined;
+  readonly key: string;
+}
+
 /** A member that a schema's output has, and its input lacks. */
-export interface AddedMember {
-  readonly path: Path;
+export interface AddedMember extends Place {
   readonly value: unknown;
 }
 
 type Container = Record<string, unknown>;
 
-/** Lists the outermost added members. It looks only into the plain objects and arrays of `input`. */
-export function addedMembers(input: unknown, output: unknown): AddedMember[] {
+/**
+ * Lists the outermost added members, and stops after one more than `max`. It looks only into plain objects and arrays.
+ */
+export function addedMembers(input: unknown, output: unknown, max: number): AddedMember[] {
   const found: AddedMember[] = [];
-  const visit = (given: unknown, made: unknown, path: Path): void => {
-    if (given === made || !isContainer(given) || !isObject(made) || path.length === DEPTH_MAX) return;
+  const visit = (given: unknown, made: unknown, parent: Place | undefined, depth: number): void => {
+    if (given === made || !isContainer(given) || !isObject(made) || depth === DEPTH_MAX) return;
     if (Array.isArray(given) !== Array.isArray(made)) return;
     for (const key of Object.keys(made)) {
+      if (found.length > max) return;
       const part = Object.hasOwn(given, key) ? given[key] : undefined;
-      if (isObject(part)) visit(part, ownValue(made, key), [...path, key]);
-      else if (part === undefined && !Array.isArray(given) && ownValue(made, key) !== undefined)
-        found.push({ path: [...path, key], value: ownValue(made, key) });
+      if (isObject(part)) visit(part, ownValue(made, key), { parent, key }, depth + 1);
+      else if (part === undefined && !Array.isArray(given)) {
+        const value = ownValue(made, key);
+        if (value !== undefined) found.push({ parent, key, value });
+      }
     }
   };
-  visit(input, output, []);
+  visit(input, output, undefined, 0);
   return found;
+}
+
+export function pathOf(member: AddedMember): Path {
+  const path: string[] = [];
+  for (let place: Place | undefined = member; place !== undefined; place = place.parent) path.unshift(place.key);
+  return path;
+}
+
+/** Returns the members that these paths lead to or into, and `undefined` if a path leads to none of them. */
+export function membersOn(paths: readonly Path[], members: readonly AddedMember[]): Set<Place | undefined> {
+  if (paths.length === 0) return new Set();
+  const children = new Map<Place | undefined, Map<string, Place>>();
+  const link = (place: Place): void => {
+    const siblings = children.get(place.parent) ?? new Map<string, Place>();
+    if (siblings.size === 0 && place.parent !== undefined) link(place.parent);
+    children.set(place.parent, siblings.set(place.key, place));
+  };
+  for (const member of members) link(member);
+  const memberOn = (path: Path): Place | undefined => {
+    let place: Place | undefined;
+    for (const key of path) {
+      place = children.get(place)?.get(key);
+      if (place === undefined || "value" in place) return place;
+    }
+    return undefined;
+  };
+  return new Set(paths.map(memberOn));
 }
 
 /** Returns a copy of the input of {@link addedMembers} that has these members. It shares all other parts. */
@@ -37,23 +77,29 @@ export function withMembers(
   members: readonly AddedMember[],
   describe: (member: AddedMember) => PropertyDescriptor,
 ): unknown {
-  const copies = new Set<unknown>();
-  const copyOf = (part: unknown): Container => {
-    const copy = copies.has(part) ? part : Array.isArray(part) ? [...(part as unknown[])] : { ...(part as Container) };
-    copies.add(copy);
-    return copy as Container;
-  };
-  const root = copyOf(input);
-  for (const member of members) {
-    let parent = root;
-    for (const key of member.path.slice(0, -1)) {
-      const copy = copyOf(parent[key]);
-      parent[key] = copy;
-      parent = copy;
+  const root = shallowCopy(input);
+  const copies = new Map<Place, Container>();
+  const copyAt = (place: Place | undefined): Container => {
+    if (place === undefined) return root;
+    let copy = copies.get(place);
+    if (copy === undefined) {
+      const parent = copyAt(place.parent);
+      copy = shallowCopy(parent[place.key]);
+      parent[place.key] = copy;
+      copies.set(place, copy);
     }
-    Object.defineProperty(parent, member.path.at(-1) ?? "", { ...describe(member), configurable: true });
-  }
+    return copy;
+  };
+  for (const member of members) Object.defineProperty(copyAt(member.parent), member.key, describe(member));
   return root;
+}
+
+/** Naming the prototype avoids V8's cloning of objects, after which adding a member is many times slower. */
+function shallowCopy(part: unknown): Container {
+  const copy: unknown = Array.isArray(part)
+    ? [...(part as unknown[])]
+    : { __proto__: Object.prototype, ...(part as Container) };
+  return copy as Container;
 }
 
 /** Lists where two outputs of one schema differ. Functions count as equal, because each output has its own. */
@@ -66,8 +112,11 @@ export function differences(first: unknown, second: unknown): Path[] {
     if (!isObject(a) || !isObject(b)) return void found.push(path);
     if (seen.has(a)) return;
     seen.add(a);
-    for (const key of new Set([...Object.keys(a), ...Object.keys(b)]))
-      visit(ownValue(a, key), ownValue(b, key), [...path, key]);
+    for (const key of Object.keys(a).concat(Object.keys(b).filter((each) => !Object.hasOwn(a, each)))) {
+      const mine = ownValue(a, key);
+      const theirs = ownValue(b, key);
+      if (!Object.is(mine, theirs)) visit(mine, theirs, [...path, key]);
+    }
     seen.delete(a);
   };
   visit(first, second, []);

@@ -8,6 +8,7 @@
 import { invalidOption } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { pathText } from "../../protocol/mismatch-text.ts";
+import { handleZodRejections } from "./zod-rejections.ts";
 
 /** The part of the Standard Schema interface (version 1) that is used. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -33,6 +34,16 @@ export interface SchemaIssue {
 /** Issues listed in the message. `details` has all of them. */
 const ISSUES_SHOWN = 3;
 
+/** Calls a validator. Every validation goes through here. */
+export function runSchema<Output>(
+  schema: StandardSchema<unknown, Output>,
+  value: unknown,
+): SchemaResult<Output> | Promise<SchemaResult<Output>> {
+  const standard = schema["~standard"];
+  if (standard.vendor === "zod") handleZodRejections(schema);
+  return standard.validate(value);
+}
+
 /**
  * Returns the validator's output.
  *
@@ -40,7 +51,7 @@ const ISSUES_SHOWN = 3;
  *   root).
  */
 export async function validated<Output>(schema: StandardSchema<unknown, Output>, value: unknown): Promise<Output> {
-  return outputOf(await schema["~standard"].validate(value));
+  return outputOf(await runSchema(schema, value));
 }
 
 /** Passes the validator's output to `use`, synchronously if the validator is. Throws like {@link validated}. */
@@ -50,7 +61,7 @@ export function whenValid<Result>(
   use: (output: unknown) => Result,
 ): Result | Promise<Result> {
   if (schema === undefined) return use(value);
-  const result = schema["~standard"].validate(value);
+  const result = runSchema(schema, value);
   return "then" in result ? Promise.resolve(result).then((later) => use(outputOf(later))) : use(outputOf(result));
 }
 

@@ -18,10 +18,13 @@ import {
   differences,
   leavesOf,
   memberAt,
+  membersOn,
   type Path,
+  pathOf,
   withMembers,
 } from "./added-members.ts";
-import { isStandardSchema, type SchemaResult, type StandardSchema, whenValid } from "./schema.ts";
+import { ADDED_VALUES_MAX, addedValuesMax, assertAddable, countValues } from "./defaults-limit.ts";
+import { isStandardSchema, runSchema, type SchemaResult, type StandardSchema, whenValid } from "./schema.ts";
 
 /** Holds the schema whose defaults are stored. It is registered, so that another copy of the package sees it. */
 const SOURCE: unique symbol = Symbol.for("echomq.storedDefaults");
@@ -52,6 +55,8 @@ export interface ValidData {
   /** The very object that was validated, unless it has gained defaults. */
   readonly data: unknown;
   readonly output: unknown;
+  /** How many values it has gained, if any. */
+  readonly defaultCount?: number;
 }
 
 /**
@@ -66,7 +71,34 @@ export function withStoredDefaults<Input, Output>(
   schema: StandardSchema<Input, Output>,
 ): StandardSchema<Input, Output> {
   if (!isStandardSchema(schema)) throw invalidOption("The argument of withStoredDefaults", "a Standard Schema", schema);
-  return storingLike({ [SOURCE]: sourceOf(schema) ?? schema }, { "~standard": schema["~standard"] });
+  const validate = (data: unknown) => {
+    const result = runSchema(schema, data);
+    const finish = (first: SchemaResult<Output>) =>
+      first.issues && isEmptyObject(data) ? withoutData(schema, first) : first;
+    return isThenable(result) ? Promise.resolve(result).then(finish) : finish(result);
+  };
+  const standard = Object.create(schema["~standard"], {
+    validate: { value: validate },
+  }) as (typeof schema)["~standard"];
+  return storingLike({ [SOURCE]: sourceOf(schema) ?? schema }, { "~standard": standard });
+}
+
+function isEmptyObject(data: unknown): boolean {
+  return Object.prototype.toString.call(data) === "[object Object]" && Object.keys(data as object).length === 0;
+}
+
+/**
+ * A job without data is stored as `{}`. A schema that rejects that but allows no data, such as `z.void()`, gets none.
+ */
+function withoutData<Output>(schema: StandardSchema<unknown, Output>, rejection: SchemaResult<Output>) {
+  const choose = (result: SchemaResult<Output>) =>
+    result.issues === undefined && result.value === undefined ? result : rejection;
+  try {
+    const result = runSchema(schema, undefined);
+    return isThenable(result) ? Promise.resolve(result).then(choose, () => rejection) : choose(result);
+  } catch {
+    return rejection;
+  }
 }
 
 /** Returns `adapted`, which then stores the defaults that `original` stores, if any. */
@@ -78,7 +110,7 @@ export function storingLike<Schema extends object>(original: object, adapted: Sc
  * Validates data that is about to be stored, and passes the result to `use`, synchronously if the schema is.
  *
  * @throws EchoMQError `invalid_payload`, also if the schema generates text that cannot be stored, or that
- *   several jobs would share.
+ *   several jobs would share; `payload_too_large` if it adds too many values.
  */
 export function whenStorable<Result>(
   schema: StandardSchema | undefined,
@@ -87,7 +119,9 @@ export function whenStorable<Result>(
 ): Result | Promise<Result> {
   return whenValid(schema, data, (output) => {
     const source = schema && sourceOf(schema);
-    const added = source === undefined ? [] : addedMembers(data, output);
+    let added = source === undefined ? [] : addedMembers(data, output, ADDED_VALUES_MAX);
+    if (added.length > ADDED_VALUES_MAX) added = addedMembers(data, output, addedValuesMax(data));
+    assertAddable(added.length, data);
     if (source === undefined || added.length === 0) return use({ data, output });
     return runValidations(source, completed({ data, output }, added, copiedBy), use);
   }) as Result | Promise<Result>;
@@ -113,7 +147,7 @@ function runValidations<Result>(
     if (next.done === true) return use(next.value);
     let later: ReturnType<StandardSchema["~standard"]["validate"]>;
     try {
-      later = schema["~standard"].validate(next.value);
+      later = runSchema(schema, next.value);
     } catch {
       later = THREW;
     }
@@ -132,7 +166,7 @@ function* completed(valid: ValidData, added: readonly AddedMember[], copiedBy?: 
     added.filter((member) => !stored.has(member)),
     UNSTORABLE,
   );
-  return { data, output: valid.output };
+  return { data, output: valid.output, defaultCount: countIn([...stored]) };
 }
 
 /** Returns the added members that can join the data without changing the schema's output. */
@@ -140,13 +174,16 @@ function* storableAmong({ data, output }: ValidData, added: readonly AddedMember
   // A schema looks for a member that has a default. One that a transformation derives, such as a secret that it loads,
   // is never read from the input, and must stay out of the queue.
   const read = new Set<AddedMember>();
-  yield withMembers(data, added, (member) => ({ enumerable: false, get: () => void read.add(member) }));
+  yield withMembers(data, added, (member) => ({
+    configurable: true,
+    enumerable: false,
+    get: () => void read.add(member),
+  }));
   let members = added.filter((member) => read.has(member) && leavesOf(member.value).every(isStorableLeaf));
-  const byPath = new Map(added.map((member) => [member.path.join("\0"), member]));
-  const ownerOf = (path: Path) => path.map((_, at) => byPath.get(path.slice(0, at + 1).join("\0"))).find(Boolean);
+  assertAddable(countIn(members), data);
   for (let tries = 0; tries < TRIES_MAX && members.length > 0; tries++) {
     const result = yield withValues(data, members);
-    const faulty = new Set(faultsOf(result, output).map(ownerOf));
+    const faulty = membersOn(faultsOf(result, output), added);
     const rest = members.filter((member) => !faulty.has(member));
     // If none of them is to blame, only other added members may differ. A schema that sorts an array, for example,
     // shows each default at the index of another item.
@@ -156,9 +193,15 @@ function* storableAmong({ data, output }: ValidData, added: readonly AddedMember
   return [];
 }
 
+function countIn(members: readonly AddedMember[]): number {
+  return members.reduce((sum, { value }) => sum + countValues(value), 0);
+}
+
 function faultsOf(result: SchemaResult<unknown>, expected: unknown): Path[] {
   if (result.issues === undefined) return differences(expected, result.value);
-  return result.issues.map(({ path = [] }) => path.map((part) => String(typeof part === "object" ? part.key : part)));
+  return result.issues.map(({ path = [] }) =>
+    Array.from(path, (part) => String(typeof part === "object" ? part.key : part)),
+  );
 }
 
 /** The values go through JSON, so that every codec returns them as they were tried. */
@@ -167,6 +210,7 @@ function withValues(data: unknown, members: readonly AddedMember[]): unknown {
     value: JSON.parse(JSON.stringify(value)) as unknown,
     enumerable: true,
     writable: true,
+    configurable: true,
   }));
 }
 
@@ -183,12 +227,12 @@ function* refuseGenerated(data: unknown, members: readonly AddedMember[], why: s
   for (let again = 0; again < 2 && changing.length > 0; again++) {
     const result = yield data;
     if (result.issues !== undefined) return;
-    changing = changing.flatMap(({ path, value: before }) => {
-      const value = memberAt(result.value, path);
-      return textIn(value) === textIn(before) ? [] : [{ path, value }];
+    changing = changing.flatMap((member) => {
+      const value = memberAt(result.value, pathOf(member));
+      return textIn(value) === textIn(member.value) ? [] : [{ ...member, value }];
     });
   }
-  const path = changing[0]?.path.join(".");
+  const path = changing[0] && pathOf(changing[0]).join(".");
   if (path === undefined) return;
   const message = `The schema generates ${quote(path)}, ${why}. Use job.id instead, or generate the value in a step.`;
   throw new EchoMQError("invalid_payload", message, { details: { path } });

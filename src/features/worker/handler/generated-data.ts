@@ -60,9 +60,10 @@ export class GeneratedData {
   }
 }
 
-/** Lists the strings, numbers and dates that `output` has and `input` lacks. It does not look into arrays. */
-function addedMembers(input: unknown, output: unknown, path: readonly string[] = []): [string, unknown][] {
-  if (input === output) return [];
+/** Lists the strings, numbers and dates that `output` has where `input` has nothing or `null`. It skips arrays. */
+function addedMembers(given: unknown, output: unknown, path: readonly string[] = []): [string, unknown][] {
+  if (given === output) return [];
+  const input = given ?? undefined;
   const value = output instanceof Date ? output.getTime() : output;
   if (typeof value === "string" || typeof value === "number")
     return input === undefined ? [[path.join("."), value]] : [];

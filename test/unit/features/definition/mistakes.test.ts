@@ -13,7 +13,7 @@ describe("a schema that adds a member", () => {
     const world = openWorld();
     const orders = defineQueue("orders", { workflows: { order: { data: schemaOf(() => world.clock.now()) } } });
     world.worker(orders, orders.handlers({ order: (_job, { step }) => step.sleep("rest", "1h") }));
-    for (const n of [1, 2, 3]) await world.queue("orders").add("order", { n });
+    for (const n of [1, 2, 3]) await world.queue("orders").add("order", { n, none: null });
     expect(await world.drain({ scheduled: true })).toMatchObject({ completed: 3 });
     return world.logger.messages("warn");
   }
@@ -26,6 +26,14 @@ describe("a schema that adds a member", () => {
     expect(await warningsOf(() => base.extend({ payment }))).toEqual([
       expect.stringContaining('"order" generates "payment.key"'),
     ]);
+  });
+
+  it("is reported if a generated value replaces null", async () => {
+    let count = 0;
+    const replacing = (make: () => unknown) => warningsOf(() => base.extend({ none: z.null().transform(make) }));
+    expect(await replacing(() => `key-${count++}`)).toEqual([expect.stringContaining('generates "none"')]);
+    expect(await replacing(() => ({ key: count++ }))).toEqual([expect.stringContaining('generates "none.key"')]);
+    expect(await replacing(() => "constant")).toEqual([]);
   });
 
   it("is reported if it reads the clock", async () => {
