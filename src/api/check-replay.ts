@@ -13,19 +13,19 @@ import type { Connected } from "./connected.ts";
 import { Queue } from "./queue.ts";
 
 /**
- * Options of {@link checkReplay}. Pass the worker's `schemas` and `queues` if it has any. `connection` goes with a
- * definition, because a `Queue` has its own.
+ * Options of {@link checkReplay}. Pass the worker's `schemas`, `workflows` and `queues` if it has any. `connection`
+ * goes with a definition, because a `Queue` has its own.
  */
 export interface CheckReplayOptions extends ReplayOptions, Connected {}
 
 /**
- * Lists the unfinished workflows that would be blocked if `handler` were deployed. It runs the code between steps, but
- * no step's function, and writes nothing.
+ * Lists the unfinished workflows that would be blocked if `handler` were deployed, and with a definition the stored
+ * data that it would reject. It runs schemas and the code between steps, but no step's function, and writes nothing.
  *
  * @throws EchoMQError `invalid_handler`, `invalid_option`, `unknown_option`.
  * @example
  * const report = await checkReplay(billing, handlers, { connection });
- * if (report.blockedCount > 0) process.exitCode = 1;
+ * if (report.blockedCount > 0 || report.data?.invalidCount) process.exitCode = 1;
  */
 export async function checkReplay<Payloads extends PayloadMap<Payloads>>(
   queue: QueueCore<Payloads> | DefinedQueue<unknown, Payloads>,

@@ -9,14 +9,14 @@ interface Issue {
 }
 
 /** Returns a message that names only the rejected paths, or `undefined` for any other error. Never throws. */
-export function mismatchText(thrown: unknown): string | undefined {
+export function mismatchText(thrown: unknown, format = (path: string): string => path): string | undefined {
   try {
-    if (isEchoMQError(thrown, "invalid_bulk")) return mismatchText(thrown.cause);
+    if (isEchoMQError(thrown, "invalid_bulk")) return mismatchText(thrown.cause, format);
     if (!isEchoMQError(thrown, "invalid_payload") || !("issues" in thrown.details)) return undefined;
     const { issues, path } = thrown.details;
     // Issues that hold functions cannot leave a sandbox, but the first one's path can.
     const all = Array.isArray(issues) ? Array.from(issues, pathText) : [String(path)];
-    const paths = [...new Set(all)].map((each) => each || "its top level");
+    const paths = [...new Set(all.map(format))].map((each) => each || "its top level");
     const more = paths.length > PATHS_SHOWN ? " and more" : "";
     return `The payload does not match its schema at ${paths.slice(0, PATHS_SHOWN).join(", ")}${more}`;
   } catch {

@@ -1,4 +1,6 @@
-/** `echomq check-replay`: lists the workflows that a handler module would block, before it is deployed. */
+/**
+ * `echomq check-replay`: lists the workflows and data that a handler module would not accept, before it is deployed.
+ */
 
 import type { Command } from "commander";
 import { borrowed } from "../../core/support/engine-lease.ts";
@@ -6,6 +8,8 @@ import { importChunks } from "../../features/admin/transfer/import-queues.ts";
 import type { UntypedQueue } from "../../features/job/definition.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { type ReplayReport, replayWorkflows } from "../../features/replay-check/check-replay.ts";
+import type { DataReport } from "../../features/replay-check/data-check.ts";
+import { failsJobs } from "../../features/replay-check/data-findings.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -21,14 +25,17 @@ import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } fro
 import { withinHeap } from "../input/heap-limit.ts";
 import { textChunks } from "../input/text-input.ts";
 import { jobCount, printable } from "../terminal/printable.ts";
+import { ProgressDisplay } from "../terminal/progress-display.ts";
 import { loadHandler } from "./handler-module.ts";
 
 const CHECK_REPLAY: ServerCommandSpec = {
   name: "check-replay",
-  summary: "check new code against running workflows",
+  summary: "check new code against stored jobs and workflows",
   description:
     "Replay a queue's unfinished workflows against a handler module, as echomq work loads it. List those that would " +
     "be blocked, and count jobs by version. Exits with 1 if any would be blocked, or if the module handles none of them. " +
+    "With a definition, also check unfinished jobs, unread messages and schedulers against its names and schemas, " +
+    "and exit with 1 if a job or scheduler has invalid data. " +
     "The code between steps runs, but no step's function does, and nothing is written. Steps that a job has not reached are not checked.",
   example: "check-replay orders ./order.mjs",
   memory: "blind",
@@ -37,6 +44,9 @@ const CHECK_REPLAY: ServerCommandSpec = {
 
 /** How many mismatches the text lists. */
 const LISTED_MAX = 20;
+
+/** A check of fewer jobs shows no progress. */
+const PROGRESS_JOBS_MIN = 100;
 
 interface CheckOptions extends ServerOptions, DefinitionsFlag {
   readonly export?: string;
@@ -49,7 +59,7 @@ export function checkReplayCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .argument("<module>", "path of the module")
     .option("--export <file>", "read the queue from a file that echomq export wrote, instead of a server")
-    .option("--strict", "also exit with 1 if the module has no handler for some workflow")
+    .option("--strict", "also exit with 1 for an unknown name, an invalid message or any other finding")
     .addOption(definitionsOption())
     .action(async (queue: string, module: string, options: CheckOptions) => {
       const { host } = context;
@@ -57,17 +67,32 @@ export function checkReplayCommand(context: CommandContext): Command {
       const queues = await loadDefinitions(options, context);
       const source = queueIn(queues, queue);
       const handler = await loadHandler(module);
-      const check = (core: QueueCore) => replayWorkflows(core, handler, { queues: queues ?? [] });
+      const check = (core: QueueCore) =>
+        withProgress(host, (onProgress) => replayWorkflows(core, handler, { queues: queues ?? [] }, onProgress));
       const report =
         options.export === undefined
           ? await withQueue({ context, spec: CHECK_REPLAY, options, queue, source }, check)
           : await checkExport(withinHeap(textChunks(options.export, host)), source, check);
       const isIncomplete = report.unhandledNames.length > 0 && (report.checked === 0 || options.strict === true);
-      const hasPassed = report.blockedCount === 0 && !isIncomplete;
+      const hasBadData = report.data?.findings.some((finding) => options.strict === true || failsJobs(finding));
+      const hasPassed = report.blockedCount === 0 && !isIncomplete && hasBadData !== true;
       if (options.json === true) writeJson(host, { queue, ...report });
       else host.out.write(reportText(report, host, { hasPassed }));
       context.setExitCode(hasPassed ? EXIT.ok : EXIT.failed);
     });
+}
+
+/** Progress goes to stderr, so that stdout has only the report. */
+async function withProgress(
+  host: Host,
+  check: (onProgress: (jobsRead: number) => void) => Promise<ReplayReport>,
+): Promise<ReplayReport> {
+  let read = 0;
+  const progress = () => ({ share: undefined, text: read < PROGRESS_JOBS_MIN ? "" : `read ${jobCount(read)}` });
+  const display = new ProgressDisplay({ ...host, out: host.error }, progress);
+  return await check((count) => {
+    read = count;
+  }).finally(() => display.end());
 }
 
 async function checkExport(
@@ -87,8 +112,20 @@ async function checkExport(
   }
 }
 
+function dataLines({ jobs, messages, schedulers, findings }: DataReport): string[] {
+  const counted = (count: number, noun: string) => (count === 1 ? `one ${noun}` : `${count} ${noun}s`);
+  const lines = findings.map((finding) => {
+    const { name, count, subject, cause, example } = finding;
+    return `${failsJobs(finding) ? "error" : "warning"}  ${name}  ${counted(count, subject)}  ${cause} (see ${example})`;
+  });
+  return [
+    ...lines,
+    `checked the data of ${counted(jobs, "job")}, ${counted(messages, "message")} and ${counted(schedulers, "scheduler")}`,
+  ];
+}
+
 function reportText(
-  { checked, blockedCount, blocked, versions, unhandledNames }: ReplayReport,
+  { checked, blockedCount, blocked, versions, unhandledNames, data }: ReplayReport,
   { out }: Host,
   { hasPassed }: { readonly hasPassed: boolean },
 ): string {
@@ -97,11 +134,13 @@ function reportText(
     ...unhandledNames.map((name) => `${name}  not checked: the module has no handler for it`),
     ...blocked.slice(0, LISTED_MAX).map(({ id, name, message }) => `${id}  ${name}  ${message}`),
     ...(blockedCount > LISTED_MAX ? [`and ${blockedCount - LISTED_MAX} more`] : []),
+    ...(data === undefined ? [] : dataLines(data)),
   ];
+  const invalid = data?.invalidCount ? `; ${data.invalidCount} with invalid data would fail` : "";
   const verdict = paint(
     out,
     hasPassed ? "good" : "bad",
-    `checked ${jobCount(checked)}: ${blockedCount} would be blocked${unhandledNames.length > 0 ? ", and others were not checked" : ""}`,
+    `checked ${jobCount(checked)}: ${blockedCount} would be blocked${unhandledNames.length > 0 ? ", and others were not checked" : ""}${invalid}`,
   );
   return `${[...lines.map((line) => printable(line)), verdict].join("\n")}\n`;
 }

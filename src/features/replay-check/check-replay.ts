@@ -1,4 +1,4 @@
-/** Replays a queue's unfinished workflows against new code, before that code is deployed. */
+/** Replays a queue's unfinished workflows and checks its stored data against new code, before that is deployed. */
 
 import { NAME_DEFAULT, PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
@@ -6,18 +6,21 @@ import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { jobKey } from "../../transition/store/keys.ts";
+import { isUnfinished, readFields } from "../command/job-place.ts";
 import { keyPages } from "../command/key-pages.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
 import { definitionFor, withDefinition } from "../job/definition.ts";
 import type { QueueCore } from "../queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../queue/queue-context.ts";
 import type { PayloadMap } from "../queue/queue-options.ts";
+import { hasStartedStep } from "../steps/operator/suspended-jobs.ts";
 import type { RunSlot } from "../steps/step-host.ts";
 import { HandlerTable } from "../worker/handler/handler-table.ts";
 import type { Handler, Handlers } from "../worker/worker-events.ts";
 import { type WorkerOptions, workerSettings } from "../worker/worker-options.ts";
+import { DataCheck, type DataReport } from "./data-check.ts";
 import { ParallelReplays } from "./parallel-replays.ts";
-import { readUnfinishedWorkflow, replayJob } from "./replay-job.ts";
+import { readNextClaim, replayJob } from "./replay-job.ts";
 
 /** How many mismatches a report lists, and how many jobs are replayed at once. */
 const LISTED_MAX = 1000;
@@ -27,7 +30,7 @@ const TIMEOUT_MS_DEFAULT = 30_000;
 
 const OPTIONS_TABLE = {
   owner: "checkReplay",
-  known: ["schemas", "queues", "timeout"],
+  known: ["schemas", "workflows", "queues", "timeout"],
   foreign: { connection: "a Queue has its own" },
 };
 
@@ -38,7 +41,7 @@ export type CheckedHandler<Payloads> =
   | { readonly "~defined": true };
 
 /** The options of a check. The codec and the definition are the queue's. */
-export interface ReplayOptions extends Pick<WorkerOptions, "schemas" | "queues"> {
+export interface ReplayOptions extends Pick<WorkerOptions, "schemas" | "workflows" | "queues"> {
   /** How long a replay may take from one step to the next. Default: 30 seconds. */
   readonly timeout?: Duration | undefined;
 }
@@ -61,6 +64,8 @@ export interface ReplayReport {
   readonly versions: readonly { readonly name: string; readonly version: number; readonly count: number }[];
   /** The names of workflows that were not replayed, because there is no handler for them. */
   readonly unhandledNames: readonly string[];
+  /** What the new names and schemas make of the stored data. It needs a definition, `schemas` or `workflows`. */
+  readonly data?: DataReport;
 }
 
 /** Implements `checkReplay` for an open queue. Throws `invalid_handler`, `invalid_option` and `unknown_option`. */
@@ -68,6 +73,7 @@ export async function replayWorkflows<Payloads extends PayloadMap<Payloads>>(
   queue: QueueCore<Payloads>,
   handler: CheckedHandler<Payloads>,
   options: ReplayOptions = {},
+  onProgress?: (jobsRead: number) => void,
 ): Promise<ReplayReport> {
   const context = queue?.[CONTEXT]?.requireOpen();
   if (context === undefined)
@@ -92,9 +98,14 @@ export async function replayWorkflows<Payloads extends PayloadMap<Payloads>>(
   const counts = new Map<string, ReplayReport["versions"][number]>();
   const unhandledNames = new Set<string>();
   const replays = new ParallelReplays();
-  let [checked, blockedCount] = [0, 0];
+  const data = (settings.schemas ?? settings.workflows) && new DataCheck(source);
+  let [jobsRead, checked, blockedCount] = [0, 0, 0];
   const check = async (id: string, slot: RunSlot): Promise<void> => {
-    const job = await readUnfinishedWorkflow(source, id);
+    const [state, steps] = await readFields(engine, { id, queueName: source.queue }, "state", "steps");
+    onProgress?.(++jobsRead);
+    if (!isUnfinished(state)) return;
+    await data?.checkJob(id);
+    const job = hasStartedStep(steps) ? await readNextClaim(source, id) : undefined;
     if (job === undefined) return;
     const name = job.name || NAME_DEFAULT;
     if (!source.handlers.has(name)) return void unhandledNames.add(name);
@@ -106,8 +117,16 @@ export async function replayWorkflows<Payloads extends PayloadMap<Payloads>>(
   };
   for await (const ids of jobIds(context)) await Promise.all(ids.map((id) => replays.start((slot) => check(id, slot))));
   await replays.finish();
+  await data?.checkSchedulers();
   const versions = [...counts.values()].sort((a, b) => a.name.localeCompare(b.name) || a.version - b.version);
-  return { checked, blockedCount, blocked, versions, unhandledNames: [...unhandledNames].sort() };
+  return {
+    checked,
+    blockedCount,
+    blocked,
+    versions,
+    unhandledNames: [...unhandledNames].sort(),
+    ...(data && { data: data.report() }),
+  };
 }
 
 /** Scans the job hashes, because a job that changes its state meanwhile could be missed in the state sets. */
@@ -116,7 +135,8 @@ async function* jobIds({ engine, keys }: QueueContext): AsyncGenerator<string[]>
   const seen = new Set<string>();
   for await (const page of keyPages(engine, prefix)) {
     const ids = page
-      .map((key) => key.slice(prefix.length))
+      // The ID is copied, because a slice would keep its whole key in memory.
+      .map((key) => key.slice(prefix.length).split("").join(""))
       .filter((id) => isValidId(id) && !seen.has(id) && seen.add(id));
     while (ids.length > 0) yield ids.splice(0, JOBS_AT_ONCE);
   }

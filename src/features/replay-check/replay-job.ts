@@ -14,10 +14,10 @@ import { FIELD } from "../steps/journal/journal-fields.ts";
 import { readJournal } from "../steps/journal/journal-reader.ts";
 import { StepCommands, type StoredJournal } from "../steps/journal/step-commands.ts";
 import { applyOperatorChanges } from "../steps/operator/operator-changes.ts";
-import { hasStartedStep } from "../steps/operator/suspended-jobs.ts";
 import { StepRun } from "../steps/replay/step-run.ts";
 import type { RunSlot } from "../steps/step-host.ts";
-import { errorMismatch } from "../steps/versions/mismatch.ts";
+import { errorMismatch, STARTED_AS_WORKFLOW } from "../steps/versions/mismatch.ts";
+import { lowestVersionOf } from "../steps/versions/workflow-version.ts";
 import { Attempt } from "../worker/attempt.ts";
 import { JobContext } from "../worker/handler/context.ts";
 import { WorkerJob } from "../worker/handler/worker-job.ts";
@@ -33,17 +33,14 @@ interface Replay {
   readonly onProgress: () => void;
 }
 
-/** Returns a job as its next claim would, or `undefined` unless it is an unfinished workflow. */
-export async function readUnfinishedWorkflow(
-  { engine, queue }: ReplaySource,
-  id: string,
-): Promise<TurnJob | undefined> {
+/** Returns a job as its next claim would, or `undefined` if it has finished. */
+export async function readNextClaim({ engine, queue }: ReplaySource, id: string): Promise<TurnJob | undefined> {
   const job = { id, queueName: queue };
-  const [state, steps, token] = await readFields(engine, job, "state", "steps", "attempts");
-  if (!isUnfinished(state) || !hasStartedStep(steps)) return undefined;
-  const [payload, name = "", opts = "", lane = "", stalled = "", deferred = ""] = await readFields(
+  const [state, token, payload, name = "", opts = "", lane = "", stalled = "", deferred = ""] = await readFields(
     engine,
     job,
+    "state",
+    "attempts",
     "payload",
     "name",
     "opts",
@@ -51,7 +48,7 @@ export async function readUnfinishedWorkflow(
     "stalled",
     "deferred",
   );
-  return payload === undefined
+  return payload === undefined || !isUnfinished(state)
     ? undefined
     : new TurnJob({ id, token: Number(token) + 1, payload, name, opts, lane, stalled, deferred });
 }
@@ -73,6 +70,10 @@ export async function replayJob(
   if (stored === "gone") return { version: 0 };
   applyOperatorChanges(stored.journal);
   const version = counterOf(stored.journal, FIELD.startedOn);
+  // A plain handler has its effects outside steps, so it must not run here. A worker blocks such a job.
+  const isPlain = settings.workflows !== undefined && settings.workflows(claimed.name) === undefined;
+  if (isPlain && stored.journal.fields.has(FIELD.workflow))
+    return { version, mismatch: lowestVersionOf(stored.journal) > 0 ? STARTED_AS_WORKFLOW : undefined };
   const { clock } = engine.ports;
   let timer: Timer | undefined;
   let hasEnded = false;
