@@ -38,7 +38,6 @@ import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
 import { supersededChildren } from "../../steps/operator/superseded-children.ts";
 import type { Outgoing } from "../../steps/outgoing/outgoing.ts";
 import type { DateWaitPort, Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
-import { AdvanceMark } from "../../steps/versions/advance-mark.ts";
 import { blockedMarks } from "../../steps/versions/blocking.ts";
 import type { Attempt } from "../attempt.ts";
 import { leaseLost } from "../handler/child-reader.ts";
@@ -61,7 +60,6 @@ export class AttemptSteps implements StepHost {
   readonly #children: StepChildren;
   readonly #crashChanges = new Map<JournalField, Bytes>();
   #awaitsOwnChildren = false;
-  #advance: AdvanceMark | undefined;
 
   constructor(source: StepsSource, attempt: Attempt) {
     this.#source = source;
@@ -84,7 +82,6 @@ export class AttemptSteps implements StepHost {
       : await this.#readJournal();
     this.#journal.mailbox.mayHaveInherited = isFirstRun && attempt.run.overrides.hasMailbox === true;
     if (journal.fields.has(FIELD.startedOn)) this.#source.onVersion();
-    if (attempt.failureNumber > 1) this.#advance = new AdvanceMark(journal, attempt.claimed.token);
     const isDying = journal.fields.has(FIELD.dying);
     workflowOf(attempt).noteJournal({ isDying, retriesOwnChildren: journal.fields.has(FIELD.baseEpoch) });
     return {
@@ -123,7 +120,7 @@ export class AttemptSteps implements StepHost {
   }
 
   save(changes: readonly Change[]): Promise<void> {
-    return this.#journal.save(this.#advance?.addTo(changes) ?? changes);
+    return this.#journal.save(changes);
   }
 
   saveOnCrash(field: JournalField, value: Bytes | undefined): void {
