@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "6e0d10c10f13c2c1";
+export const REVISION: string = "0ab27932a47db414";

@@ -50,7 +50,7 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
     s,
     change,
     fromSchedule(args[RELEASE_ARG.id], fields[GROUP], fields[PRIORITY]),
-    toReadyWhenDue(false),
+    toReadyWhenDue(false, false),
     [],
   );
   // An owner left by another implementation would validate an old token.

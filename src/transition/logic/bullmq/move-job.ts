@@ -89,7 +89,7 @@ export function promoteByCaller(s: Server, batch: Batch): void {
     if (fields[STATE] === "awaiting_children") removeFromAwaiting(s, base, id);
     unscheduleJob(s, base, id);
     if (fields[STATE] === "scheduled" || fields[STATE] === "awaiting_children") {
-      promoteJob(s, base, id, fields);
+      promoteJob(s, base, id, fields, false);
       clearField(s, jobKey(base, id), "delay");
       logChange(batch, "pending", refOf(s, base, id), "scheduled", "");
     }

@@ -53,8 +53,8 @@ function readDue(s: Server, base: Bytes, due: Bytes[]): (Bytes | false)[][] {
  * Promotes a job that has left the schedule. `fields` starts with those that {@link readDue} reads. It clears any
  * `owner` left by another implementation, which would validate an old fencing token.
  */
-export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
-  const to = toReadyWhenDue(fields[STATE] === "awaiting_children");
+export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], keepsPlace: boolean): void {
+  const to = toReadyWhenDue(fields[STATE] === "awaiting_children", keepsPlace);
   changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, fields[LANE], fields[PRIORITY]), to, []);
   if (fields[OWNER] !== false) clearField(s, jobKey(base, id), "owner");
 }
@@ -74,7 +74,7 @@ export function promoteDue(s: Server, base: Bytes, count: number, most: number):
       const isParent = rows[i][STATE] === "awaiting_children";
       if (isParent) removeFromAwaiting(s, base, due[i]);
       if (isParent || rows[i][STATE] === "scheduled") {
-        promoteJob(s, base, due[i], rows[i]);
+        promoteJob(s, base, due[i], rows[i], false);
         promoted.moved += 1;
         if (rows[i][LANE] !== false) promoted.hasLanes = true;
       }

@@ -26,7 +26,7 @@ import {
 import { noteReadOnlyAsk } from "../../store/steps/read-only-asks.ts";
 import { isRepeat } from "./message-keys.ts";
 import { setRepeatAside } from "./reopened-keys.ts";
-import { resumeNow, resumeSoon, resumeSteps, SOON_MS } from "./resume.ts";
+import { resumeInPlace, resumeNow, resumeSoon, SOON_MS } from "./resume.ts";
 import { isCancelled } from "./unread-messages.ts";
 
 /** Positions in the job's fields. */
@@ -155,7 +155,7 @@ function storeMessage(
   if (key !== "") rememberMessageKey(s, row, key, number);
   if (isReadOnly) noteReadOnlyAsk(s, row, number);
   if (resumesParent) resumeNow(s, base, id, open);
-  else if (isAwaited) resumeSteps(s, base, id, open);
+  else if (isAwaited) resumeInPlace(s, base, id, open);
   else if (resumesAny && state === "scheduled") resumeSoon(s, base, id, SOON_MS);
   return true;
 }

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { countChildren, readChildEntry } from "../../store/flows/children.ts";
-import { readFields } from "../../store/jobs/job.ts";
+import { readFields, wholeOr } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { removeFromAwaiting } from "../../store/states/awaiting.ts";
 import { beginSilentChange, endChange, noteClaimable, noteDue } from "../../store/states/change.ts";
@@ -27,6 +27,9 @@ const LANE = 1;
 /** Positions in the fields that show a suspension. */
 const ATTEMPTS = 1;
 const STEPS = 2;
+const DEFERRED = 3;
+
+const WAITS_PER_YIELD = 16;
 
 /** How long after a message that nothing waits for a suspended job resumes. */
 export const SOON_MS = 1000;
@@ -36,13 +39,18 @@ const PROMPT_CHILDREN_MAX = 10;
 const DELAY_MS_PER_CHILD = 10;
 const CHILD_DELAY_MS_MAX = 5000;
 
-/** Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker. @cold */
+/** Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker. @inline */
 export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): void {
+  resumeJob(s, base, id, open, false);
+}
+
+/** @cold */
+function resumeJob(s: Server, base: Bytes, id: Bytes, open: boolean, keepsPlace: boolean): void {
   const fields = readFields(s, jobKey(base, id), ["state", "group", "priority", "owner"]);
   readPlace(s, base, fields[LANE]);
   unscheduleJob(s, base, id);
   if (fields[STATE] === "awaiting_children") removeFromAwaiting(s, base, id);
-  promoteJob(s, base, id, fields);
+  promoteJob(s, base, id, fields, keepsPlace);
   const change = beginSilentChange(base, open);
   noteClaimable(change);
   endChange(s, change);
@@ -52,6 +60,22 @@ export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): voi
 export function resumeSteps(s: Server, base: Bytes, id: Bytes, open: boolean): void {
   const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps"]);
   if (fields[STATE] === "scheduled" && isSuspended(fields[STEPS], fields[ATTEMPTS])) resumeNow(s, base, id, open);
+}
+
+/**
+ * Like {@link resumeSteps}, for a job whose child has ended or whose message has arrived.
+ *
+ * Such a job keeps its place. If it yielded as a snoozing job does, each wait would start another workflow of the
+ * backlog, until all were in progress and none had finished. It still yields now and then, so that workflows that call
+ * children without end cannot starve new jobs.
+ *
+ * @cold
+ */
+export function resumeInPlace(s: Server, base: Bytes, id: Bytes, open: boolean): void {
+  const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps", "deferred"]);
+  if (fields[STATE] !== "scheduled" || !isSuspended(fields[STEPS], fields[ATTEMPTS])) return;
+  const waits = wholeOr(s, fields[DEFERRED], 0);
+  resumeJob(s, base, id, open, Math.floor(waits / WAITS_PER_YIELD) * WAITS_PER_YIELD !== waits);
 }
 
 /** Makes a job that is suspended at a step due within `ms`. Until then it can be promoted as before. @cold */
@@ -79,5 +103,5 @@ export function signalSteps(s: Server, base: Bytes, id: Bytes, children: Bytes[]
   advanceVersion(s, row);
   if ((left > 0 ? left : countChildren(s, row)) > UNLOGGED_CHILDREN_MAX) logVersion(s, row, children);
   if (left > PROMPT_CHILDREN_MAX) resumeSoon(s, base, id, Math.min(left * DELAY_MS_PER_CHILD, CHILD_DELAY_MS_MAX));
-  else resumeSteps(s, base, id, open);
+  else resumeInPlace(s, base, id, open);
 }

@@ -37,12 +37,15 @@ export function toReady(): Destination {
   return { targetKind: READY, newState: "pending", position: 0, outcome: false, keepMs: 0, resumesLane: false };
 }
 
+/** In place of a side: the job does not yield to others, however often it has waited. */
+export const KEEPS_PLACE = -1;
+
 /** Ready after a delay. `wasParent`: its wait for children has timed out. @inline */
-export function toReadyWhenDue(wasParent: boolean): Destination {
+export function toReadyWhenDue(wasParent: boolean, keepsPlace: boolean): Destination {
   return {
     targetKind: READY_WHEN_DUE,
     newState: "pending",
-    position: 0,
+    position: keepsPlace ? KEEPS_PLACE : 0,
     outcome: false,
     keepMs: 0,
     resumesLane: wasParent,

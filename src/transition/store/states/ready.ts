@@ -126,10 +126,17 @@ const DUE_DEFERRED = 2;
 const DUE_AWAITED_BY = 3;
 
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
-function placeDue(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, priority: Bytes | false): void {
+function placeDue(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  lane: Bytes | false,
+  priority: Bytes | false,
+  keepsPlace: boolean,
+): void {
   const fields = readFields(s, jobKey(base, id), ["attempts", "lifo", "deferred", "awaited_by"]);
   const side = sideOf(orderOf(s, base, lane), fields[DUE_ATTEMPTS] === "0", fields[DUE_LIFO] !== false);
-  const keepsSnoozing = fields[DUE_DEFERRED] !== false && fields[DUE_DEFERRED] !== "1";
+  const keepsSnoozing = !keepsPlace && fields[DUE_DEFERRED] !== false && fields[DUE_DEFERRED] !== "1";
   placeOne(s, base, id, lane, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
   const awaitedBy = fields[DUE_AWAITED_BY];
   if (lane !== false) arriveInLane(s, base, id, lane, awaitedBy);
@@ -217,13 +224,20 @@ const DUE = 1;
 const STEPS = 2;
 
 /** Promotes a job into its lane. A job that was blocking the lane goes to the front. */
-function returnToLane(s: Server, base: Bytes, id: Bytes, lane: Bytes, priority: Bytes | false): void {
+function returnToLane(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  lane: Bytes,
+  priority: Bytes | false,
+  keepsPlace: boolean,
+): void {
   const row = jobKey(base, id);
   const order = readFields(s, row, ["held", "due", "steps"]);
   if (order[DUE] !== false) clearField(s, row, "due");
   if (order[STEPS] !== false) noteResumed(s, base, id, lane);
   if (order[HELD] === false) {
-    if (order[STEPS] === false || !resumeHolder(s, base, id, lane)) placeDue(s, base, id, lane, priority);
+    if (order[STEPS] === false || !resumeHolder(s, base, id, lane)) placeDue(s, base, id, lane, priority, keepsPlace);
     return;
   }
   placeAtLaneFront(s, base, id, lane);
@@ -238,9 +252,10 @@ export function placePromoted(
   lane: Bytes | false,
   priority: Bytes | false,
   wasParent: boolean,
+  keepsPlace: boolean,
 ): void {
-  if (lane === false) placeDue(s, base, id, lane, priority);
-  else if (!wasParent || !resumeHolder(s, base, id, lane)) returnToLane(s, base, id, lane, priority);
+  if (lane === false) placeDue(s, base, id, lane, priority, keepsPlace);
+  else if (!wasParent || !resumeHolder(s, base, id, lane)) returnToLane(s, base, id, lane, priority, keepsPlace);
 }
 
 /** Raises `WRONGTYPE` if `pending` is damaged. */

@@ -28,6 +28,7 @@ import {
   DEAD,
   type Destination,
   IMPORTED,
+  KEEPS_PLACE,
   NOT_KEPT,
   READY,
   READY_AGAIN,
@@ -95,7 +96,8 @@ function enterReady(s: Server, base: Bytes, from: Origin, to: Destination, field
   if (to.targetKind === READY_AGAIN || to.targetKind === READY_AT_SIDE)
     writeState(s, jobKey(base, id), "pending", fields);
   else s.call("HSET", jobKey(base, id), "state", "pending", "ready_at", s.now(), ...fields);
-  if (to.targetKind === READY_WHEN_DUE) placePromoted(s, base, id, lane, priority, to.resumesLane);
+  if (to.targetKind === READY_WHEN_DUE)
+    placePromoted(s, base, id, lane, priority, to.resumesLane, to.position === KEEPS_PLACE);
   else if (to.targetKind === READY_AT_SIDE) placeOne(s, base, id, lane, scoreOf(s, priority), to.position);
   else if (to.targetKind === READY) {
     if (!isAwaitingOrigin(from) || lane === false || !resumeHolder(s, base, id, lane))

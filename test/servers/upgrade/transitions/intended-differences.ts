@@ -30,6 +30,12 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A workflow that a child or a message resumes keeps its place": ({ stored, outcomes }) =>
+    outcomes.length === 0 &&
+    stored.every(({ name }) => /(?:^|:)pending$|^gindex:ages$/.test(name)) &&
+    stored.some(({ changed, before, released, current }) =>
+      changed.some((id) => !(id in before) && Number.isInteger(Number(current[id])) && Number(released[id]) % 1 > 0),
+    ),
   "A job can be resumed without a count of calls": ({ command, args }) => command === "SRESUME" && args.length === 2,
 };
 
