@@ -76,7 +76,7 @@ export interface UniqueOptions {
   readonly jobId?: string | number;
   /** Replaces a dead or completed job with the same custom ID. Default `false`. */
   readonly replaceFinished?: boolean;
-  /** Trigger.dev's name for `deduplication: { id, ttl }`. */
+  /** Trigger.dev's name for `deduplication: { id, ttl }`. Here it covers the whole queue, not one job name. */
   readonly idempotencyKey?: string;
   /** How long `idempotencyKey` deduplicates after the add, even if the job finishes. Default 30 days. */
   readonly idempotencyKeyTTL?: Duration;

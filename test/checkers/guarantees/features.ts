@@ -38,7 +38,10 @@ export interface Feature {
   /** Changes the whole program. */
   readonly program?: (
     tools: Tools,
-  ) => Pick<Program, "isDefined" | "hasDateDelays" | "queueOptions" | "latencyMs" | "limiter" | "pool">;
+  ) => Pick<
+    Program,
+    "isDefined" | "declaredLimits" | "hasDateDelays" | "queueOptions" | "latencyMs" | "limiter" | "pool"
+  >;
   /** Runs for each queue before the first step. */
   readonly setup?: (tools: Tools) => Action[];
   /** Changes some of the jobs with one of these `roles` (default: all). */
@@ -241,6 +244,11 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
     covers:
       "*.jobOptions *.jobNames *.tagsOf QueueOptions.laneOf QueueOptions.messageNames QueueOptions.defaultSendOptions",
     program: () => ({ isDefined: true }),
+  },
+  "declared limits": {
+    since: "0.7.0",
+    needs: ["definition"],
+    program: (t) => ({ declaredLimits: { concurrency: t.int(1, 2), ...(t.chance() && { rate: rate(t) }) } }),
   },
   "child schema": {
     since: "0.3.0",

@@ -131,6 +131,8 @@ export interface Program {
    * handle all jobs in their own thread.
    */
   readonly isDefined?: boolean;
+  /** The `limits` in the definitions of those workers. */
+  readonly declaredLimits?: Options;
   /** Whether the caller passes each `delay` as the `Date` at which it ends. Schedulers and handlers keep durations. */
   readonly hasDateDelays?: boolean;
   /** Options of the limiter that all workers share. Sandboxes run without it. */

@@ -53,7 +53,8 @@ export class WorkerFleet {
     if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
     const isDefined = program.isDefined && step.names === undefined && !("sandbox" in options);
-    const queue = (isDefined ? this.#session.definitionOf(step.queue) : name) as string;
+    const limits = program.declaredLimits && { limits: program.declaredLimits };
+    const queue = (isDefined ? this.#session.definitionOf(step.queue, limits) : name) as string;
     // A definition's ten attempts would make programs long, and the rules expect three and no history.
     const all = isDefined ? { attempts: 3, workflowHistory: false as const, ...options } : options;
     const worker = (

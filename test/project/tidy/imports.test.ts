@@ -56,7 +56,7 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   valkey: /^(?:iovalkey|ioredis|node:.+)$/,
   scheduler: /^croner$/,
   platform: /^node:.+$/,
-  connection: /^(?:#embedded-engines|node:.+)$/,
+  connection: /^node:.+$/,
   telemetry: /^(?:prom-client|@opentelemetry\/api|node:.+)$/,
   bullmq: /^(?:bullmq|node:(?:crypto|events|util))$/,
   dashboard: /^(?:hono(?:\/.+)?|valibot|node:.+)$/,

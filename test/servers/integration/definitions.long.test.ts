@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it, onTestFinished } from "vitest";
 import type * as Package from "../../../src/index.ts";
+import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
@@ -48,6 +49,8 @@ async function project() {
     "handlers.mjs": HANDLERS,
     "plain.mjs": "export default { trial() {} };",
     "jobs.ndjson": '{"tenantId":"acme"}\n{"tenantId":"globex"}\n',
+    "snooze.mjs": 'import { snooze } from "echomq"; export default () => snooze("1m");',
+    "bad.csv": "Tenant,to\nacme,ada\n",
     "bad.ndjson": '{"tenantId":"acme"}\n{}\n',
   };
   const folder = tempFolder(files, join(root, "coverage"));
@@ -94,6 +97,14 @@ it.each(MODES)("a %s sandbox runs middleware, and applies the definitions of the
   expect([await job.result(), await job.getState()]).toEqual([["acme", "acme", "invalid_payload"], "completed"]);
 });
 
+it.each(MODES)("a %s sandbox warns of a snooze that its handler returns", async (sandbox) => {
+  const { mail, folder, options, closing } = await project();
+  const logger = new RecordingLogger();
+  closing(new echomq.Worker(mail, join(folder, "snooze.mjs"), { ...options, sandbox, logger }));
+  await (closing(new echomq.Queue(mail, options)) as Package.Queue).addAndWait("send", { tenantId: "acme" });
+  expect(logger.lines.filter(({ fields }) => fields["code"] === "unthrown_error")).toHaveLength(1);
+});
+
 it("a sandbox module and its worker must agree on the definition", async () => {
   const { billing, folder, options, closing } = await project();
   const ready = (queue: string | Package.QueueDefinition, file: string) =>
@@ -111,6 +122,7 @@ it("add, http, work and check-replay load a module of definitions", async () => 
     code: 2,
     text: expect.stringContaining("line 2: ") as unknown,
   });
+  expect((await run("add mail send --file bad.csv")).text).toMatch(/row 2: .* The columns are "Tenant", "to"/);
   expect(await run("add mails send")).toEqual({
     code: 2,
     text: expect.stringContaining("they have billing, mail") as unknown,
@@ -134,7 +146,7 @@ it("add, http, work and check-replay load a module of definitions", async () => 
   await until(async () => JSON.stringify(await trials!.getSteps("first")).includes('"paid"'));
   expect(await run("check-replay billing handlers.mjs")).toEqual({
     code: 0,
-    text: "trial  version 1  one job\nchecked one job: 0 would be blocked\n",
+    text: "trial  version 1  one job\nchecked the data of one job, 0 messages and 0 schedulers\nchecked one job: 0 would be blocked\n",
   });
 });
 

@@ -9,6 +9,9 @@ const COLUMNS_SHOWN = 30;
 /** Standard Schema gives an issue no code, so this matches how the common validators word a wrong type. */
 const WANTS_OTHER_TYPE = /\b(?:expected|must be)(?: an?)? `?(?:number|int|integer|boolean)\b/i;
 
+/** The schema has already converted the cell, and rejects its value. */
+const IS_CONVERTED = /\bNaN\b|\bnumber to be\b|\breceived number\b/;
+
 /** Returns sentences to append to the error of a row, or an empty string. */
 export function schemaAdvice(error: unknown, row: object): string {
   const issues = isEchoMQError(error, "invalid_payload") ? error.details["issues"] : undefined;
@@ -19,7 +22,7 @@ export function schemaAdvice(error: unknown, row: object): string {
     if (!columns.includes(String(typeof first === "object" ? first.key : first))) {
       const names = columns.slice(0, COLUMNS_SHOWN).map((name) => quote(name));
       advice.add(`. The columns are ${names.join(", ")}${columns.length > COLUMNS_SHOWN ? " and more" : ""}`);
-    } else if (expected === "number" || WANTS_OTHER_TYPE.test(message)) {
+    } else if ((expected === "number" || WANTS_OTHER_TYPE.test(message)) && !IS_CONVERTED.test(message)) {
       advice.add(". CSV cells are text: convert them in the schema, as z.coerce.number() does, or use JSON Lines");
     }
   }

@@ -132,8 +132,28 @@ function countBeside(run: Run, runs: readonly Run[]): number {
   return runs.filter(({ start, stop }) => start.order <= run.start.order && stop.order > run.start.order).length;
 }
 
+/** A declared limit binds the workers that have the definition from their first claim, unless another was stored. */
+function* declaredConcurrencyHolds(facts: Facts, running: readonly Run[]): Iterable<string> {
+  const { isDefined, declaredLimits } = facts.program;
+  if (!isDefined || declaredLimits === undefined) return;
+  const limit = Number(declaredLimits["concurrency"]);
+  const stored = facts.callsTo("setLimits").filter(({ args: [change] }) => "concurrency" in (change as Options));
+  const bound = running.filter((run) => {
+    const { names, options = {} } = facts.worker(run.worker) ?? {};
+    return names === undefined && !("sandbox" in options) && !stored.some(({ queue }) => queue === run.queue);
+  });
+  for (const run of bound) {
+    const count = countBeside(
+      run,
+      bound.filter(({ queue }) => queue === run.queue),
+    );
+    if (count > limit) yield `${nameOf(run)} was job number ${count} under a declared limit of ${limit}`;
+  }
+}
+
 export function* concurrencyLimitsHold(facts: Facts): Iterable<string> {
   const running = facts.runs.filter((run) => isSurelyRunning(facts, run));
+  yield* declaredConcurrencyHolds(facts, running);
   for (const run of running) {
     const limit = Number(laneDefault(facts, run.queue, run.lane, "concurrency"));
     const count = countBeside(

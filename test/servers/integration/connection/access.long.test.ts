@@ -5,6 +5,7 @@ import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { inspectQueue } from "../../../../src/features/doctor/doctor.ts";
 import {
   checkReplay,
+  defineQueue,
   EventStream,
   FlowProducer,
   type Handler,
@@ -44,6 +45,28 @@ async function setup(...sections: string[]) {
 }
 
 describe("a user with the documented ACL rules", () => {
+  it.each([{ concurrency: 2 }, { rate: { max: 5, duration: 1000 } }, { lanes: { concurrency: 2 } }])(
+    "cannot start a worker that declares %j until the deploy script has run",
+    async (declared) => {
+      const { connectionOf } = await setup();
+      const limits = { ...declared, names: { send: { max: 5, duration: 1000 } } };
+      const mail = defineQueue(QUEUE, { jobs: { send: {} }, limits });
+      const start = async () => {
+        await using worker = new Worker(mail, () => {}, { connection: connectionOf("worker"), autorun: false });
+        await worker.waitUntilReady();
+      };
+      await using queue = new Queue(mail, { connection: connectionOf("operator") });
+      const none = await queue.limits();
+      await expect(start()).rejects.toMatchObject({
+        code: "permission",
+        message: expect.stringContaining("deploy script"),
+      });
+      expect(await queue.limits()).toEqual(none);
+      await queue.setLimits(mail.limits);
+      await start();
+    },
+  );
+
   it("can run every producer operation, through commands and through Queue", async () => {
     const { engineOf, connectionOf } = await setup();
     await produce(engineOf("producer"), QUEUE);
