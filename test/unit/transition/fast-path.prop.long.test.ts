@@ -147,7 +147,7 @@ const SETUPS: Record<string, Sample["setup"]> = {
 
 /** Every combination of the letters that the single-job shortcut takes, and one shape for each other letter. */
 const SHAPES = [
-  ...[["no"], ["p"], ["g"], ["d"], ["j", "k"], ["x"]]
+  ...[["no"], ["p"], ["g"], ["d"], ["j", "k"], ["x"], ["y"]]
     .reduce((shapes, choices) => shapes.flatMap((shape) => [shape, ...choices.map((next) => shape + next)]), [""])
     .map((shape) => shape.replace(/o(p?g?)/, "$1o")),
   ..."a i dm dt dw gl c f r pr".split(" "),
@@ -162,7 +162,15 @@ it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a que
     // The second ID is the lower one, and the third add repeats the names of the first.
     const [low, high, other] = [generateId("JOB"), generateId("JOB"), generateId("JOB")];
     for (const [id, key] of [high, low, other].map((each, place) => [each, `${at}-${place % 2}`])) {
-      const values: Record<string, string> = { g: "lane", d: `d${key}`, j: key, k: key, m: "replace", f: "1" };
+      const values: Record<string, string> = {
+        g: "lane",
+        d: `d${key}`,
+        j: key,
+        k: key,
+        m: "replace",
+        f: "1",
+        y: "a\0b\0",
+      };
       const args = [shape, "1", id, "{}", ...shape.split("").map((letter) => values[letter] ?? "900")];
       await both((engine) => engine.act("ADMIT", [BASE, TURN_KEYS[0]], args));
       await both((engine) => engine.command(["DEL", `${BASE}wake`]));
@@ -174,7 +182,7 @@ it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a que
   await clock.settle();
   expect(events[0]).toEqual(events[1]);
   // A job that a cap rejects takes the general path.
-  expect(paths.fastAdds > 200).toBe(!name.endsWith(" cap"));
+  expect(paths.fastAdds > 400).toBe(!name.endsWith(" cap"));
   await both((engine) => engine.close());
 });
 
@@ -198,11 +206,11 @@ async function openTwins(setup: Sample["setup"]) {
   return { engines, newId: () => generateId("JOB"), expectSameQueues };
 }
 
-const OTHER_VALUES: Record<string, string> = { g: "lane", f: "1", m: "replace" };
+const OTHER_VALUES: Record<string, string> = { g: "lane", f: "1", m: "replace", y: "a\0b\0" };
 
 it.each(Object.keys(SETUPS))("adds free names in bulk as the planning does on a queue with %s", async (name) => {
   const { engines, newId, expectSameQueues } = await openTwins(SETUPS[name]);
-  for (const shape of ["j", "k", "d", "dj", "npoj", "gd", "gjx", "dm"]) {
+  for (const shape of ["j", "k", "d", "dj", "npoj", "gd", "gjx", "gjy", "dy", "dm"]) {
     const [low, high] = [newId(), newId()];
     // Free names with IDs in descending order, then a name that is taken, a repeated name and an ID that is taken.
     for (const jobs of [

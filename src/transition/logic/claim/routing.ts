@@ -29,6 +29,8 @@ export interface Routing {
   readonly base: Bytes;
   /** The calling worker's entry. */
   readonly own: Bytes;
+  /** The name that was last found in it. Consecutive jobs often have the same. */
+  lastOwnName: Bytes | false;
   /** The entry of each live worker in the same form, read when first needed. */
   readonly listed: Bytes[];
   /** Whether a live worker handles a name, by its quoted form. */
@@ -42,14 +44,18 @@ export interface Routing {
 export function startRouting(s: Server, base: Bytes, worker: Bytes): Routing | false {
   const entry = findWorkerNames(s, base, worker);
   if (entry === "") return false;
-  const routing: Routing = { base, own: entry, listed: [], handled: {} };
+  const routing: Routing = { base, own: entry, lastOwnName: false, listed: [], handled: {} };
   return routing;
 }
 
 /** Whether the calling worker has no handler for a name and another live, unpaused worker has one. */
 function isForOthers(s: Server, routing: Routing, name: Bytes): boolean {
+  if (name === routing.lastOwnName) return false;
   const quoted = s.json(name);
-  if (listsName(routing.own, quoted)) return false;
+  if (listsName(routing.own, quoted)) {
+    routing.lastOwnName = name;
+    return false;
+  }
   const known = routing.handled[quoted];
   if (known !== undefined) return known;
   const listed = routing.listed;

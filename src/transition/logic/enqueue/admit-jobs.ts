@@ -21,7 +21,7 @@ import {
   writeField,
 } from "../../store/jobs/job.ts";
 import { countJobDeadlines, startJobDeadline } from "../../store/jobs/job-deadlines.ts";
-import { countTagEntries, tagJob } from "../../store/jobs/tags.ts";
+import { countTagEntries, indexTags } from "../../store/jobs/tags.ts";
 import { startTtl, typeCheckTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { placeNewLaneJobs } from "../../store/lanes/lane-intake.ts";
@@ -131,12 +131,16 @@ function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: B
   const fields: Bytes[] = [];
   addLetters(fields, run, args, at);
   if (run.isNamed) takeFreeNames(s, admission.base, fields, run, args, at);
+  if (run.tags > 0) {
+    fields[fields.length] = "tags";
+    fields[fields.length] = args[at + run.tags];
+  }
   createJob(s, key, stateOf(admission, id), args[at + 1], fields);
   const due = admission.dues[id];
   if (due !== undefined) writeField(s, key, "due", due);
   if (run.expire > 0) startTtl(s, admission.base, id, dueOf(s, run, args, at), args[at + run.expire]);
   if (run.deadline > 0) startJobDeadline(s, admission.base, id, args[at + run.deadline]);
-  if (run.tags > 0) tagJob(s, admission.base, id, args[at + run.tags]);
+  if (run.tags > 0) indexTags(s, admission.base, id, args[at + run.tags]);
 }
 
 /**

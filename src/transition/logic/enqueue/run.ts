@@ -75,7 +75,6 @@ function setOtherOffset(run: Run, letter: Bytes, offset: number): void {
   else if (letter === ADMIT_LETTER_COST) run.cost = offset;
   else if (letter === ADMIT_LETTER_LIFO) run.lifo = offset;
   else if (letter === ADMIT_LETTER_DEADLINE) run.deadline = offset;
-  else if (letter === ADMIT_LETTER_TAGS) run.tags = offset;
   else if (letter === ADMIT_LETTER_RECEIPT) run.receipt = offset;
 }
 
@@ -85,6 +84,7 @@ function setOffset(run: Run, letter: Bytes, offset: number): void {
   else if (letter === ADMIT_LETTER_OPTS) run.opts = offset;
   else if (letter === ADMIT_LETTER_PRIORITY) run.priority = offset;
   else if (letter === ADMIT_LETTER_LANE) run.lane = offset;
+  else if (letter === ADMIT_LETTER_TAGS) run.tags = offset;
   else if (letter === ADMIT_LETTER_ALIAS || letter === ADMIT_LETTER_REPLACING_ALIAS) run.alias = offset;
   else if (letter === ADMIT_LETTER_DEDUP) run.dedup = offset;
   else if (letter === ADMIT_LETTER_EXPIRE_IN) run.expire = offset;

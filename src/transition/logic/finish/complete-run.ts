@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { dueIn } from "../../bound.ts";
 import type { Argument, Server } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { emitCompleted } from "../../store/events/events.ts";
@@ -20,11 +21,12 @@ import {
   leaveOutcome,
   linkOutcome,
   notifyResult,
+  notifyWaiters,
   resultAliasKey,
   waitedUntil,
 } from "../../store/finished/results.ts";
 import { clearExtraParents } from "../../store/flows/parents.ts";
-import { clearFields, deleteRows, orEmpty, readFields, writeField } from "../../store/jobs/job.ts";
+import { clearFields, deleteRows, orEmpty, readField, readFields, writeField } from "../../store/jobs/job.ts";
 import { readNames, releaseNames } from "../../store/jobs/name-release.ts";
 import { freeHeldNames, heldDedup } from "../../store/jobs/names.ts";
 import { jobKey } from "../../store/keys.ts";
@@ -84,7 +86,8 @@ export function completeOne(
   const until = waitedUntil(s, jobFields[JOB_WAIT], policy.resultMs);
   // Without `wait`, the change of state does not look for watchers and output.
   if (until > 0 && !notifyResult(s, base, id, result, policy.resultMs)) jobFields[JOB_WAIT] = false;
-  const finder = policy.resultMs > 0 && jobFields[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
+  const mayHaveFinder = policy.resultMs > 0 && jobFields[JOB_DEDUP] !== false;
+  const finder = mayHaveFinder ? resultAliasKey(base, readField(s, jobKey(base, id), "alias")) : "";
   const notice = noteEnd(s, base, id, jobFields[JOB_PARENT], "done", "", policy.wakes, false);
   const owner = jobFields[JOB_OWNER];
   const to = toCompleted(result, isKept ? policy.doneMs : policy.deletion);
@@ -116,7 +119,7 @@ const STARTED_AT = 7;
 const ALIAS = 0;
 const SUCCESSOR = 1;
 
-/** What retention and events need of each job. */
+/** What retention, events and kept results need of each job. */
 interface Details {
   /** Its position in `args`. */
   readonly positions: number[];
@@ -130,7 +133,7 @@ interface Completing {
   readonly hasResults: boolean;
   readonly ids: Bytes[];
   readonly rows: Bytes[];
-  /** Exists if the jobs are retained or have subscribers. */
+  /** Exists if the jobs or their results are kept, or have subscribers. */
   readonly details: Details | false;
   lanes: Bytes[] | false;
   children: Completions | false;
@@ -179,7 +182,7 @@ function gatherNames(
   // The alias lasts as long as the job hash.
   const aliasKey = policy.doneCount > 0 ? "" : heldDedup(s, base, alias, id);
   if (aliasKey !== "") names[names.length] = aliasKey;
-  if (policy.audience > 0) {
+  if (policy.audience + policy.resultMs > 0) {
     const aliases: Record<Bytes, Bytes> = run.aliases === false ? {} : run.aliases;
     aliases[row] = alias;
     run.aliases = aliases;
@@ -232,12 +235,26 @@ function retainCompleted(s: Server, row: Bytes, worker: Bytes, result: Bytes | f
   else markCompleted(s, row, now, ["worker", worker, "result", result]);
 }
 
+/** Stores the results of a run for callers that ask later, by the job's ID or its custom ID. @cold */
+function keepResults(s: Server, base: Bytes, run: Completing, positions: number[], resultMs: number): void {
+  const expiresAt = dueIn(s, resultMs);
+  const aliases = run.aliases;
+  const stop = positions.length;
+  for (let i = 0; i < stop; i += 1) {
+    const id = run.ids[i];
+    leaveOutcome(s, base, id, doneOutcome(run.hasResults ? run.args[positions[i] + 2] : false), expiresAt);
+    const finder = aliases === false ? "" : resultAliasKey(base, aliasIn(aliases, run.rows[i]));
+    if (finder !== "") linkOutcome(s, finder, id, expiresAt);
+  }
+}
+
 /** Writes the collected completions: leases, hashes, lanes, counters and parents. Returns how many it retained. */
 function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Completing, policy: RetentionPolicy): number {
   const count = run.ids.length;
   const children = run.children;
   const details = run.details;
   const releases = run.lanes === false ? false : planReleases(s, base, settled.features, run.lanes);
+  if (policy.resultMs > 0) for (let i = 0; i < count; i += 1) notifyWaiters(s, base, run.ids[i]);
   const allLinks = children === false ? false : noteRun(s, base, children);
   if (details !== false && policy.audience > 0) emitRun(s, base, run, details.positions, policy.audience);
   dropLeases(s, base, run.ids);
@@ -248,6 +265,7 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
     }
     retained = addToCompleted(s, base, run.ids, s.now(), policy.doneMs);
   } else deleteRows(s, run.rows, true);
+  if (details !== false && policy.resultMs > 0) keepResults(s, base, run, details.positions, policy.resultMs);
   if (run.names !== false) freeHeldNames(s, run.names);
   if (releases !== false) releaseLanes(s, base, settled.features, releases);
   tally(s, base, "completed", count);
@@ -268,7 +286,7 @@ function noDetails(): Details {
   return { positions: [], workers: [] };
 }
 
-/** Collects what retention and events need. @cold */
+/** Collects what retention, events and kept results need. @cold */
 function gatherDetails(details: Details, job: (Bytes | false)[], at: number, keeps: boolean): void {
   const next = details.positions.length;
   details.positions[next] = at;
@@ -291,8 +309,8 @@ function completeChunk(
   policy: RetentionPolicy,
 ): number {
   const keeps = policy.doneCount > 0;
-  const details = keeps || policy.audience > 0 ? noDetails() : false;
-  const goesTogether = policy.resultMs === 0 && (past - from === width || areDistinctAt(args, from, past, width));
+  const details = keeps || policy.audience + policy.resultMs > 0 ? noDetails() : false;
+  const goesTogether = past - from === width || areDistinctAt(args, from, past, width);
   const ids: Bytes[] = [];
   const rows: Bytes[] = [];
   const run: Completing = {

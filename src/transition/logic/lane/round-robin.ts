@@ -42,6 +42,9 @@ import { claimBySlots } from "./slot-fairness.ts";
 /** The most lanes in a row that one claim skips because their next jobs are for other workers. */
 const SKIPS_MAX = 500;
 
+/** In place of a number of jobs: the lane's next job is for other workers. */
+const SKIPPED = -1;
+
 /** The round-robin position during one call. */
 interface Round {
   lanes: number;
@@ -73,13 +76,28 @@ function endRound(round: Round): void {
   round.share = 0;
 }
 
-/** Serves the lane at the head of the ring and returns the number of jobs claimed. */
-function serveHead(s: Server, claim: Claim, round: Round, room: number): number {
+/** Skips `lane`, which is at the head of the ring. @cold */
+function skipHead(s: Server, claim: Claim, round: Round, lane: Bytes): void {
+  skipFirstOnRing(s, claim.base);
+  const skipped: Bytes[] = round.skipped === false ? [] : round.skipped;
+  skipped[skipped.length] = lane;
+  round.skipped = skipped;
+  round.passed += 1;
+  round.credit = 0;
+  claim.scans += 1;
+}
+
+/** Serves the lane at the head of the ring. Returns the number of jobs claimed, or {@link SKIPPED}. */
+function serveHead(s: Server, claim: Claim, round: Round, routing: Routing | false, room: number): number {
   const base = claim.base;
   const lane = firstOnRing(s, base);
   if (lane === false) {
     round.lanes = 0;
     return 0;
+  }
+  if (routing !== false && isLaneForOthers(s, routing, lane)) {
+    skipHead(s, claim, round, lane);
+    return SKIPPED;
   }
   const service = round.service;
   const share = Math.max(round.share, claim.laneBatch);
@@ -111,19 +129,6 @@ function servePending(s: Server, claim: Claim, round: Round, room: number): numb
   round.hasServedPending = true;
   claim.scans += 1;
   return got;
-}
-
-/** Skips the lane at the head of the ring if its next job is for other workers. Returns whether it did. @cold */
-function skipHead(s: Server, routing: Routing, round: Round): boolean {
-  const lane = firstOnRing(s, routing.base);
-  if (lane === false || !isLaneForOthers(s, routing, lane)) return false;
-  skipFirstOnRing(s, routing.base);
-  const skipped: Bytes[] = round.skipped === false ? [] : round.skipped;
-  skipped[skipped.length] = lane;
-  round.skipped = skipped;
-  round.passed += 1;
-  round.credit = 0;
-  return true;
 }
 
 /** Ends a claim that skipped lanes, the last `skips` of them in a row. @cold */
@@ -212,12 +217,10 @@ function claimInTurns(
     if (isPast && hasPending) {
       taken += servePending(s, claim, round, room);
       hasPending = claim.hasMore;
-    } else if (routing !== false && skipHead(s, routing, round)) {
-      skips += 1;
-      claim.scans += 1;
     } else {
-      skips = 0;
-      taken += serveHead(s, claim, round, room);
+      const got = serveHead(s, claim, round, routing, room);
+      skips = got === SKIPPED ? skips + 1 : 0;
+      taken += Math.max(got, 0);
     }
     if (claim.scans >= SCANS_MAX) claim.stop = BUDGET_SPENT;
   }

@@ -11,6 +11,7 @@ import { dueIn } from "../../bound.ts";
 import type { Argument, Server } from "../../server.ts";
 import { createJob, isJobId } from "../../store/jobs/job.ts";
 import { assignName, isJobOrNameTaken } from "../../store/jobs/names.ts";
+import { countTagEntries, indexTags } from "../../store/jobs/tags.ts";
 import { indexTtl, typeCheckTtls } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isOpen, readSetting } from "../../store/settings.ts";
@@ -22,7 +23,7 @@ import { hasTenancy, readBacklog, takeRoom } from "../enqueue/backlog.ts";
 import { RUN_ROWS, RUN_SHAPE, type Run, startRun } from "../enqueue/run.ts";
 import { enterSingle, readLaneEntry } from "./lane-entry.ts";
 
-/** Whether the job's only options are a name, priority, lane, `opts`, deduplication ID, alias and TTL. */
+/** Whether the job's only options are a name, priority, lane, `opts`, deduplication ID, alias, TTL and tags. */
 function isSupported(run: Run): boolean {
   return run.otherValues === 0;
 }
@@ -53,14 +54,16 @@ function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[], expires: numb
   if (run.isNamed) addField(fields, "dedup", valueAt(args, run.dedup));
   if (run.alias > 0) addField(fields, "alias", args[RUN_ROWS + run.alias]);
   if (expires > 0) addField(fields, "expires", expires);
+  if (run.tags > 0) addField(fields, "tags", args[RUN_ROWS + run.tags]);
   createJob(s, row, "pending", args[RUN_ROWS + 1], fields);
 }
 
-/** Writes the job's hash and starts its TTL. */
+/** Writes the job's hash, and indexes its TTL and tags. */
 function writeJob(s: Server, base: Bytes, row: Bytes, run: Run, args: Bytes[]): void {
   const expires = run.expire > 0 ? dueIn(s, s.num(args[RUN_ROWS + run.expire])) : 0;
   writeHash(s, row, run, args, expires);
   if (expires > 0) indexTtl(s, base, args[RUN_ROWS], expires);
+  if (run.tags > 0) indexTags(s, base, args[RUN_ROWS], args[RUN_ROWS + run.tags]);
 }
 
 /** Returns the queue's order, as `orderOf` does. */
@@ -97,6 +100,7 @@ export function admitSingle(
   if (isTenanted && takeRoom(s, readBacklog(s, base), lane) !== "") return false;
   const priority = priorityOf(s, run, args);
   if (run.expire > 0) typeCheckTtls(s, base);
+  if (run.tags > 0) countTagEntries(s, base);
 
   if (hasAudience) emitAdded(s, base, run, args, RUN_ROWS, id, "pending");
   if (entry === false) placeInOrder(s, waitingKey(base, false), order, id, priority);

@@ -66,11 +66,8 @@ export function doneOutcome(result: Bytes | false): Bytes {
 /**
  * Returns the key under which a job's custom ID finds its kept result, or an empty string if it has no custom ID. The
  * alias itself ends with the job, so that the ID can be added again.
- *
- * @cold
  */
-export function resultAliasKey(s: Server, base: Bytes, id: Bytes): Bytes {
-  const alias = readField(s, jobKey(base, id), "alias");
+export function resultAliasKey(base: Bytes, alias: Bytes | false): Bytes {
   return alias !== false && alias.slice(0, 4) === "%id:" ? resultNameKey(base, alias.slice(4)) : "";
 }
 

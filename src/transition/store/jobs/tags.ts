@@ -24,6 +24,7 @@ function splitTags(s: Server, field: Bytes): Bytes[] {
   let stop = rest.indexOf("\0");
   while (stop >= 0 && tags.length <= TAGS_MAX) {
     tags[tags.length] = s.between(rest, 0, stop);
+    if (stop + 1 === rest.length) return tags;
     rest = s.between(rest, stop + 1, rest.length);
     stop = rest.indexOf("\0");
   }
@@ -42,18 +43,23 @@ export function countTagEntries(s: Server, base: Bytes): number {
   return s.call("ZCARD", tagIndexKey(base));
 }
 
-/** Stores and lists a job's tags. @cold */
-export function tagJob(s: Server, base: Bytes, id: Bytes, field: Bytes): void {
-  const members: (Bytes | number)[] = [];
+/** Indexes the tags of a job whose hash has `field`. @cold */
+export function indexTags(s: Server, base: Bytes, id: Bytes, field: Bytes): void {
+  const members: Bytes[] = [];
   for (const tag of splitTags(s, field)) {
-    members[members.length] = 0;
+    members[members.length] = "0";
     members[members.length] = `${tag}\0${id}`;
   }
-  writeField(s, jobKey(base, id), "tags", field);
   addMembers(s, tagIndexKey(base), members);
 }
 
-/** Lists those of a job's tags that the index lacks, and returns their number. */
+/** Stores and indexes a job's tags. */
+export function tagJob(s: Server, base: Bytes, id: Bytes, field: Bytes): void {
+  writeField(s, jobKey(base, id), "tags", field);
+  indexTags(s, base, id, field);
+}
+
+/** Indexes those of a job's tags that the index lacks, and returns their number. */
 export function reindexTags(s: Server, base: Bytes, id: Bytes): number {
   let count = 0;
   for (const tag of splitTags(s, orEmpty(readField(s, jobKey(base, id), "tags")))) {
