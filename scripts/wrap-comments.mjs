@@ -1,8 +1,8 @@
 /**
  * Wraps block comments that exceed the line limit, which the formatter does not do.
  *
- * A paragraph is rewrapped only from its first overlong line, to keep diffs small. Tables and code fences are
- * unchanged.
+ * A paragraph is rewrapped only from its first overlong line, to keep diffs small. Tables, code fences and
+ * examples are unchanged.
  *
  * Usage: `node scripts/wrap-comments.mjs [path…]`. The default is all tracked sources.
  */
@@ -24,8 +24,10 @@ const SINGLE = /^(\s*)\/\*\* (\S.*) \*\/$/;
 /** Wraps every overlong comment line in `text`. */
 export function wrapped(text) {
   const lines = text.split("\n");
+  let isExample = false;
   for (let at = 0; at < lines.length; at++) {
-    if (lines[at].length <= COLUMNS_MAX) continue;
+    if (/^\s*\*(?: @|\/)/.test(lines[at])) isExample = lines[at].includes("@example");
+    if (isExample || lines[at].length <= COLUMNS_MAX) continue;
     const single = SINGLE.exec(lines[at]);
     if (single !== null) lines.splice(at, 1, `${single[1]}/**`, `${single[1]} * ${single[2]}`, `${single[1]} */`);
     const match = PROSE.exec(lines[at]);

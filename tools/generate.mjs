@@ -65,6 +65,13 @@ export type JobField = ${fields.map(({ name }) => `"${name}"`).join(" | ")};
 `;
 }
 
+/** Returns the files in `src/features/command/reply/` that a source imports. */
+function importedDecoders() {
+  const paths = readdirSync(join(root, "src"), { recursive: true }).filter((path) => path.endsWith(".ts"));
+  const imports = /(?<=\/reply\/)\w+\/\w+\.generated\.ts(?=")/g;
+  return new Set(paths.flatMap((path) => readFileSync(join(root, "src", path), "utf8").match(imports) ?? []));
+}
+
 /** Returns the content of every generated file, by path. */
 export async function generated(spec = readSpec()) {
   const files = new Map();
@@ -78,10 +85,11 @@ export async function generated(spec = readSpec()) {
   files.set("src/conformance/replies.generated.ts", replyTable(spec.commands));
   files.set("src/transition/spec-names.generated.ts", namesModule(spec.commands));
   files.set("src/transition/positions.generated.ts", positionsModule(spec.commands));
+  const imported = importedDecoders();
   for (const command of spec.commands) {
     const file = `${command.plane}/${command.verb.toLowerCase()}.generated.ts`;
     files.set(`src/transition/check/${file}`, checkFile(command));
-    const decoders = decoderFile(command);
+    const decoders = imported.has(file) ? decoderFile(command) : undefined;
     if (decoders !== undefined) files.set(`src/features/command/reply/${file}`, decoders);
   }
   for (const [path, text] of claimModules(await loadList(), spec)) files.set(path, text);

@@ -91,18 +91,18 @@ export type WorkerListener<Payloads, Result, Name extends keyof WorkerEvents> = 
   ...args: WorkerEvents<Payloads, Result>[Name]
 ) => unknown;
 
-/** All worker event names. */
-export const WORKER_EVENT_NAMES = [
-  "completed",
-  "failed",
-  "attempt-failed",
-  "dead",
-  "active",
-  "error",
-  "drained",
-  "lease-lost",
-  "stuck",
-  "unknown-name",
-  "long-running",
-  "closed",
-] as const satisfies readonly (keyof WorkerEvents)[];
+/** All worker event names. They are keys, so that the compiler reports a missing one. */
+export const WORKER_EVENT_NAMES = Object.keys({
+  completed: true,
+  failed: true,
+  "attempt-failed": true,
+  dead: true,
+  active: true,
+  error: true,
+  drained: true,
+  "lease-lost": true,
+  stuck: true,
+  "unknown-name": true,
+  "long-running": true,
+  closed: true,
+} satisfies Record<keyof WorkerEvents, true>) as readonly (keyof WorkerEvents)[];

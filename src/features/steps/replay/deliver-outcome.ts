@@ -51,11 +51,9 @@ export async function deliverOutcome(run: RunParts, call: StepCall, handler: Out
   if (!isValue && state.guesses?.skipIfInTheWay(call) === true) return;
   if (entry.state === "cancelled") return deliverCancelled(run, call, handler);
   if (entry.state !== "failed") {
-    const isTimeout = entry.kind === "children" && !isValue;
-    return handler.resolve(
-      call,
-      isTimeout ? "timed_out" : message === undefined || !isValue ? data : tasks.replies.receive(entry, data),
-    );
+    // A step that has neither failed nor completed has timed out. Only a wait for children returns a value for that.
+    if (!isValue) return handler.resolve(call, entry.kind === "children" ? "timed_out" : undefined);
+    return handler.resolve(call, message === undefined ? data : tasks.replies.receive(entry, data));
   }
   const error = stepFailed(name, entry);
   if (error.code === "step_limit" || ledger.isFull) ledger.allowCleanUp();
