@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "0ab27932a47db414";
+export const REVISION: string = "a11a54a24ea41fcd";

@@ -76,7 +76,7 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
     endChange(s, change);
     return CANCEL_REMOVED;
   }
-  if (!markCancelled(s, base, id, state, reason, open) || args.length < CANCEL_ARG.force + 1) return CANCEL_MARKED;
+  if (!markCancelled(s, base, id, state, reason, open) || args.length <= CANCEL_ARG.force) return CANCEL_MARKED;
   killAtOnce(s, base, id, reason);
   return CANCEL_DEAD;
 }

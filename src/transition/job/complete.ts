@@ -74,7 +74,6 @@ export function complete(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const rejection = checkComplete(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const policy = completedPolicy(s, args, COMPLETE_ARG.keepN);
-  if (args.length < COMPLETE_ARG.resultMs + 1)
-    policy.resultMs = keepResultOf(s, readOptions(s, keys[COMPLETE_KEY.row]));
+  if (args.length <= COMPLETE_ARG.resultMs) policy.resultMs = keepResultOf(s, readOptions(s, keys[COMPLETE_KEY.row]));
   return completeWith(s, keys[COMPLETE_KEY.base], keys[COMPLETE_KEY.row], args, policy);
 }

@@ -35,7 +35,7 @@ export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     return REMOVE_GONE;
   }
   const locked = fields[LOCK] !== false || hasLockKey(s, keys[REMOVE_KEY.row]);
-  if (locked && args.length < REMOVE_ARG.force + 1) return s.error("EMQLOCK job is locked");
+  if (locked && args.length <= REMOVE_ARG.force) return s.error("EMQLOCK job is locked");
   const change = beginChange(s, base);
   const held = heldDedup(s, base, args[REMOVE_ARG.dedup], args[REMOVE_ARG.id]);
   if (fields[STATE] === "active") notifyWorkers(s, base, "c", args[REMOVE_ARG.id]);

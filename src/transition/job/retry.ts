@@ -40,7 +40,7 @@ export function retry(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const rejection = checkRetry(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const policy = deadPolicy(s, args, RETRY_ARG.deadN);
-  if (args.length < RETRY_ARG.resultMs + 1) policy.resultMs = keepResultOf(s, readOptions(s, keys[RETRY_KEY.row]));
+  if (args.length <= RETRY_ARG.resultMs) policy.resultMs = keepResultOf(s, readOptions(s, keys[RETRY_KEY.row]));
   const jobFields = readJobFields(s, keys[RETRY_KEY.row]);
   return failWith(
     s,

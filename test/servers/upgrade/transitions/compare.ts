@@ -68,7 +68,8 @@ class Comparison {
     );
     const stored = await this.#differences([...written]);
     const changed = stored.filter((key) => !isNewData(key));
-    const difference: Difference = { ...operation, outcomes, stored: changed };
+    const hasSameMessages = isDeepStrictEqual(was.messages.toSorted(), is.messages.toSorted());
+    const difference: Difference = { ...operation, outcomes, hasSameMessages, stored: changed };
     const isEqual = outcomes.length + difference.stored.length === 0;
     if (isEqual || Object.values(CHANGED_RULES).some((accepts) => accepts(difference))) {
       for (const { name } of stored) await copyKey(released, current, BASE + name);
