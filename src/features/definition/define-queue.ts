@@ -68,6 +68,7 @@ const CONFIG_TABLE = {
 
 const JOB_FOREIGN = {
   ...Object.fromEntries(SHARED_OPTIONS.map((name) => [name, "put it in opts"])),
+  retries: "it is called attempts, and goes in opts",
   options: "it is called opts",
   schema: "it is called data",
   handler: "pass it to handlers",

@@ -20,6 +20,7 @@ import type { Jobs } from "../command/job-commands.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision, isOtherJob } from "../id/id-collision.ts";
 import { generateIds, generateThroughOutage, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
+import { countInBulk } from "../payload/defaults-limit.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas } from "../payload/schema.ts";
 import { AddBatcher, type WaitingAdd } from "./add-batcher.ts";
@@ -230,9 +231,11 @@ export class JobAdder {
   async #prepareAll(items: readonly UncheckedItem[]): Promise<ReadyBulk> {
     const calledAt = this.#options.engine.ports.clock.now();
     const drafts: ReadyDraft[] = [];
+    let defaultCount = 0;
     for (let index = 0; index < items.length; index++) {
       const draft = this.#bulkDraft(items[index], index);
       drafts.push(!(draft instanceof Promise) && isReady(draft) ? draft : await this.#draftLater(draft, index));
+      defaultCount = countInBulk(defaultCount, drafts[index]?.defaultCount);
     }
     const ids: string[] = [];
     for (const draft of drafts) {

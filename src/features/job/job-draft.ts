@@ -41,6 +41,8 @@ export interface Draft {
   /** `[nameBytes]`, shared by jobs that have no other values. */
   readonly nameValues: readonly Bytes[];
   readonly data: unknown;
+  /** How many values its schema's defaults have added to the data. */
+  readonly defaultCount?: number | undefined;
   readonly plan: JobPlan;
   /** A promise only if the codec is asynchronous. */
   readonly payload: Bytes | Promise<Bytes>;
@@ -125,7 +127,7 @@ export class Drafter {
     // If the validation fails first, nothing else handles a failure of the codec.
     if (typeof draft.payload !== "string") draft.payload.catch(ignore);
     const given = { data: draft.data, codec: this.#codec, copiedBy: use?.copiedBy };
-    return whenRunnable(schema, given, ({ data, output }) => {
+    return whenRunnable(schema, given, ({ data, output, defaultCount }) => {
       let { plan } = draft;
       if (laneOf !== undefined) plan = withImpliedLane(plan, laneOf, output);
       if (tagsOf !== undefined) plan = withImpliedTags(plan, tagsOf, output);
@@ -133,7 +135,7 @@ export class Drafter {
       if (Object.is(data, draft.data)) return placed;
       const payload = this.#codec.encode(data, draft.plan.payloadBytesMax);
       if (typeof payload !== "string") payload.catch(ignore);
-      return { ...placed, data, payload };
+      return { ...placed, data, payload, defaultCount };
     });
   }
 

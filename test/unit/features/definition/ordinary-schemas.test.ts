@@ -98,3 +98,8 @@ describe("the limit of stored defaults", () => {
     expect(await queue.count()).toBe(2);
   });
 });
+
+it("the option retries points to attempts", () => {
+  const go: object = { retries: 3 };
+  expect(() => defineQueue("q", { workflows: { go } })).toThrow("it is called attempts");
+});
