@@ -15,6 +15,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const FILES = [
   "test/ecosystem/newest/",
   "test/ecosystem/ai/",
+  "test/ecosystem/schemas/",
   "test/ecosystem/web/examples",
   "test/ecosystem/web/frameworks",
   "test/ecosystem/web/recipes",

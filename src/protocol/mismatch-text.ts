@@ -26,6 +26,5 @@ export function mismatchText(thrown: unknown, format = (path: string): string =>
 
 /** Formats an issue's path with dots, as in `to.0.address`. */
 export function pathText(issue: Issue | undefined): string {
-  // ArkType's paths are a subclass of Array, whose `map` would add an item to an empty path.
   return Array.from(issue?.path ?? [], (part) => String(typeof part === "object" ? part.key : part)).join(".");
 }

@@ -42,11 +42,25 @@ export default billing.handlers({
   },
 }, { use: [withTenant] });`;
 
+const PLANS = `
+import { defineQueue } from "echomq";
+import * as v from "valibot";
+const data = v.object({ to: v.pipe(v.string(), v.url()) });
+export const plans = defineQueue("plans", { workflows: { plan: { data, messages: { paid: v.number() } } } });
+export default plans.handlers({
+  async plan(job, { step }) {
+    await step.wait("paid");
+    await job.updateData(job.data);
+    await job.updateData({ to: "secret" });
+  },
+});`;
+
 async function project() {
   await server().command("FLUSHALL");
   const files = {
     "queues.mjs": QUEUES,
     "handlers.mjs": HANDLERS,
+    "plans.mjs": PLANS,
     "plain.mjs": "export default { trial() {} };",
     "jobs.ndjson": '{"tenantId":"acme"}\n{"tenantId":"globex"}\n',
     "snooze.mjs": 'import { snooze } from "echomq"; export default () => snooze("1m");',
@@ -103,6 +117,20 @@ it.each(MODES)("a %s sandbox warns of a snooze that its handler returns", async 
   closing(new echomq.Worker(mail, join(folder, "snooze.mjs"), { ...options, sandbox, logger }));
   await (closing(new echomq.Queue(mail, options)) as Package.Queue).addAndWait("send", { tenantId: "acme" });
   expect(logger.lines.filter(({ fields }) => fields["code"] === "unthrown_error")).toHaveLength(1);
+});
+
+it("a sandbox's invalid messages and writes are logged, without their values", async () => {
+  const { folder, options, closing } = await project();
+  const file = join(folder, "plans.mjs");
+  const { plans } = (await import(pathToFileURL(file).href)) as { plans: Package.QueueDefinition };
+  const lines: string[] = [];
+  const logger = { debug() {}, info() {}, error() {}, warn: (line: string) => void lines.push(line) };
+  closing(new echomq.Worker(plans, file, { ...options, sandbox: "thread", logger }));
+  const add = { name: "plan", data: { to: "https://example.com", coupon: "HALF" }, opts: { attempts: 1 } };
+  await closing(new echomq.Queue("plans", options)).send("ada", "paid", "secret", { add });
+  await until(() => lines.some((line) => line.includes("is dead")));
+  expect(lines.join()).toMatch(/invalid_message.*dropped_member.*schema at to/s);
+  expect(lines.join()).not.toContain("secret");
 });
 
 it("a sandbox module and its worker must agree on the definition", async () => {
