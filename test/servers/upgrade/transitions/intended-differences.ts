@@ -6,6 +6,7 @@
  */
 
 import type { Reply } from "../../../../src/core/engine/engine.ts";
+import { turnRuns } from "../../../../src/protocol/turn-runs.ts";
 import type { Operation } from "../../../../src/storage/valkey/call/pending-call.ts";
 
 type Entries = Readonly<Record<string, Reply>>;
@@ -24,12 +25,20 @@ export interface KeyDifference {
 export interface Difference extends Operation {
   /** Which of `reply`, `messages` and `atMaxmemory` differ. */
   readonly outcomes: readonly string[];
+  /** Whether the messages differ at most in their order. */
+  readonly hasSameMessages: boolean;
   readonly stored: readonly KeyDifference[];
 }
 
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "Jobs with kept results that complete in one run are announced in the order of other such jobs": (call) =>
+    call.command === "TURN" &&
+    turnRuns(call.args).some(({ op, past }) => op === "t" && call.args[past - 1] !== "0") &&
+    call.outcomes.join() === "messages" &&
+    call.hasSameMessages &&
+    call.stored.every(({ name }) => name === "stream:events"),
   "A workflow that a child or a message resumes keeps its place": ({ stored, outcomes }) =>
     outcomes.length === 0 &&
     stored.every(({ name }) => /(?:^|:)pending$|^gindex:ages$/.test(name)) &&
