@@ -53,8 +53,9 @@ function(a,b,c,d)S("SET",a.."de:"..b,c,"PXAT",math.min((T or s[6]())+d,900719925
 function(a,b)return (
 function(a,b)if S("SISMEMBER",a.."paused",b)==1 then return false end local c=S("HGET",a.."glimit",b)if not c then return true end local d=S("HGET",a.."gactive",b)return(not d and 0 or tonumber(d))<tonumber(c)end)(a,b)and not S("ZSCORE",a.."rest",b)end,
 function(a,b,c)if c<1024 then S("RPUSH",a.."ring",b)else (
-function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[36](a,b,c,d)else local e=redis.pcall("GET","{emq}:version")if type(e)=="string"and string.sub(e,1,9)=="echomq:3."then (
-function(a,b,c,d)a=a.."ring"if c==0 and d==#b and d<=400 then return S("RPUSH",a,unpack(b))end local e=0 for f=c+1,d do e=S("RPUSH",a,b[f])end return e end)(a,b,c,#b)else if not(S("EXISTS",a.."gindex:depths",a.."gindex:names")>0)and S("LLEN",a.."ring")<=1024 then S("ZADD",a.."gindex:depths",0,"{total}")S("ZADD",a.."gindex:names",0,"")S("ZADD",a.."gindex:depths",2,"{stage}",1024,"{cursor}")end;s[36](a,b,c,-99999999999999)end end end)(a,{b},0)end end,
+function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[36](a,b,c,d)elseif (
+function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and string.sub(a,1,9)=="echomq:3."end)()then (
+function(a,b,c,d)a=a.."ring"if c==0 and d==#b and d<=400 then return S("RPUSH",a,unpack(b))end local e=0 for f=c+1,d do e=S("RPUSH",a,b[f])end return e end)(a,b,c,#b)else if not(S("EXISTS",a.."gindex:depths",a.."gindex:names")>0)and S("LLEN",a.."ring")<=1024 then S("ZADD",a.."gindex:depths",0,"{total}")S("ZADD",a.."gindex:names",0,"")S("ZADD",a.."gindex:depths",2,"{stage}",1024,"{cursor}")end;s[36](a,b,c,-99999999999999)end end)(a,{b},0)end end,
 function(a,b,c,d)if c==""or c==d then return end a[#a+1]=b a[#a+1]=c end,
 __index=function(s,k)local f if k<=27 then if k<=22 then if k<=20 then if k<=19 then
 f=function(a)local b={nil,nil,nil,nil}local c=(string.find(a,"\0",nil,true)or 0)-1 while c>=0 and#b<=10 do b[#b+1]=string.sub(a,1,c)if c+1==#a then return b end a=string.sub(a,c+2,#a)c=(string.find(a,"\0",nil,true)or 0)-1 end return b end else

@@ -28,7 +28,8 @@ function(a,b)a=a.."job:"..b local c=S("HGET",a,"state")b=c=="awaiting_children"i
 function(a,b,c,d)local e=a.."g:"..b..":pending"local f=S("ZADD",e,d,c)if s[12](a)then s[13](a,b)end if f==1 and S("ZCARD",e)==1 and s[7](a,b)then s[8](a,b,S("LLEN",a.."ring"))end end,
 function(a,b)return s[9](a,b)and not S("ZSCORE",a.."rest",b)end,
 function(a,b,c)if c<1024 then S("RPUSH",a.."ring",b)else (
-function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[21](a,b,c,d)else local e=redis.pcall("GET","{emq}:version")if type(e)=="string"and string.sub(e,1,9)=="echomq:3."then s[22](a,b,c,#b)else if not(S("EXISTS",a.."gindex:depths",a.."gindex:names")>0)and S("LLEN",a.."ring")<=1024 then S("ZADD",a.."gindex:depths",0,"{total}")S("ZADD",a.."gindex:names",0,"")S("ZADD",a.."gindex:depths",2,"{stage}",1024,"{cursor}")end;s[21](a,b,c,-99999999999999)end end end)(a,{b},0)end end,
+function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[21](a,b,c,d)elseif (
+function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and string.sub(a,1,9)=="echomq:3."end)()then s[22](a,b,c,#b)else if not(S("EXISTS",a.."gindex:depths",a.."gindex:names")>0)and S("LLEN",a.."ring")<=1024 then S("ZADD",a.."gindex:depths",0,"{total}")S("ZADD",a.."gindex:names",0,"")S("ZADD",a.."gindex:depths",2,"{stage}",1024,"{cursor}")end;s[21](a,b,c,-99999999999999)end end)(a,{b},0)end end,
 function(a,b)if S("SISMEMBER",a.."paused",b)==1 then return false end local c=S("HGET",a.."glimit",b)if not c then return true end local d=S("HGET",a.."gactive",b)return(not d and 0 or tonumber(d))<tonumber(c)end,
 __index=function(s,k)local f if k<=18 then if k<=13 then if k<=11 then if k<=10 then
 f=function(a,b,c)if not (

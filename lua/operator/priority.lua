@@ -19,8 +19,9 @@ function(a,b)local c=S("ZSCORE",a.."gexempt",b)return c and s[2](c,0,31)and tonu
 function(a,b)return (
 function(a,b)if S("SISMEMBER",a.."paused",b)==1 then return false end local c=S("HGET",a.."glimit",b)if not c then return true end local d=S("HGET",a.."gactive",b)return(not d and 0 or tonumber(d))<tonumber(c)end)(a,b)and not S("ZSCORE",a.."rest",b)end,
 function(a,b,c)if c<1024 then S("RPUSH",a.."ring",b)else (
-function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[18](a,b,c,d)else local e=redis.pcall("GET","{emq}:version")if type(e)=="string"and string.sub(e,1,9)=="echomq:3."then (
-function(a,b,c,d)a=a.."ring"if c==0 and d==#b and d<=400 then return S("RPUSH",a,unpack(b))end local e=0 for f=c+1,d do e=S("RPUSH",a,b[f])end return e end)(a,b,c,#b)else if not(S("EXISTS",a.."gindex:depths",a.."gindex:names")>0)and S("LLEN",a.."ring")<=1024 then S("ZADD",a.."gindex:depths",0,"{total}")S("ZADD",a.."gindex:names",0,"")S("ZADD",a.."gindex:depths",2,"{stage}",1024,"{cursor}")end;s[18](a,b,c,-99999999999999)end end end)(a,{b},0)end end,
+function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[18](a,b,c,d)elseif (
+function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and string.sub(a,1,9)=="echomq:3."end)()then (
+function(a,b,c,d)a=a.."ring"if c==0 and d==#b and d<=400 then return S("RPUSH",a,unpack(b))end local e=0 for f=c+1,d do e=S("RPUSH",a,b[f])end return e end)(a,b,c,#b)else if not(S("EXISTS",a.."gindex:depths",a.."gindex:names")>0)and S("LLEN",a.."ring")<=1024 then S("ZADD",a.."gindex:depths",0,"{total}")S("ZADD",a.."gindex:names",0,"")S("ZADD",a.."gindex:depths",2,"{stage}",1024,"{cursor}")end;s[18](a,b,c,-99999999999999)end end)(a,{b},0)end end,
 __index=function(s,k)local f if k<=12 then if k<=8 then if k<=6 then
 f=function(a)return redis.call("TYPE",a.."gindex:depths").ok=="zset"and redis.call("TYPE",a.."gindex:names").ok=="zset"end else if k<=7 then
 f=function(a,b)local c=S("ZCARD",a.."g:"..b..":pending")if c==0 then (

@@ -242,6 +242,7 @@ export const RECORD_FIELDS = [
   "retry_wait",
   "suspended",
   "steps",
+  "withdrawn",
   "kept",
   "clean_up",
   "blocked",

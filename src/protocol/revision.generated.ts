@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "a11a54a24ea41fcd";
+export const REVISION: string = "ce34cb2b1e02e768";

@@ -980,8 +980,8 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "reason", kind: "bytes" },
     ],
     optional: [
-      { name: "parents", kind: "word", words: ["fail"] },
-      { name: "force", kind: "word", words: ["force"] },
+      { name: "parents", kind: "word", words: ["fail", "withdraw", "fail_withdraw"] },
+      { name: "force", kind: "word", words: ["force", "spare"] },
     ],
     uses: [
       "meta",

@@ -21,6 +21,7 @@ export const FEDIT_RETRY_GONE = -1;
 export const FEDIT_RETRY_WRONG_STATE = 0;
 export const FEDIT_RETRY_OK = 1;
 export const FEDIT_RETRY_HAS_CHILDREN = 2;
+export const FEDIT_RETRY_FULL = 3;
 
 export const FFAIL_COUNTED = 1;
 export const FFAIL_FURTHER = 2;

@@ -119,8 +119,16 @@ function commandRow(command) {
   const defaults = changesLanes
     ? ["meta", "gexempt", "ginherited", "glimit", "gcap", "gbackoff", "g:<group>:usage", "rate", "resumed"]
     : [];
+  // The index of cancelled jobs follows `dead`.
+  const changesDead = command.access === "write" && types.includes("") && types.includes("dead");
   row.uses = [
-    ...new Set([...defaults, ...command.uses, ...kept, ...holds, ...(changesLanes ? ["gindex:<part>"] : [])]),
+    ...new Set([
+      ...defaults,
+      ...command.uses,
+      ...kept,
+      ...holds,
+      ...(changesLanes || changesDead ? ["gindex:<part>"] : []),
+    ]),
   ];
   return row;
 }

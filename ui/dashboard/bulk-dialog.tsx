@@ -45,8 +45,9 @@ const WORKFLOW_EFFECTS: Partial<Record<Change, string>> = {
 
 /** Why a retry skips a job. */
 const SKIPS = {
-  cancelled: "The workflow was cancelled.",
+  cancelled: "The job was cancelled.",
   clean_up_failed: "The workflow's clean-up failed.",
+  mailbox_full: "The messages to redeliver do not fit into the mailbox.",
   rejected: "The workflow ended itself with UnrecoverableError.",
   out_of_order: "The workflow's messages could be handled out of order.",
   rolled_back: "The workflow may have rolled back its work.",

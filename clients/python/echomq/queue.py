@@ -74,8 +74,8 @@ class Queue:
             pause = min(pause * 2, POLL_SECONDS_MAX)
 
     def cancel(self, job_id: str, reason: str = "") -> Literal["marked", "removed", "gone"]:
-        """Removes a waiting job, or marks an active one so that its handler stops."""
-        reply = self._connection.call("job/cancel", job_id, reason, job=job_id)
+        """Removes a waiting job, or marks an active one so that its handler stops. Bulk retries then skip it."""
+        reply = self._connection.call("job/cancel", job_id, reason, "withdraw", job=job_id)
         return "marked" if reply == 1 else "removed" if reply == 2 else "gone"
 
     def send(self, job_id: str | int, name: str, data: object = None, *, key: str | None = None) -> SendOutcome:

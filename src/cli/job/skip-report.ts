@@ -7,8 +7,9 @@ import { jobCount, shellWord } from "../terminal/printable.ts";
 const LISTED_MAX = 5;
 
 const REASONS: Readonly<Record<RetrySkipReason, readonly [text: string, flag: string]>> = {
-  cancelled: ["the workflow was cancelled", ""],
+  cancelled: ["the job was cancelled", ""],
   clean_up_failed: ["the workflow's clean-up failed", " --clean-up"],
+  mailbox_full: ["the messages to redeliver do not fit", " --messages discard"],
   out_of_order: ["the workflow's messages could be handled out of order", ""],
   rejected: ["the workflow ended itself with UnrecoverableError", ""],
   rolled_back: ["the workflow may have rolled back its work", ""],

@@ -3,7 +3,7 @@
 import { same } from "../expectation.ts";
 import { FlowWorld } from "../flow-world.ts";
 import type { ScenarioDraft } from "../scenario.ts";
-import { withStep } from "../step-world.ts";
+import { journalOf, withStep } from "../step-world.ts";
 
 export const feditScenarios: readonly ScenarioDraft[] = [
   {
@@ -19,6 +19,29 @@ export const feditScenarios: readonly ScenarioDraft[] = [
       same(await world.edit(["fail", parent, three, "id", "no"]), [1], "the failure");
       same(await world.childHash(parent, "processed"), { [one]: "1", [two]: "2" }, "its results");
       await world.complete(parent, "r");
+    },
+  },
+  {
+    name: "fedit_redeliver",
+    contract: "A retry returns a wait's message under its old number, unless the job has changed or has no room.",
+    async run(t) {
+      const id = await withStep(t);
+      await t.act("SSEND", [id, "go", "yes", "k"]);
+      await t.act("SSAVE", [id, "1", "2", "m:1", "", "s:w", '{"messageNumber":1}\nyes', "s:old", '{"index":2}']);
+      await t.jobs.retry(t.queue, id, 1, { delayMs: 1, maxAttempts: 1, error: "e" });
+      const retry = (token: string, from: string) =>
+        t.act("FEDIT", ["redeliver", "10", "leaf", id, token, from, "s:w", "7", "go", "s:old", "8", "go"]);
+      same([await retry("2", ""), await retry("1", "a")], [[[0]], [[0]]], "another token or step");
+      await t.command("HSET", `${t.row(id)}:steps`, "buffered", "999");
+      same([await retry("1", ""), await t.field(id, "state")], [[[3]], "dead"], "a full mailbox");
+      await t.command("HSET", `${t.row(id)}:steps`, "buffered", "0");
+      same([await retry("1", ""), await retry("1", "")], [[[1]], [[0]]], "the retry and its repeat");
+      same(await journalOf(t, id, "m:1", "m:2", "buffered"), ["+7\0go\0yes", "+8\0go\0", "2"], "the mailbox");
+      same(
+        await journalOf(t, id, "s:w", "s:old"),
+        ['{"redelivered":1}\nyes', '{"redelivered":2,"index":2}'],
+        "the waits",
+      );
     },
   },
   {

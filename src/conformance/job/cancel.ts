@@ -2,6 +2,7 @@
 
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
+import { withStep } from "../step-world.ts";
 import { LEASE_MS } from "../trial.ts";
 
 export const cancelScenarios: readonly ScenarioDraft[] = [
@@ -17,6 +18,37 @@ export const cancelScenarios: readonly ScenarioDraft[] = [
       same([await renew(), await t.field(id, "cancel")], ["cancel", "stop"], "after the first cancel");
       same(await t.jobs.cancel(t.queue, id, "again"), "marked", "the second cancel");
       same([await renew(), await t.field(id, "cancel")], ["cancel", "again"], "after the second cancel");
+    },
+  },
+  {
+    name: "cancel_withdraws",
+    contract:
+      "The word `withdraw` marks even a dead job, which then keeps no message. Only a single retry clears the mark.",
+    async run(t) {
+      const id = await withStep(t);
+      const marks = async () => [await t.field(id, "withdrawn"), await t.field(id, "cancel")];
+      await t.jobs.retry(t.queue, id, 1, { delayMs: 1, maxAttempts: 1, error: "e" });
+      same([await t.act("CANCEL", [id, "why", "fail"]), await marks()], [-1, [null, null]], "without the word");
+      same([await t.act("CANCEL", [id, "why", "withdraw"]), await marks()], [-1, ["why", null]], "with it");
+      same(await t.act("SSEND", [id, "go", "", "", "keep"]), "finished", "a message");
+      for (const mode of ["bulk", "bulk_wait", "bulk_run"])
+        same(await t.act("FEDIT", ["retry", "2", mode, id]), [[0]], mode);
+      same([await t.act("FEDIT", ["retry", "2", "leaf", id]), await marks()], [[[1]], [null, null]], "a single retry");
+    },
+  },
+  {
+    name: "cancel_spares",
+    contract: "With `spare`, an ending job keeps its reason. It is indexed as cancelled while it is dead.",
+    async run(t) {
+      const { id } = await t.active();
+      const indexed = () => t.command("ZRANGE", t.key("gindex:cancelled"), "0", "-1");
+      same(await t.act("CANCEL", [id, "first", "fail", "spare"]), 1, "a running job");
+      same(await t.act("CANCEL", [id, "second", "fail_withdraw", "spare"]), -1, "a cancelled job");
+      same([await t.field(id, "cancel"), await t.field(id, "withdrawn")], ["first", "second"], "its reasons");
+      await t.jobs.retry(t.queue, id, 1, { delayMs: 1, maxAttempts: 1, error: "e" });
+      same(await indexed(), [id], "the index");
+      await t.act("REPROCESS", [id]);
+      same(await indexed(), [], "the index after a retry");
     },
   },
   {

@@ -21,7 +21,7 @@ export class HandlerTracker {
   /** @param owner unique in the process. */
   constructor(ports: Pick<Ports, "later">, owner: string) {
     this.#ports = ports;
-    this.#frameName = `handler of ${JSON.stringify(owner)}`;
+    this.#frameName = frameNameOf(owner);
     this.track = async (result) => await result;
     Object.defineProperty(this.track, "name", { value: this.#frameName });
   }
@@ -37,6 +37,15 @@ export class HandlerTracker {
     await Promise.race([work, new Promise<void>((resolve) => this.#ports.later(resolve))]);
     return currentStack().includes(this.#frameName);
   }
+}
+
+/** Whether a handler of `owner` awaits the calling async function. Call it after an `await`. */
+export function isAwaitedByHandler(owner: string): boolean {
+  return currentStack().includes(frameNameOf(owner));
+}
+
+function frameNameOf(owner: string): string {
+  return `handler of ${JSON.stringify(owner)}`;
 }
 
 function currentStack(): string {

@@ -17,10 +17,15 @@ export type RetryState = "dead" | "failed" | "completed";
  */
 export type RetryOutcome = "ok" | "gone" | "not_dead" | "not_completed" | "child_missing";
 
+/** What a retry does with the messages of the waits that it discards. */
+export type RetriedMessages = "redeliver" | "discard";
+
 /** Options of `retryFlow`. */
 export interface RetryFlowOptions {
   /** Lets parents run without required children that are gone. Default `false`. */
   readonly skipFailedChildren?: boolean | undefined;
+  /** Whether the waits that run again get their earlier messages. Without it, they are discarded with a warning. */
+  readonly messages?: "redeliver" | "discard" | undefined;
 }
 
 /** Options of `retry`. */
@@ -33,6 +38,8 @@ export interface RetryOptions {
   readonly fromStep?: string | undefined;
   /** Repeats only what failed in the job's clean-up. The job is dead again afterwards. Default `false`. */
   readonly cleanUp?: boolean | undefined;
+  /** Whether the waits that run again get their earlier messages. Without it, they are discarded with a warning. */
+  readonly messages?: "redeliver" | "discard" | undefined;
 }
 
 /** Options of `cancel`. */
@@ -47,6 +54,7 @@ export interface CancelOptions {
 export interface RetryRequest {
   readonly state: "dead" | "completed";
   readonly skipFailedChildren: boolean;
+  readonly messages?: RetriedMessages | undefined;
   readonly fromStep?: string | undefined;
   readonly cleanUp?: boolean | undefined;
 }
@@ -65,14 +73,17 @@ const REMOVE_TABLE = { owner: "remove", known: ["removeChildren"], example: "{ r
 /** Validates the argument of `retry`. Throws `unknown_option` or `invalid_option`. */
 export function checkedRetry(how: RetryState | RetryOptions | undefined): RetryRequest {
   if (typeof how !== "object" || how === null) return { state: checkedRetryState(how), skipFailedChildren: false };
-  assertKnownOptions(how, { owner: "retry", known: ["state", "skipFailedChildren", "fromStep", "cleanUp"] });
+  assertKnownOptions(how, {
+    owner: "retry",
+    known: ["state", "skipFailedChildren", "fromStep", "cleanUp", "messages"],
+  });
   const { state, fromStep, cleanUp = false, ...rest } = how;
   if (fromStep !== undefined) assertName(fromStep, "step name", { mayBeEmpty: false });
   assertBoolean(cleanUp, "cleanUp");
   if (cleanUp && (fromStep !== undefined || state === "completed")) {
     throw new EchoMQError("invalid_option", "cleanUp repeats a dead job's clean-up, so it takes no fromStep or state");
   }
-  return { state: checkedRetryState(state), skipFailedChildren: skipsFailedChildren(rest), fromStep, cleanUp };
+  return { state: checkedRetryState(state), ...checkedFlowRetry(rest), fromStep, cleanUp };
 }
 
 /** Validates the options of `cancel`. Throws `unknown_option` or `invalid_option`. */
@@ -86,11 +97,15 @@ export function isForced(options: CancelOptions | undefined): boolean {
 }
 
 /** Validates the options of `retryFlow`. Throws `unknown_option` or `invalid_option`. */
-export function skipsFailedChildren(options: RetryFlowOptions): boolean {
-  assertKnownOptions(options, { owner: "retryFlow", known: ["skipFailedChildren"] });
-  const { skipFailedChildren = false } = options;
+export function checkedFlowRetry(options: RetryFlowOptions): Pick<RetryRequest, "skipFailedChildren" | "messages"> {
+  assertKnownOptions(options, { owner: "retryFlow", known: ["skipFailedChildren", "messages"] });
+  const { skipFailedChildren = false, messages } = options;
   assertBoolean(skipFailedChildren, "skipFailedChildren");
-  return skipFailedChildren;
+  if (messages === undefined || messages === "redeliver" || messages === "discard")
+    return { skipFailedChildren, messages };
+  throw new EchoMQError("invalid_option", `messages must be "redeliver" or "discard", not ${quote(messages)}`, {
+    details: { option: "messages", value: messages },
+  });
 }
 
 function checkedRetryState(state: unknown = "dead"): "dead" | "completed" {

@@ -22,7 +22,7 @@ import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { type FlowRemoval, removeFlow } from "../flow/actions/flow-removal.ts";
-import { type FlowRetry, retryFlow } from "../flow/actions/flow-retry.ts";
+import type { FlowRetry } from "../flow/actions/flow-retry.ts";
 import { FlowIds } from "../flow/add/flow-ids.ts";
 import type {
   AnyQueues,
@@ -49,10 +49,11 @@ import {
 } from "../flow/read/flow-tree.ts";
 import { generateThroughOutage, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import { AddedJob } from "../job/job.ts";
-import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
+import { checkedFlowRetry, type RetryFlowOptions } from "../job/job-arguments.ts";
 import type { IfAnyDeclared } from "../job/result-types.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
+import { retrySingleFlow } from "../steps/operator/single-retry.ts";
 import { QueueCore } from "./queue.ts";
 
 /** Options of a flow producer. */
@@ -327,7 +328,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
    */
   async removeFlow(place: JobRef): Promise<FlowRemoval> {
     this.#assertOpen();
-    return await removeFlow(this.#lease.engine, place);
+    return await removeFlow(this.#lease.engine, place, this.#logger);
   }
 
   /**
@@ -339,10 +340,11 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   async retryFlow(place: JobRef, options: RetryFlowOptions = {}): Promise<FlowRetry> {
     this.#assertOpen();
     assertKnownOptions(place, { owner: "retryFlow", known: ["id", "queueName"] });
-    const skips = skipsFailedChildren(options);
+    const request = checkedFlowRetry(options);
     const { queueName } = place;
     assertQueueName(queueName);
-    return await retryFlow(this.#lease.engine, { id: await findId(this.#jobs, queueName, place.id), queueName }, skips);
+    const source = { engine: this.#lease.engine, queue: queueName, logger: this.#logger };
+    return await retrySingleFlow(source, await findId(this.#jobs, queueName, place.id), request);
   }
 
   /** Resolves when the connection is ready. Rejects if it fails permanently. */

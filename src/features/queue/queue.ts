@@ -39,13 +39,14 @@ import { dedupName } from "../deduplication/dedup-name.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
 import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
 import { removeJob } from "../flow/actions/flow-removal.ts";
-import { type FlowRetry, retryFlow } from "../flow/actions/flow-retry.ts";
+import type { FlowRetry } from "../flow/actions/flow-retry.ts";
 import { type CancelOutcome, delayJob, promoteJob } from "../flow/actions/job-actions.ts";
 import { definitionOf, type QueueSource, queueNameOf, withDefinition } from "../job/definition.ts";
 import { type AddedJob, type JobActions, storedJob } from "../job/job.ts";
 import type { UncheckedItem } from "../job/job-adder.ts";
 import {
   type CancelOptions,
+  checkedFlowRetry,
   checkedRetry,
   isForced,
   type RemoveOptions,
@@ -54,7 +55,6 @@ import {
   type RetryOutcome,
   type RetryState,
   removesChildren,
-  skipsFailedChildren,
 } from "../job/job-arguments.ts";
 import type { JobOptions } from "../job/job-options.ts";
 import { readJobPage, readJobs } from "../job/job-page.ts";
@@ -113,7 +113,7 @@ import type {
 import { countBlockedJobs } from "../steps/operator/blocked-jobs.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/operator/read-steps.ts";
-import { retrySingle } from "../steps/operator/single-retry.ts";
+import { retrySingle, retrySingleFlow } from "../steps/operator/single-retry.ts";
 import type { MessageData, MessageName } from "../steps/workflow-types.ts";
 import type { ObliterateOptions } from "./operator.ts";
 import { CONTEXT, QueueContext } from "./queue-context.ts";
@@ -369,7 +369,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
 
   /**
    * Cancels a job from any process. Returns `removed` for a waiting or scheduled job, `marked` for an active one, and
-   * `gone` for a missing or finished one.
+   * `gone` for a missing or finished one. Bulk retries skip the job from now on, even if it was dead already.
    *
    * An active job's signal is aborted immediately, or without pub/sub at the next renewal (a third of the lease). If
    * the handler throws or exceeds `stopGrace`, the job is dead with `reason` as its error. If it returns, the job
@@ -385,8 +385,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async cancel(id: string, reason = "", options?: CancelOptions): Promise<CancelOutcome> {
     const context = this.#context.requireOpen();
     assertReason(reason);
-    const force = isForced(options);
-    const outcome = await cancelWorkflow(context.engine, await context.placeOf(id), reason, force);
+    const mode = isForced(options) ? "force" : undefined;
+    const outcome = await cancelWorkflow(context.engine, await context.placeOf(id), reason, { isByUser: true, mode });
     if (outcome === "marked") warnIfShared(context.engine, context.logger, "cancel() of an active job");
     return outcome;
   }
@@ -404,14 +404,14 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     const removeChildren = removesChildren(options);
     // A job that was deleted on completion may have left output, which goes too.
     const place = { id: await context.watches.idOf(id), queueName: context.queue };
-    return await removeJob(context.engine, place, removeChildren);
+    return await removeJob(context.engine, place, removeChildren, context.logger);
   }
 
   /**
    * Requeues a job and resets its retry count, if it is in `state`. Pass `completed` to rerun a retained job, which
    * discards its return value.
    *
-   * @throws EchoMQError `invalid_option` for an invalid state.
+   * @throws EchoMQError `invalid_option` for an invalid state; `full` if the messages to redeliver do not fit.
    */
   retry(id: string, state: RetryState | RetryOptions | undefined): Promise<RetryOutcome>;
   /** Requeues a dead job and resets its retry count. A parent first waits for its dead required descendants. */
@@ -425,8 +425,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   /** Retries the flow that contains a job: its dead ancestors, and all their dead required descendants. */
   async retryFlow(id: string, options: RetryFlowOptions = {}): Promise<FlowRetry> {
     const context = this.#context.requireOpen();
-    const skips = skipsFailedChildren(options);
-    return await retryFlow(context.engine, await context.placeOf(id), skips);
+    const request = checkedFlowRetry(options);
+    return await retrySingleFlow(context, await context.idOf(id), request);
   }
 
   /** Makes a scheduled job ready to run now. For a job with steps, ends its sleeps and backoffs, but not its waits. */
@@ -734,7 +734,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   }
 
   /**
-   * Requeues the dead jobs that match a filter and returns the count. It skips cancelled workflows, failed clean-ups
+   * Requeues the dead jobs that match a filter and returns the count. It skips cancelled jobs, failed clean-ups
    * and workflows that may have rolled back by hand, as well as their parents and children. It also skips jobs whose
    * messages could be handled out of order; see `onSkip`.
    */
@@ -762,8 +762,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
 
   /**
    * Cancels the unfinished jobs that match a filter, each as `cancel` does, and returns the count. A job that changes
-   * state meanwhile is neither missed nor counted twice. It does not wait for clean-ups, and skips the jobs that are
-   * already cancelled or cleaning up.
+   * state meanwhile is neither missed nor counted twice. It does not wait for clean-ups. Matches that are dead or
+   * already ending are not counted, but bulk retries skip them from now on.
    *
    * @throws EchoMQError `invalid_option` for a filter without a condition, or with one that is `undefined` or empty.
    * @example
@@ -772,7 +772,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async cancelJobs(filter: JobFilter, options: CancelJobsOptions = {}): Promise<number> {
     const context = this.#context.requireOpen();
     context.warnOfUnknownName(filter);
-    return await cancelJobs(context, filter, options);
+    return (await cancelJobs(context, filter, options)).cancelled;
   }
 
   /**

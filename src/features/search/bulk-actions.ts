@@ -11,6 +11,7 @@ import { badOption } from "../admin/list-key.ts";
 import { isUnfinished } from "../command/job-place.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
 import { discardJobs, endBackoff, promoteJob } from "../flow/actions/job-actions.ts";
+import { Consequences, withUndosLeft } from "../job/consequences.ts";
 import { tryBlockedJob } from "../steps/operator/blocked-jobs.ts";
 import { BulkRetry, type BulkRetryOptions } from "../steps/operator/bulk-retry.ts";
 import { BulkScan, type MatchPages } from "./bulk-scan.ts";
@@ -52,6 +53,8 @@ interface BulkRequest {
   readonly select?: (scan: BulkScan) => MatchPages;
   /** One page of matches, from a caller that pages through them by itself. */
   readonly found?: JobSummary[];
+  /** Collects what the action repeats or loses, which is otherwise logged. */
+  readonly consequences?: Consequences;
 }
 
 /** One call of an action, with its options validated. */
@@ -68,6 +71,7 @@ interface Run {
   readonly dryRun: boolean;
   readonly report: (done: number) => void;
   readonly retryOptions: BulkRetryOptions;
+  readonly consequences: Consequences;
 }
 
 /** Each `apply` returns the number of jobs changed. */
@@ -83,14 +87,15 @@ type ActionName = keyof typeof ACTIONS;
 const LANE_CHUNK_JOBS = 20;
 
 /** Applies an action and returns the number of jobs changed. */
-export async function applyToJobs(
-  source: BulkSource,
-  name: ActionName,
-  { filter, options, select, found }: BulkRequest,
-): Promise<number> {
+export async function applyToJobs(source: BulkSource, name: ActionName, request: BulkRequest): Promise<number> {
+  const { filter, options, select, found, consequences } = request;
+  if (consequences === undefined)
+    return await Consequences.logged(source.logger, (own) =>
+      applyToJobs(source, name, { ...request, consequences: own }),
+    );
   const states = statesOf(name, filter);
   checkValues(name, filter, source.logger);
-  const own = name === "retryJobs" ? ["skipFailedChildren", "onSkip"] : [];
+  const own = name === "retryJobs" ? ["skipFailedChildren", "onSkip", "messages"] : [];
   checkOptions(options, source.logger, { owner: name, known: ["limit", "suspended", "dryRun", "onProgress", ...own] });
   const { limit = Number.MAX_SAFE_INTEGER, dryRun = false, suspended = filter.id !== undefined } = options;
   assertBoolean(suspended, "suspended");
@@ -107,7 +112,7 @@ export async function applyToJobs(
     for (const state of states) yield* scan.inState(state);
   }
   const pages = found === undefined ? (select ?? matches)(new BulkScan(source, filter)) : [found];
-  const run = { source, states, pages, limit, suspended, dryRun, report, retryOptions: options };
+  const run = { source, states, pages, limit, suspended, dryRun, report, retryOptions: options, consequences };
   return await ACTIONS[name].apply({
     ...run,
     isRetrying: filter.retrying === true,
@@ -119,11 +124,11 @@ export async function applyToJobs(
 export async function retryDead(source: BulkSource, options: RetryDeadOptions): Promise<number> {
   checkOptions(options, source.logger, {
     owner: "retryDead",
-    known: ["onProgress", "onSkip", "skipFailedChildren"],
+    known: ["onProgress", "onSkip", "skipFailedChildren", "messages"],
     foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
   });
-  const { onSkip, skipFailedChildren } = options;
-  const own = { onSkip, skipFailedChildren, onProgress: progressHook(options) };
+  const { onSkip, skipFailedChildren, messages } = options;
+  const own = { onSkip, skipFailedChildren, messages, onProgress: progressHook(options) };
   return await applyToJobs(source, "retryJobs", { filter: {}, options: own });
 }
 
@@ -151,7 +156,7 @@ async function* chunksOf({ pages, limit }: Run, taken: () => number): MatchPages
 }
 
 async function retryAll(run: Run): Promise<number> {
-  const retry = new BulkRetry(run.source, run.retryOptions);
+  const retry = new BulkRetry(run.source, run.retryOptions, run.consequences);
   let done = 0;
   for await (const jobs of chunksOf(run, () => done + retry.deferredCount)) {
     const ids = jobs.map(({ id }) => id);
@@ -183,9 +188,11 @@ async function promoteAll(run: Run): Promise<number> {
   return done;
 }
 
+type Removed = Match & { readonly isWorkflow: true | undefined };
+
 /** Unfinished jobs in lanes are collected first, because their order matters. */
 async function removeAll(run: Run): Promise<number> {
-  const inLanes: Match[] = [];
+  const inLanes: Removed[] = [];
   let done = 0;
   const removeFromLanes = async (): Promise<void> => {
     const ordered = await backToFront(run.source, inLanes.splice(0));
@@ -195,12 +202,17 @@ async function removeAll(run: Run): Promise<number> {
     }
   };
   for await (const jobs of chunksOf(run, () => done + inLanes.length)) {
-    const others: Match[] = [];
+    const others: Removed[] = [];
     for (const { id, state, lane, isWorkflow } of jobs) {
       if (isUnfinished(state) && isWorkflow && !run.suspended) continue;
-      (isUnfinished(state) && lane !== undefined && !run.dryRun ? inLanes : others).push({ id, state, lane });
+      (isUnfinished(state) && lane !== undefined && !run.dryRun ? inLanes : others).push({
+        id,
+        state,
+        lane,
+        isWorkflow,
+      });
     }
-    done += run.dryRun ? others.length : await remove(run, others);
+    done += await remove(run, others);
     // Some may be locked or have started, which leaves room for further matches.
     if (done + inLanes.length >= run.limit) await removeFromLanes();
     run.report(done);
@@ -209,8 +221,16 @@ async function removeAll(run: Run): Promise<number> {
   return done;
 }
 
+async function remove(run: Run, jobs: readonly Removed[]): Promise<number> {
+  const { engine, queue: queueName } = run.source;
+  const workflows = jobs.filter(({ isWorkflow }) => isWorkflow).map(({ id }) => ({ id, queueName }));
+  if (!run.dryRun) return await run.consequences.ofRemoval(engine, workflows, () => discard(run, jobs));
+  for (const job of await withUndosLeft(engine, workflows)) run.consequences.add("loses_undos", job);
+  return jobs.length;
+}
+
 /** A job may have moved to another of the filter's states since it was found. */
-async function remove({ source, states, suspended }: Run, jobs: readonly Match[]): Promise<number> {
+async function discard({ source, states, suspended }: Run, jobs: readonly Match[]): Promise<number> {
   const ids = jobs.map(({ id }) => id);
   let removed = 0;
   for (const found of new Set([...jobs.map((job) => job.state), ...states.filter(isUnfinished)])) {

@@ -10,9 +10,9 @@ import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { jobKey, laneKey } from "../../transition/store/keys.ts";
 import { type HiddenJobs, hiddenJobPages } from "../admin/hidden-jobs.ts";
-import { numberReply } from "../command/command-reply.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { findId } from "../command/id-lookup.ts";
-import { isUnfinished, readEach, readFields } from "../command/job-place.ts";
+import { readEach, readFields } from "../command/job-place.ts";
 import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { decodeLanejobsReply } from "../command/reply/lane/lanejobs.generated.ts";
@@ -26,6 +26,9 @@ import { tagPages } from "./tag-pages.ts";
 /** The most IDs in a snapshot, which is read in one command. */
 const SNAPSHOT_JOBS_MAX = 10_000;
 
+/** IDs per read of a whole set. */
+const SET_PAGE_JOBS = 1000;
+
 /** Ends the search for successors, because a busy tag may never stop getting them. */
 const SUCCESSOR_PASSES_MAX = 20;
 
@@ -38,7 +41,7 @@ export class BulkScan {
   readonly #keys: QueueKeys;
   readonly #filter: JobFilter;
   readonly #seen = new Set<string>();
-  /** The IDs that have been read from the tag index, whether or not they matched. */
+  /** The IDs that have been read for a tag or a lane, whether or not they matched. */
   readonly #listed = new Set<string>();
 
   constructor(source: ScanSource, filter: JobFilter) {
@@ -60,33 +63,41 @@ export class BulkScan {
 
   /** Yields the jobs that stay within `states`, however they move between them. */
   acrossStates(states: readonly ListedState[]): MatchPages {
-    const { id, lane, tag } = this.#filter;
-    if (tag !== undefined && id === undefined) return this.#among(this.#unlistedIds(tag), states);
-    const isIndexed = lane !== undefined && states.join() === "pending";
-    return isIndexed ? this.inState("pending") : this.#among(this.#candidateIds(states), states);
+    return this.#isOneSet(states) ? this.inState("pending") : this.#among(this.#candidateIds(states), states);
   }
 
   /**
-   * Yields the successors that a tag's jobs have got since {@link acrossStates} read them. Act on each page before you
-   * ask for the next.
+   * Yields the successors that the jobs of a tag or a lane have got since {@link acrossStates} read them. Act on each
+   * page before you ask for the next.
    *
    * A workflow per key can end between the read of the index and the action, and go on under a new ID. So can its
    * successor, which is why the index is read until it has no new one. A job that is already gone may have been one.
    */
   async *successors(states: readonly ListedState[]): MatchPages {
-    const { id, tag } = this.#filter;
-    if (tag !== undefined && id === undefined) yield* this.#among(this.#successorIds(tag), states);
+    const { id, tag, lane } = this.#filter;
+    if ((tag ?? lane) !== undefined && id === undefined && !this.#isOneSet(states))
+      yield* this.#among(this.#successorIds(states), states);
   }
 
-  async *#successorIds(tag: string): AsyncGenerator<string[]> {
+  #isOneSet(states: readonly ListedState[]): boolean {
+    return this.#filter.tag === undefined && this.#filter.lane !== undefined && states.join() === "pending";
+  }
+
+  async *#successorIds(states: readonly ListedState[]): AsyncGenerator<string[]> {
     const { engine, queue: queueName } = this.#source;
+    const { tag, lane } = this.#filter;
     const mayBeSuccessor = async (id: string) => {
-      const [state, inherited] = await readFields(engine, { id, queueName }, "state", "inherited");
-      return state === undefined || inherited !== undefined ? [id] : [];
+      const fields = await readFields(engine, { id, queueName }, "state", "group", "inherited", "retried_after");
+      const [state, group, inherited, retriedAfter] = fields;
+      // A job that was retried between the lane's snapshot and the read of the dead jobs was in neither.
+      const isMissed = (inherited ?? retriedAfter) !== undefined && (lane === undefined || group === bytesOf(lane));
+      return state === undefined || isMissed ? [id] : [];
     };
     for (let pass = 0, hasFound = true; hasFound && pass < SUCCESSOR_PASSES_MAX; pass++) {
       hasFound = false;
-      for await (const page of this.#unlistedIds(tag)) {
+      const pages =
+        tag === undefined ? this.#laneIds(states, this.#unfinishedIds()) : tagPages(engine, this.#keys.base, tag);
+      for await (const page of this.#unlisted(pages)) {
         const ids = (await readEach(page.filter(isValidId), mayBeSuccessor)).flat();
         if (ids.length === 0) continue;
         hasFound = true;
@@ -95,9 +106,8 @@ export class BulkScan {
     }
   }
 
-  async *#unlistedIds(tag: string): AsyncGenerator<string[]> {
-    for await (const page of tagPages(this.#source.engine, this.#keys.base, tag))
-      yield page.filter((id) => !this.#listed.has(id) && this.#listed.add(id));
+  async *#unlisted(pages: AsyncIterable<string[]>): AsyncGenerator<string[]> {
+    for await (const page of pages) yield page.filter((id) => !this.#listed.has(id) && this.#listed.add(id));
   }
 
   /**
@@ -127,23 +137,41 @@ export class BulkScan {
 
   async *#candidateIds(states: readonly ListedState[]): AsyncGenerator<string[]> {
     const only = await this.#onlyId();
-    const known = only === undefined ? await this.#laneSnapshot(states) : [only];
-    if (known !== undefined) {
-      yield known;
-      return;
-    }
+    const { tag, lane } = this.#filter;
+    if (only !== undefined) yield [only];
+    else if (tag !== undefined) yield* this.#unlisted(tagPages(this.#source.engine, this.#keys.base, tag));
+    else if (lane === undefined || states.includes("completed")) yield* this.#allIds();
+    else yield* this.#unlisted(this.#laneIds(states, this.#allIds()));
+  }
+
+  async *#allIds(): AsyncGenerator<string[]> {
     const prefix = jobKey(this.#keys.base, "");
     for await (const keys of keyPages(this.#source.engine, prefix)) yield keys.map((key) => key.slice(prefix.length));
   }
 
-  /** The snapshot has only unfinished jobs. */
-  async #laneSnapshot(states: readonly ListedState[]): Promise<string[] | undefined> {
-    const { lane } = this.#filter;
-    if (lane === undefined || !states.every(isUnfinished)) return undefined;
-    const { active, base } = this.#keys;
-    const reply = await this.#source.engine.act("LANEJOBS", [active, base], [bytesOf(lane), String(SNAPSHOT_JOBS_MAX)]);
-    const ids = decodeLanejobsReply(reply);
-    return ids === "too_many" ? undefined : ids;
+  /** Yields a snapshot of the unfinished jobs that can be in the lane, or `ifTooMany`, and then any dead jobs. */
+  async *#laneIds(states: readonly ListedState[], ifTooMany: AsyncIterable<string[]>): AsyncGenerator<string[]> {
+    const { active, base, dead } = this.#keys;
+    const args = [bytesOf(this.#filter.lane ?? ""), String(SNAPSHOT_JOBS_MAX)];
+    const ids = decodeLanejobsReply(await this.#source.engine.act("LANEJOBS", [active, base], args));
+    yield* ids === "too_many" ? ifTooMany : [ids];
+    if (states.includes("dead")) yield* this.#idsIn(dead);
+  }
+
+  /** Reads the sets of a snapshot one by one. Successors move fastest between two of them, so those are read twice. */
+  async *#unfinishedIds(): AsyncGenerator<string[]> {
+    const { active, awaiting, base, schedule } = this.#keys;
+    const pending = laneKey(base, bytesOf(this.#filter.lane ?? ""));
+    for (const key of [pending, active, schedule, awaiting, pending, active]) yield* this.#idsIn(key);
+  }
+
+  /** Reads from the end, because the members that leave meanwhile would make a forward walk skip others. */
+  async *#idsIn(key: Bytes): AsyncGenerator<string[]> {
+    const { engine } = this.#source;
+    for (let end = numberReply(await engine.command(["ZCARD", key])); end > 0; end -= SET_PAGE_JOBS) {
+      const page = await engine.command(["ZRANGE", key, String(Math.max(0, end - SET_PAGE_JOBS)), String(end - 1)]);
+      yield listOf(page).map((id) => bytesReply(id));
+    }
   }
 
   async #onlyId(): Promise<string | undefined> {

@@ -22,6 +22,7 @@ import { hasMailbox } from "../job/stored-options.ts";
 import { cancelWorkflow } from "../steps/operator/cancel-workflow.ts";
 import type { BulkOptions, BulkSource } from "./bulk-actions.ts";
 import { BulkScan } from "./bulk-scan.ts";
+import { warnOfCaller } from "./calling-job.ts";
 import { CONDITIONS, checkFilter, type JobFilter } from "./job-filter.ts";
 import type { JobSummary } from "./job-summary.ts";
 import { backToFront, type Match } from "./lane-order.ts";
@@ -46,8 +47,18 @@ interface Target extends JobPlace, Match {
   readonly ancestors: readonly JobPlace[];
 }
 
-/** Cancels the matching jobs, and returns their number. */
-export async function cancelJobs(source: BulkSource, filter: JobFilter, options: CancelJobsOptions): Promise<number> {
+/** How many jobs a call has stopped, and how many it has only marked because they were dead or ending already. */
+export interface CancelCounts {
+  readonly cancelled: number;
+  readonly marked: number;
+}
+
+/** Cancels the matching jobs. */
+export async function cancelJobs(
+  source: BulkSource,
+  filter: JobFilter,
+  options: CancelJobsOptions,
+): Promise<CancelCounts> {
   const states = statesOf(filter);
   checkValues("cancelJobs", filter, source.logger);
   checkOptions(options, source.logger, { owner: "cancelJobs", known: ["reason", "limit", "dryRun", "onProgress"] });
@@ -58,11 +69,17 @@ export async function cancelJobs(source: BulkSource, filter: JobFilter, options:
   const report = progressHook(options);
   const scan = new BulkScan(source, filter);
   const matches: Target[] = [];
+  const ended: JobPlace[] = [];
+  const active: JobSummary[] = [];
   for await (const found of scan.acrossStates(states)) {
-    matches.push(...(await targetsOf(source, found)));
+    matches.push(...(await targetsOf(source, found, ended)));
+    active.push(...found.filter((job) => job.state === "active" && !isEnding(job)));
     report(0);
   }
-  if (dryRun) return Math.min(matches.length, limit);
+  // A call that stops at its limit leaves the marks to the one that reaches the last match.
+  const marks = matches.length <= limit && source.engine.outdatedServer === undefined;
+  if (dryRun) return { cancelled: Math.min(matches.length, limit), marked: marks ? ended.length : 0 };
+  warnOfCaller(source, active);
   const cancelled = new Set<string>();
   const cancelAll = async (targets: Target[]): Promise<void> => {
     targets.sort((a, b) => CANCELLED_STATES.indexOf(a.state) - CANCELLED_STATES.indexOf(b.state));
@@ -75,8 +92,10 @@ export async function cancelJobs(source: BulkSource, filter: JobFilter, options:
   };
   await cancelAll(matches);
   if (cancelled.size < limit)
-    for await (const found of scan.successors(states)) await cancelAll(await targetsOf(source, found));
-  return cancelled.size;
+    for await (const found of scan.successors(states)) await cancelAll(await targetsOf(source, found, ended));
+  if (marks)
+    await readEach(ended, (job) => cancelWorkflow(source.engine, job, reason, { isByUser: true, mode: "spare" }));
+  return { cancelled: cancelled.size, marked: marks ? ended.length : 0 };
 }
 
 /** A shared child's depth is that below its first parent, so another parent can have the same depth. */
@@ -90,7 +109,7 @@ function statesOf(filter: JobFilter): ListedState[] {
   if (!["state", ...CONDITIONS].some((name) => name in filter))
     throw badOption("filter", filter, "needs a condition; to cancel every job, pass { since: new Date(0) }");
   const finished = filter.state === undefined ? undefined : states.find((state) => !isUnfinished(state));
-  if (finished === undefined) return states.filter(isUnfinished);
+  if (finished === undefined) return states.filter((state) => state !== "completed");
   throw badOption("state", finished, `is not valid for cancelJobs: use ${CANCELLED_STATES.join(", ")}`);
 }
 
@@ -103,12 +122,27 @@ async function mayGetSuccessor(engine: Engine, job: JobPlace): Promise<boolean> 
   return Number(buffered) > 0 && (reason === undefined || reason === DEADLINE_REASON || first !== null);
 }
 
-/** Leaves out the jobs whose work is already ending, and the children that clean up for them. */
-async function targetsOf({ engine, queue: queueName }: BulkSource, found: readonly JobSummary[]): Promise<Target[]> {
+function isEnding({ isCancelled, cleanUp }: JobSummary): boolean {
+  return isCancelled === true || cleanUp !== undefined;
+}
+
+/**
+ * Leaves out the jobs that are dead or ending, and the children that clean up for them. Adds the former to `ended`,
+ * unless they have the mark of a cancellation.
+ */
+async function targetsOf(
+  { engine, queue: queueName }: BulkSource,
+  found: readonly JobSummary[],
+  ended: JobPlace[],
+): Promise<Target[]> {
   const targets: Target[] = [];
-  await readEach(found, async ({ id, state, lane, isCancelled, cleanUp }) => {
-    const isEnding = isCancelled || cleanUp !== undefined;
-    if (isEnding && !(await mayGetSuccessor(engine, { id, queueName }))) return;
+  await readEach(found, async (job) => {
+    const { id, state, lane, isCancelled } = job;
+    if (state === "dead" || (isEnding(job) && !(await mayGetSuccessor(engine, { id, queueName })))) {
+      const [withdrawn] = isCancelled ? await readFields(engine, { id, queueName }, "withdrawn") : [];
+      if (withdrawn === undefined) ended.push({ id, queueName });
+      return;
+    }
     const ancestors = await ancestorsOf(engine, { id, queueName });
     if (!(await hasEndingWorkflow(engine, ancestors))) targets.push({ id, queueName, state, lane, ancestors });
   });
@@ -156,7 +190,7 @@ function* chunksOf(matches: readonly Target[]): Generator<Target[]> {
 /** Returns whether this call has cancelled the job, directly or through one of the `cancelled` ancestors. */
 async function cancelMatch(engine: Engine, job: Target, reason: string, cancelled: Set<string>): Promise<boolean> {
   const isLeft = await hasEndingWorkflow(engine, job.ancestors);
-  if (!isLeft && (await cancelWorkflow(engine, job, reason)) !== "gone") return true;
+  if (!isLeft && (await cancelWorkflow(engine, job, reason, { isByUser: true })) !== "gone") return true;
   if (!job.ancestors.some((ancestor) => cancelled.has(keyOf(ancestor)))) return false;
   const [state, cancel] = await readFields(engine, job, "state", "cancel");
   return state === undefined || cancel !== undefined;

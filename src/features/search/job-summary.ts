@@ -45,7 +45,7 @@ export interface JobSummary {
   readonly isSuspended?: true;
   /** Present if it has started a step. */
   readonly isWorkflow?: true;
-  /** Present if it was cancelled. It may still be running or cleaning up. */
+  /** Present if it was cancelled, even after its death. It may still be running or cleaning up. */
   readonly isCancelled?: true;
   /** Present if it is a workflow whose handler does not match its stored steps. */
   readonly blocked?: BlockedState;
@@ -88,7 +88,7 @@ export interface Candidate {
 
 const FIELDS = [
   ..."state name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
-  ..."steps cancel clean_up blocked limiter stalled deferred retried_after history_next tags".split(" "),
+  ..."steps cancel withdrawn clean_up blocked limiter stalled deferred retried_after history_next tags".split(" "),
 ];
 
 /** As `errorText` writes it. */
@@ -164,12 +164,13 @@ function workflowFields(row: ReadonlyMap<string, Bytes>, state: ListedState): Pa
   const steps = row.get("steps");
   const cleanUp = cleanUpOf(state, row.get("clean_up"));
   const blocked = blockedOf(state, row.get("blocked"));
+  const isWithdrawn = row.has("withdrawn") && (state === "dead" || cleanUp !== undefined);
   const ofLastRun = `${row.get("attempts")} `;
   const note = row.get("limiter");
   return {
     ...(state === "scheduled" && steps !== undefined && steps === row.get("attempts") && { isSuspended: true }),
     ...(steps !== undefined && steps !== "messages" && { isWorkflow: true }),
-    ...(row.has("cancel") && { isCancelled: true }),
+    ...((row.has("cancel") || isWithdrawn) && { isCancelled: true }),
     ...(blocked !== undefined && { blocked }),
     ...(cleanUp !== undefined && { cleanUp }),
     ...(state === "scheduled" && note?.startsWith(ofLastRun) && { limiter: textOf(note.slice(ofLastRun.length)) }),

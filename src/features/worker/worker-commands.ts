@@ -67,7 +67,7 @@ export class WorkerCommands implements JobActions {
   }
 
   async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
-    return await removeJob(this.#engine, { id, queueName: this.#queue }, removesChildren(options));
+    return await removeJob(this.#engine, { id, queueName: this.#queue }, removesChildren(options), this.#logger);
   }
 
   async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {

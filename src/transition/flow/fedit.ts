@@ -9,6 +9,7 @@ import { stepValues } from "../logic/flow/flow-steps.ts";
 import { isLinked, linkExisting, storeLinks } from "../logic/flow/link.ts";
 import { childFailed, childrenDone, readParent } from "../logic/flow/parent.ts";
 import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
+import { retryWithMessages } from "../logic/retry/redelivery.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
 import { FEDIT_KEY } from "../positions.generated.ts";
@@ -165,6 +166,10 @@ function applyStep(s: Server, change: Change, name: Bytes, values: Bytes[]): Tra
   if (name === "fail") return deliverFailure(s, base, values[0], values[1], values[2], values[3]);
   if (name === "skip") return skipChildren(s, base, values);
   if (name === "retry") return retryAll(s, change, values);
+  if (name === "redeliver") {
+    noteClaimable(change);
+    return [retryWithMessages(s, base, values)];
+  }
   if (name === "link") return linkJob(s, base, values);
   if (name === "forget") return forgetFailedChild(s, base, values);
   if (name === "resume") return resumeJob(s, change, values[0]);

@@ -1,6 +1,7 @@
 /**
  * `CANCEL`: removes a waiting job, or marks an active one so that its holder stops. A waiting job that has started a
  * step is marked and resumed, so that it can clean up. With `force`, a job that would be marked is dead at once.
+ * With `withdraw`, a job that stays also gets the mark that bulk retries respect, even if it is dead.
  *
  * The worker is notified on `control`, or at its next lease renewal. Deletes before writing, so that it works at
  * `maxmemory`.
@@ -10,6 +11,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCancel } from "../check/job/cancel.generated.ts";
 import { markCancelled } from "../logic/finish/cancellation.ts";
 import { defaultPolicy } from "../logic/finish/retention.ts";
+import { isEnding, withdraw } from "../logic/finish/withdrawal.ts";
 import { DISCARDED_PREFIX } from "../logic/flow/parent.ts";
 import { discard } from "../logic/remove/erase.ts";
 import { kill } from "../logic/retry/requeue.ts";
@@ -34,6 +36,16 @@ const LANE = 1;
 const DEDUP = 2;
 const STEPS = 3;
 
+function isCancellable(state: Bytes): boolean {
+  return state === "active" || state === "pending" || state === "scheduled" || state === "awaiting_children";
+}
+
+/** The error for the parents that require a removed job, or an empty string to release them. */
+function parentFailure(parents: Bytes, reason: Bytes): Bytes {
+  if (parents !== "fail" && parents !== "fail_withdraw") return "";
+  return reason === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${reason}`;
+}
+
 /** Fails an active or pending job at once. Its undos, if it has any, are left for a retry of its clean-up. @cold */
 function killAtOnce(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
   const row = jobKey(base, id);
@@ -50,7 +62,7 @@ function killAtOnce(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
 }
 
 /**
- * Keys: row, active, base. Arguments: id, reason, optionally `fail` and `force`. Returns 1 marked, 2 removed, 3 dead,
+ * Keys: row, active, base. Arguments: id, reason, optionally parents and force. Returns 1 marked, 2 removed, 3 dead,
  * or -1.
  */
 export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
@@ -63,20 +75,27 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const reason = args[CANCEL_ARG.reason];
   const fields = readFields(s, row, ["state", "group", "dedup", "steps"]);
   const state = fields[STATE];
-  const isParked = state === "scheduled" || state === "awaiting_children";
-  if (state !== "active" && state !== "pending" && !isParked) return CANCEL_GONE;
+  const parents = args.length > CANCEL_ARG.parents ? args[CANCEL_ARG.parents] : "";
+  const mode = args.length > CANCEL_ARG.force ? args[CANCEL_ARG.force] : "";
+  const withdraws = parents === "withdraw" || parents === "fail_withdraw";
+  if (state === false || (state !== "dead" && !isCancellable(state))) return CANCEL_GONE;
+  if (state === "dead" || (mode === "spare" && isEnding(s, row))) {
+    if (withdraws) withdraw(s, row, reason);
+    return CANCEL_GONE;
+  }
   if (findAudience(s, base) > 0)
     emitJobEvent(s, base, "cancelled", id, fields[DEDUP], ["state", state, "reason", reason]);
   const open = state !== "active" && isOpen(s, base);
   if (state !== "active" && !hasStarted(fields[STEPS])) {
-    const failure = reason === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${reason}`;
-    discard(s, base, id, fields[LANE], fields[DEDUP], args.length > CANCEL_ARG.parents ? failure : "");
+    discard(s, base, id, fields[LANE], fields[DEDUP], parentFailure(parents, reason));
     const change = beginSilentChange(base, open);
     if (fields[LANE] !== false) noteClaimable(change);
     endChange(s, change);
     return CANCEL_REMOVED;
   }
-  if (!markCancelled(s, base, id, state, reason, open) || args.length <= CANCEL_ARG.force) return CANCEL_MARKED;
+  const isResumed = markCancelled(s, base, id, state, reason, open);
+  if (withdraws) withdraw(s, row, reason);
+  if (!isResumed || mode !== "force") return CANCEL_MARKED;
   killAtOnce(s, base, id, reason);
   return CANCEL_DEAD;
 }

@@ -68,7 +68,7 @@ function killWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | false, arg
   const lanes: Bytes[] = [];
   if (lane !== false) lanes[0] = lane;
   typeCheckWaiting(s, base, lanes);
-  const oldest = readDeaths(s, base, policy, 1, []);
+  const oldest = readDeaths(s, base, policy, 1, 0, []);
   replaceTtl(s, base, id, s.now());
   writeFields(s, row, ["doomed", DEADLINE_REASON, "cancel", DEADLINE_REASON]);
   endWaiting(s, base, readOverdue(s, base, id, readTimed(s, base, id), policy, startNotified()));

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSrewind } from "../check/steps/srewind.generated.ts";
+import { FROM_CLEAN_UP } from "../logic/steps/clean-up.ts";
 import { SREWIND_ARG, SREWIND_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFields } from "../store/jobs/job.ts";
@@ -13,9 +14,6 @@ import { hasStarted, hasStep, markJournal } from "../store/steps/journal.ts";
 const STATE = 0;
 const STEPS = 1;
 const BLOCKED = 2;
-
-/** The value of `from` that repeats only a failed clean-up. No step can have this name. */
-const FROM_CLEAN_UP = "{}";
 
 /**
  * Keys: row, base. Arguments: id, state, step or empty, optionally `clean_up`. Returns `ok`, `gone`, `wrong_state` or

@@ -64,6 +64,11 @@ export function retryIndexKey(base: Bytes): Bytes {
   return `${base}gindex:retries`;
 }
 
+/** Jobs that died of a cancellation. The name is chosen like that of the retry index. */
+export function cancelledIndexKey(base: Bytes): Bytes {
+  return `${base}gindex:cancelled`;
+}
+
 /** Jobs by tag. The name is chosen like that of the retry index. */
 export function tagIndexKey(base: Bytes): Bytes {
   return `${base}gindex:tags`;

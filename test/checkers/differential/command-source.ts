@@ -530,6 +530,11 @@ export class CommandSource {
       [1, () => this.#act("SSEND", [this.#id(), "go", this.#text(), this.#one(["", "k"]), "keep"])],
       [1, () => this.#act("SSEND", [this.#id(), "g", this.#text(), "", "any", ...this.#one([[], ["-", "1", "both"]])])],
       [1, () => this.#act("CANCEL", [this.#chance(0.5) ? this.#claimed() : this.#id(), this.#text(), "fail", "force"])],
+      [
+        2,
+        () =>
+          this.#act("CANCEL", [this.#id(), "why", this.#one(["withdraw", "fail_withdraw"]), ...this.#flag("spare")]),
+      ],
       [0.5, () => this.#act("SREWIND", [this.#id(), "dead", "", "clean_up"])],
       [2, () => this.#act("SSTART", ["go", this.#text(), this.#one(["", "k"]), ...this.#run(this.#one(["j", "gje"]))])],
       [3, fenced("SFINISH", () => [this.#chance(0.8) ? this.#id() : "", this.#one(["", "5"]), "0", "0", "r"])],
@@ -643,6 +648,8 @@ export class CommandSource {
       ["link", id, this.#id(), other, this.#one(QUEUES), this.#one(POLICIES)],
       ["await", id + this.#one(QUEUES), ...this.#someIds()],
       ["resume", id],
+      ["retry", this.#one(["bulk", "bulk_wait", "bulk_run"]), ...this.#someIds()],
+      ["redeliver", this.#one(["leaf", "bulk", "blocked"]), id, "1", "", "s:a", "5", "go"],
       ["unused", String(this.#whole(1, 3))],
       ["lane", this.#one(LANES)],
     ]);

@@ -447,6 +447,15 @@ const OPERATOR: Record<string, Feature> = {
       ),
     ],
   },
+  "retry with messages": {
+    since: "0.7.0",
+    covers: "RetryOptions.messages RetryDeadOptions.messages",
+    needs: ["steps"],
+    acts: (t) => {
+      const options = { messages: t.oneOf("redeliver", "discard") };
+      return [t.oneOf(t.callOn("dead", "retry", "$id", options), t.call("retryDead", options))];
+    },
+  },
   "send messages": {
     since: "0.3.0",
     covers: "SendOptions.key",

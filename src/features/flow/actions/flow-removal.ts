@@ -6,6 +6,7 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
+import type { Logger } from "../../../core/engine/ports.ts";
 import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
 import { assertKnownOptions } from "../../../core/support/option-check.ts";
 import { assertQueueName } from "../../../protocol/key.ts";
@@ -15,6 +16,7 @@ import { Jobs } from "../../command/job-commands.ts";
 import { keyOf, readEach } from "../../command/job-place.ts";
 import { CLEANED_STATES } from "../../command/operator-commands.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { Consequences } from "../../job/consequences.ts";
 import { batchesByQueue } from "../commands/flow-steps.ts";
 import { placeOf, readChildStates } from "../read/flow-children.ts";
 import { readParents, rowState } from "../read/flow-parents.ts";
@@ -40,10 +42,10 @@ export interface FlowRemoval {
  *
  * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`.
  */
-export async function removeFlow(engine: Engine, place: Place): Promise<FlowRemoval> {
+export async function removeFlow(engine: Engine, place: Place, logger: Logger): Promise<FlowRemoval> {
   assertKnownOptions(place, { owner: "removeFlow", known: ["id", "queueName"] });
   assertQueueName(place.queueName);
-  return await removeLevels(engine, place, FLOW_JOBS_MAX);
+  return await Consequences.logged(logger, (consequences) => removeLevels(engine, place, FLOW_JOBS_MAX, consequences));
 }
 
 /** Removes a job, which releases its parents. With `removeChildren`, also removes the descendants that it created. */
@@ -51,14 +53,20 @@ export async function removeJob(
   engine: Engine,
   place: Place,
   removeChildren: boolean,
+  logger: Logger,
 ): Promise<"ok" | "gone" | "locked"> {
   if (!removeChildren) {
-    const outcome = await new Jobs(engine).removeJob(place.queueName, place.id);
+    const remove = () => new Jobs(engine).removeJob(place.queueName, place.id);
+    const outcome = await Consequences.logged(logger, (consequences) =>
+      consequences.ofRemoval(engine, [place], remove),
+    );
     if (outcome === "ok") await flushSignals(engine, place.queueName);
     return outcome;
   }
   // Stopping early would let the remaining descendants run, and the caller could no longer find them.
-  const { removed, kept } = await removeLevels(engine, place, Number.POSITIVE_INFINITY);
+  const { removed, kept } = await Consequences.logged(logger, (consequences) =>
+    removeLevels(engine, place, Number.POSITIVE_INFINITY, consequences),
+  );
   if (removed.length > 0) return "ok";
   return kept.length > 0 ? "locked" : "gone";
 }
@@ -69,7 +77,12 @@ interface Member extends Place {
   readonly children: readonly Place[];
 }
 
-async function removeLevels(engine: Engine, root: Place, removedMax: number): Promise<FlowRemoval> {
+async function removeLevels(
+  engine: Engine,
+  root: Place,
+  removedMax: number,
+  consequences: Consequences,
+): Promise<FlowRemoval> {
   const jobs = new Jobs(engine);
   const removed: Place[] = [];
   const kept: Place[] = [];
@@ -82,7 +95,8 @@ async function removeLevels(engine: Engine, root: Place, removedMax: number): Pr
       const free = await readEach(batch, async (job) =>
         isRoot || !(await isNeeded(engine, job, gone)) ? [await readMember(engine, job)] : [],
       );
-      for (const [member, outcome] of await removeBatch(engine, queueName, free.flat(), isRoot)) {
+      const remove = () => removeBatch(engine, queueName, free.flat(), isRoot);
+      for (const [member, outcome] of await consequences.ofRemoval(engine, free.flat(), remove)) {
         const job = { id: member.id, queueName };
         if (outcome === "locked") kept.push(job);
         if (outcome !== "ok") continue;

@@ -31,30 +31,54 @@ export interface FlowRetry {
   readonly missing: readonly { readonly id: string; readonly queueName: string }[];
 }
 
-/** The modes of the `retry` step. */
-type RetryMode = "leaf" | "bulk" | "wait" | "run" | "completed";
+/** The modes of the `retry` step. Those that start with `bulk` leave a cancelled job dead. */
+export type RetryMode = "leaf" | "wait" | "run" | "completed" | "bulk" | "bulk_wait" | "bulk_run";
 
-type StepOutcome = FeditRetry[number];
+export type StepOutcome = FeditRetry[number];
+
+/** Sends `retry` steps. */
+export class RetrySender {
+  readonly engine: Engine;
+
+  constructor(engine: Engine) {
+    this.engine = engine;
+  }
+
+  /** Takes up to {@link JOBS_PER_CALL} jobs, and returns the outcome for each. */
+  async send(queue: string, mode: RetryMode, ids: readonly string[]): Promise<readonly StepOutcome[]> {
+    return decodeFeditRetry(await editFlow(this.engine, queue, ["retry", mode, ...ids.map((id) => assertValidId(id))]));
+  }
+}
 
 /** Retries one job, after its dead required descendants. */
-export async function retryJob(engine: Engine, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
-  const isRerun = request.state === "completed";
-  const [outcome] = await sendRetries(engine, job.queueName, { mode: isRerun ? "completed" : "leaf", ids: [job.id] });
-  if (outcome === "wrong_state") return isRerun ? "not_completed" : "not_dead";
-  if (outcome !== "has_children") return outcome ?? "gone";
-  return (await retryWithDescendants(engine, [job], request.skipFailedChildren ? "failed" : "none")).outcome;
+export async function retryJob(sender: RetrySender, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
+  const [outcome = "gone"] = await sender.send(job.queueName, request.state === "completed" ? "completed" : "leaf", [
+    job.id,
+  ]);
+  if (outcome === "ok" || outcome === "gone") return outcome;
+  if (outcome !== "has_children") return `not_${request.state}`;
+  return (await retryWithDescendants(sender, [job], request.skipFailedChildren ? "failed" : "none")).outcome;
 }
 
 /** Queues a dead job at once, whatever has become of its children. */
-export async function retryWithoutChildren(engine: Engine, job: JobPlace): Promise<RetryOutcome> {
-  const [outcome] = await sendRetries(engine, job.queueName, { mode: "run", ids: [job.id] });
+export async function retryWithoutChildren(sender: RetrySender, job: JobPlace): Promise<RetryOutcome> {
+  const [outcome] = await sender.send(job.queueName, "run", [job.id]);
   return outcome === "ok" ? outcome : outcome === "wrong_state" ? "not_dead" : "gone";
 }
 
 /** Retries a job's dead ancestors, the job itself, and all their dead required descendants. */
-export async function retryFlow(engine: Engine, job: JobPlace, skipFailedChildren: boolean): Promise<FlowRetry> {
+export async function retryFlow(sender: RetrySender, job: JobPlace, skipFailedChildren: boolean): Promise<FlowRetry> {
   // A failure that is still climbing would kill an ancestor after the retry.
-  await flushSignals(engine, job.queueName);
+  await flushSignals(sender.engine, job.queueName);
+  return await retryWithDescendants(
+    sender,
+    await withAncestors(sender.engine, job),
+    skipFailedChildren ? "gone" : "none",
+  );
+}
+
+/** Returns a job, and its ancestors as far as they are dead or wait for children. */
+export async function withAncestors(engine: Engine, job: JobPlace): Promise<JobPlace[]> {
   const family = new Map([[keyOf(job), job]]);
   for (const { id, queueName } of family.values()) {
     if (family.size > FLOW_JOBS_MAX) break;
@@ -63,24 +87,17 @@ export async function retryFlow(engine: Engine, job: JobPlace, skipFailedChildre
       if (state === "dead" || state === "awaiting_children") family.set(keyOf(parent), parent);
     }
   }
-  return await retryWithDescendants(engine, [...family.values()], skipFailedChildren ? "gone" : "none");
-}
-
-/** Retries up to {@link JOBS_PER_CALL} dead jobs, except cancelled workflows and jobs with unfinished children. */
-export function retryLeaves(
-  engine: Engine,
-  queue: string,
-  ids: readonly string[],
-): Promise<(StepOutcome | undefined)[]> {
-  return sendRetries(engine, queue, { mode: "bulk", ids });
+  return [...family.values()];
 }
 
 /** Retries jobs after their dead required descendants. The first job decides between `gone` and `not_dead`. */
 export async function retryWithDescendants(
-  engine: Engine,
+  sender: RetrySender,
   jobs: readonly JobPlace[],
   skipping: Skipping,
+  modePrefix: "" | "bulk_" = "",
 ): Promise<FlowRetry> {
+  const { engine } = sender;
   const plan = new RetryPlan(engine, skipping);
   const states: (string | undefined)[] = [];
   for (const job of jobs) states.push(await plan.add(job));
@@ -92,7 +109,7 @@ export async function retryWithDescendants(
     for (const mode of ["wait", "run"] as const) {
       for (const [queueName, batch] of batchesByQueue(level.filter((retry) => retry.mode === mode))) {
         const ids = batch.map(({ id }) => id);
-        const outcomes = await sendRetries(engine, queueName, { mode, ids });
+        const outcomes = await sender.send(queueName, `${modePrefix}${mode}`, ids);
         retried.push(...ids.filter((_, at) => outcomes[at] === "ok").map((id) => ({ id, queueName })));
       }
     }
@@ -135,13 +152,4 @@ async function linkChildren(engine: Engine, { id, queueName }: JobPlace): Promis
 async function recheck(engine: Engine, parent: PlannedRetry): Promise<void> {
   for (const queue of new Set(parent.substitutes.map(({ queueName }) => queueName))) await flushSignals(engine, queue);
   await resolveStranded(engine, parent, (await findStranded(engine, parent)).stranded);
-}
-
-async function sendRetries(
-  engine: Engine,
-  queue: string,
-  { mode, ids }: { readonly mode: RetryMode; readonly ids: readonly string[] },
-): Promise<(StepOutcome | undefined)[]> {
-  const reply = await editFlow(engine, queue, ["retry", mode, ...ids.map((id) => assertValidId(id))]);
-  return decodeFeditRetry(reply);
 }

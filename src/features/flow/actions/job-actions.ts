@@ -32,14 +32,24 @@ const KEEP_TURN = "keep";
 /** The result of `cancel`. Only a forced one returns `dead`. */
 export type CancelOutcome = "marked" | "removed" | "dead" | "gone";
 
-/**
- * Removes a waiting job and fails the parents that require it, or marks an active one or a workflow. With `force`, such
- * a job is dead at once instead.
- */
-export async function cancelJob(engine: Engine, job: JobPlace, reason: string, force = false): Promise<CancelOutcome> {
+/** How a job is cancelled. */
+export interface CancelManner {
+  /** Leaves the mark that bulk retries respect, also on a dead job. EchoMQ's own cancellations leave none. */
+  readonly isByUser?: boolean;
+  /** `force` makes the job dead at once. `spare` only leaves the mark on a job that is already ending. */
+  readonly mode?: "force" | "spare" | undefined;
+}
+
+/** Removes a waiting job and fails the parents that require it, or marks an active one or a workflow. */
+export async function cancelJob(
+  engine: Engine,
+  job: JobPlace,
+  reason: string,
+  { isByUser = false, mode }: CancelManner = {},
+): Promise<CancelOutcome> {
   const keys = new QueueKeys(job.queueName);
   const id = assertValidId(job.id);
-  const args = [id, bytesOf(reason), FAIL_PARENTS, ...(force ? ["force"] : [])];
+  const args = [id, bytesOf(reason), isByUser ? "fail_withdraw" : FAIL_PARENTS, ...(mode === undefined ? [] : [mode])];
   const outcome = decodeCancelReply(await engine.act("CANCEL", [keys.row(id), keys.active, keys.base], args));
   if (outcome === "removed" || outcome === "dead") await flushSignals(engine, job.queueName);
   return outcome;

@@ -7,7 +7,7 @@ import { flushFinished } from "../add/finished-children.ts";
 import { readChildrenIn } from "../read/child-pages.ts";
 import { type Child, placeOf, rereadChildren } from "../read/flow-children.ts";
 import { CancelledTree } from "./cancelled-tree.ts";
-import { retryJob } from "./flow-retry.ts";
+import { RetrySender, retryJob } from "./flow-retry.ts";
 import { discardJobs } from "./job-actions.ts";
 
 /**
@@ -28,7 +28,7 @@ export async function retryDeadChildren(
       const job = placeOf(child);
       if (child.key !== undefined && (await hasLostChildren(engine, parent, job)))
         return (await discardJobs(engine, job.queueName, "dead", [job.id], false)) > 0;
-      await retryJob(engine, job, { state: "dead", skipFailedChildren: false });
+      await retryJob(new RetrySender(engine), job, { state: "dead", skipFailedChildren: false });
       return false;
     },
   );

@@ -93,6 +93,11 @@ export class RunningStep {
     return this.#controller.signal;
   }
 
+  /** The step whose function is the caller, if any. */
+  static get current(): RunningStep | undefined {
+    return current.getStore();
+  }
+
   /** The unfinished step of `owner` whose function is the caller, if any. */
   static enclosing(owner: object): RunningStep | undefined {
     const step = current.getStore();

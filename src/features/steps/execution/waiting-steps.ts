@@ -312,6 +312,7 @@ export class WaitingSteps {
         const received = {
           message: message.name,
           messageNumber: message.number,
+          sentAt: message.sentAt,
           result: message.data === "" ? undefined : message.data,
         };
         return { call, at: message.sentAt, message, entry: { ...entry, state: "completed", ...received } };

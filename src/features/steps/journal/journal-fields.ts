@@ -98,6 +98,8 @@ export const FIELD = {
   backoffEnd: "w:backoff",
   /** The reason for a cancellation that the retry has deleted from the job hash. */
   wasCancelled: "was_cancelled",
+  /** Flag: the retry has overridden a user's cancellation, which may have stopped children after the job's death. */
+  wasWithdrawn: "w:withdrawn",
 
   // A retry in progress.
 

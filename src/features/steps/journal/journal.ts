@@ -117,6 +117,10 @@ export interface StepEntry {
   readonly message?: string | undefined;
   /** That message's number. The server accepts its key again when a retry discards the step. */
   readonly messageNumber?: number | undefined;
+  /** When that message arrived. */
+  readonly sentAt?: number | undefined;
+  /** Replaces `messageNumber` once a retry has returned the message to the mailbox, so that its key stays used. */
+  readonly redelivered?: number | undefined;
   readonly child?: StepChild | undefined;
   readonly result?: Bytes | undefined;
   /** The size of a large result that was not read. */

@@ -3,19 +3,23 @@
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertValidId } from "../../../protocol/id.ts";
 import { readEach } from "../../command/job-place.ts";
-import { retryLeaves, retryWithDescendants } from "../../flow/actions/flow-retry.ts";
+import { retryWithDescendants } from "../../flow/actions/flow-retry.ts";
 import type { Skipping } from "../../flow/actions/retry-plan.ts";
 import { JOBS_PER_CALL } from "../../flow/commands/flow-steps.ts";
-import { type RetryFlowOptions, skipsFailedChildren } from "../../job/job-arguments.ts";
+import type { Consequences } from "../../job/consequences.ts";
+import { checkedFlowRetry, type RetryFlowOptions } from "../../job/job-arguments.ts";
+import { FIELD } from "../journal/journal-fields.ts";
+import { StepCommands } from "../journal/step-commands.ts";
 import { type RetriedQueue, warnOfHeld } from "../messages/held-retries.ts";
 import { MessageOrder } from "../messages/message-order.ts";
+import { OperatorRetry } from "./operator-retry.ts";
 import { type RetrySkip, RetrySkips } from "./retry-skips.ts";
 
 /** Options that all bulk retries take. */
 export interface BulkRetryOptions extends RetryFlowOptions {
   /**
-   * Called for each job that is skipped because it, or a related job, may have rolled back, or to keep messages in
-   * order.
+   * Called for each job that is skipped because it, or a related job, was cancelled or may have rolled back, or
+   * because of its messages.
    */
   readonly onSkip?: ((skip: RetrySkip) => void) | undefined;
 }
@@ -27,17 +31,27 @@ export class BulkRetry {
   readonly #onSkip: BulkRetryOptions["onSkip"];
   readonly #parents = new Set<string>();
   readonly #order: MessageOrder;
+  readonly #sender: OperatorRetry;
+  readonly #consequences: Consequences;
   #hasWarned = false;
   #outOfOrderCount = 0;
 
   /** @throws EchoMQError `invalid_option`. */
-  constructor(source: RetriedQueue, { skipFailedChildren, onSkip }: BulkRetryOptions) {
+  constructor(
+    source: RetriedQueue,
+    { skipFailedChildren, messages, onSkip }: BulkRetryOptions,
+    consequences: Consequences,
+  ) {
     if (onSkip !== undefined && typeof onSkip !== "function") {
       throw new EchoMQError("invalid_option", "onSkip must be a function", { details: { option: "onSkip" } });
     }
     this.#source = source;
-    this.#skipping = skipsFailedChildren({ skipFailedChildren }) ? "gone" : "none";
+    this.#skipping = checkedFlowRetry({ skipFailedChildren, messages }).skipFailedChildren ? "gone" : "none";
     this.#onSkip = onSkip;
+    this.#consequences = consequences;
+    this.#sender = new OperatorRetry(source.engine, consequences, messages, ({ id, queueName }) =>
+      this.#skip([{ id, reason: "mailbox_full", cause: undefined }], queueName),
+    );
     this.#order = new MessageOrder(source.engine, source.queue);
   }
 
@@ -48,7 +62,9 @@ export class BulkRetry {
 
   /** Counts the jobs that would not be skipped, and changes nothing. */
   async preview(ids: readonly string[]): Promise<number> {
-    return (await this.#withoutSkipped(ids, true)).length;
+    const retried = await this.#withoutSkipped(ids, true);
+    await this.#sender.preview(retried.map((id) => ({ id, queueName: this.#source.queue })));
+    return retried.length;
   }
 
   /** Retries the jobs that have no unfinished children, and returns their number. */
@@ -56,7 +72,7 @@ export class BulkRetry {
     let retried = 0;
     for (let at = 0; at < ids.length; at += JOBS_PER_CALL) {
       const batch = await this.#withoutSkipped(ids.slice(at, at + JOBS_PER_CALL), false);
-      const outcomes = batch.length === 0 ? [] : await retryLeaves(this.#source.engine, this.#source.queue, batch);
+      const outcomes = await this.#sender.send(this.#source.queue, "bulk", batch);
       for (const [index, id] of batch.entries()) if (outcomes[index] === "has_children") this.#parents.add(id);
       retried += outcomes.filter((outcome) => outcome === "ok").length;
       if (!this.#hasWarned) this.#hasWarned = await warnOfHeld(this.#source, batch);
@@ -69,11 +85,8 @@ export class BulkRetry {
     let count = 0;
     for (const id of this.#parents) {
       if ((await this.#withoutSkipped([id], true)).length === 0) continue;
-      const { retried } = await retryWithDescendants(
-        this.#source.engine,
-        [{ id, queueName: this.#source.queue }],
-        this.#skipping,
-      );
+      const parent = { id, queueName: this.#source.queue };
+      const { retried } = await retryWithDescendants(this.#sender, [parent], this.#skipping, "bulk_");
       for (const job of retried) if (job.queueName === this.#source.queue && this.#parents.delete(job.id)) count += 1;
       onProgress?.(count);
     }
@@ -90,10 +103,19 @@ export class BulkRetry {
     const found = await readEach(ids, (id) =>
       skips.find({ id: assertValidId(id), queueName: this.#source.queue }, areParents),
     );
-    for (const skip of found) if (skip !== undefined) this.#onSkip?.(skip);
+    await this.#skip(found.filter((skip) => skip !== undefined));
     const { inOrder, outOfOrder } = await this.#order.arrange(ids.filter((_, at) => found[at] === undefined));
-    for (const id of outOfOrder) this.#onSkip?.({ id, reason: "out_of_order", cause: undefined });
+    await this.#skip(outOfOrder.map((id) => ({ id, reason: "out_of_order", cause: undefined })));
     this.#outOfOrderCount += outOfOrder.length;
     return inOrder;
+  }
+
+  async #skip(skips: readonly RetrySkip[], queueName = this.#source.queue): Promise<void> {
+    await readEach(skips, async (skip) => {
+      this.#onSkip?.(skip);
+      const job = { id: skip.id, queueName };
+      const [unread] = await new StepCommands(this.#source.engine, job).readFields([FIELD.buffered]);
+      if (Number(unread) > 0 || skip.reason === "mailbox_full") this.#consequences.add("skips_unread", job);
+    });
   }
 }

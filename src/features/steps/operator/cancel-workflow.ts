@@ -8,7 +8,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { CancelledTree, readAddedChildren } from "../../flow/actions/cancelled-tree.ts";
-import { type CancelOutcome, cancelJob } from "../../flow/actions/job-actions.ts";
+import { type CancelManner, type CancelOutcome, cancelJob } from "../../flow/actions/job-actions.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { type Child, placeOf } from "../../flow/read/flow-children.ts";
 import { hasWaitingParent, readLinks } from "../../flow/read/flow-parents.ts";
@@ -25,10 +25,15 @@ export async function cancelWorkflow(
   engine: Engine,
   job: JobPlace,
   reason: string,
-  force = false,
+  manner: CancelManner = {},
 ): Promise<CancelOutcome> {
-  const outcome = await cancelJob(engine, job, reason, force);
-  if (outcome === "marked" || outcome === "dead") await cancelChildren(engine, job, reason, force).catch(() => {});
+  const outcome = await cancelJob(engine, job, reason, manner);
+  const wasDead =
+    outcome === "gone" && manner.isByUser === true && (await readFields(engine, job, "state"))[0] === "dead";
+  // A dead job has no next run, so its caller must learn of a failure.
+  if (wasDead) await cancelChildren(engine, job, reason, false);
+  if (outcome === "marked" || outcome === "dead")
+    await cancelChildren(engine, job, reason, manner.mode === "force").catch(() => {});
   return outcome;
 }
 

@@ -48,6 +48,7 @@ const MARKS = [
   FIELD.backoffEnd,
   FIELD.dying,
   FIELD.wasCancelled,
+  FIELD.wasWithdrawn,
   FIELD.cleanUpFailed,
   FIELD.cleanUpProblem,
   FIELD.missedPlace,
@@ -172,8 +173,9 @@ function retryForward(journal: Journal, target: StepEntry | undefined): Change[]
   const { entries } = journal;
   const updates = discarded(journal, (entry, name) => entry === target || wasUndoneAtDeath(journal, name));
   const fatalFrom = firstFatalOrder(journal, target === undefined ? updates : new Map());
-  // A forced cancellation cancels the children of calls, but stores nothing in their steps.
-  const mayBeCancelled = ({ stopBy }: StepEntry) => stopBy !== undefined || journal.fields.has(FIELD.wasCancelled);
+  // A forced cancellation, or that of a dead job, cancels the children of calls, but stores nothing in their steps.
+  const wasCancelled = journal.fields.has(FIELD.wasCancelled) || journal.fields.has(FIELD.wasWithdrawn);
+  const mayBeCancelled = ({ stopBy }: StepEntry) => stopBy !== undefined || wasCancelled;
   let first = NEVER;
   for (const [name, entry] of entries) {
     const { order = 0 } = entry;

@@ -15,29 +15,31 @@ import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { invalidStep } from "../step-errors.ts";
 import { tryBlockedJob } from "./blocked-jobs.ts";
+import type { OperatorRetry } from "./operator-retry.ts";
 import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath } from "./retry-updates.ts";
 
 /**
  * @throws EchoMQError `invalid_step` if the job has no such step, `clean_up_failed` if an undo has failed and the
  *   request does not say how to go on, and `invalid_option` if no clean-up has failed. Nothing is changed then.
  */
-export async function retryFromStep(engine: Engine, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
+export async function retryFromStep(retry: OperatorRetry, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
+  const { engine } = retry;
   const { state, fromStep, cleanUp = false } = request;
   const commands = new StepCommands(engine, job);
   const isPlain = fromStep === undefined && state === "dead";
   // This also replaces the step of an earlier retry that no worker has applied.
   const from = (isPlain && (await repeatsCleanUp(engine, job, cleanUp))) || cleanUp ? FROM_CLEAN_UP : fromStep;
-  if (from === undefined) return await retryJob(engine, job, request);
+  if (from === undefined) return await retryJob(retry, job, request);
   const isOverride = fromStep !== undefined && (await isOverridable(engine, job));
   if (fromStep !== undefined && (isOverride || (await readFields(engine, job, "state"))[0] === "dead"))
     await assertNoUndoInDoubt(commands, job.id, fromStep);
-  const marked = await commands.rewind(isOverride ? "blocked" : state, from);
+  const marked = await (isOverride ? retry.rewindBlocked(job, from) : commands.rewind(state, from));
   if (marked === "no_step") throw invalidStep(from, `is not a step of job ${job.id}. List them with getSteps.`);
   if (marked !== "ok") return marked === "gone" ? marked : `not_${state}`;
   if (isOverride) return await tryBlockedJob(engine, job).then(() => "ok");
   let outcome: RetryOutcome | undefined;
   try {
-    outcome = await (cleanUp ? retryWithoutChildren(engine, job) : retryJob(engine, job, request));
+    outcome = await (cleanUp ? retryWithoutChildren(retry, job) : retryJob(retry, job, request));
     return outcome;
   } finally {
     // Otherwise a later plain retry would discard results. This changes nothing if the retry did happen.

@@ -12,26 +12,33 @@ import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { openChildren, placeOf } from "../../flow/read/flow-children.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
-import type { Journal, StepState } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
+import { childrenIn } from "./retry-effects.ts";
 
 /**
  * Why a bulk retry skips a job.
  *
- * - `cancelled`: a workflow was cancelled.
+ * - `cancelled`: it was cancelled, before or after its death, or it is a workflow that missed its deadline.
  * - `clean_up_failed`: its clean-up failed.
  * - `rolled_back`: its handler ran further steps between a failure and its end, which may have undone earlier work.
  * - `rejected`: its versioned handler threw `UnrecoverableError`, and its steps were undone.
  * - `out_of_order`: `send` has added it, and it could handle its messages after later ones of its `jobId`.
+ * - `mailbox_full`: the messages to redeliver do not fit into its mailbox.
  */
-export type RetrySkipReason = "cancelled" | "clean_up_failed" | "rolled_back" | "rejected" | "out_of_order";
+export type RetrySkipReason =
+  | "cancelled"
+  | "clean_up_failed"
+  | "rolled_back"
+  | "rejected"
+  | "out_of_order"
+  | "mailbox_full";
 
 /** A dead job that a bulk retry has skipped. You can still retry it on its own. */
 export interface RetrySkip {
   readonly id: string;
   readonly reason: RetrySkipReason;
-  /** The job that the reason describes, if it is another: a child that the retry would rerun, or a dead parent. */
+  /** The job that the reason describes, if it is another: a child, a parent or a later job with its `jobId`. */
   readonly cause: { readonly id: string; readonly queueName: string } | undefined;
 }
 
@@ -46,6 +53,10 @@ interface Facts {
   readonly reason?: RetrySkipReason | undefined;
   readonly cleanUp?: CleanUpState | undefined;
   readonly parent?: JobPlace | undefined;
+  /** The next job with its `jobId`. */
+  readonly successor?: string | undefined;
+  /** A user has cancelled it, but it is not dead yet. */
+  readonly isWithdrawn?: boolean;
   /** The children of the calls that its retry would reopen. */
   readonly calls?: readonly JobPlace[];
   /** The children whose failure its handler has caught and reacted to. */
@@ -56,6 +67,7 @@ interface Facts {
 export class RetrySkips {
   readonly #engine: Engine;
   readonly #facts = new Map<string, Promise<Facts>>();
+  readonly #links = new Map<string, Promise<(string | undefined)[]>>();
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -76,7 +88,9 @@ export class RetrySkips {
     const { state, reason, calls = [] } = await this.#read(job);
     if (reason !== undefined) return { reason, job };
     if (state !== "dead" && state !== "awaiting_children") return undefined;
-    const children = isParent ? [...calls, ...(await this.#requiredChildren(job))] : calls;
+    const later = await this.#later(job);
+    if (later !== undefined) return later;
+    const children = isParent ? [...calls, ...(await requiredChildren(this.#engine, job))] : calls;
     return (await readEach(children, (child) => this.#below(child, true, seen))).find((found) => found !== undefined);
   }
 
@@ -87,18 +101,31 @@ export class RetrySkips {
     while (parent !== undefined && !seen.has(keyOf(parent))) {
       seen.add(keyOf(parent));
       const facts = await this.#read(parent);
-      if (facts.state !== "dead") return undefined;
+      if (facts.state !== "dead") return facts.isWithdrawn === true ? { reason: "cancelled", job: parent } : undefined;
       const hasReacted = facts.cleanUp === "done" || facts.caught?.some((child) => seen.has(keyOf(child)));
       const reason = facts.reason ?? (hasReacted === true ? "rolled_back" : undefined);
       if (reason !== undefined) return { reason, job: parent };
+      const later = await this.#later(parent);
+      if (later !== undefined) return later;
       ({ parent } = facts);
     }
     return undefined;
   }
 
-  async #requiredChildren(job: JobPlace): Promise<JobPlace[]> {
-    if ((await openChildren(this.#engine, job.queueName, job.id)) === 0) return [];
-    return (await readChildrenIn(this.#engine, job, "open", "failed")).filter(isRequired).map(placeOf);
+  /** A cancellation by `jobId` marks only the latest job, but is meant for the earlier ones too. */
+  async #later(first: JobPlace): Promise<Obstacle | undefined> {
+    const seen = new Set<string>();
+    let { successor = "" } = await this.#read(first);
+    while (isValidId(successor) && !seen.has(successor)) {
+      seen.add(successor);
+      const job = { id: successor, queueName: first.queueName };
+      const link = this.#links.get(keyOf(job)) ?? readFields(this.#engine, job, "successor", "withdrawn");
+      this.#links.set(keyOf(job), link);
+      const [next = "", withdrawn] = await link;
+      if (withdrawn !== undefined) return { reason: "cancelled", job };
+      successor = next;
+    }
+    return undefined;
   }
 
   #read(job: JobPlace): Promise<Facts> {
@@ -108,29 +135,37 @@ export class RetrySkips {
   }
 }
 
+/** The required children of a job that have not completed. */
+export async function requiredChildren(engine: Engine, job: JobPlace): Promise<JobPlace[]> {
+  if ((await openChildren(engine, job.queueName, job.id)) === 0) return [];
+  return (await readChildrenIn(engine, job, "open", "failed")).filter(isRequired).map(placeOf);
+}
+
+const FIELDS = ["state", "steps", "cancel", "clean_up", "parent", "parent_queue", "withdrawn", "successor"];
+
 async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
-  const fields = await readFields(engine, job, "state", "steps", "cancel", "clean_up", "parent", "parent_queue");
-  const [state, steps, cancel, cleanUpField, parentId = "", parentQueue = ""] = fields;
-  if (state !== "dead") return { state };
-  const parent = isValidId(parentId) ? { id: parentId, queueName: textOf(parentQueue) || job.queueName } : undefined;
-  if (steps === undefined || steps === "messages") return { state, parent };
+  const fields = await readFields(engine, job, ...FIELDS);
+  const [state, steps = "messages", cancel, cleanUpField, parentId = "", parentQueue = "", withdrawn, successor] =
+    fields;
   const cleanUp = cleanUpOf(state, cleanUpField);
+  if (state !== "dead") return { state, isWithdrawn: withdrawn !== undefined && (cancel ?? cleanUp) !== undefined };
   if (cleanUp === "failed") return { state, reason: "clean_up_failed" };
-  if (cancel !== undefined) return { state, reason: "cancelled" };
-  const journal = await readIntactJournal(engine, job);
-  if (journal === undefined) return { state, parent };
+  if (withdrawn !== undefined || (cancel !== undefined && steps !== "messages")) return { state, reason: "cancelled" };
+  const parent = isValidId(parentId) ? { id: parentId, queueName: textOf(parentQueue) || job.queueName } : undefined;
+  const journal = steps === "messages" ? undefined : await readIntactJournal(engine, job);
+  if (journal === undefined) return { state, parent, successor };
   if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
   if (journal.fields.has(FIELD.rejected)) return { state, reason: "rejected" };
   if (mayHaveRolledBack(journal)) return { state, reason: "rolled_back" };
   // Tries the retry on this copy of the journal.
   journal.fields.set(FIELD.retry, "dead");
   applyRetry(journal);
-  return { state, cleanUp, parent, calls: childrenIn(journal, "waiting"), caught: childrenIn(journal, "failed") };
-}
-
-/** The children of the calls in one state. */
-function childrenIn(journal: Journal, wanted: StepState): JobPlace[] {
-  return [...journal.entries.values()].flatMap(({ state, child }) =>
-    state === wanted && child !== undefined ? { id: child.substituteId ?? child.id, queueName: child.queueName } : [],
-  );
+  return {
+    state,
+    cleanUp,
+    parent,
+    successor,
+    calls: childrenIn(journal, "waiting"),
+    caught: childrenIn(journal, "failed"),
+  };
 }

@@ -128,9 +128,8 @@ export function reopened(journal: Journal, name: string, entry: StepEntry): Step
   // Its `failures` tell the next run to retry the child.
   if (entry.child !== undefined)
     return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };
-  return entry.dueAt === undefined
-    ? undefined
-    : { ...open, failed: undefined, failures: undefined, message: undefined, messageNumber: undefined };
+  const received = { message: undefined, messageNumber: undefined, sentAt: undefined, redelivered: undefined };
+  return entry.dueAt === undefined ? undefined : { ...open, failed: undefined, failures: undefined, ...received };
 }
 
 export function undoOf({ entries }: Journal, name: string): StepEntry | undefined {

@@ -1,18 +1,34 @@
-/** Retries the one job that a caller has named, and warns of what that means for the messages of its key. */
+/** Retries the one job or flow that a caller has named, and warns of what that means for its steps and messages. */
 
+import { type FlowRetry, retryFlow } from "../../flow/actions/flow-retry.ts";
+import { Consequences } from "../../job/consequences.ts";
 import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
 import { type RetriedQueue, warnOfHeld } from "../messages/held-retries.ts";
 import { MessageOrder } from "../messages/message-order.ts";
+import { OperatorRetry } from "./operator-retry.ts";
 import { retryFromStep } from "./retry-from-step.ts";
 
 /** Unlike a bulk retry, it goes ahead if later messages have passed the job's. */
 export async function retrySingle(source: RetriedQueue, id: string, request: RetryRequest): Promise<RetryOutcome> {
   const { engine, queue, logger } = source;
   const { outOfOrder } = await new MessageOrder(engine, queue).arrange([id]);
-  const outcome = await retryFromStep(engine, { id, queueName: queue }, request);
+  const outcome = await Consequences.logged(logger, (consequences) =>
+    retryFromStep(new OperatorRetry(engine, consequences, request.messages), { id, queueName: queue }, request),
+  );
   if (outcome !== "ok") return outcome;
   if (outOfOrder.length > 0 && request.cleanUp !== true)
     logger.warn(`Retried job ${id} may handle its messages after later ones of its jobId.`, { queue, id });
   await warnOfHeld(source, [id]);
   return outcome;
+}
+
+/** Retries the flow that contains a job. */
+export function retrySingleFlow(
+  { engine, queue, logger }: RetriedQueue,
+  id: string,
+  { skipFailedChildren, messages }: Omit<RetryRequest, "state">,
+): Promise<FlowRetry> {
+  return Consequences.logged(logger, (consequences) =>
+    retryFlow(new OperatorRetry(engine, consequences, messages), { id, queueName: queue }, skipFailedChildren),
+  );
 }

@@ -9,7 +9,7 @@
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
-import { SRESUME_ARG } from "../../../transition/positions.generated.ts";
+import { CANCEL_ARG, SRESUME_ARG } from "../../../transition/positions.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -35,8 +35,23 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  CANCEL: withoutWithdrawal,
+  FEDIT: withReleasedRetry,
   SRESUME: (args) => (args.length > SRESUME_ARG.calls ? args : [...args, "0"]),
 };
+
+/** The released server leaves no lasting mark of a cancellation. Only calls without a time limit ask for one. */
+function withoutWithdrawal(args: readonly Bytes[]): readonly Bytes[] | undefined {
+  if (args[CANCEL_ARG.parents] !== "fail_withdraw") return args;
+  return args[CANCEL_ARG.force] === "spare" ? undefined : args.with(CANCEL_ARG.parents, "fail");
+}
+
+/** Nor does it check that mark, or redeliver messages. A retry is the only step of its call. */
+function withReleasedRetry(args: readonly Bytes[]): readonly Bytes[] | undefined {
+  const [step, count = "", mode = "", ...ids] = args;
+  if (step === "redeliver") return undefined;
+  return step === "retry" && mode.startsWith("bulk_") ? [step, count, mode.slice("bulk_".length), ...ids] : args;
+}
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
 export function downgrade(operation: Operation): Operation | undefined {

@@ -120,7 +120,7 @@ export function findOverdue(
   const policies = policiesOf(s, base, waiting, policy);
   const endedPolicies = policiesOf(s, base, ended, policy);
   const strictest = strictestOf(strictestOf(defaultPolicy(), policies), endedPolicies);
-  const oldest = readDeaths(s, base, strictest, waiting.length, ended);
+  const oldest = readDeaths(s, base, strictest, waiting.length, 0, ended);
   const deleted: Bytes[] = [];
   const endedCount = ended.length;
   for (let i = 0; i < endedCount; i += 1) if (endedPolicies[i].deadCount === 0) deleted[deleted.length] = ended[i];

@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { badChild, badHold } from "./flow-args.ts";
 import { badLink } from "./link.ts";
@@ -62,6 +63,22 @@ function areIds(s: Server, values: Bytes[], from: number, step: number): boolean
   return true;
 }
 
+function isRetryMode(mode: Bytes): boolean {
+  for (const each of ["leaf", "wait", "run", "completed", "bulk", "bulk_wait", "bulk_run"])
+    if (each === mode) return true;
+  return false;
+}
+
+/** Whether the values from `from` on are triples of a step's field, a time and a message name. */
+function areWaits(s: Server, values: Bytes[], from: number): boolean {
+  const stop = values.length;
+  for (let i = from; i < stop; i += 3) {
+    if (i + 2 >= stop || values[i].slice(0, 2) !== "s:") return false;
+    if (!s.int(values[i + 1], 0, NUMBER_MAX) || !s.name(values[i + 2])) return false;
+  }
+  return stop > from;
+}
+
 function isEditStep(s: Server, name: Bytes, values: Bytes[]): boolean {
   const count = values.length;
   const first = values[0];
@@ -69,12 +86,9 @@ function isEditStep(s: Server, name: Bytes, values: Bytes[]): boolean {
   if (name === "unused") return count === 1 && s.int(first, 1, LANES_MAX);
   if (name === "resume") return count === 1 && s.branded(first);
   if (name === "await") return s.branded(first.slice(0, 14)) && areIds(s, values, 1, 1);
-  if (name === "retry") {
-    return (
-      (first === "leaf" || first === "bulk" || first === "wait" || first === "run" || first === "completed") &&
-      areIds(s, values, 1, 1)
-    );
-  }
+  if (name === "retry") return isRetryMode(first) && areIds(s, values, 1, 1);
+  if (name === "redeliver")
+    return (isRetryMode(first) || first === "blocked") && areWaits(s, values, 4) && s.branded(values[1]);
   if (count < 3 || !s.branded(first) || !s.branded(values[1])) return false;
   if (name === "forget") return count === 3;
   if (name === "link") return count === 5 && badLink(s, values, 2) === "" && values[2] !== first;

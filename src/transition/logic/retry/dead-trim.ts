@@ -3,10 +3,19 @@
  *
  * No count deletes a job whose clean-up has failed, or whose death a sweep has yet to report. Default retention also
  * spares the jobs that were asked to stay. Spared jobs are in addition to the count.
+ *
+ * Default retention counts cancelled jobs apart, so that cancelling a campaign deletes no failure. An excess of
+ * failures still deletes the oldest jobs of either kind, which needs no search for the oldest failure.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  countCancelled,
+  isCancelledEntryStale,
+  listOldestCancelled,
+  unindexCancelled,
+} from "../../store/finished/cancelled-index.ts";
 import {
   countFinished,
   dropOldest,
@@ -30,6 +39,8 @@ const SPARED_MAX = 25;
 /** What a trim has found, before the first write. */
 export interface DeadTrim {
   readonly leavers: Leavers;
+  /** The entries to drop from the index of cancelled jobs, although no job is deleted. */
+  readonly unindexed: Bytes[];
   readonly bookmark: Bytes;
   /** The last job that later trims can skip, if that has changed, and the number of jobs up to it. */
   readonly lastSpared: Bytes;
@@ -80,18 +91,34 @@ function chooseLeavers(
     }
   }
   const leavers: Leavers = { ids, aliases: aliasesOf(s, base, ids) };
-  return { leavers, bookmark, lastSpared, sparedCount };
+  return { leavers, unindexed: [], bookmark, lastSpared, sparedCount };
+}
+
+/** Chooses among the `count` oldest cancelled jobs. One that must stay only leaves the index. @cold */
+function chooseCancelled(s: Server, base: Bytes, count: number, reported: Bytes[]): DeadTrim | false {
+  const ids: Bytes[] = [];
+  const unindexed: Bytes[] = [];
+  for (const id of listOldestCancelled(s, base, count)) {
+    if (!isUnreported(s, base, id, reported)) {
+      if (!isCancelledEntryStale(s, base, id) && !mustStay(s, jobKey(base, id), true)) ids[ids.length] = id;
+      else unindexed[unindexed.length] = id;
+    }
+  }
+  if (ids.length + unindexed.length === 0) return false;
+  const leavers: Leavers = { ids, aliases: aliasesOf(s, base, ids) };
+  return { leavers, unindexed, bookmark: "", lastSpared: "", sparedCount: 0 };
 }
 
 /**
- * Type-checks keys for `deaths` failures and finds the dead jobs to evict. A job is never evicted by the call that
- * fails it, so it can be inspected. `reported` are earlier deaths that this call reports.
+ * Type-checks keys for `deaths`, of which `cancellations` are no failures, and finds the dead jobs to evict. A job is
+ * never evicted by the call that fails it, so it can be inspected. `reported` are earlier deaths that this call reports.
  */
 export function readDeaths(
   s: Server,
   base: Bytes,
   policy: RetentionPolicy,
   deaths: number,
+  cancellations: number,
   reported: Bytes[],
 ): DeadTrim | false {
   typeCheckTokens(s, base);
@@ -99,19 +126,19 @@ export function readDeaths(
   typeCheckExpiry(s, base);
   const excess = Math.min(size + deaths - deadLimit(policy), size);
   if (excess <= 0) return false;
-  return chooseLeavers(
-    s,
-    base,
-    policy.deadCount === DEAD_KEPT,
-    excess,
-    deaths + reported.length + TRIM_MAX - 1,
-    reported,
-  );
+  const most = deaths + reported.length + TRIM_MAX - 1;
+  const isDefault = policy.deadCount === DEAD_KEPT;
+  const cancelled = isDefault && !s.shared() ? countCancelled(s, base) + cancellations : 0;
+  const trim =
+    cancelled > DEAD_KEPT ? chooseCancelled(s, base, Math.min(cancelled - DEAD_KEPT, most), reported) : false;
+  if (trim !== false || excess <= cancelled) return trim;
+  return chooseLeavers(s, base, isDefault, excess - cancelled, most, reported);
 }
 
 /** Evicts the jobs that {@link readDeaths} found. @cold */
 export function trimDead(s: Server, base: Bytes, trim: DeadTrim): void {
   dropOldest(s, base, "dead", trim.leavers);
+  unindexCancelled(s, base, trim.unindexed);
   if (trim.lastSpared !== "") noteSpared(s, base, trim.bookmark, trim.lastSpared, trim.sparedCount);
 }
 

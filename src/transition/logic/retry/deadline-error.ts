@@ -5,16 +5,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { DEADLINE_REASON } from "../../store/finished/counters.ts";
 import { orEmpty, readField } from "../../store/jobs/job.ts";
-
-/** The reason with which a call step that has missed its deadline cancels its child. */
-const CALL_DEADLINE_REASON = "its deadline has passed";
-
-/** Whether a cancellation has this reason because time ran out. */
-export function isDeadlineReason(reason: Bytes): boolean {
-  return reason === DEADLINE_REASON || reason === CALL_DEADLINE_REASON;
-}
 
 /** Returns `headline` with the job's last error as its cause. A job that is cleaning up has that text already. @cold */
 export function withLastError(s: Server, row: Bytes, headline: Bytes): Bytes {

@@ -8,6 +8,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
 import type { Argument, Server } from "../../server.ts";
 import { emitFailed } from "../../store/events/events.ts";
+import { isCleanCancellation, isDeadlineReason } from "../../store/finished/counters.ts";
 import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
 import { preserveLastError, recordAttempt } from "../../store/jobs/failed-attempts.ts";
 import { type Attribute, countOf, orEmpty, readField } from "../../store/jobs/job.ts";
@@ -38,7 +39,7 @@ import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { attemptsWith, beginCleanUp, DECLARED, deathError } from "../steps/clean-up.ts";
 import { deadKeepMs } from "./dead-letter.ts";
 import { markKept, readDeaths, trimDead } from "./dead-trim.ts";
-import { isDeadlineReason, withLastError } from "./deadline-error.ts";
+import { withLastError } from "./deadline-error.ts";
 
 /** Schedules an acknowledged job, which goes on blocking an ordered lane, and sets one field. @inline */
 function scheduleAgain(
@@ -96,7 +97,7 @@ export function kill(
   }
   const error = deathError(cleanUp, cause);
   const keepMs = deadKeepMs(policy, cleanUp);
-  const oldest = readDeaths(s, base, policy, 1, []);
+  const oldest = readDeaths(s, base, policy, 1, isCleanCancellation(jobFields[JOB_CANCEL], cleanUp) ? 1 : 0, []);
   if (jobFields[JOB_LANE] !== false) readLanes(s, base, [jobFields[JOB_LANE]], 1);
   const names = readNames(s, base, id, jobFields[JOB_DEDUP], keepMs < 0);
   const until = waitedUntil(s, jobFields[JOB_WAIT], policy.resultMs);

@@ -25,20 +25,29 @@ import {
   FINISHED_OPTS,
   FINISHED_STATE,
   FINISHED_STEPS,
+  FINISHED_WITHDRAWN,
   makeReady,
   readFinished,
   resetFinished,
 } from "./revive.ts";
 
 /** Outcomes of a retry. */
-const GONE = -1;
-const WRONG_STATE = 0;
-const RETRIED = 1;
+export const GONE = -1;
+export const WRONG_STATE = 0;
+export const RETRIED = 1;
 const HAS_CHILDREN = 2;
+
+/** Whether a bulk retry must leave a job dead. The client checks that too, but a cancellation can arrive after it. */
+function isSkipped(s: Server, row: Bytes, mode: Bytes, fields: (Bytes | false)[]): boolean {
+  if (mode.slice(0, 4) === "bulk" && fields[FINISHED_WITHDRAWN] !== false) return true;
+  // The clean-up of a cancelled workflow may have undone the steps that it would rely on.
+  return mode === "bulk" && hasStarted(fields[FINISHED_STEPS]) && hasField(s, row, "cancel");
+}
 
 /**
  * Retries one job. Modes: `leaf` leaves a job with unfinished children alone, `wait` makes it wait for them, `run`
- * queues it at once, and `completed` reruns a retained job. `tails` is shared by the jobs of a call.
+ * queues it at once, and `completed` reruns a retained job. `bulk`, `bulk_wait` and `bulk_run` are the first three for
+ * a bulk retry. `tails` is shared by the jobs of a call.
  */
 export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, tails: Record<string, Bytes>): number {
   const row = jobKey(base, id);
@@ -49,8 +58,7 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
     removeFromFinished(s, base, from, id);
     return attempts === false ? GONE : WRONG_STATE;
   }
-  // `bulk` is `leaf`, but skips a cancelled workflow: its clean-up may have undone the steps that it would rely on.
-  if (mode === "bulk" && hasStarted(fields[FINISHED_STEPS]) && hasField(s, row, "cancel")) return WRONG_STATE;
+  if (isSkipped(s, row, mode, fields)) return WRONG_STATE;
   const hasOpen = openChildCount(s, row) > 0;
   if ((mode === "leaf" || mode === "bulk") && hasOpen) return HAS_CHILDREN;
   typeCheckFinished(s, base, from);
@@ -65,7 +73,7 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
   if (fields[FINISHED_FAILED_CHILD] !== false) unindexTtl(s, base, id);
   // A handler that has added children waits for them again when it reruns.
   if (first !== "" && (attempts !== "0" || !hasOpen)) followJob(s, base, id, first, tails);
-  else if (mode === "wait" && hasOpen) {
+  else if ((mode === "wait" || mode === "bulk_wait") && hasOpen) {
     awaitChildren(s, base, id);
     if (attempts !== "0") writeField(s, row, "suspended", "1");
   } else makeReady(s, base, id, fields);

@@ -40,6 +40,7 @@ import { readPlace } from "../../store/states/ready.ts";
 import { changeState } from "../../store/states/state.ts";
 import { hasStarted, noteRetry } from "../../store/steps/journal.ts";
 import { restoreExclusive } from "../deduplication/exclusive-lane.ts";
+import { overrideWithdrawal } from "../finish/withdrawal.ts";
 import { queueOf } from "../flow/parent-links.ts";
 
 /** Positions in the fields that {@link reopenChild} reads. */
@@ -135,6 +136,7 @@ export const FINISHED_OPTS = 7;
 export const FINISHED_STEPS = 8;
 const FINISHED_DEADLINE = 9;
 const FINISHED_OUTPUT = 10;
+export const FINISHED_WITHDRAWN = 11;
 
 /** Reads the fields needed to requeue a finished job. */
 export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
@@ -150,6 +152,7 @@ export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
     "steps",
     "deadline_ms",
     "output",
+    "withdrawn",
   ]);
 }
 
@@ -168,6 +171,7 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   if (lane !== false && isExclusive(fields[FINISHED_OPTS])) restoreExclusive(s, base, id, lane);
   leaveFinished(s, base, id, "dead");
   clearField(s, row, "suspended");
+  if (fields[FINISHED_WITHDRAWN] !== false) overrideWithdrawal(s, row, hasStarted(fields[FINISHED_STEPS]));
   if (hasStarted(fields[FINISHED_STEPS]))
     noteRetry(s, row, fields[FINISHED_STATE] === "completed" ? "completed" : "dead");
   preserveLastError(s, row, "");

@@ -248,7 +248,7 @@ export function takeBack(
   const untils = notifyOfDeaths(s, base, ids, rows, policy);
   const notices = noteDeaths(s, base, ids, rows, notified);
   const audience = findAudience(s, base);
-  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countFatal(rows), []) : false;
+  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countFatal(rows), 0, []) : false;
   if (audience > 0) emitStalled(s, base, ids, rows);
   dropLeases(s, base, ids);
   for (let i = 0; i < stop; i += 1) {

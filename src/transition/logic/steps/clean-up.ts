@@ -13,6 +13,9 @@ import { markJournal } from "../../store/steps/journal.ts";
 export const DECLARED = "declared";
 export const CLEANING_UP = "running";
 
+/** The value of the journal's `from` that repeats only a failed clean-up. No step can have this name. */
+export const FROM_CLEAN_UP = "{}";
+
 /** A clean-up gets as many further attempts as its job had, but at least this many. */
 const CLEAN_UP_ATTEMPTS_MIN = 3;
 

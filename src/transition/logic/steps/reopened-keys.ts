@@ -78,7 +78,7 @@ function deliverRepeats(s: Server, base: Bytes, id: Bytes): void {
 }
 
 /** Returns the number of the message that a stored step has taken, or 0. */
-function takenBy(s: Server, step: Bytes): number {
+export function takenBy(s: Server, step: Bytes): number {
   const stop = step.indexOf("\n");
   return integerMember(s, stop < 0 ? step : s.between(step, 0, stop), "messageNumber", NUMBER_MAX, 0);
 }

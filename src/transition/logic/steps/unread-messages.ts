@@ -13,6 +13,7 @@ import { markJournal, readJournalFields } from "../../store/steps/journal.ts";
 import { appendMailbox, listPassive, type Mailbox, readMailbox } from "../../store/steps/mailbox-move.ts";
 import { countTakenReads } from "../../store/steps/read-only-asks.ts";
 import { EXPIRED_ERROR } from "../claim/ttl.ts";
+import { isEnding } from "../finish/withdrawal.ts";
 import { listTaken } from "./reopened-keys.ts";
 
 /** Positions in the journal's fields. */
@@ -31,7 +32,8 @@ function readCounters(s: Server, row: Bytes): (Bytes | false)[] {
 /** Whether a job was cancelled, other than by its deadline. */
 export function isCancelled(s: Server, row: Bytes): boolean {
   const reason = readField(s, row, "cancel");
-  return reason !== false && reason !== DEADLINE_REASON;
+  // A retry by an earlier release leaves `withdrawn` on a job that goes on.
+  return (reason !== false && reason !== DEADLINE_REASON) || (hasField(s, row, "withdrawn") && isEnding(s, row));
 }
 
 /** Whether a job that has a journal has buffered messages. */

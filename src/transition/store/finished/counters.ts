@@ -8,7 +8,8 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { readFields, wholeOr } from "../jobs/job.ts";
-import { metricsKey, metricsMinutesKey, metricsPointsKey } from "../keys.ts";
+import { jobKey, metricsKey, metricsMinutesKey, metricsPointsKey } from "../keys.ts";
+import { indexCancelled } from "./cancelled-index.ts";
 
 /**
  * Four hours. This many fields stay compactly encoded and fast; a day's worth would cost as much as the
@@ -44,13 +45,27 @@ export function tally(s: Server, base: Bytes, which: Bytes, count: number): void
 /** The `cancel` of a job that has missed its deadline. That is a failure, so it does not count as `cancelled`. */
 export const DEADLINE_REASON = "deadline exceeded";
 
+/** The reason with which a call step that has missed its deadline cancels its child. */
+const CALL_DEADLINE_REASON = "its deadline has passed";
+
+/** Whether a cancellation has this reason because time ran out. */
+export function isDeadlineReason(reason: Bytes): boolean {
+  return reason === DEADLINE_REASON || reason === CALL_DEADLINE_REASON;
+}
+
+/** Whether a job with these fields dies of a cancellation and leaves nothing to undo, which is no failure. */
+export function isCleanCancellation(cancel: Bytes | false, cleanUp: Bytes | false): boolean {
+  return cancel !== false && !isDeadlineReason(cancel) && (cleanUp === false || cleanUp === "done");
+}
+
 /** Positions in the fields that {@link tallyDeathCauses} reads. */
 const CANCEL = 0;
 const CLEAN_UP = 1;
 
 /** Before a job becomes dead, counts it in each subset of `failed` to which it belongs. @cold */
-export function tallyDeathCauses(s: Server, base: Bytes, row: Bytes): void {
-  const fields = readFields(s, row, ["cancel", "clean_up"]);
+export function tallyDeathCauses(s: Server, base: Bytes, id: Bytes, isKept: boolean): void {
+  const fields = readFields(s, jobKey(base, id), ["cancel", "clean_up"]);
+  if (isKept && isCleanCancellation(fields[CANCEL], fields[CLEAN_UP])) indexCancelled(s, base, id);
   if (fields[CANCEL] !== false && fields[CANCEL] !== DEADLINE_REASON) tally(s, base, "cancelled", 1);
   if (fields[CLEAN_UP] !== false && fields[CLEAN_UP] !== "done") tally(s, base, "failed_clean_ups", 1);
 }

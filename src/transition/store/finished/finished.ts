@@ -13,7 +13,17 @@ import { addAtScore, deleteKeys, removeMembers } from "../bulk.ts";
 import { deleteKept, deleteRows, readField, readFields } from "../jobs/job.ts";
 import { aliasesOf } from "../jobs/name-release.ts";
 import { lastToken, rememberTokens, typeCheckTokens } from "../jobs/tokens.ts";
-import { completedKey, deadKey, deduplicationKey, expiryKey, jobKey, parentsKey, queueKey } from "../keys.ts";
+import {
+  cancelledIndexKey,
+  completedKey,
+  deadKey,
+  deduplicationKey,
+  expiryKey,
+  jobKey,
+  parentsKey,
+  queueKey,
+} from "../keys.ts";
+import { unindexCancelled } from "./cancelled-index.ts";
 
 /** An unlimited count or time. */
 export const ALL = 9007199254740991;
@@ -41,7 +51,7 @@ export function addToFinished(s: Server, base: Bytes, state: Bytes, id: Bytes, f
 }
 
 export function removeFromFinished(s: Server, base: Bytes, state: Bytes, id: Bytes): void {
-  s.call("ZREM", queueKey(base, state), id);
+  if (s.call("ZREM", queueKey(base, state), id) === 1 && state === "dead") s.call("ZREM", cancelledIndexKey(base), id);
 }
 
 /** Raises `WRONGTYPE` if `expiry` is damaged. */
@@ -90,6 +100,7 @@ export function findOldest(s: Server, base: Bytes, count: number): Leavers {
 export function dropOldest(s: Server, base: Bytes, set: Bytes, leavers: Leavers): void {
   if (leavers.ids.length === 0) return;
   removeMembers(s, queueKey(base, set), leavers.ids);
+  if (set === "dead") unindexCancelled(s, base, leavers.ids);
   removeMembers(s, expiryKey(base), leavers.ids);
   const tokens: number[] = [];
   for (const id of leavers.ids) {
@@ -160,6 +171,7 @@ export function dropExpired(s: Server, base: Bytes, expired: Expired, limit: num
   removeMembers(s, expiryKey(base), ids);
   removeMembers(s, completedKey(base), over);
   removeMembers(s, deadKey(base), over);
+  unindexCancelled(s, base, over);
   for (const id of over) deleteKept(s, jobKey(base, id));
   rememberTokens(s, base, over, tokens);
   deleteKeys(s, "DEL", aliases);

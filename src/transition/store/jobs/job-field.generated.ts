@@ -59,6 +59,7 @@ export type JobField =
   | "retry_wait"
   | "suspended"
   | "steps"
+  | "withdrawn"
   | "kept"
   | "clean_up"
   | "blocked"

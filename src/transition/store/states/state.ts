@@ -118,7 +118,7 @@ function deleteDead(s: Server, base: Bytes, id: Bytes, withRareKeys: boolean): v
 function enterFinished(s: Server, base: Bytes, id: Bytes, to: Destination, fields: Argument[]): void {
   const row = jobKey(base, id);
   const isDead = to.targetKind === DEAD;
-  if (isDead) tallyDeathCauses(s, base, row);
+  if (isDead) tallyDeathCauses(s, base, id, to.keepMs >= 0);
   if (to.keepMs >= 0) {
     if (isDead) preserveLastError(s, row, orEmpty(to.outcome));
     if (isDead)

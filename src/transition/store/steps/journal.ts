@@ -260,14 +260,19 @@ export function keyOfNumber(s: Server, row: Bytes, number: number): Bytes {
 
 /** Buffers a message in its stored form, and returns its number. */
 export function appendMessage(s: Server, row: Bytes, message: Bytes): number {
+  const number = s.call("HINCRBY", stepsKey(row), "sent", 1);
+  putMessage(s, row, number, message);
+  return number;
+}
+
+/** Buffers a message under a number that no buffered one has. */
+export function putMessage(s: Server, row: Bytes, number: number, message: Bytes): void {
   const journal = stepsKey(row);
-  const number = s.call("HINCRBY", journal, "sent", 1);
   s.call("HSET", journal, `m:${s.text(number)}`, message);
   if (s.char(message, 0) === PASSIVE_SIGN) s.call("HSET", journal, "passive", "1");
   s.call("HINCRBY", journal, "buffered", 1);
   s.call("HINCRBY", journal, "buffered_bytes", message.length);
   advanceVersion(s, row);
-  return number;
 }
 
 export function rememberMessageKey(s: Server, row: Bytes, key: Bytes, number: number): void {

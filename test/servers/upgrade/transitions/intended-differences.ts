@@ -45,10 +45,16 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     stored.some(({ changed, before, released, current }) =>
       changed.some((id) => !(id in before) && Number.isInteger(Number(current[id])) && Number(released[id]) % 1 > 0),
     ),
+  "A cancellation can leave a lasting mark": ({ command, args }) =>
+    command === "CANCEL" && args.some((word) => word === "withdraw" || word === "fail_withdraw"),
+  "A retry can redeliver messages, and check a parent for that mark": ({ command, args }) =>
+    command === "FEDIT" && args.some((word) => ["redeliver", "bulk_wait", "bulk_run"].includes(word)),
   "A job can be resumed without a count of calls": ({ command, args }) => command === "SRESUME" && args.length === 2,
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
   // One entry per kind of data, below a comment that names it.
+  // The index of cancelled jobs.
+  { key: /^gindex:cancelled$/, field: /^/ },
 ];

@@ -5,10 +5,10 @@
 import type { Reply } from "../../../../core/engine/engine.ts";
 import { codeReply, listOf } from "../../command-reply.ts";
 
-const OUTCOME_NAMES = { "-1": "gone", "0": "wrong_state", "1": "ok", "2": "has_children" } as const;
+const OUTCOME_NAMES = { "-1": "gone", "0": "wrong_state", "1": "ok", "2": "has_children", "3": "full" } as const;
 
 /** The part `retry` of the reply of `FEDIT`. */
-export type FeditRetry = ("gone" | "wrong_state" | "ok" | "has_children")[];
+export type FeditRetry = ("gone" | "wrong_state" | "ok" | "has_children" | "full")[];
 
 export function decodeFeditRetry(reply: Reply | undefined): FeditRetry {
   return listOf(reply).map((item) => codeReply(item, OUTCOME_NAMES));

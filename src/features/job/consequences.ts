@@ -1,0 +1,81 @@
+/** Collects what one retry or removal repeats or loses, and logs one line for each kind. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../command/job-place.ts";
+
+/** How many IDs a line names. */
+const IDS_MAX = 5;
+
+const TEXTS = {
+  repeats_undone: (jobs: string) => `The retry repeats steps that were undone in ${jobs}.`,
+  discards_messages: (jobs: string) =>
+    `The retry discards messages that ${jobs} had received. To choose, set the messages option to redeliver or discard.`,
+  restarts_children: (jobs: string) =>
+    `The retry runs children of ${jobs} again, without any messages that those children had received.`,
+  skips_unread: (jobs: string) => `The retry skips ${jobs} with unread messages. Retry each by its ID, or act on them.`,
+  loses_undos: (jobs: string) =>
+    `The removal deletes ${jobs} with a failed clean-up or pending undos. Those undos will not run.`,
+};
+
+export type ConsequenceKind = keyof typeof TEXTS;
+
+/** How many jobs one kind affects, and the first of them. */
+export interface Consequence {
+  readonly kind: ConsequenceKind;
+  readonly count: number;
+  readonly jobs: readonly JobPlace[];
+}
+
+/** The consequences of one call. Like the call itself, it keeps the IDs of its jobs in memory. */
+export class Consequences {
+  readonly #jobs = new Map<ConsequenceKind, Map<string, JobPlace>>();
+
+  /** Runs `work`, and logs what it has added, even if it fails halfway. */
+  static async logged<Result>(logger: Logger, work: (consequences: Consequences) => Promise<Result>): Promise<Result> {
+    const consequences = new Consequences();
+    try {
+      return await work(consequences);
+    } finally {
+      for (const { kind, count, jobs } of consequences.list()) {
+        const ids = jobs.map(({ id }) => id);
+        const named = `${count} job${count === 1 ? "" : "s"} (${ids.join(", ")}${count > ids.length ? ", ..." : ""})`;
+        logger.warn(TEXTS[kind](named), { queue: jobs[0]?.queueName, consequence: kind, count, ids });
+      }
+    }
+  }
+
+  add(kind: ConsequenceKind, { id, queueName }: JobPlace): void {
+    const jobs = this.#jobs.get(kind) ?? new Map<string, JobPlace>();
+    this.#jobs.set(kind, jobs.set(keyOf({ id, queueName }), { id, queueName }));
+  }
+
+  list(): Consequence[] {
+    return [...this.#jobs].map(([kind, jobs]) => ({
+      kind,
+      count: jobs.size,
+      jobs: [...jobs.values()].slice(0, IDS_MAX),
+    }));
+  }
+
+  /** Calls `remove`, and adds those of `jobs` that had undos left and are then gone. */
+  async ofRemoval<Result>(engine: Engine, jobs: readonly JobPlace[], remove: () => Promise<Result>): Promise<Result> {
+    const owing = await withUndosLeft(engine, jobs);
+    const result = await remove();
+    await readEach(owing, async (job) => {
+      // The removal has happened, so a failed read must not reject it.
+      const [state] = await readFields(engine, job, "state").catch(() => []);
+      if (state === undefined) this.add("loses_undos", job);
+    });
+    return result;
+  }
+}
+
+/** Returns the jobs that have a failed clean-up or pending undos. */
+export async function withUndosLeft(engine: Engine, jobs: readonly JobPlace[]): Promise<JobPlace[]> {
+  const found = await readEach(jobs, async (job) => {
+    const [state, cleanUp = "done"] = await readFields(engine, job, "state", "clean_up");
+    return state !== "completed" && cleanUp !== "done" ? [job] : [];
+  });
+  return found.flat();
+}

@@ -1,0 +1,65 @@
+/** Works out what a retry would repeat or discard, by applying it to a copy of the job's journal. */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { type JobPlace, readFields } from "../../command/job-place.ts";
+import { readIntactJournal } from "../journal/intact-journal.ts";
+import type { Journal, StepState } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
+import { applyOperatorChanges } from "./operator-changes.ts";
+import { isUndone, type Named } from "./retry-updates.ts";
+
+/** What the retry of one workflow does. */
+export interface RetryEffects {
+  /** The job's fencing token and the step to run again, on which the rest depends. */
+  readonly token: Bytes;
+  readonly from: Bytes;
+  readonly repeatsUndone: boolean;
+  /** The discarded waits that hold a message, in the order in which they ended. */
+  readonly waits: readonly Named[];
+  /** A wait that stays, although an earlier retry has already returned its message to the mailbox. */
+  readonly doubledWait: string | undefined;
+  /** Whether a call gets a new child. */
+  readonly redoesCall: boolean;
+  /** The children of the calls that go on. The job's next run retries those that are dead. */
+  readonly calls: readonly JobPlace[];
+}
+
+/** Returns `undefined` unless the job has steps, and is finished or blocked. A job without steps costs one read. */
+export async function readRetryEffects(
+  engine: Engine,
+  job: JobPlace,
+  fromStep?: string,
+): Promise<RetryEffects | undefined> {
+  const row = await readFields(engine, job, "state", "steps", "attempts", "cancel", "blocked");
+  const [state, steps = "messages", token = "0", cancel, blocked] = row;
+  const isFinished = state === "dead" || state === "completed";
+  if (steps === "messages" || (!isFinished && blocked === undefined)) return undefined;
+  const journal = await readIntactJournal(engine, job);
+  if (journal === undefined) return undefined;
+  const { entries, fields } = journal;
+  if (isFinished) fields.set(FIELD.retry, state);
+  if (cancel !== undefined) fields.set(FIELD.wasCancelled, cancel);
+  if (fromStep !== undefined) fields.set(FIELD.from, bytesOf(fromStep));
+  const from = fields.get(FIELD.from) ?? "";
+  const before = [...entries].sort(([, a], [, b]) => (a.order ?? 0) - (b.order ?? 0));
+  const undone = before.filter(([name]) => isUndone(journal, name));
+  applyOperatorChanges(journal);
+  const holding = before.filter(([, { message, redelivered }]) => message !== undefined && redelivered === undefined);
+  return {
+    token,
+    from,
+    repeatsUndone: undone.some(([name]) => !entries.has(name)),
+    waits: holding.filter(([name]) => entries.get(name)?.message === undefined),
+    doubledWait: before.find(([name]) => entries.get(name)?.redelivered !== undefined)?.[0],
+    redoesCall: before.some(([name, { child }]) => child !== undefined && !entries.has(name)),
+    calls: childrenIn(journal, "waiting"),
+  };
+}
+
+/** The children of the calls in one state. */
+export function childrenIn(journal: Journal, wanted: StepState): JobPlace[] {
+  return [...journal.entries.values()].flatMap(({ state, child }) =>
+    state === wanted && child !== undefined ? { id: child.substituteId ?? child.id, queueName: child.queueName } : [],
+  );
+}

@@ -1,0 +1,36 @@
+/**
+ * The field `withdrawn`: the lasting mark of a user's cancellation, which bulk retries respect.
+ *
+ * `cancel` cannot serve as that mark. It decides why a job has died, and deadlines and failing parents set it too.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { clearField, hasField, readField, replaceField } from "../../store/jobs/job.ts";
+import { markJournal, readJournalFields } from "../../store/steps/journal.ts";
+import { DECLARED, FROM_CLEAN_UP, isUnclean } from "../steps/clean-up.ts";
+
+/** Whether a job is dead, cancelled or cleaning up. */
+export function isEnding(s: Server, row: Bytes): boolean {
+  const cleanUp = readField(s, row, "clean_up");
+  return (
+    (cleanUp !== false && cleanUp !== DECLARED) || hasField(s, row, "cancel") || readField(s, row, "state") === "dead"
+  );
+}
+
+/** Leaves the mark, and keeps the job's messages so far from a successor. */
+export function withdraw(s: Server, row: Bytes, reason: Bytes): void {
+  replaceField(s, row, "withdrawn", reason);
+  markJournal(s, row, "next_from", "");
+}
+
+/** Clears the mark for a retry, unless that repeats only the clean-up. Call it before `noteRetry`. @cold */
+export function overrideWithdrawal(s: Server, row: Bytes, hasSteps: boolean): void {
+  if (hasSteps) {
+    const from = readJournalFields(s, row, ["from"])[0];
+    const hasFailedCleanUp = readField(s, row, "state") === "dead" && isUnclean(s, row);
+    if (from === FROM_CLEAN_UP || (from === false && hasFailedCleanUp)) return;
+    markJournal(s, row, "w:withdrawn", "1");
+  }
+  clearField(s, row, "withdrawn");
+}

@@ -1,0 +1,64 @@
+/** A retry or a removal says what it repeats or loses, in one line for each kind. */
+
+import { expect, it } from "vitest";
+import { outageWorld } from "../steps/outage-world.ts";
+
+const lines = (...texts: string[]) => texts.map((text): unknown => expect.stringContaining(text));
+
+it.each([true, false])("a bulk retry with dryRun %s counts the jobs and names the first five", async (dryRun) => {
+  const { queue, run, warnings } = outageWorld();
+  const ids: string[] = [];
+  for (let count = 0; count < 8; count++) ids.push(await run());
+  await run("plain");
+  await queue.send(ids[7]!, "paid", 1, { ifDead: "keep" });
+  for (const id of ids.slice(6)) await queue.cancel(id);
+  expect(await queue.retryJobs({}, { dryRun })).toBe(7);
+  const six = `6 jobs (${ids.slice(0, 5).join(", ")}, ...)`;
+  expect(warnings).toEqual(lines(`skips 1 job (${ids[7]}) with unread`, `undone in ${six}`, `messages that ${six}`));
+});
+
+it("is silent about a retry that does not happen, or repeats only a clean-up", async () => {
+  const { queue, run, down, warnings, finished } = outageWorld();
+  expect(await queue.retry(await run(), "completed")).toBe("not_completed");
+  down.add("refund");
+  const { id } = await finished({ id: await run() }, "dead");
+  expect([await queue.retry(id, { cleanUp: true }), warnings]).toEqual(["ok", []]);
+});
+
+it.each([true, false])("says that a child loses its messages (its call is redone: %s)", async (isRedone) => {
+  const { queue, world, run, warnings } = outageWorld((call) => ({
+    async parent(_, { step }) {
+      await step.run("hold", call("hold"), isRedone ? { undo: call("release") } : {});
+      await step.call("order", { queueName: "q", name: "order", opts: { jobId: "child" } });
+    },
+  }));
+  const id = await run("parent");
+  for (const name of ["ada", "bob"]) await queue.send("child", "sign", name);
+  await world.clock.advance(10);
+  await queue.retry(id, { messages: "redeliver" });
+  expect(warnings).toEqual(lines("undone in 1 job", `children of 1 job (${id})`));
+});
+
+it.each(["remove", "removeChildren", "removeJobs", "clean"])(
+  "%s names only the job with a failed refund",
+  async (by) => {
+    const { queue, run, down, warnings, finished } = outageWorld();
+    const refunded = await run();
+    down.add("refund");
+    const { id } = await finished({ id: await run() }, "dead");
+    if (by === "removeJobs" || by === "clean") await queue[by]({ state: "dead" });
+    else for (const each of [refunded, id]) await queue.remove(each, { removeChildren: by === "removeChildren" });
+    expect(warnings).toEqual(lines(`deletes 1 job (${id})`));
+  },
+);
+
+it("names a removed job with pending undos, but not a spared or completed one", async () => {
+  const { queue, world, run, down, warnings } = outageWorld();
+  down.clear();
+  await run();
+  const { id } = await queue.add("order", {}, { lane: "ada" });
+  await world.clock.advance(10);
+  expect([await queue.removeJobs({ state: ["scheduled", "completed"] }), warnings]).toEqual([1, []]);
+  await queue.removeJobs({ state: "scheduled" }, { suspended: true });
+  expect(warnings).toEqual(lines(`deletes 1 job (${id})`));
+});
