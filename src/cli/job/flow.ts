@@ -9,6 +9,7 @@ import {
   FLOW_JOBS_MAX,
 } from "../../core/support/defaults.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
+import { headlineOf } from "../../core/support/error-headline.ts";
 import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { readEach } from "../../features/command/job-place.ts";
@@ -160,7 +161,7 @@ function lineOf({ id, queueName, key, state, activity, job, outcome, policy, res
   ];
   if (activity !== undefined) parts.push(printable(activity));
   if (policy !== undefined && policy !== "fail-parent") parts.push(`on failure ${policy}`);
-  if (error !== undefined) parts.push(printable(`error: ${error.split("\n")[0]}`));
+  if (error !== undefined) parts.push(printable(`error: ${headlineOf(error)}`));
   else if (result !== undefined) parts.push(printable(`→ ${JSON.stringify(result)}`));
   return parts.join("  ");
 }

@@ -8,6 +8,7 @@ import { listenHttp } from "../../runtime/platform/listen-http.ts";
 import { endStreams } from "../../runtime/platform/open-streams.ts";
 import { ServerDrain } from "../../runtime/platform/server-drain.ts";
 import { givenText, listenHost } from "../argument/non-empty-text.ts";
+import { type TraceFlag, traceOption, tracingOf } from "../argument/trace-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -36,7 +37,7 @@ const SPEC: ServerCommandSpec = {
   isReadonly: false,
 };
 
-interface Options extends ServerOptions, DefinitionsFlag {
+interface Options extends ServerOptions, DefinitionsFlag, TraceFlag {
   readonly queue?: string[];
   readonly port: number;
   readonly host: string;
@@ -49,6 +50,7 @@ export function httpCommand(context: CommandContext): Command {
   return serverCommand(SPEC)
     .option("--queue <names...>", "queues to serve (default: all of --definitions)")
     .addOption(definitionsOption())
+    .addOption(traceOption())
     .option("--port <n>", "port to listen on; 0 picks a free one", wholeNumber({ min: 0, max: 65_535 }), 4200)
     .option("--host <address>", "address to listen on", listenHost, "127.0.0.1")
     .option("--token-file <path>", "file whose first line is the token", givenText("the path of a file"))
@@ -74,7 +76,8 @@ async function run(options: Options, context: CommandContext): Promise<number> {
   const engine = openCallEngine({ context, options, logger, spec: SPEC });
   const queues: Queue[] = [];
   try {
-    for (const source of new Set(served)) queues.push(new Queue(source, { connection: engine, logger }));
+    for (const source of new Set(served))
+      queues.push(new Queue(source, { connection: engine, logger, ...tracingOf(options) }));
     const api = createHttpApi({ queues, token, bodyLimit: options.bodyLimit, logger });
     await firstContactOrWarn(engine, logger);
     const { server, url } = await listenHttp(api.node, options);

@@ -13,6 +13,7 @@ import { errorText } from "../../core/support/error-text.ts";
 import type { WarningCode } from "../../core/support/mistake-log.ts";
 import type { UntypedQueue } from "../../features/job/definition.ts";
 import { innermostHeadline, withCause } from "../../features/job/error-line.ts";
+import type { Telemetry } from "../../features/job/telemetry.ts";
 import { HandlerHost } from "../../features/worker/handler/handler-host.ts";
 import { WorkerCore } from "../../features/worker/worker.ts";
 import type { WorkerHealth } from "../../features/worker/worker-health.ts";
@@ -46,6 +47,7 @@ export interface WorkRunOptions {
   readonly engine: Engine;
   readonly host: Host;
   readonly logger: Logger;
+  readonly telemetry?: Telemetry;
   readonly concurrency: number;
   /** How long handlers may take after the first signal, in ms. */
   readonly closeMs: number;
@@ -69,6 +71,7 @@ export class WorkRun {
       concurrency,
       logger,
       silenceWarnings,
+      ...(options.telemetry && { telemetry: options.telemetry }),
       autorun: false,
     });
     publishConnectionState(engine);

@@ -12,6 +12,7 @@ import { SandboxHost } from "../../runtime/sandbox/sandbox-host.ts";
 import { SANDBOX_MODES, type SandboxMode } from "../../runtime/sandbox/sandbox-options.ts";
 import type { PrometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
 import { durationOption } from "../argument/duration-option.ts";
+import { type TraceFlag, traceOption, tracingOf } from "../argument/trace-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -63,7 +64,7 @@ const EXIT_OF: Readonly<Record<WorkSignal, number>> = {
 /** Interval for printing changed counts, in ms. */
 const NUMBERS_EVERY_MS = 10_000;
 
-interface WorkOptions extends ServerOptions, DefinitionsFlag {
+interface WorkOptions extends ServerOptions, DefinitionsFlag, TraceFlag {
   readonly concurrency: number;
   readonly health?: HealthAddress;
   readonly sandbox?: SandboxMode;
@@ -104,6 +105,7 @@ export function workCommand(context: CommandContext): Command {
       readCodes,
     )
     .addOption(definitionsOption())
+    .addOption(traceOption())
     .addHelpText("after", WORK_HELP)
     .action(async (queue: string, module: string, options: WorkOptions) => {
       await work({ context, spec: WORK, options, queue }, module, options);
@@ -159,6 +161,7 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
         host,
         logger,
         concurrency: options.concurrency,
+        ...tracingOf(options),
         closeMs: options.timeout,
         silenceWarnings: options.silenceWarnings,
         onNote: isJson

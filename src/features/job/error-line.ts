@@ -32,5 +32,3 @@ export function withCause(headline: string, cause: string | undefined): string {
 export function errorLine(text: string): string {
   return withCause(headlineOf(text), innermostHeadline(text));
 }
-
-export { headlineOf };

@@ -13,6 +13,7 @@ import type { Engine, Subscription } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
+import type { SignalLike } from "../../core/support/signal.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { Jobs } from "../command/job-commands.ts";
@@ -40,6 +41,11 @@ export interface ResultWaitsOptions {
 }
 
 type Added = Pick<AddedJob, "id" | "outcome">;
+
+interface WaitLimit {
+  readonly timeoutMs: number;
+  readonly signal?: SignalLike | undefined;
+}
 
 interface Waiter {
   /** In local time. */
@@ -96,12 +102,13 @@ export class ResultWaits {
     this.#assertRoom();
     return await new Promise((resolve, reject) => {
       // Mark the job at once: a fast job would finish, and its result be lost, while the subscription is set up.
-      this.#request(this.#add(id, timeoutMs, { resolve, reject }));
+      this.#request(this.#add(id, { timeoutMs }, { resolve, reject }));
     });
   }
 
   /**
    * Adds a job and waits for it, or for the job that took its place. `add` marks the job for the given time.
+   * `signal` ends the wait like its timeout. It must belong to this call alone, because its listener is not removed.
    *
    * @throws EchoMQError `overloaded` before the add, what `add` throws, and what {@link wait} throws, with
    *   `details.id`.
@@ -109,6 +116,7 @@ export class ResultWaits {
   async waitForAdd(
     add: (waitMs: number) => Promise<Added>,
     timeoutMs: number,
+    signal?: SignalLike,
   ): Promise<{ readonly id: string; readonly outcome: Outcome | undefined }> {
     this.#assertRoom();
     const since = this.#early.begin();
@@ -124,7 +132,8 @@ export class ResultWaits {
     const { id } = job;
     const early = this.#early.end(since, id);
     try {
-      if (timeoutMs > 0 && !this.#isClosed) return { id, outcome: await this.#waitMarked(job, timeoutMs, early) };
+      if (timeoutMs > 0 && !this.#isClosed)
+        return { id, outcome: await this.#waitMarked(job, { timeoutMs, signal }, early) };
       this.#lingerIfIdle();
       return { id, outcome: await this.wait(id, timeoutMs) };
     } catch (cause) {
@@ -136,9 +145,9 @@ export class ResultWaits {
   }
 
   /** Waits for a job that its add has marked. Sends a request only if a message may be missing. */
-  #waitMarked(job: Added, timeoutMs: number, early: ReturnType<EarlyResults["end"]>): Promise<Outcome | undefined> {
+  #waitMarked(job: Added, limit: WaitLimit, early: ReturnType<EarlyResults["end"]>): Promise<Outcome | undefined> {
     return new Promise((resolve, reject) => {
-      const wait = this.#add(job.id, timeoutMs, { resolve, reject });
+      const wait = this.#add(job.id, limit, { resolve, reject });
       wait.joins++;
       if (typeof early === "object") this.#receive(wait, early);
       // Another job may have finished before the add.
@@ -163,7 +172,7 @@ export class ResultWaits {
     return new EchoMQError("closed", `The queue ${this.#options.queue} was closed while waiting for a result`);
   }
 
-  #add(id: string, timeoutMs: number, { resolve, reject }: Pick<Waiter, "resolve" | "reject">): Wait {
+  #add(id: string, { timeoutMs, signal }: WaitLimit, { resolve, reject }: Pick<Waiter, "resolve" | "reject">): Wait {
     const { clock } = this.#options.engine.ports;
     const waiter: Waiter = { resolve, reject, deadlineAt: clock.now() + timeoutMs, timer: undefined };
     const known = this.#waits.get(id);
@@ -174,6 +183,8 @@ export class ResultWaits {
     waiter.timer = clock.after(timeoutMs, () => this.#giveUp(wait, waiter));
     wait.markedUntil = Math.max(wait.markedUntil, waiter.deadlineAt);
     if (known === undefined && !this.#isListening) void this.#listen();
+    if (signal?.aborted === true) this.#giveUp(wait, waiter);
+    else signal?.addEventListener("abort", () => this.#giveUp(wait, waiter), { once: true });
     return wait;
   }
 

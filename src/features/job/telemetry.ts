@@ -42,6 +42,19 @@ export interface AddSpan {
   end(end: TracedAddEnd): void;
 }
 
+/** Describes a message: a call of `send`, `ask` or `step.send`. */
+export interface TracedSend {
+  /** The server address. Absent for embedded stores. */
+  readonly server?: Engine["server"];
+  readonly queue: string;
+  /** The receiving job's ID or `jobId`. */
+  readonly id: string;
+  /** The message's name. */
+  readonly name: string;
+  /** The span of an ask lasts until its reply. */
+  readonly kind: "send" | "ask";
+}
+
 /** Describes a handler run. */
 export interface TracedRun {
   /** The server address. Absent for embedded stores. */
@@ -89,6 +102,8 @@ export interface TracedStep {
 export interface Telemetry {
   /** Starts a span for a validated add, or returns `undefined` to skip tracing. */
   beginAdd(add: TracedAdd): AddSpan | undefined;
+  /** Starts a span for a message, or returns `undefined` to skip tracing. A job that it adds stores its carrier. */
+  beginSend?(send: TracedSend): AddSpan | undefined;
   /** Starts a span for a handler run, or returns `undefined` to skip tracing. */
   beginRun(run: TracedRun): RunSpan | undefined;
   /** Starts a span for a step inside the active handler span, or returns `undefined` to skip tracing. */
@@ -106,6 +121,7 @@ export function checkedTelemetry(
     if (server === undefined) return telemetry;
     return {
       beginAdd: (add) => telemetry.beginAdd({ ...add, server }),
+      beginSend: (send) => telemetry.beginSend?.({ ...send, server }),
       beginRun: (run) => telemetry.beginRun({ ...run, server }),
       beginStep: (step) => telemetry.beginStep?.(step),
     };
@@ -168,4 +184,22 @@ export function tracedAdd<Added extends TracedJob | readonly TracedJob[]>(
     if (isEmitted(error)) traced.catch(() => {});
   });
   return traced;
+}
+
+/** Calls `action` at once, in the span of a message. It resolves to the outcome of a `send`, or the reply to an ask. */
+export async function tracedSend<Result>(
+  telemetry: Telemetry | undefined,
+  send: TracedSend,
+  action: (carrier: TraceCarrier | undefined) => Promise<Result>,
+): Promise<Result> {
+  const span = unlessThrown(() => telemetry?.beginSend?.(send));
+  try {
+    const result = await action(span?.carrier);
+    const outcome = send.kind === "ask" ? "replied" : String(result);
+    unlessThrown(() => span?.end({ jobs: [{ id: send.id, outcome }], error: undefined }));
+    return result;
+  } catch (error) {
+    unlessThrown(() => span?.end({ jobs: [], error }));
+    throw error;
+  }
 }

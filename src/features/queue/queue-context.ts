@@ -19,6 +19,8 @@ import type { JobActions } from "../job/job.ts";
 import { JobAdder } from "../job/job-adder.ts";
 import { JobResults } from "../job/job-results.ts";
 import { KnownNames } from "../job/job-rules.ts";
+import { checkedTelemetry, type Telemetry, type TracedSend, tracedSend } from "../job/telemetry.ts";
+import type { TraceCarrier } from "../job/trace-carrier.ts";
 import { JobWatches } from "../output/job-watches.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import type { LimitsPlace } from "../rate-limit/limits.ts";
@@ -72,6 +74,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
   readonly asks: Asks;
   readonly jobNames: KnownNames;
   readonly derivesLanes: boolean;
+  readonly #telemetry: Telemetry | undefined;
   #lastUnknownName: string | undefined;
   #isClosed = false;
 
@@ -95,6 +98,7 @@ export class QueueContext implements ScanSource, LimitsPlace {
     this.messages = new MessageSender(options);
     this.jobNames = new KnownNames("job", options.jobNames);
     this.derivesLanes = options.laneOf !== undefined;
+    this.#telemetry = checkedTelemetry(options.telemetry, engine);
     this.jobs = jobs;
     this.lanes = new Lanes(engine);
     this.queries = new QueueQueries(engine, jobs, queue);
@@ -150,11 +154,27 @@ export class QueueContext implements ScanSource, LimitsPlace {
     return { id: await this.idOf(id), queueName: this.queue };
   }
 
+  /** Calls `send` in the span of a message, with the place that it goes to. */
+  sendTo<Result>(
+    message: Pick<TracedSend, "id" | "name" | "kind">,
+    send: (target: MessageTarget) => Promise<Result>,
+  ): Promise<Result> {
+    return tracedSend(this.#telemetry, { ...message, queue: this.queue }, (carrier) =>
+      send(this.messageTarget(message.id, carrier)),
+    );
+  }
+
   /** Where a message for this ID or `jobId` goes. */
-  messageTarget(id: string): MessageTarget {
+  messageTarget(id: string, carrier?: TraceCarrier): MessageTarget {
     const { engine, queue, adder } = this;
     const encode = (data: unknown) => this.codec.encodeResult(data, this.payloadBytesMax);
-    return { engine, id, locate: () => this.placeOf(id), encode, addTarget: { engine, queue, adder, jobId: id } };
+    return {
+      engine,
+      id,
+      locate: () => this.placeOf(id),
+      encode,
+      addTarget: { engine, queue, adder, jobId: id, carrier },
+    };
   }
 
   /** Rejects new calls, waits up to `timeoutMs` for adds in flight, and ends all waits for results and watches. */

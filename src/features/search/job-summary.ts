@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import { headlineOf } from "../../core/support/error-headline.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
@@ -10,7 +11,7 @@ import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
 import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
-import { headlineOf, innermostHeadline } from "../job/error-line.ts";
+import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
 import { decodeTags } from "../job/job-tags.ts";
 import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";

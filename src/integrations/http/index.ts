@@ -35,13 +35,14 @@ export interface HttpApi {
 export function createHttpApi<Native = unknown>(options: HttpApiOptions<Native>): HttpApi {
   const settings = options as HttpApiOptions;
   checkOptions(settings);
-  const { connection, logger } = settings;
+  const { connection, logger, telemetry } = settings;
   const own: Queue[] = [];
   const queues = settings.queues.map((given) => {
     if (definitionOf(given) === undefined) return given as Queue;
     const queue = new Queue(given as UntypedQueue, {
       ...(connection !== undefined && { connection }),
       ...(logger !== undefined && { logger }),
+      ...(telemetry !== undefined && { telemetry }),
     });
     own.push(queue);
     return queue;

@@ -7,6 +7,7 @@ import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { isJobId } from "../../features/deduplication/dedup-name.ts";
 import type { StoredJob } from "../../features/job/job.ts";
+import { STOP_WAITING } from "../../features/steps/messages/asks.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Call } from "./call.ts";
 import { digest, IDEMPOTENCY_TTL } from "./idempotency.ts";
@@ -59,11 +60,14 @@ export async function askJob(
   const timeout = durationMs((given ?? ASK_MS_DEFAULT) as Duration, "timeout");
   if (timeout > ASK_MS_MAX) throw new Problem(422, "invalid_option", "timeout can be at most 60 seconds");
   const id = await reachableId(call);
+  const { signal } = call.request;
+  const options = { ...keyOptions(call), timeout, readOnly: readOnly ?? false, [STOP_WAITING]: signal };
   try {
-    return {
-      reply: await call.queue.ask(id, name, data, { ...keyOptions(call), timeout, readOnly: readOnly ?? false }),
-    };
+    return { reply: await call.queue.ask(id, name, data, options) };
   } catch (error) {
+    // No client reads this response. As a 504, it would be logged as a fault of the server.
+    if (signal.aborted && isEchoMQError(error, "result_timeout"))
+      throw new Problem(408, error.code, "The client has stopped waiting", { mayHaveStored: true });
     throw askProblem(error, { id, name });
   }
 }

@@ -5,6 +5,7 @@ import type { Logger } from "../../core/engine/ports.ts";
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole, invalidOption } from "../../core/support/option-check.ts";
 import { type DefinedQueue, definitionOf } from "../../features/job/definition.ts";
+import type { Telemetry } from "../../features/job/telemetry.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 
 /** What a request asks for. */
@@ -38,13 +39,15 @@ export interface HttpApiOptions<Native = unknown> extends Connected {
   readonly bodyLimit?: number | undefined;
   /** Receives the causes of 5xx responses, which clients do not see. Default: stderr. */
   readonly logger?: Logger | undefined;
+  /** Traces the adds and messages of the definitions in `queues`. See `openTelemetry` in `echomq/opentelemetry`. */
+  readonly telemetry?: Telemetry | undefined;
 }
 
 export const BODY_BYTES_DEFAULT: number = 1024 * 1024;
 
 const TABLE = {
   owner: "createHttpApi",
-  known: ["queues", "connection", "token", "authorize", "basePath", "bodyLimit", "logger"],
+  known: ["queues", "connection", "token", "authorize", "basePath", "bodyLimit", "logger", "telemetry"],
 };
 
 /** @throws EchoMQError `invalid_option`, `unknown_option`. */
@@ -66,9 +69,10 @@ export function checkOptions(options: HttpApiOptions | undefined): void {
   if (names.size === 0 || names.size < given.length) {
     throw invalidOption("queues", "an array of definitions or Queue objects with different names", queues);
   }
-  if (options.connection !== undefined && given.every(isQueue)) {
-    const message = "connection applies only to definitions in queues. A Queue has its own.";
-    throw new EchoMQError("invalid_option", message, { details: { option: "connection" } });
+  for (const option of ["connection", "telemetry"] as const) {
+    if (options[option] === undefined || !given.every(isQueue)) continue;
+    const message = `${option} applies only to definitions in queues. A Queue has its own.`;
+    throw new EchoMQError("invalid_option", message, { details: { option } });
   }
   if (typeof basePath !== "string" || !/^(?:\/[^/?#]+)*$/.test(basePath)) {
     throw invalidOption("basePath", 'a path such as "/api", without a slash at its end', basePath);

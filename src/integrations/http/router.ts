@@ -71,7 +71,7 @@ export class Router {
     const { route, name, id } = match(path);
     assertMethod(request, route.body === undefined ? "GET" : "POST");
     // Hono's server creates the signal on first use, and would miss a client that leaves during `authorize`.
-    if (route.action === "watch") void request.signal;
+    if (route.action === "watch" || route.action === "ask") void request.signal;
     const lane = laneOf(query);
     const key = route.body === undefined ? null : request.headers.get("idempotency-key");
     const idempotencyKey = key === null ? undefined : parsed(NAME, key, "Idempotency-Key");

@@ -1,12 +1,15 @@
 /**
- * The `echomq/opentelemetry` entry point: spans for adds and handlers, linked through the job.
+ * The `echomq/opentelemetry` entry point: spans for adds, messages and handlers, linked through the job.
  *
  * Names follow the semantic conventions for messaging. Only the OpenTelemetry API is used, so without an SDK, spans are
  * nearly free and no context propagates. The tracer is looked up per span, so the SDK may start after the queues.
  */
 
 import type { Attributes, Context, Link, Span } from "@opentelemetry/api";
+import { headlineOf } from "../../core/support/error-headline.ts";
+import { errorText } from "../../core/support/error-text.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { innermostHeadline, withCause } from "../../features/job/error-line.ts";
 import type {
   AddSpan,
   RunSpan,
@@ -15,9 +18,11 @@ import type {
   TracedAddEnd,
   TracedRun,
   TracedRunEnd,
+  TracedSend,
   TracedStep,
 } from "../../features/job/telemetry.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { mismatchText } from "../../protocol/mismatch-text.ts";
 import { quote } from "../../protocol/quote.ts";
 import { peerPackage } from "../platform/peer-package.ts";
 
@@ -35,6 +40,9 @@ export interface OpenTelemetryOptions {
 }
 
 type Api = typeof import("@opentelemetry/api");
+
+/** Version 1.45 of the conventions renamed the attribute. Existing queries and dashboards use the old name. */
+const SYSTEM: Attributes = { "messaging.system": "echomq", "messaging.system.name": "echomq" };
 
 const RELATIONS: readonly unknown[] = ["child", "link"];
 
@@ -62,7 +70,14 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Telemetry {
         kind: api.SpanKind.PRODUCER,
         attributes: addAttributes(add),
       });
-      return new OpenAddSpan(api, span);
+      return new OpenAddSpan(api, span, "echomq.add.outcome");
+    },
+    beginSend(send) {
+      const span = tracer().startSpan(`${send.kind} ${send.queue}`, {
+        kind: send.kind === "ask" ? api.SpanKind.CLIENT : api.SpanKind.PRODUCER,
+        attributes: sendAttributes(send),
+      });
+      return new OpenAddSpan(api, span, "echomq.message.outcome");
     },
     beginRun(run) {
       const active = api.context.active();
@@ -93,7 +108,7 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Telemetry {
 function addAttributes({ queue, name, count, server }: TracedAdd): Attributes {
   return {
     ...serverAttributes(server),
-    "messaging.system": "echomq",
+    ...SYSTEM,
     "messaging.operation.name": "send",
     "messaging.operation.type": "send",
     "messaging.destination.name": queue,
@@ -102,10 +117,19 @@ function addAttributes({ queue, name, count, server }: TracedAdd): Attributes {
   };
 }
 
+function sendAttributes({ queue, id, name, kind, server }: TracedSend): Attributes {
+  return {
+    ...addAttributes({ queue, name: undefined, count: 1, server }),
+    "messaging.operation.name": kind,
+    "messaging.message.id": id,
+    "echomq.message.name": name,
+  };
+}
+
 function runAttributes({ queue, worker, id, name, attempt, server }: TracedRun): Attributes {
   return {
     ...serverAttributes(server),
-    "messaging.system": "echomq",
+    ...SYSTEM,
     "messaging.operation.name": "process",
     "messaging.operation.type": "process",
     "messaging.destination.name": queue,
@@ -118,7 +142,7 @@ function runAttributes({ queue, worker, id, name, attempt, server }: TracedRun):
 
 function stepAttributes({ queue, id, name, kind, attempt }: TracedStep): Attributes {
   return {
-    "messaging.system": "echomq",
+    ...SYSTEM,
     "messaging.destination.name": queue,
     "messaging.message.id": id,
     "echomq.step.name": name,
@@ -137,11 +161,14 @@ function linksOf(api: Api, from: Context | undefined): Link[] {
   return context === undefined ? [] : [{ context }];
 }
 
-/** Marks a span as failed. */
+/** Marks a span as failed. A recorded exception lacks its `cause`, so the status has it: "fetch failed" says little. */
 function fail(api: Api, span: Span, error: unknown): void {
   const isError = error instanceof Error;
-  const message = isError ? error.message : String(error);
-  span.recordException(isError ? error : message);
+  const text = errorText(error);
+  const mismatch = mismatchText(error);
+  const message = withCause(mismatch ?? (isError ? error.message : headlineOf(text)), innermostHeadline(text));
+  // The message and the stack of a mismatch can quote the payload.
+  span.recordException(isError && mismatch === undefined ? error : message);
   span.setAttribute("error.type", isEchoMQError(error) ? error.code : isError ? error.name : "_OTHER");
   span.setStatus({ code: api.SpanStatusCode.ERROR, message });
 }
@@ -150,12 +177,19 @@ class OpenAddSpan implements AddSpan {
   readonly carrier: Readonly<Record<string, string>>;
   readonly #api: Api;
   readonly #span: Span;
+  readonly #outcomeAttribute: string;
 
-  constructor(api: Api, span: Span) {
+  constructor(api: Api, span: Span, outcomeAttribute: string) {
+    this.#outcomeAttribute = outcomeAttribute;
     this.#api = api;
     this.#span = span;
     const carrier: Record<string, string> = {};
-    api.propagation.inject(api.trace.setSpan(api.context.active(), span), carrier);
+    // Sentry's propagator refuses any context but the active one. Without a context manager, none becomes active.
+    const own = api.trace.setSpan(api.context.active(), span);
+    api.context.with(own, () => {
+      const active = api.context.active();
+      api.propagation.inject(api.trace.getSpan(active) === span ? active : own, carrier);
+    });
     this.carrier = carrier;
   }
 
@@ -163,7 +197,7 @@ class OpenAddSpan implements AddSpan {
     const [job] = jobs;
     if (error !== undefined) fail(this.#api, this.#span, error);
     if (job !== undefined && jobs.length === 1) {
-      this.#span.setAttributes({ "messaging.message.id": job.id, "echomq.add.outcome": job.outcome });
+      this.#span.setAttributes({ "messaging.message.id": job.id, [this.#outcomeAttribute]: job.outcome });
     }
     this.#span.end();
   }
@@ -199,6 +233,7 @@ export type {
   TracedAddEnd,
   TracedRun,
   TracedRunEnd,
+  TracedSend,
   TracedStep,
 } from "../../features/job/telemetry.ts";
 export type { TraceCarrier } from "../../features/job/trace-carrier.ts";

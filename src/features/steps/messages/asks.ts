@@ -8,6 +8,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { queueStatus } from "../../../core/engine/node-status.ts";
 import { type Duration, durationMs } from "../../../core/support/duration.ts";
 import { assertBoolean, assertKnownOptions, assertName, invalidOption } from "../../../core/support/option-check.ts";
+import type { SignalLike } from "../../../core/support/signal.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
@@ -44,6 +45,12 @@ const ASK_TABLE = {
   foreign: { id: "use key", idempotencyKey: "use key", ifDead: "a dead job cannot reply, so it never keeps an ask" },
 };
 
+/**
+ * An internal option of `ask`: a signal that ends the wait like a timeout. It is registered, because the HTTP API's
+ * queues can come from another package copy.
+ */
+export const STOP_WAITING: unique symbol = Symbol.for("echomq.stopWaiting");
+
 interface AsksSource extends ValueReader {
   readonly engine: Engine;
   readonly queue: string;
@@ -77,7 +84,7 @@ export class Asks {
     target: MessageTarget,
     name: string,
     data: unknown,
-    options: AskOptions<JobToAdd>,
+    options: AskOptions<JobToAdd> & { readonly [STOP_WAITING]?: SignalLike },
   ): Promise<unknown> {
     assertKnownOptions(options, ASK_TABLE);
     const { readOnly: isReadOnly = false } = options;
@@ -98,10 +105,12 @@ export class Asks {
       isSent = true;
       return { id: receipt, outcome: outcome === "sent" ? "added" : "duplicate" } as const;
     };
-    const { outcome } = await this.#waits.waitForAdd(send, timeoutMs).catch((error: unknown) => {
+    const signal = options[STOP_WAITING];
+    const { outcome } = await this.#waits.waitForAdd(send, timeoutMs, signal).catch((error: unknown) => {
       // Its own error would speak of a job that was added.
       throw isSent && isEchoMQError(error) ? unreadReply(ask, error.cause) : error;
     });
+    if (outcome === undefined && signal?.aborted === true) throw replyTimeout(ask, undefined);
     const last = outcome ?? (await this.#readLast(ask, receipt));
     if (last.kind === "dead") throw noReply(ask, last.error, await this.#readDeath(target, receipt));
     return await this.#valueOf(ask, last);

@@ -21,6 +21,8 @@ import { COLLISIONS_MAX, idCollision } from "../../id/id-collision.ts";
 import type { JobAdder } from "../../job/job-adder.ts";
 import { rowOf } from "../../job/job-draft.ts";
 import { SHARED_OPTIONS, type SharedJobOptions } from "../../job/job-options.ts";
+import { tracedDraft } from "../../job/telemetry.ts";
+import type { TraceCarrier } from "../../job/trace-carrier.ts";
 import { withStoredOptions } from "../../job/with-stored-options.ts";
 import type { SendOutcome, SentMessage } from "../journal/step-commands.ts";
 
@@ -37,6 +39,8 @@ export interface AddTarget {
   readonly queue: string;
   readonly adder: JobAdder;
   readonly jobId: string;
+  /** The trace context of the message, which the job joins. */
+  readonly carrier?: TraceCarrier | undefined;
 }
 
 const ADD_TABLE = {
@@ -51,7 +55,7 @@ const OPTS_TABLE = {
 };
 
 /** Validates and encodes the job. Throws the validation errors of `add`. */
-export async function prepareAdd({ adder, jobId }: AddTarget, add: JobToAdd): Promise<AdmitBytesRow> {
+export async function prepareAdd({ adder, jobId, carrier }: AddTarget, add: JobToAdd): Promise<AdmitBytesRow> {
   assertKnownOptions(add, ADD_TABLE);
   assertName(add.name, "job name", { mayBeEmpty: true });
   if (add.opts !== undefined) assertKnownOptions(add.opts, OPTS_TABLE);
@@ -65,7 +69,7 @@ export async function prepareAdd({ adder, jobId }: AddTarget, add: JobToAdd): Pr
     { ...add.opts, jobId },
     { copiedBy: "successor" },
   );
-  return rowOf(withStoredOptions(draft, { mailbox: 1 }), await adder.generateId(0), payload);
+  return rowOf(withStoredOptions(tracedDraft(draft, carrier), { mailbox: 1 }), await adder.generateId(0), payload);
 }
 
 /** Sends the message and the job. The first command is sent before this returns. */

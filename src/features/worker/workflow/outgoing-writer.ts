@@ -17,7 +17,7 @@ import { withinLease } from "../../flow/commands/within-lease.ts";
 import { COLLISIONS_MAX, idCollision } from "../../id/id-collision.ts";
 import { type Draft, rowOf } from "../../job/job-draft.ts";
 import { SharedKeyWatch } from "../../job/shared-key-watch.ts";
-import { beginAdd, tracedAdd, tracedDraft } from "../../job/telemetry.ts";
+import { beginAdd, tracedAdd, tracedDraft, tracedSend } from "../../job/telemetry.ts";
 import { withLastingReceipt } from "../../job/with-receipt.ts";
 import { MessageSender } from "../../steps/messages/send-message.ts";
 import { messageRulesOf, type Outgoing, type OutgoingMessage } from "../../steps/outgoing/outgoing.ts";
@@ -101,20 +101,22 @@ export class OutgoingWriter {
   }
 
   async #send(engine: Engine, receipt: string, message: OutgoingMessage): Promise<string> {
-    const { queues, resultBytesMax } = this.#source.settings;
+    const { queues, resultBytesMax, telemetry } = this.#source.settings;
     const { queueName, id, name, data, ifDead } = message;
     const { codec, definition } = queues.forJob(queueName, message);
-    const outcome = await new MessageSender(messageRulesOf(definition)).send(
-      {
-        engine,
-        id,
-        // A long `jobId` would leave no room for the key in the receipt's name.
-        receiptId: "",
-        locate: async () => ({ id: await findId(new Jobs(engine), queueName, id), queueName }),
-        encode: (value) => codec.encodeResult(value, resultBytesMax),
-      },
-      [name, data, { key: receipt, keyTtl: RECEIPT_MS, ifDead }],
-    );
+    const send = () =>
+      new MessageSender(messageRulesOf(definition)).send(
+        {
+          engine,
+          id,
+          // A long `jobId` would leave no room for the key in the receipt's name.
+          receiptId: "",
+          locate: async () => ({ id: await findId(new Jobs(engine), queueName, id), queueName }),
+          encode: (value) => codec.encodeResult(value, resultBytesMax),
+        },
+        [name, data, { key: receipt, keyTtl: RECEIPT_MS, ifDead }],
+      );
+    const outcome = await tracedSend(telemetry, { queue: queueName, id, name, kind: "send" }, send);
     return outcome === "duplicate" ? "sent" : outcome;
   }
 }

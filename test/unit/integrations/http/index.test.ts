@@ -343,3 +343,23 @@ describe("tenants", () => {
     expect((await call("jobs/j?lane=a")).text).toContain("private");
   });
 });
+
+it.each(["before", "after"])(
+  "an ask whose client leaves %s it is sent stops waiting, and keeps its reply",
+  async (when) => {
+    const { world, queue, api, call, logger } = setup();
+    await queue.add("answer", {}, { jobId: "cart", delay: "10s" });
+    const client = new AbortController();
+    const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json", ...KEY };
+    const init = { method: "POST", headers, body: '{"name":"go","data":"first"}', signal: client.signal };
+    const request = new Request("http://localhost/queues/q/jobs/cart/ask", init);
+    const response = api.fetch(request);
+    if (when === "after") await world.clock.advance("1s");
+    client.abort();
+    // Virtual time stands still, so only the abort can end the wait.
+    expect([(await response).status, request.signal.aborted]).toEqual([408, true]);
+    await world.clock.advance("2m");
+    expect(await call("jobs/cart/ask", { name: "go", data: "second" }, KEY)).toMatchObject({ reply: ["first"] });
+    expect(logger.warn).not.toHaveBeenCalled();
+  },
+);

@@ -9,15 +9,26 @@ import {
   type ReadableSpan,
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-base";
+import * as v from "valibot";
 import { expect, it, onTestFinished } from "vitest";
 import { boundedCarrier } from "../../../../src/features/job/trace-carrier.ts";
-import { FlowProducer, Queue, type QueueOptions, UnrecoverableError, Worker } from "../../../../src/index.ts";
+import {
+  defineQueue,
+  FlowProducer,
+  Queue,
+  type QueueOptions,
+  typed,
+  UnrecoverableError,
+  Worker,
+} from "../../../../src/index.ts";
+import { createHttpApi } from "../../../../src/integrations/http/index.ts";
 import {
   type OpenTelemetryOptions,
   openTelemetry,
   type Telemetry,
 } from "../../../../src/runtime/telemetry/opentelemetry.ts";
 import { closing, ownServer } from "../../../servers/integration/connection/everyday-use.ts";
+import { openWorld } from "../../features/definition/defined-world.ts";
 
 /** The SDK as a program sets it up, until the test ends. */
 function sdk() {
@@ -76,6 +87,7 @@ it("puts the add and the handler into one trace, through the job", async () => {
   expect(send?.parentSpanContext?.spanId).toBe(outer.spanContext().spanId);
   expect(send?.attributes).toEqual({
     "messaging.system": "echomq",
+    "messaging.system.name": "echomq",
     "messaging.operation.name": "send",
     "messaging.operation.type": "send",
     "messaging.destination.name": "traced",
@@ -89,6 +101,7 @@ it("puts the add and the handler into one trace, through the job", async () => {
   expect(run?.parentSpanContext?.spanId).toBe(send?.spanContext().spanId);
   expect(run?.attributes).toEqual({
     "messaging.system": "echomq",
+    "messaging.system.name": "echomq",
     "messaging.operation.name": "process",
     "messaging.operation.type": "process",
     "messaging.destination.name": "traced",
@@ -339,4 +352,74 @@ it("each step is a span under its run, and a replayed step is not", async () => 
     "process steps",
   ]);
   expect(spans().filter(({ status }) => status.code === SpanStatusCode.ERROR)).toEqual([]);
+});
+
+const carts = defineQueue("carts", {
+  workflows: { cart: { messages: { add: v.number() }, replies: { add: typed<string>() } } },
+});
+
+function inRequest<Result>(action: () => Result): { result: Result; traceId: string } {
+  return trace
+    .getTracer("app")
+    .startActiveSpan("POST", (span) => ({ result: action(), traceId: span.spanContext().traceId }));
+}
+
+it.each(["send", "ask"] as const)("%s has a span, and the job that it adds joins the trace", async (kind) => {
+  const { spans } = sdk();
+  const [world, telemetry] = [openWorld(), openTelemetry()];
+  const handlers = carts.handlers({
+    async cart(_job, { step }) {
+      await step.reply("total", await step.wait("add"), "secret");
+      await step.sleep("pause", "1m");
+      await step.send("forward", carts, "bob", "add", 1);
+    },
+  });
+  world.worker(carts, handlers, { telemetry });
+  const queue = world.queue(carts, { telemetry });
+  const options = { add: { name: "cart" } } as const;
+  const { result, traceId } = inRequest(() =>
+    kind === "send" ? queue.send("ada", "add", 1, options) : queue.ask("ada", "add", 1, options),
+  );
+  await Promise.all([result, world.clock.advance("2m")]);
+  const messages = spans().filter(({ attributes }) => attributes["echomq.message.name"] === "add");
+  expect(messages.map(({ name, attributes }) => [name, attributes["echomq.message.outcome"]])).toEqual([
+    [`${kind} carts`, kind === "ask" ? "replied" : "sent"],
+    ["send carts", "gone"],
+  ]);
+  expect(named(spans(), "process carts").parentSpanContext?.spanId).toBe(messages[0]!.spanContext().spanId);
+  expect(new Set(spans().map((span) => span.spanContext().traceId))).toEqual(new Set([traceId]));
+});
+
+it("the HTTP API traces a definition, without the values that its schema rejects", async () => {
+  const { spans } = sdk();
+  const world = openWorld();
+  const options = { authorize: () => true, telemetry: openTelemetry() };
+  expect(() => createHttpApi({ ...options, queues: [world.queue(carts)] })).toThrow("A Queue has its own");
+  const api = createHttpApi({ ...options, queues: [carts], connection: world.connection });
+  const post = (path: string, body: object) => {
+    const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+    return api.fetch(new Request(`http://localhost/queues/carts/${path}`, init));
+  };
+  const { result, traceId } = inRequest(async () => {
+    await post("jobs", { name: "cart", opts: { jobId: "ada" } });
+    await post("jobs/ada/messages", { name: "add", data: "secret" });
+  });
+  await result;
+  await api.close();
+  expect(spans().map((span) => [span.spanContext().traceId, span.status.code])).toEqual([
+    [traceId, SpanStatusCode.UNSET],
+    [traceId, SpanStatusCode.ERROR],
+  ]);
+  expect(JSON.stringify(spans().map(({ events, status }) => [events, status]))).not.toContain("secret");
+});
+
+it("a failed span names the innermost cause, and has its parent even without a context manager", async () => {
+  const { spans } = sdk();
+  context.disable();
+  const { queue, work } = setup("causes", openTelemetry());
+  await queue.add("welcome", {});
+  await work(() => Promise.reject(new TypeError("fetch failed", { cause: new Error("refused") })));
+  const { status, parentSpanContext } = named(spans(), "process causes");
+  expect(status.message).toBe("fetch failed (caused by Error: refused)");
+  expect(parentSpanContext?.spanId).toBe(named(spans(), "send causes").spanContext().spanId);
 });
