@@ -1,14 +1,15 @@
 /** Middleware wraps every run of a handler, including a workflow's replays and undos. */
 
 import { type Middleware, UnrecoverableError } from "echomq";
-import { database, logPrefix, type Tenant } from "./services.ts";
+import { logFields } from "./log.ts";
+import { database, type Tenant } from "./services.ts";
 
 interface ForTenant {
   readonly tenantId: string;
 }
 
-export const withLogPrefix: Middleware<void, ForTenant> = (job, _context, next) =>
-  logPrefix.run(`${job.data.tenantId} ${job.name}`, () => next());
+export const withLogFields: Middleware<void, ForTenant> = (job, _context, next) =>
+  logFields.run({ tenantId: job.data.tenantId, job: job.name, jobId: job.id }, () => next());
 
 /**
  * Adds `loadTenant` to the context. It loads on demand, because middleware that threw for a deleted tenant would stop

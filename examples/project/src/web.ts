@@ -1,16 +1,22 @@
 /** The web process. It imports the definitions, but no handler. */
 
 import { serve } from "@hono/node-server";
+import { httpInstrumentationMiddleware } from "@hono/otel";
 import { closeOnSignal, EchoMQError, Queue } from "echomq";
 import { Hono } from "hono";
+import { log, logger } from "./log.ts";
 import { billing } from "./queues.ts";
 import { database } from "./services.ts";
+import { telemetry } from "./tracing.ts";
 
-const queue = new Queue(billing);
-const app = new Hono<{ Variables: { tenantId: string } }>();
+const queue = new Queue(billing, { logger, telemetry });
+export const app = new Hono<{ Variables: { tenantId: string } }>();
+
+// The trace of a request goes on in the jobs that it adds.
+app.use("/trials/*", httpInstrumentationMiddleware());
 
 // This header stands in for your sign-in.
-app.use(async (c, next) => {
+app.use("/trials/*", async (c, next) => {
   const tenant = await database.findTenant(c.req.header("x-tenant"));
   if (tenant === undefined) return c.json({ error: "Unknown tenant" }, 401);
   c.set("tenantId", tenant.id);
@@ -36,12 +42,12 @@ app.post("/trials/:email/subscribe", async (c) => {
 app.onError((error, c) => {
   if (error instanceof SyntaxError) return c.json({ error: "The body is not JSON" }, 400);
   if (error instanceof EchoMQError && error.code === "invalid_payload") return c.json({ error: error.message }, 422);
-  console.error(error);
+  log.error({ err: error }, "A request failed");
   return c.json({ error: "Internal error" }, 500);
 });
 
 const address = { hostname: process.env.HOST ?? "127.0.0.1", port: Number(process.env.PORT ?? 3000) };
 const server = serve({ fetch: app.fetch, ...address }, ({ port }) =>
-  console.log(`Listening on http://${address.hostname}:${port}`),
+  log.info(`Listening on http://${address.hostname}:${port}`),
 );
 closeOnSignal([server, queue]);

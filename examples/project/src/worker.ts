@@ -1,17 +1,16 @@
 /** The worker process. On SIGTERM it finishes its running jobs. */
 
-import { type AttemptFailure, closeOnSignal, Worker } from "echomq";
+import { closeOnSignal, Worker } from "echomq";
+import { reportDeaths } from "./error-reports.ts";
 import billingHandlers from "./handlers/billing.ts";
 import mailHandlers from "./handlers/mail.ts";
+import { logger } from "./log.ts";
 import { billing, mail } from "./queues.ts";
-import { errorTracker } from "./services.ts";
+import { telemetry } from "./tracing.ts";
 
-// Unlike middleware, this event also sees a step that fails and is retried.
-function report(job: { id: string; name: string }, { error }: AttemptFailure): void {
-  errorTracker.capture(error, { id: job.id, name: job.name });
-}
+const options = { concurrency: 20, logger, telemetry };
 
 closeOnSignal([
-  new Worker(mail, mailHandlers, { concurrency: 20 }).on("attempt-failed", report),
-  new Worker(billing, billingHandlers, { concurrency: 20 }).on("attempt-failed", report),
+  new Worker(mail, mailHandlers, options).on("dead", reportDeaths(mail.name)),
+  new Worker(billing, billingHandlers, options).on("dead", reportDeaths(billing.name)),
 ]);

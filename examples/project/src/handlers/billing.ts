@@ -1,6 +1,6 @@
 /** A trial waits 14 days for a subscription, and refunds the charge if the account cannot be activated. */
 
-import { withLogPrefix, withTenant } from "../middleware.ts";
+import { withLogFields, withTenant } from "../middleware.ts";
 import { billing, mail } from "../queues.ts";
 import { database, payments } from "../services.ts";
 
@@ -24,5 +24,5 @@ export default billing.handlers(
       return "paid";
     },
   },
-  { use: [withLogPrefix, withTenant] },
+  { use: [withLogFields, withTenant] },
 );

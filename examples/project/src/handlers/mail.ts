@@ -1,6 +1,6 @@
 /** Plain jobs. A failed one is retried for about half an hour. */
 
-import { withLogPrefix, withTenant } from "../middleware.ts";
+import { withLogFields, withTenant } from "../middleware.ts";
 import { mail } from "../queues.ts";
 import { mailer } from "../services.ts";
 
@@ -9,5 +9,5 @@ export default mail.handlers(
     send: ({ data }) => mailer.send(data.to, data.subject),
     digest: async (_job, { loadTenant }) => mailer.send((await loadTenant()).owner, "Your daily digest"),
   },
-  { use: [withLogPrefix, withTenant] },
+  { use: [withLogFields, withTenant] },
 );

@@ -1,0 +1,26 @@
+/** One pino logger for your code and for EchoMQ. Each line of a job has its tenant, its ID and its trace. */
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { trace } from "@opentelemetry/api";
+import type { Logger } from "echomq";
+import pino from "pino";
+
+/** The fields of every line that the current job writes. */
+export const logFields = new AsyncLocalStorage<object>();
+
+export const log = pino({
+  base: null,
+  mixin: () => ({ ...logFields.getStore(), traceId: trace.getActiveSpan()?.spanContext().traceId }),
+});
+
+/** pino takes the fields first, and expects an error in `err`. */
+function adapt(level: keyof Logger): Logger["info"] {
+  return (message, { error, ...fields } = {}) => log[level]({ ...fields, err: error }, message);
+}
+
+export const logger: Logger = {
+  debug: adapt("debug"),
+  info: adapt("info"),
+  warn: adapt("warn"),
+  error: adapt("error"),
+};
