@@ -345,7 +345,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   ): Promise<DefaultSendOutcome<Payloads>>;
   async send(id: string, ...message: [name: string, data?: unknown, options?: object]): Promise<SendOutcome | "kept"> {
     const context = this.#context.requireOpen();
-    return await context.messages.send(context.messageTarget(id), message);
+    return await context.sendTo({ id, name: message[0], kind: "send" }, (to) => context.messages.send(to, message));
   }
 
   /**
@@ -364,7 +364,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   ): Promise<ReplyTo<Payloads, Name, Reply>>;
   async ask(id: string, name: string, data?: unknown, options?: object): Promise<unknown> {
     const context = this.#context.requireOpen();
-    return await context.asks.ask(context.messageTarget(id), name, data, options);
+    return await context.sendTo({ id, name, kind: "ask" }, (to) => context.asks.ask(to, name, data, options));
   }
 
   /**
@@ -782,7 +782,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @throws EchoMQError `invalid_option` without a `key`, or for a filter that `cancelJobs` would reject;
    *   `invalid_name`, `invalid_payload`, `payload_too_large`.
    * @example
-   * await queue.sendToJobs({ tag: "user:7" }, "paid", invoice, { key: invoice.id });
+   * await queue.sendToJobs({ lane: "acme", tag: "user:7" }, "paid", invoice, { key: invoice.id });
    */
   sendToJobs<Name extends MessageName<Payloads>>(
     filter: JobFilter,
