@@ -21,7 +21,7 @@ const ALLOWED = [
   /^dist\/(?:cjs|entry)\/.+\.d\.ts$/,
   /^dist\/cjs\/package\.json$/,
   /^dist\/integrations\/dashboard\/LICENSES\.txt$/,
-  /^(?:acl|lua|spec)\/.+/,
+  /^(?:acl|lua|prometheus|spec)\/.+/,
   /^docs\/(?!reference\/api\/).+\.md$/,
   /^(?:README|LICENSE|CHANGELOG)/,
 ];
