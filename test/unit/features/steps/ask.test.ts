@@ -93,6 +93,7 @@ describe("a read-only ask", () => {
       await step.restart("done");
     });
     await queue.send("ada", "stray", 1, { add });
+    await answer(queue.ask("ada", "unread", undefined, { readOnly, timeout: 0 }));
     const status = () => answer(queue.ask("ada", "status", undefined, { readOnly }));
     expect([await status(), await status(), await status()]).toMatchObject(["open", "open", { code: "no_reply" }]);
   });

@@ -63,6 +63,18 @@ it("does not take the start of another worker for an operator's try", async () =
   expect(outside.mails).toBe(1);
 });
 
+it("is not repeated for a job that another worker has freed meanwhile", async () => {
+  const { outside, stored, start, steps, worker, queue, id, pass } = await setup();
+  await worker.pause();
+  const other = start(steps);
+  await pass();
+  await other.close();
+  worker.resume();
+  await queue.promote(id);
+  await pass();
+  expect([outside.mails, (await stored())?.blocked?.message]).toEqual([1, expect.stringContaining("another worker")]);
+});
+
 it("is undone by a cancellation once its handler matches again", async () => {
   const { outside, queue, id, pass, stored } = await setup();
   outside.isOn = true;
