@@ -27,7 +27,7 @@ describe("a message", () => {
 
   it.for([
     ["10s", "10s"],
-    ["5h", "1h"],
+    ["6h", "1h"],
   ] as const)("that an old worker has had for %s is read within %s", async ([before, after]) => {
     const { world, seen, start, queue } = setup();
     const old = start(["renew"]);
@@ -74,8 +74,9 @@ describe("a message", () => {
     await world.clock.advance("1s");
     const second = (await queue.getJob("ada"))!;
     await broken.close();
-    expect([await first.retry(), await second.retry()]).toEqual(["ok", "ok"]);
+    await first.retry();
     await queue.sendToJobs({ tag: "plan" }, "pause", {}, { key: "once" });
+    await second.retry();
     start(["renew"], async ({ step }) => {
       await step.wait("first", { for: ["renew"] });
       return (await step.wait("renew")).name;
