@@ -896,7 +896,15 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     const context = this.#context;
     const { engine, logger, lanes, queue } = context;
     const drain = (options: DrainOptions) => drainLane(context, name, options);
-    return new Lane(name, { engine, logger, lanes, queue, drain, assertOpen: () => void context.requireOpen() });
+    return new Lane(name, {
+      engine,
+      logger,
+      lanes,
+      queue,
+      drain,
+      checks: context,
+      assertOpen: () => void context.requireOpen(),
+    });
   }
 
   /**
