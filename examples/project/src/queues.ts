@@ -20,6 +20,8 @@ export const billing = defineQueue("billing", {
       data: forTenant.extend({ email: z.email() }),
       messages: { subscribe: z.object({ plan: z.enum(["monthly", "yearly"]) }) },
       result: typed<"paid" | "expired">(),
+      // A completed trial keeps its jobId for this long, so that its status can be read.
+      opts: { removeOnComplete: { age: "30d" } },
     },
   },
   lane: (data) => data.tenantId,

@@ -12,7 +12,7 @@ import type { Candidate, JobSummary, WaitKind } from "./job-summary.ts";
 export interface JobFilter {
   /** Default: all states. `pending` includes every lane. */
   readonly state?: ListedState | readonly ListedState[] | undefined;
-  /** An exact ID or custom `jobId`. Needs no scan. */
+  /** An exact ID or custom `jobId`. If no job holds a `jobId`, `searchJobs` looks in the workflow history. */
   readonly id?: string | undefined;
   /** One exact tag. `searchJobs`, `cancelJobs` and `sendToJobs` then read only the jobs that have it. */
   readonly tag?: string | undefined;

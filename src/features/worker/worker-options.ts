@@ -166,7 +166,7 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   /**
    * Keeps completed workflows that no `removeOnComplete` applies to, only to be looked at: they give up their `jobId`,
    * and the count trims no other job. It takes the values of `removeOnComplete`'s object form, or `false`. Default
-   * `false`.
+   * `false`. A definition's default is 1000 for seven days, of which the oldest go early if memory runs low.
    */
   readonly workflowHistory?: false | { readonly count?: number; readonly age?: Duration };
   /** How long a job's output stays after the job ends, 1 s to 30 days. Default 10 min. */

@@ -37,6 +37,15 @@ describe("export and import", () => {
     expect(await target.queue.getJobCounts("pending")).toEqual({ pending: 1 });
   });
 
+  it("print the export's age, and count only the waits that have ended", async () => {
+    const { source, path } = setup();
+    for (const delay of ["1h", "2h", "9d"] as const) await source.queue.add("remind", {}, { delay });
+    await source.run(["export", "--out", path]);
+    const host = fakeHost();
+    await runCli(["import", path, "--dry-run"], { ...host, unixMs: () => Date.now() + 26.5 * 3_600_000 });
+    expect(host.stdout()).toContain("the export is 1d 2h old; 2 waits are overdue");
+  });
+
   it("copy a queue through a pipe without mixing in messages", async () => {
     const { source, target } = setup();
     await source.queue.add("welcome", { to: "Zoë" });

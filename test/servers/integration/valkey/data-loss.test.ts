@@ -119,7 +119,7 @@ it.each([
   await queue.add("welcome", {}, { attempts: 1 });
   await server.command("SAVE");
   const worker = new Worker("mail", () => end === "dead" && Promise.reject(new Error("no")), { connection: engine });
-  await new Promise((resolve) => worker.once(end, resolve));
+  await new Promise<void>((resolve) => worker.once(end, () => resolve()));
   await worker.close();
   if (fate === "obliterated") await queue.pause().then(() => queue.obliterate());
   if (fate !== "lost") await server.command("SAVE");

@@ -284,7 +284,11 @@ describe("an export of changing queues", () => {
       await mail.drain({ lanes: true });
       await mail.add("c", 1);
     };
-    expect(await errorOf(() => exportedWith(source, change))).toMatchObject({ code: "queue_changed", retryable: true });
+    expect(await errorOf(() => exportedWith(source, change))).toMatchObject({
+      code: "queue_changed",
+      retryable: true,
+      message: expect.stringMatching(/Stop all producers and workers.*--running/),
+    });
 
     const again = engine();
     await queue(again).addBulk(
@@ -298,15 +302,16 @@ describe("an export of changing queues", () => {
     expect((await inspectQueue(target, "mail")).isClean).toBe(true);
   });
 
-  it("is always rejected if the queues have flows", async () => {
+  it.each([true, false])("is always rejected with flows, and advises a snapshot (running: %s)", async (running) => {
     const { source } = setup();
     await populate(source);
     const name = POPULATED[0];
     const mail = new QueueCore<Record<string, unknown>>(name, borrowed(source));
     await mail.addBulk(Array.from({ length: 200 }, () => ({ name: "a", data: 1 })));
     const change = () => mail.add("c", 1);
-    expect(await errorOf(() => exportedWith(source, change, { running: true }))).toMatchObject({
+    expect(await errorOf(() => exportedWith(source, change, { running }))).toMatchObject({
       code: "queue_changed",
+      message: expect.stringMatching(/has workflows or flows.*Stop all producers and workers.*snapshot\.$/),
     });
   });
 
