@@ -3,6 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ExplainState, Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
+import { type Consequence, Consequences, type Messages } from "./consequences.tsx";
 import { closeDialog, Modal, report } from "./dialog.tsx";
 import { dateTime, number, plural, SHOWN_STATES, WAIT_KINDS } from "./format.ts";
 
@@ -55,16 +56,16 @@ const SKIPS = {
 
 type Skipped = Partial<Record<keyof typeof SKIPS, number>>;
 
-function SkipNotice({ skipped }: { skipped: Skipped }) {
+function SkipNotice({ skipped, verb }: { skipped: Skipped; verb: string }) {
   const rows = Object.entries(skipped).filter(([, count]) => count > 0);
   return (
-    <Notice tone="warn" title={`Skipped ${plural(countOf(skipped), "job")}`}>
+    <Notice tone="warn" title={`${verb} ${plural(countOf(skipped), "job")}`}>
       {rows.map(([reason, count]) => (
         <p key={reason}>
           {plural(count, "job")}: {SKIPS[reason as keyof typeof SKIPS]}
         </p>
       ))}
-      <p>This includes the parents and children of such workflows. Check each job, and retry it from its own page.</p>
+      <p>This includes the parents and children of such jobs. Check each job, and retry it from its own page.</p>
     </Notice>
   );
 }
@@ -72,7 +73,7 @@ function SkipNotice({ skipped }: { skipped: Skipped }) {
 const countOf = (skipped: Skipped) => Object.values(skipped).reduce((sum, count) => sum + count, 0);
 
 /** Without `selected`, the action applies to every match. */
-type Props = Omit<Input<"bulk">, "limit" | "cursor" | "ids" | "suspended" | "beganAt"> & {
+type Props = Omit<Input<"bulk">, "limit" | "cursor" | "ids" | "suspended" | "beganAt" | "messages"> & {
   selected?: readonly { id: string; isSuspended?: true }[];
 };
 
@@ -101,7 +102,7 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
       setTarget({ matches, suspended, until, isCounted: cursor === undefined });
     } while (cursor !== undefined && isOpen.current);
   }
-  async function run() {
+  async function run(messages: Messages) {
     let changed = 0;
     const skips: Skipped = {};
     let cursor: string | undefined;
@@ -111,6 +112,7 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
       const page = await perform("bulk", {
         ...filter,
         change,
+        messages,
         ids,
         suspended: includesSuspended || undefined,
         cursor,
@@ -135,7 +137,47 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
       isOpen.current = false;
     };
   }, []);
-  return { ...target, suspended: spared, total, done, skipped, error, start: () => void run().catch(setError) };
+  return {
+    ...target,
+    suspended: spared,
+    total,
+    done,
+    skipped,
+    error,
+    start: (messages: Messages) => void run(messages).catch(setError),
+  };
+}
+
+/** Reads what the action would repeat, lose or skip, page by page. Its lists are empty while it is not needed. */
+function usePreview({ change, selected, state, ...filter }: Props, isNeeded: boolean) {
+  const none = { consequences: [] as Consequence[], skipped: {} as Skipped };
+  const [found, setFound] = useState<typeof none>();
+  const [error, setError] = useState<Error>();
+  useEffect(() => {
+    let isCurrent = isNeeded;
+    async function load() {
+      if (change === "promote" || state === "retrying") return setFound(none);
+      const all = structuredClone(none);
+      for (let cursor: string | undefined; isCurrent; ) {
+        const page = await read("bulkPreview", {
+          ...filter,
+          state,
+          change,
+          ids: selected?.map(({ id }) => id),
+          cursor,
+        });
+        all.consequences.push(...page.consequences);
+        for (const reason of page.skips) all.skipped[reason] = (all.skipped[reason] ?? 0) + 1;
+        ({ cursor } = page);
+        if (cursor === undefined) return setFound(all);
+      }
+    }
+    load().catch(setError);
+    return () => {
+      isCurrent = false;
+    };
+  }, [isNeeded]);
+  return { ...((isNeeded && found) || none), isLoading: isNeeded && found === undefined, error };
 }
 
 /** The filter that selects the jobs. */
@@ -145,7 +187,7 @@ export function Scope(props: Input<"jobs">) {
       <ExplainState
         of={{
           Queue: props.queue,
-          State: props.state ? SHOWN_STATES[props.state] : "All unfinished",
+          State: props.state ? SHOWN_STATES[props.state] : "Unfinished and dead",
           ID: props.id,
           Name: props.name,
           Lane: props.lane,
@@ -168,7 +210,11 @@ export function Scope(props: Input<"jobs">) {
 
 export function BulkDialog(props: Props) {
   const [includesSuspended, setIncludesSuspended] = useState(false);
-  const { total, suspended, isCounted, done, skipped, error, start } = useBulk(props, includesSuspended);
+  const [messages, setMessages] = useState<Messages>();
+  const { total, suspended, isCounted, until, done, skipped, start, ...bulk } = useBulk(props, includesSuspended);
+  const preview = usePreview({ ...props, until }, isCounted && (props.state === "dead" || includesSuspended));
+  const error = bulk.error ?? preview.error;
+  const isUndecided = messages === undefined && preview.consequences.some(({ kind }) => kind === "discards_messages");
   const { verb, effect } = wordsFor(props.change, props);
   const label = `${verb} ${plural(total, "job")}`;
   return (
@@ -191,13 +237,16 @@ export function BulkDialog(props: Props) {
           </label>
         </Notice>
       )}
+      {preview.isLoading && !error && <p class="muted">Checking the jobs…</p>}
+      {done === undefined && countOf(preview.skipped) > 0 && <SkipNotice verb="This skips" skipped={preview.skipped} />}
+      {done === undefined && <Consequences list={preview.consequences} onChoice={setMessages} />}
       {done !== undefined && (
         <label class="field">
           {number(done)} of {number(total)} done
           <progress max={total} value={done} />
         </label>
       )}
-      {skipped && <SkipNotice skipped={skipped} />}
+      {skipped && <SkipNotice verb="Skipped" skipped={skipped} />}
       {error && (
         <div role="alert">
           <Notice tone="bad" title={error.message} />
@@ -210,8 +259,8 @@ export function BulkDialog(props: Props) {
         <button
           type="button"
           class={props.change === "remove" ? "primary danger" : "primary"}
-          disabled={!isCounted || total === 0 || done !== undefined}
-          onClick={start}
+          disabled={!isCounted || preview.isLoading || isUndecided || total === 0 || done !== undefined}
+          onClick={() => start(messages)}
         >
           {label}
         </button>

@@ -16,22 +16,31 @@ export function CancelAction({ everything, ...input }: Input<"cancelJobs"> & { e
 }
 
 function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
-  const [target, setTarget] = useState<{ count: number; until?: number } | undefined>(ids && { count: ids.length });
+  const [target, setTarget] = useState<{ count: number; marked?: number; until?: number } | undefined>(
+    ids && { count: ids.length },
+  );
   const [status, setStatus] = useState<"busy" | Error>();
   useEffect(() => {
     if (ids === undefined) read("cancelCount", filter).then(setTarget, setStatus);
   }, []);
+  const marked = target?.marked ?? 0;
+  const total = (target?.count ?? 0) + marked;
   async function run() {
     setStatus("busy");
     const { count } = await perform("cancelJobs", { ...filter, ids, until: target?.until });
     closeDialog();
-    report(`Cancelled ${plural(count, "job")}.`);
+    report(`Cancelled ${plural(count + marked, "job")}.`);
   }
-  const label = `Cancel ${plural(target?.count ?? 0, "job")}`;
+  const label = `Cancel ${plural(total, "job")}`;
   return (
     <Modal title={target ? `${label}?` : "Counting jobs"}>
       <p class="muted">Waiting jobs are deleted, running jobs are asked to stop, and workflows run their clean-up.</p>
       <Scope {...filter} />
+      {marked > 0 && (
+        <Notice tone="warn" title={`This includes ${plural(marked, "dead or ending job")}`}>
+          Bulk retries will skip them.
+        </Notice>
+      )}
       {status instanceof Error && (
         <div role="alert">
           <Notice tone="bad" title={status.message} />
@@ -44,7 +53,7 @@ function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
         <button
           type="button"
           class="primary danger"
-          disabled={!target?.count || status === "busy"}
+          disabled={total === 0 || status === "busy"}
           onClick={() => void run().catch(setStatus)}
         >
           {label}

@@ -60,17 +60,18 @@ export function Modal({ title, children }: { title: string; children: ComponentC
   );
 }
 
-interface FormProps {
+export interface FormProps {
   title: string;
   submit: string;
   done: string;
   danger?: boolean;
+  disabled?: boolean;
   run: (values: Params) => Promise<unknown>;
   children: ComponentChildren;
 }
 
 /** A form or confirmation. It stays open, with its input, if the action fails. */
-export function FormDialog({ title, submit, done: message, danger, run, children }: FormProps) {
+export function FormDialog({ title, submit, done: message, danger, disabled = false, run, children }: FormProps) {
   const [status, setStatus] = useState<"busy" | Error>();
   function onSubmit(event: Event) {
     setStatus("busy");
@@ -92,7 +93,7 @@ export function FormDialog({ title, submit, done: message, danger, run, children
           <button type="button" onClick={closeDialog}>
             Close
           </button>
-          <button type="submit" class={danger ? "primary danger" : "primary"} disabled={status === "busy"}>
+          <button type="submit" class={danger ? "primary danger" : "primary"} disabled={disabled || status === "busy"}>
             {submit}
           </button>
         </div>

@@ -18,7 +18,7 @@ import { readConnectionText } from "../../runtime/connection/connection-text.ts"
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import type { Host } from "../host.ts";
-import { SILENT_LOGGER } from "../terminal/host-logger.ts";
+import { consequenceLogger } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
 import { type TlsFlags, withTlsFlags } from "./tls-options.ts";
 
@@ -153,7 +153,7 @@ export async function firstContactOrWarn(engine: Engine, logger: Logger): Promis
 
 /** An engine for a call; the caller closes it. */
 export function openCallEngine(call: ServerCall): Engine {
-  const { context, spec, options, logger = SILENT_LOGGER } = call;
+  const { context, spec, options, logger = consequenceLogger(context.host) } = call;
   const url = serverUrl(call);
   const { isReadonly, isCopy = false, needsStore = false } = spec;
   return context.openEngine({

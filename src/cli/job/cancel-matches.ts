@@ -1,6 +1,8 @@
 /** `echomq search --cancel`: counts the matching jobs, asks for confirmation and cancels them. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { CONTEXT } from "../../features/queue/queue-context.ts";
+import { cancelJobs } from "../../features/search/cancel-jobs.ts";
 import type { JobFilter } from "../../features/search/job-filter.ts";
 import { CliError } from "../cli-error.ts";
 import { type QueueCall, withQueue, writeJson } from "../connection/server-command.ts";
@@ -23,13 +25,15 @@ export async function cancelMatches(call: CancelCall, filterOf: (engine: Engine)
     const filter = await filterOf(engine);
     if (Object.keys(filter).length === 0)
       throw new CliError("usage", "--cancel needs a state or a filter. To cancel every job, use --older-than 0s");
-    const total = await core.cancelJobs(filter, { limit, reason, dryRun: true });
-    if (dryRun || total === 0) return { done: total, isInterrupted: false };
+    const { cancelled: total, marked } = await cancelJobs(core[CONTEXT], filter, { limit, reason, dryRun: true });
+    if (marked > 0)
+      context.host.error.write(`This also makes bulk retries skip ${jobCount(marked, "dead or ending")}.\n`);
+    if (dryRun || total + marked === 0) return { done: total, isInterrupted: false };
     const question = `Cancel ${jobCount(total, "matching")} of ${printable(queue)}?`;
     if (!yes && !(await isConfirmed(context.host, question))) return undefined;
     // Only what was confirmed is a limit. Without a prompt, a new match must not displace an earlier one.
     const work = (onProgress: (done: number) => void) =>
-      core.cancelJobs(filter, { limit: yes ? limit : total, reason, onProgress });
+      core.cancelJobs(filter, { limit: yes ? limit : Math.max(1, total), reason, onProgress });
     return await inSlices(call, { total, work });
   });
   const { done = 0, isInterrupted = false } = end ?? {};

@@ -9,7 +9,7 @@ const CANCEL: ServerCommandSpec = {
   name: "cancel",
   summary: "stop a job",
   description:
-    "Remove a waiting job, abort an active job's signal, or resume a suspended workflow so that it can clean up.",
+    "Remove a waiting job, abort an active job's signal, or resume a suspended workflow so that it can clean up. Bulk retries then skip the job, even if it was dead already.",
   example: "cancel mail JOB0Nb1VTbfnu4 --reason 'wrong address'",
   memory: "blind",
   isReadonly: false,
@@ -23,16 +23,22 @@ export function cancelCommand(context: CommandContext): Command {
     .option("--reason <text>", "cancellation reason passed to the handler", "cancelled by echomq cancel")
     .option("--force", "make a running job or a workflow dead at once, without its clean-up")
     .action(async (queue: string, id: string, options: ServerOptions & { reason: string; force?: boolean }) => {
+      const gone = { ...GONE };
       await reportOutcome(
         { context, spec: CANCEL, options, queue },
         {
           id,
-          change: (core) => core.cancel(id, options.reason, { force: options.force }),
+          async change(core, engine) {
+            const outcome = await core.cancel(id, options.reason, { force: options.force });
+            if (outcome === "gone" && engine.outdatedServer === undefined && (await core.getState(id)) === "dead")
+              gone.text = "was dead already; bulk retries now skip it";
+            return outcome;
+          },
           meanings: {
             marked: { isGood: true, text: "has started; its handler was asked to stop" },
             dead: { isGood: true, text: "was stopped without its clean-up" },
             removed: { isGood: true, text: "was removed before it started" },
-            gone: GONE,
+            gone,
           },
         },
       );

@@ -4,7 +4,7 @@
 
 import type { Command } from "commander";
 import { findId } from "../../features/command/id-lookup.ts";
-import { readFields } from "../../features/command/job-place.ts";
+import { Consequences } from "../../features/job/consequences.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { GONE, reportOutcome } from "./outcome.ts";
@@ -20,8 +20,6 @@ const REMOVE: ServerCommandSpec = {
   isReadonly: false,
 };
 
-const UNDOS_LOST = "The job's remaining undos will not run. To let a workflow clean up, use echomq cancel instead.\n";
-
 /** Creates the `echomq remove` command. */
 export function removeCommand(context: CommandContext): Command {
   return serverCommand(REMOVE)
@@ -34,18 +32,11 @@ export function removeCommand(context: CommandContext): Command {
         {
           id,
           change: async (core, engine) => {
-            const own = await findId(core.jobs, queue, id);
-            const [state, cleanUp = "done"] = await readFields(
-              engine,
-              { id: own, queueName: queue },
-              "state",
-              "clean_up",
-            );
-            let outcome = await core.remove(id);
-            if (outcome === "locked" && options.force === true)
-              outcome = await core.jobs.removeJob(queue, own, "", { force: true });
-            if (outcome === "ok" && state !== "completed" && cleanUp !== "done") context.host.error.write(UNDOS_LOST);
-            return outcome;
+            const outcome = await core.remove(id);
+            if (outcome !== "locked" || options.force !== true) return outcome;
+            const job = { id: await findId(core.jobs, queue, id), queueName: queue };
+            const remove = () => core.jobs.removeJob(queue, job.id, "", { force: true });
+            return await Consequences.logged(engine.ports.logger, (noted) => noted.ofRemoval(engine, [job], remove));
           },
           meanings: {
             ok: { isGood: true, text: "was removed" },

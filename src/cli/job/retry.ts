@@ -30,7 +30,7 @@ const RETRY: ServerCommandSpec = {
   name: "retry",
   summary: "retry dead jobs",
   description:
-    "Requeue one dead job, or all of them, and reset their retry counts. A parent waits for its required children, which are retried too. --all skips cancelled workflows, failed clean-ups and workflows that may have rolled back.",
+    "Requeue one dead job, or all of them, and reset their retry counts. A parent waits for its required children, which are retried too. --all skips cancelled jobs, failed clean-ups and workflows that may have rolled back.",
   example: "retry mail --all",
   memory: "blind",
   isReadonly: false,
@@ -38,13 +38,12 @@ const RETRY: ServerCommandSpec = {
 
 const PREVIEW: ServerCommandSpec = { ...RETRY, isReadonly: true };
 
-interface RetryOptions extends ServerOptions {
+interface RetryOptions extends ServerOptions, RetryFlowOptions {
   readonly all?: boolean;
   readonly flow?: boolean;
   readonly fromStep?: string;
   readonly dryRun?: boolean;
   readonly cleanUp?: boolean;
-  readonly skipFailedChildren?: boolean;
 }
 
 const MEANINGS = {
@@ -53,6 +52,12 @@ const MEANINGS = {
   child_missing: { isGood: false, text: "requires a job that is gone; --skip-failed-children runs it anyway" },
   not_dead: { isGood: false, text: "is not dead, so nothing was changed" },
 };
+
+/** Creates the option `--messages`. */
+export function messagesOption(): Option {
+  const text = "what a retry does with the messages of waits that run again (default: discard, with a warning)";
+  return new Option("--messages <choice>", text).choices(["redeliver", "discard"]);
+}
 
 /** Creates the `echomq retry` command. */
 export function retryCommand(context: CommandContext): Command {
@@ -75,9 +80,10 @@ export function retryCommand(context: CommandContext): Command {
       "--skip-failed-children",
       "run a parent without required children that are gone, or dead if it is the only job retried",
     )
+    .addOption(messagesOption())
     .action(async (queue: string, id: string | undefined, options: RetryOptions) => {
       const call = { context, spec: RETRY, options, queue };
-      const how = { skipFailedChildren: options.skipFailedChildren === true };
+      const how = { skipFailedChildren: options.skipFailedChildren === true, messages: options.messages };
       if (options.dryRun === true && options.fromStep === undefined)
         throw new CliError("usage", "--dry-run requires --from-step");
       if (options.flow === true && id === undefined)

@@ -5,6 +5,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
 import { withCause } from "../../features/job/error-line.ts";
+import type { RetriedMessages } from "../../features/job/job-arguments.ts";
 import { activityText } from "../../features/search/activity-text.ts";
 import { CLEAN_UP_STATES, CONDITIONS, type JobFilter, WAIT_KINDS } from "../../features/search/job-filter.ts";
 import type { JobSummary } from "../../features/search/job-summary.ts";
@@ -29,6 +30,7 @@ import { cutAfter, jobCount, printable, shellWord } from "../terminal/printable.
 import { inSlices } from "../terminal/sliced-work.ts";
 import { cancelMatches } from "./cancel-matches.ts";
 import { runCounts } from "./job-report.ts";
+import { messagesOption } from "./retry.ts";
 import { SkipReport } from "./skip-report.ts";
 
 const SEARCH: ServerCommandSpec = {
@@ -53,6 +55,7 @@ interface Flags extends RemovalOptions, SearchOptions, JobFilter {
   readonly remove?: boolean;
   readonly cancel?: boolean;
   readonly reason?: string;
+  readonly messages?: RetriedMessages;
 }
 
 interface SearchCall extends QueueCall {
@@ -106,6 +109,7 @@ export function searchCommand(context: CommandContext): Command {
         "remove",
       ]),
     )
+    .addOption(messagesOption())
     .option("--reason <text>", "with --cancel, the reason passed to the handlers")
     .option(SUSPENDED_OPTION[0], `with --promote or --remove, ${SUSPENDED_OPTION[1]}`)
     .option(DRY_RUN_OPTION[0], "count the jobs that would change")
@@ -117,6 +121,8 @@ export function searchCommand(context: CommandContext): Command {
         throw new CliError("usage", "--suspended requires --promote or --remove");
       if (flags.reason !== undefined && flags.cancel !== true)
         throw new CliError("usage", "--reason requires --cancel");
+      if (flags.messages !== undefined && flags.retry !== true)
+        throw new CliError("usage", "--messages requires --retry");
       if (flags.cancel === true) await cancelMatches(call, (engine) => filterOf(call.options, engine));
       else if (flags.remove === true) await removeMatches({ ...call, spec: CHANGE });
       else if (flags.retry === true || flags.promote === true) await requeueMatches(call);
@@ -180,18 +186,19 @@ function summaryLine(job: JobSummary, columns: number): string {
 
 async function requeueMatches(call: SearchCall): Promise<void> {
   const { context, queue, options } = call;
-  const { limit, suspended, dryRun = false } = options;
+  const { limit, suspended, messages, dryRun = false } = options;
+  const how = { limit, suspended, ...(messages && { messages }) };
   const [method, word] =
     options.retry === true ? (["retryJobs", "retried"] as const) : (["promoteJobs", "promoted"] as const);
   const skips = new SkipReport();
   const reporting = options.retry === true ? { onSkip: skips.onSkip } : {};
   const { done, isInterrupted } = await withQueue({ ...call, spec: dryRun ? SEARCH : CHANGE }, async (core, engine) => {
     const filter = await filterOf(options, engine);
-    const total = await core[method](filter, { limit, suspended, dryRun: true, ...(dryRun && reporting) });
+    const total = await core[method](filter, { ...how, dryRun: true, ...(dryRun && reporting) });
     if (dryRun) return { done: total, isInterrupted: false };
     return await inSlices(call, {
       total,
-      work: (onProgress) => core[method](filter, { limit, suspended, onProgress, ...reporting }),
+      work: (onProgress) => core[method](filter, { ...how, onProgress, ...reporting }),
     });
   });
   const text = `${isInterrupted ? "interrupted: " : ""}${jobCount(done, "matching")} ${dryRun ? "would be " : ""}${word}`;

@@ -9,6 +9,17 @@ import { printable } from "./printable.ts";
 /** Discards all messages. */
 export const SILENT_LOGGER: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
+/** Prints only what a retry or a removal repeats or loses, and only once if the command has previewed it. */
+export function consequenceLogger({ error }: Host): Logger {
+  const printed = new Set<string>();
+  const warn: Logger["warn"] = (message, fields) => {
+    if (fields?.["consequence"] === undefined || printed.has(message)) return;
+    printed.add(message);
+    error.write(`${printable(message.replace("the messages option", "--messages"))}\n`);
+  };
+  return { ...SILENT_LOGGER, warn };
+}
+
 /** Logs one line per message to stderr, omitting `debug`. */
 export function hostLogger({ error }: Host): Logger {
   const write = (level: string, message: string, fields: Record<string, unknown> = {}) => {

@@ -32,7 +32,7 @@ export function setupStore({ isBare = false }: { readonly isBare?: boolean } = {
   const queue = new QueueCore("mail", { engine, release: () => Promise.resolve() });
   const jobs = new Jobs(engine);
   // A command ends its engine; the store outlives it.
-  const openEngine: OpenEngine = () => lasting(engine);
+  const openEngine: OpenEngine = ({ logger }) => lasting(engine, logger);
   const env = { ECHOMQ_URL: "valkey://store" };
   return {
     engine,
@@ -51,11 +51,11 @@ export function setupStore({ isBare = false }: { readonly isBare?: boolean } = {
 }
 
 /** The same engine, protected from being closed. */
-function lasting(engine: EmbeddedEngine): Engine {
+function lasting(engine: EmbeddedEngine, logger: Engine["ports"]["logger"]): Engine {
   return {
     kind: engine.kind,
     wireVersion: engine.wireVersion,
-    ports: engine.ports,
+    ports: { ...engine.ports, logger },
     get state() {
       return engine.state;
     },

@@ -91,7 +91,11 @@ export function Failures(props: { queue?: string }) {
             {...dead}
             title="Dead jobs by cause"
             state="dead"
-            empty={<Empty title="No dead jobs">Jobs that run out of attempts are grouped here by their error.</Empty>}
+            empty={
+              <Empty title="No failed jobs">
+                Jobs that run out of attempts are grouped here by their error. Cancelled jobs are left out.
+              </Empty>
+            }
           />
         </>
       )}

@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { perform, useRead } from "../api.ts";
+import { type Messages, RetryForm } from "../consequences.tsx";
 import { Field, FormDialog } from "../dialog.tsx";
 import { go, href, type Params } from "../route.ts";
 import { RedoneSteps } from "./step-forms.tsx";
@@ -47,9 +48,19 @@ export function AddJobForm({ queue }: { queue: string }) {
 const KEEP = "{keep}";
 
 /** Asks what becomes of a workflow's stored results. Step names cannot have braces, so `KEEP` is not one. */
-function ResultsField({ retry, ...job }: { queue: string; id: string; retry: boolean }) {
+function ResultsField({
+  retry,
+  chosen,
+  setChosen,
+  ...job
+}: {
+  queue: string;
+  id: string;
+  retry: boolean;
+  chosen: string;
+  setChosen: (name: string) => void;
+}) {
   const rows = useRead("steps", { ...job, offset: 0 }, 0).data?.rows ?? [];
-  const [chosen, setChosen] = useState("");
   const steps = retry ? rows.filter(({ kind }) => kind !== "undo" && kind !== "children" && kind !== "restart") : [];
   return (
     <>
@@ -87,17 +98,24 @@ export function EditJobForm({
   retry: boolean;
   hasResults?: boolean;
 }) {
-  const run = ({ payload = "", results }: Params) =>
-    perform("editJob", { ...job, payload, ...(results === KEEP ? { keepResults: true } : { fromStep: results }) });
-  return (
-    <FormDialog
-      title="Edit the payload"
-      submit={job.retry ? "Save and retry" : "Save"}
-      done="The payload was saved."
-      run={run}
-    >
+  const [chosen, setChosen] = useState("");
+  const fromStep = chosen === "" || chosen === KEEP ? undefined : chosen;
+  const run = (messages: Messages, { payload = "" }: Params) =>
+    perform("editJob", { ...job, payload, messages, ...(chosen === KEEP ? { keepResults: true } : { fromStep }) });
+  const form = { title: "Edit the payload", done: "The payload was saved." };
+  const fields = (
+    <>
       <PayloadField text={text} />
-      {hasResults && <ResultsField {...job} />}
+      {hasResults && <ResultsField {...job} chosen={chosen} setChosen={setChosen} />}
+    </>
+  );
+  return job.retry ? (
+    <RetryForm {...form} submit="Save and retry" of={{ queue: job.queue, id: job.id, fromStep }} run={run}>
+      {fields}
+    </RetryForm>
+  ) : (
+    <FormDialog {...form} submit="Save" run={(values) => run(undefined, values)}>
+      {fields}
     </FormDialog>
   );
 }

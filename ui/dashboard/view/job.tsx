@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { Badge, Card, ExplainState, Heading, Notice } from "../../component/surfaces.tsx";
 import { type Input, type Output, perform, useRead } from "../api.ts";
+import { Consequences, RetryForm } from "../consequences.tsx";
 import { Action, FormDialog } from "../dialog.tsx";
 import { dateTime, optionalDuration } from "../format.ts";
 import { Loaded, StateBadge } from "../parts.tsx";
@@ -95,35 +96,103 @@ function CancelActions({ isWorkflow, ...place }: Place & { isWorkflow: boolean }
   );
 }
 
-function Actions({ job, ...place }: Place & { job: Job }) {
-  const { state, hasChildren, hasParents, isWorkflow, diedOfChild } = job;
+const REQUEUED = "The job was requeued.";
+
+const RETRIES = {
+  retry: ["Retry 1 job?", "Retry job", "It runs again with a fresh set of attempts."],
+  retryFlow: ["Retry the flow?", "Retry flow", "Its dead jobs run again, even those that were cancelled."],
+  retryAlone: [
+    "Run without its failed children?",
+    "Retry alone",
+    "It runs without the results of its required children that are dead or gone.",
+  ],
+  rerun: ["Run 1 job again?", "Run again", "Its work is repeated and its result is replaced."],
+} as const;
+
+function JobRetryForm({
+  change,
+  isCancelled = false,
+  ...place
+}: Place & { change: keyof typeof RETRIES; isCancelled?: boolean }) {
+  const [title, submit, effect] = RETRIES[change];
+  const isFlow = change === "retryFlow";
+  return (
+    <RetryForm
+      of={{ ...place, isFlow }}
+      danger={isCancelled || change === "retryAlone"}
+      title={title}
+      submit={submit}
+      done={isFlow ? "The flow's dead jobs were requeued." : REQUEUED}
+      run={(messages) => perform("changeJob", { ...place, change, messages })}
+    >
+      <p class="full">{effect}</p>
+      {isCancelled && (
+        <div class="full">
+          <Notice tone="bad" title="This job was cancelled">
+            The retry overrides that, and its work is done after all.
+          </Notice>
+        </div>
+      )}
+    </RetryForm>
+  );
+}
+
+function DeadActions({ job, ...place }: Place & { job: Job }) {
+  const { hasChildren, hasParents, isWorkflow, diedOfChild, isCancelled } = job;
   // A plain retry of a workflow also retries the jobs that its failed steps called.
   const isParent = hasChildren && (!isWorkflow || diedOfChild);
   const isInFlow = isParent || hasParents;
+  const run = (change: Input<"changeJob">["change"]) => () => perform("changeJob", { ...place, change });
+  const form = (change: keyof typeof RETRIES) => <JobRetryForm {...place} change={change} isCancelled={isCancelled} />;
+  const cancel = (
+    <FormDialog danger title="Cancel 1 job?" submit="Cancel job" done="The job was cancelled." run={run("cancel")}>
+      It stays dead, and bulk retries skip it.{isWorkflow && " Its unfinished children are cancelled."}
+    </FormDialog>
+  );
+  const retry =
+    isWorkflow || isParent || isCancelled ? { opens: form("retry") } : { run: run("retry"), done: REQUEUED };
+  return (
+    <>
+      {!isCancelled && (
+        <Action class="danger" opens={cancel}>
+          Cancel job
+        </Action>
+      )}
+      {job.cleanUp === "failed" ? (
+        <Action class="primary" run={run("retryCleanUp")} done="The clean-up was requeued.">
+          Retry clean-up
+        </Action>
+      ) : (
+        <>
+          {isParent && <Action opens={form("retryAlone")}>Retry alone</Action>}
+          <Action class={isInFlow ? "" : "primary"} {...retry}>
+            Retry
+          </Action>
+          {isInFlow && (
+            <Action class="primary" opens={form("retryFlow")}>
+              Retry flow
+            </Action>
+          )}
+        </>
+      )}
+    </>
+  );
+}
+
+function Actions({ job, ...place }: Place & { job: Job }) {
+  const { state, hasChildren, isWorkflow } = job;
   const canCancel = state === "active" || (isWorkflow && state !== "dead" && state !== "completed");
-  const canRetry = state === "dead" && job.cleanUp !== "failed";
   const run = (change: Input<"changeJob">["change"]) => () => perform("changeJob", { ...place, change });
   const remove = (
     <FormDialog danger title="Remove 1 job?" submit="Remove job" done="The job was removed." run={run("remove")}>
-      It is deleted permanently, with its payload and logs.
-      {canCancel && " Its clean-up steps do not run."}
-      {hasChildren && " Its children are not removed and still run."}
-    </FormDialog>
-  );
-  const rerun = (
-    <FormDialog title="Run 1 job again?" submit="Run again" done="The job was requeued." run={run("rerun")}>
-      Its work is repeated and its result is replaced.
-    </FormDialog>
-  );
-  const retryAlone = (
-    <FormDialog
-      danger
-      title="Run without its failed children?"
-      submit="Retry alone"
-      done="The job was requeued."
-      run={run("retryAlone")}
-    >
-      It runs without the results of its required children that are dead or gone.
+      <p class="full">
+        It is deleted permanently, with its payload and logs.
+        {canCancel && " Its clean-up steps do not run."}
+        {hasChildren && " Its children are not removed and still run."}
+      </p>
+      {job.hasUndosLeft && (
+        <Consequences list={[{ kind: "loses_undos", count: 1, jobs: [{ id: place.id, queueName: place.queue }] }]} />
+      )}
     </FormDialog>
   );
   return (
@@ -134,22 +203,7 @@ function Actions({ job, ...place }: Place & { job: Job }) {
         </Action>
       )}
       {canCancel && <CancelActions {...place} isWorkflow={isWorkflow} />}
-      {job.cleanUp === "failed" && (
-        <Action class="primary" run={run("retryCleanUp")} done="The clean-up was requeued.">
-          Retry clean-up
-        </Action>
-      )}
-      {canRetry && isParent && <Action opens={retryAlone}>Retry alone</Action>}
-      {canRetry && (
-        <Action class={isInFlow ? "" : "primary"} run={run("retry")} done="The job was requeued.">
-          Retry
-        </Action>
-      )}
-      {canRetry && isInFlow && (
-        <Action class="primary" run={run("retryFlow")} done="The flow's dead jobs were requeued.">
-          Retry flow
-        </Action>
-      )}
+      {state === "dead" && <DeadActions {...place} job={job} />}
       {state === "scheduled" && !isSuspended(job) && !waitsForPermit(job) && (
         <Action
           class="primary"
@@ -159,7 +213,7 @@ function Actions({ job, ...place }: Place & { job: Job }) {
           {isBlocked(job) ? "Try now" : "Run now"}
         </Action>
       )}
-      {state === "completed" && <Action opens={rerun}>Run again</Action>}
+      {state === "completed" && <Action opens={<JobRetryForm {...place} change="rerun" />}>Run again</Action>}
     </>
   );
 }

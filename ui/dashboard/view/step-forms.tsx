@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { type Input, perform, useRead } from "../api.ts";
+import { RetryForm } from "../consequences.tsx";
 import { Field, FormDialog } from "../dialog.tsx";
 
 /** `names` are the messages that the job waits for. */
@@ -72,18 +73,18 @@ export function RedoneSteps({ queue, id, step }: Input<"redoneSteps">) {
 
 export function RetryFromStepForm(input: Input<"retryFromStep">) {
   return (
-    <FormDialog
+    <RetryForm
+      of={{ queue: input.queue, id: input.id, fromStep: input.step }}
       danger
       title={`Retry from ${input.step}?`}
       submit="Retry from step"
       done="The job was requeued."
-      run={() => perform("retryFromStep", input)}
+      run={(messages) => perform("retryFromStep", { ...input, messages })}
     >
       <RedoneSteps {...input} />
       <p class="full muted">
-        They lose their results and get new idempotency keys, so their side effects are repeated. A wait needs a new
-        message.
+        They lose their results and get new idempotency keys, so their side effects are repeated.
       </p>
-    </FormDialog>
+    </RetryForm>
   );
 }

@@ -36,6 +36,7 @@ export type InputOf<Entries extends v.ObjectEntries> = v.InferOutput<v.StrictObj
 /** Schemas check shapes. The library checks values. */
 export const TEXT = v.pipe(v.string(), v.maxLength(4096));
 export const WHOLE = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+export const MESSAGES = v.exactOptional(v.picklist(["redeliver", "discard"]));
 export const OPTIONAL_TEXT = v.exactOptional(TEXT);
 
 /** People who type a bare number usually mean seconds, but the library would read milliseconds. */

@@ -6,9 +6,9 @@ import { failures } from "./failures.ts";
 import { findJob } from "./find-job.ts";
 import { flow } from "./flow-graph.ts";
 import { flows } from "./flow-list.ts";
-import { addJob, changeJob, editJob } from "./job-actions.ts";
+import { addJob, changeJob, editJob, retryPreview } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
-import { bulk, cancelCount, cancelJobs, count, jobs, stepCounts, waitCounts } from "./job-lists.ts";
+import { bulk, bulkPreview, cancelCount, cancelJobs, count, jobs, stepCounts, waitCounts } from "./job-lists.ts";
 import { lanes, limiters, setLane, setLimits } from "./limits.ts";
 import { sizes } from "./memory.ts";
 import { output } from "./output.ts";
@@ -36,7 +36,9 @@ export const READS = {
   content: { ...content, isFresh: true },
   progress: content,
   steps,
-  // An operator decides on this, so it must not be a cached value.
+  // An operator decides on these, so they must not be cached values.
+  retryPreview: { ...retryPreview, isFresh: true },
+  bulkPreview: { ...bulkPreview, isFresh: true },
   redoneSteps: { ...redoneSteps, isFresh: true },
   // Each poll of a running job must show its latest chunks.
   output: { ...output, isFresh: true },

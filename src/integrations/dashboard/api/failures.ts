@@ -1,8 +1,9 @@
-/** Groups the jobs that wait for a retry, and recent dead jobs, by cause. */
+/** Groups the jobs that wait for a retry, and recent dead jobs, by cause. A cancellation is no failure. */
 
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
-import { type SearchPage, searchRetryIndex } from "../../../features/search/search-jobs.ts";
+import { readLatestFailures } from "../../../features/search/latest-failures.ts";
+import { searchRetryIndex } from "../../../features/search/search-jobs.ts";
 import { groupByCause } from "../failure-cause.ts";
 import type { QueueSample } from "../sampler.ts";
 import { endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
@@ -18,17 +19,20 @@ const LISTED_MAX = 3;
 /** One kind of failed job. */
 interface Kind {
   readonly countOf: (sample: QueueSample) => number;
-  readonly read: (queue: QueueCore, limit: number) => Promise<SearchPage>;
+  readonly read: (queue: QueueCore, limit: number) => ReturnType<typeof readLatestFailures>;
 }
 
 const DEAD: Kind = {
   countOf: ({ counts }) => counts.dead,
-  read: (queue, limit) => queue.searchJobs({ state: "dead" }, { limit, from: "last" }),
+  read: (queue, limit) => readLatestFailures(queue[CONTEXT], limit),
 };
 
 const RETRYING: Kind = {
   countOf: ({ trouble }) => trouble.retryingCount,
-  read: (queue, limit) => searchRetryIndex(queue[CONTEXT], {}, { limit }),
+  async read(queue, limit) {
+    const { jobs, cursor } = await searchRetryIndex(queue[CONTEXT], {}, { limit });
+    return { jobs, hasMore: cursor !== undefined, cancelledCount: 0 };
+  },
 };
 
 /** Examines the latest failed jobs of the queues that have the most. */
@@ -49,9 +53,9 @@ async function groupsOf({ directory, redactor }: Services, samples: QueueSample[
   let examined = 0;
   let unexamined = failing.slice(QUEUES_MAX).reduce((sum, sample) => sum + countOf(sample), 0);
   for (const sample of chosen) {
-    const { jobs, cursor } = await read(await directory.get(sample.name), limit);
+    const { jobs, hasMore, cancelledCount } = await read(await directory.get(sample.name), limit);
     examined += jobs.length;
-    if (cursor !== undefined) unexamined += Math.max(0, countOf(sample) - jobs.length);
+    if (hasMore) unexamined += Math.max(0, countOf(sample) - cancelledCount - jobs.length);
     // A redacted message already includes its code.
     const codes = new Map(redactor.isActive ? [] : jobs.map(({ id, errorCode }) => [id, errorCode]));
     for (const [cause, members] of groupByCause(jobs.map((job) => redactor.summary(job)))) {

@@ -4,7 +4,9 @@ import * as v from "valibot";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { borrowed } from "../../../core/support/engine-lease.ts";
 import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
+import { withAncestors } from "../../../features/flow/actions/flow-retry.ts";
 import { cleanUpOf } from "../../../features/job/clean-up-state.ts";
+import { Consequences } from "../../../features/job/consequences.ts";
 import type { JobOptions } from "../../../features/job/job-options.ts";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { bytes } from "../../../features/payload/payload-codec.ts";
@@ -12,12 +14,22 @@ import { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { readEntries } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
+import { OperatorRetry } from "../../../features/steps/operator/operator-retry.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
 import { arrayOf, type Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { definedQueue } from "../options.ts";
 import { encodeText, parseExactly } from "../payload-text.ts";
-import { assertApplied, assertUnredacted, DURATION, OPTIONAL_TEXT, queueEndpoint, TEXT, WHOLE } from "./endpoint.ts";
+import {
+  assertApplied,
+  assertUnredacted,
+  DURATION,
+  MESSAGES,
+  OPTIONAL_TEXT,
+  queueEndpoint,
+  TEXT,
+  WHOLE,
+} from "./endpoint.ts";
 import { codecOf } from "./job-details.ts";
 
 /** Adds a job from JSON text. */
@@ -62,9 +74,10 @@ export const editJob = queueEndpoint(
     payload: v.string(),
     retry: v.boolean(),
     fromStep: OPTIONAL_TEXT,
+    messages: MESSAGES,
     keepResults: v.exactOptional(v.boolean()),
   },
-  async (queue, { id, payload, retry, fromStep, keepResults = false }, services) => {
+  async (queue, { id, payload, retry, messages, fromStep, keepResults = false }, services) => {
     assertUnredacted(services, "Editing");
     const stored = await editedPayload(queue, { id, text: payload }, codecOf(services, queue.name));
     const state = await queue.getState(id);
@@ -74,7 +87,7 @@ export const editJob = queueEndpoint(
     // Running a completed job again discards all its results.
     if (state !== "completed") await assertStepsChosen(services.engine, job, { retry, fromStep, keepResults });
     assertApplied(await queue.jobs.updateData(queue.name, id, arrayOf(stored)));
-    if (retry) assertApplied(await queue.retry(id, { fromStep }));
+    if (retry) assertApplied(await queue.retry(id, { fromStep, messages }));
   },
 );
 
@@ -127,14 +140,32 @@ const CHANGES = [
 /**
  * Moves a job to another state. `rerun` retries a completed job, and `retryAlone` a parent without its failed children.
  */
-export const changeJob = queueEndpoint({ id: TEXT, change: v.picklist(CHANGES) }, async (queue, { id, change }) => {
-  if (change === "rerun") assertApplied(await queue.retry(id, "completed"));
-  else if (change === "retryFlow") assertApplied((await queue.retryFlow(id)).outcome);
-  else if (change === "retryAlone") assertApplied(await queue.retry(id, { skipFailedChildren: true }));
-  else if (change === "retryCleanUp") assertApplied(await queue.retry(id, { cleanUp: true }));
-  else if (change === "tryBlocked")
-    assertApplied((await queue.promoteJobs({ id, blocked: true })) > 0 ? "ok" : "not_blocked");
-  else if (change === "cancel" || change === "forceCancel")
-    assertApplied(await queue.cancel(id, "Cancelled from the dashboard", { force: change === "forceCancel" }));
-  else assertApplied(await queue[change](id));
-});
+export const changeJob = queueEndpoint(
+  { id: TEXT, change: v.picklist(CHANGES), messages: MESSAGES },
+  async (queue, { id, change, messages }, { engine }) => {
+    if (change === "retry") assertApplied(await queue.retry(id, { messages }));
+    else if (change === "rerun") assertApplied(await queue.retry(id, { state: "completed", messages }));
+    else if (change === "retryFlow") assertApplied((await queue.retryFlow(id, { messages })).outcome);
+    else if (change === "retryAlone") assertApplied(await queue.retry(id, { skipFailedChildren: true, messages }));
+    else if (change === "retryCleanUp") assertApplied(await queue.retry(id, { cleanUp: true }));
+    else if (change === "tryBlocked")
+      assertApplied((await queue.promoteJobs({ id, blocked: true })) > 0 ? "ok" : "not_blocked");
+    else if (change === "cancel" || change === "forceCancel") {
+      const outcome = await queue.cancel(id, "Cancelled from the dashboard", { force: change === "forceCancel" });
+      // A dead job is `gone`, but has got the mark.
+      if (engine.outdatedServer !== undefined || (await queue.getState(id)) !== "dead") assertApplied(outcome);
+    } else assertApplied(await queue[change](id));
+  },
+);
+
+/** What the retry of one job, or of its whole flow, would repeat or lose. */
+export const retryPreview = queueEndpoint(
+  { id: TEXT, fromStep: OPTIONAL_TEXT, isFlow: v.exactOptional(v.boolean()) },
+  async (queue, { id, fromStep, isFlow = false }, { engine }) => {
+    const job = await queue[CONTEXT].placeOf(id);
+    const consequences = new Consequences();
+    const jobs = isFlow ? await withAncestors(engine, job) : [job];
+    await new OperatorRetry(engine, consequences, undefined).preview(jobs, fromStep);
+    return consequences.list();
+  },
+);

@@ -87,12 +87,19 @@ function locate(queue: string, { id, field, step }: InputOf<typeof FIELD>): [key
 /** A job's details, history, logs and the reasons for its state. */
 export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
   const { engine, redactor, directory } = services;
-  const [head, explanation, entries, childCount, [journal, cancel, deadlineAt], listed] = await Promise.all([
+  const [
+    head,
+    explanation,
+    entries,
+    childCount,
+    [journal, cancel, deadlineAt, withdrawn, cleanUpField = "done"],
+    listed,
+  ] = await Promise.all([
     readHead(engine, queue, id),
     queue.explain(id),
     queue.getLogEntries(id),
     countChildren(engine, queue, id),
-    readFields(engine, { id, queueName: queue.name }, "steps", "cancel", "deadline_at"),
+    readFields(engine, { id, queueName: queue.name }, "steps", "cancel", "deadline_at", "withdrawn", "clean_up"),
     readCandidate(engine, new QueueKeys(queue.name), id),
   ]);
   const [summary] = (await withStepFailures({ engine, queue: queue.name }, listed ? [listed] : [])).candidates;
@@ -122,7 +129,8 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
     isRetrying: summary?.job.isRetrying === true,
     /** The error of a step that waits for a retry. */
     stepError: summary?.job.retryingStep && redactor.summary(summary.job).error,
-    isCancelled: cancel !== undefined,
+    isCancelled: cancel !== undefined || (withdrawn !== undefined && explanation.state === "dead"),
+    hasUndosLeft: cleanUpField !== "done" && explanation.state !== "completed",
     hasChildren: childCount !== 0,
     hasParents,
     isInFlow: hasParents || childCount !== 0,

@@ -8,9 +8,11 @@ import { findId } from "../../../features/command/id-lookup.ts";
 import { CLEANED_STATES } from "../../../features/command/operator-commands.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
+import { Consequences } from "../../../features/job/consequences.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../../../features/queue/queue-context.ts";
 import { applyToJobs } from "../../../features/search/bulk-actions.ts";
+import { cancelJobs as cancelMatches } from "../../../features/search/cancel-jobs.ts";
 import { CLEAN_UP_STATES, WAIT_KINDS } from "../../../features/search/job-filter.ts";
 import { type JobSummary, readCandidate } from "../../../features/search/job-summary.ts";
 import { backToFront } from "../../../features/search/lane-order.ts";
@@ -26,6 +28,7 @@ import {
   assertTagSearchable,
   assertUnredacted,
   type InputOf,
+  MESSAGES,
   OPTIONAL_TEXT,
   queueEndpoint,
   type Services,
@@ -42,6 +45,8 @@ const STEP_COUNTS_MAX = 20;
 
 /** How many scheduled jobs the counts by kind of wait examine. */
 const WAIT_COUNT_JOBS = 2000;
+
+const IDS = v.exactOptional(v.pipe(v.array(TEXT), v.maxLength(BATCH_JOBS)));
 
 const FILTER = {
   state: v.exactOptional(v.picklist(SHOWN_STATES)),
@@ -128,10 +133,11 @@ export const bulk = queueEndpoint(
     beganAt: v.exactOptional(WHOLE),
     change: v.picklist(["retry", "promote", "remove"]),
     limit: WHOLE,
+    messages: MESSAGES,
     suspended: v.exactOptional(v.boolean()),
-    ids: v.exactOptional(v.pipe(v.array(TEXT), v.maxLength(BATCH_JOBS))),
+    ids: IDS,
   },
-  async (queue, { change, limit, ids, suspended = false, beganAt, ...input }, services) => {
+  async (queue, { change, limit, ids, suspended = false, messages, beganAt, ...input }, services) => {
     const { cause: _, cursor: __, ...shown } = input;
     const isRetrying = shown.state === "retrying";
     if (isRetrying && change !== "promote")
@@ -149,9 +155,30 @@ export const bulk = queueEndpoint(
     const onSkip = ({ reason }: RetrySkip): void => {
       skipped[reason] = (skipped[reason] ?? 0) + 1;
     };
-    const request = { filter, found, options: { limit, suspended, ...(change === "retry" && { onSkip }) } };
+    const request = { filter, found, options: { limit, suspended, ...(change === "retry" && { onSkip, messages }) } };
     const changed = limit === 0 ? 0 : await applyToJobs(contextOf(queue), `${change}Jobs`, request);
     return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), ...began, cursor: page?.cursor };
+  },
+);
+
+/** What retrying or removing the given jobs, or the next batch of matches, would repeat, lose or skip. */
+export const bulkPreview = queueEndpoint(
+  { ...FILTER, state: v.picklist(CLEANED_STATES), change: v.picklist(["retry", "remove"]), ids: IDS },
+  async (queue, { change, ids, ...input }, services) => {
+    const page =
+      ids === undefined ? await search(queue, { ...input, end: "first", limit: BATCH_JOBS }, services) : undefined;
+    const found = (page?.jobs ?? (await readSelected(queue, ids ?? []))).filter(({ state }) => state === input.state);
+    const consequences = new Consequences();
+    const skips: RetrySkipReason[] = [];
+    const onSkip = ({ reason }: RetrySkip) => skips.push(reason);
+    const options = { dryRun: true, suspended: true, ...(change === "retry" && { onSkip }) };
+    await applyToJobs(contextOf(queue), `${change}Jobs`, {
+      filter: { state: input.state },
+      found,
+      options,
+      consequences,
+    });
+    return { consequences: consequences.list(), skips, cursor: page?.cursor };
   },
 );
 
@@ -163,22 +190,20 @@ export const cancelCount = {
   ...queueEndpoint(CANCEL_FILTER, async (queue, filter, services) => {
     assertSearchable(filter, services);
     const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, await readServerNow(services.engine));
-    return { count: await queue.cancelJobs({ ...jobFilterOf(filter), until }, { dryRun: true }), until };
+    const counts = await cancelMatches(contextOf(queue), { ...jobFilterOf(filter), until }, { dryRun: true });
+    return { count: counts.cancelled, marked: counts.marked, until };
   }),
 };
 
 /** Cancels the given jobs or all matches. It takes one request, because pages would miss jobs that move. */
-export const cancelJobs = queueEndpoint(
-  { ...CANCEL_FILTER, ids: v.exactOptional(v.pipe(v.array(TEXT), v.maxLength(BATCH_JOBS))) },
-  async (queue, { ids, ...filter }, services) => {
-    assertSearchable(filter, services);
-    let cancelled = 0;
-    const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
-    for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)])
-      cancelled += await queue.cancelJobs(each, { reason: "Cancelled from the dashboard" });
-    return { count: cancelled };
-  },
-);
+export const cancelJobs = queueEndpoint({ ...CANCEL_FILTER, ids: IDS }, async (queue, { ids, ...filter }, services) => {
+  assertSearchable(filter, services);
+  let cancelled = 0;
+  const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
+  for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)])
+    cancelled += await queue.cancelJobs(each, { reason: "Cancelled from the dashboard" });
+  return { count: cancelled };
+});
 
 /** Reads the selected jobs that still exist. Finished ones are in the order in which they ended. */
 async function readSelected(queue: QueueCore, ids: readonly string[]): Promise<JobSummary[]> {

@@ -14,7 +14,7 @@ import type { JobError } from "../../../index.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { encodeText, previewOf } from "../payload-text.ts";
-import { assertApplied, OPTIONAL_TEXT, queueEndpoint, type Services, TEXT, WHOLE } from "./endpoint.ts";
+import { assertApplied, MESSAGES, OPTIONAL_TEXT, queueEndpoint, type Services, TEXT, WHOLE } from "./endpoint.ts";
 import { codecOf } from "./job-details.ts";
 
 const PAGE_STEPS = 25;
@@ -129,8 +129,9 @@ export const redoneSteps = queueEndpoint(
 
 /** Reruns a step of a finished job, and the steps that started after it ended. */
 export const retryFromStep = queueEndpoint(
-  { id: TEXT, step: TEXT, state: v.picklist(["dead", "completed"]) },
-  async (queue, { id, step, state }) => assertApplied(await queue.retry(id, { state, fromStep: step })),
+  { id: TEXT, step: TEXT, state: v.picklist(["dead", "completed"]), messages: MESSAGES },
+  async (queue, { id, step, state, messages }) =>
+    assertApplied(await queue.retry(id, { state, fromStep: step, messages })),
 );
 
 async function readJournal({ engine }: Services, queueName: string, id: string) {

@@ -4,6 +4,8 @@
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
 import { expect, it, onTestFinished } from "vitest";
+import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
+import { readLatestFailures } from "../../../../src/features/search/latest-failures.ts";
 import { failingPeriod } from "../../../../src/features/stats/recent-attempts.ts";
 import type { Handler } from "../../../../src/index.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
@@ -197,4 +199,15 @@ it("a cause is not shown while errors are redacted", async () => {
   const failures = await get("failures");
   expect(failures.retrying.groups).toHaveLength(1);
   expect(JSON.stringify(failures)).not.toContain("secret");
+});
+
+it("looks past cancelled jobs, with or without their index, but lists one that was cancelled after its death", async () => {
+  const { queue, world, run, get } = setup();
+  const { id } = await queue.add("mail", {}, { attempts: 1 });
+  await run(...times(3, "sleeper"));
+  await queue.cancelJobs({ since: new Date(0) });
+  await run();
+  expect(await readLatestFailures(queue[CONTEXT], 1)).toMatchObject({ jobs: [{ id }], cancelledCount: 3 });
+  await world.connection.command(["DEL", "emq:{q}:gindex:cancelled"]);
+  expect(await get("failures")).toMatchObject({ total: 1, groups: [{ latest: { id, isCancelled: true } }] });
 });

@@ -1,0 +1,112 @@
+/** An operator recovers from an outage in the dashboard. `ECHOMQ_SCREENSHOTS` names a folder for a picture of each stage. */
+
+import { connect, type Handler, Queue, Worker } from "echomq";
+import { createDashboard } from "echomq/dashboard";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { withReason } from "../../../support/skip-reason.ts";
+import { whyNoChromium } from "../find-chromium.ts";
+import { controls, expectAccessible, serve, useBrowser } from "./site.ts";
+
+/** A shop whose carrier is down, and that cannot refund Eve. The ledger has each customer's effects. */
+function openShop() {
+  const lease = connect(`memory:${crypto.randomUUID()}`);
+  const connection = lease.engine;
+  const ledger: Record<string, string[]> = {};
+  const outage = { isOver: false };
+  const order: Handler = async ({ data }, { step }) => {
+    const call = (name: string, isDown: boolean) => () => {
+      if (isDown && !outage.isOver) throw new Error(`Could not ${name}: HTTP 503`);
+      ledger[data as string] = [...(ledger[data as string] ?? []), name];
+    };
+    await step.version(1);
+    await step.run("charge", call("charge", false), { undo: call("refund", data === "eve"), undoAttempts: 1 });
+    await step.wait("approve");
+    await step.run("ship", call("ship", true));
+  };
+  const queue = new Queue("orders", { connection });
+  const worker = new Worker("orders", order, { connection, attempts: 1, removeOnComplete: false }).on(
+    "failed",
+    () => {},
+  );
+  const dashboard = createDashboard({ connection, authorize: () => true, onAction() {} });
+  onTestFinished(async () => {
+    await Promise.all([dashboard.close(), worker.close(), queue.close()]);
+    await lease.release();
+  });
+  return { queue, dashboard, ledger, outage };
+}
+
+describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoChromium()), () => {
+  const newPage = useBrowser();
+
+  it("ships the approved orders, refunds the others, and charges nobody who has cancelled", async () => {
+    const { queue, dashboard, ledger, outage } = openShop();
+    const reach = (customer: string, state: string) =>
+      expect.poll(() => queue.getState(customer), { timeout: 30_000 }).toBe(state);
+    const ids: Record<string, string> = {};
+    for (const customer of ["ada", "bob", "cy", "di", "eve", "fay"]) {
+      ids[customer] = (await queue.add("order", customer, { jobId: customer })).id;
+      await reach(customer, "scheduled");
+      await (customer === "fay" ? queue.cancel(customer, "Changed her mind") : queue.send(customer, "approve"));
+      await reach(customer, "dead");
+    }
+    await queue.send("di", "paid", 5, { ifDead: "keep" });
+    const url = await serve(dashboard.node);
+    const page = await newPage();
+    const { see, press, submit } = controls(page);
+    const openJob = async (customer: string) => {
+      await page.goto(`${url}/#/job?queue=orders&id=${ids[customer]}`);
+      await page.getByText(customer, { exact: true }).first().waitFor();
+    };
+    async function stage(name: string, ...texts: string[]) {
+      for (const text of texts) await see(text);
+      const folder = process.env["ECHOMQ_SCREENSHOTS"];
+      if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
+    }
+
+    await openJob("di");
+    await press("Cancel job");
+    await submit("Cancel job");
+    await page.getByText("Cancelled", { exact: true }).waitFor();
+    await press("Retry");
+    await stage("cancelled", "This job was cancelled", "Waits run again");
+    await press("Close");
+    outage.isOver = true;
+
+    await page.goto(`${url}/#/failures`);
+    await stage("failures", "5 jobs");
+    expect(await page.getByText("Changed her mind").count()).toBe(0);
+    await page.locator(".entry", { hasText: "Clean-up failed" }).getByRole("button", { name: "Remove" }).click();
+    await stage("remove", "Undos will never run for 1 job");
+    await press("Close");
+
+    await openJob("ada");
+    await press("Retry");
+    await press("Retry job");
+    await stage("retry", "Undone steps run again in 1 job");
+    await page.getByLabel("Redeliver the messages").check();
+    await submit("Retry job");
+    await reach("ada", "completed");
+
+    await page.goto(`${url}/#/failures`);
+    await press("Retry group");
+    await stage("group", "This skips 1 job", "Messages stay unread in 1 job", "Undone steps run again in 2 jobs");
+    expect(await page.getByRole("button", { name: "Retry 3 jobs" }).isDisabled()).toBe(true);
+    await expectAccessible(page);
+    await page.getByLabel("Redeliver the messages").check();
+    await press("Retry 3 jobs");
+    await stage("retried", "Skipped 1 job");
+    await press("Close");
+
+    await openJob("eve");
+    await press("Remove");
+    await see("Undos will never run for 1 job");
+    await press("Close");
+    await press("Retry clean-up");
+    await see("Cleaned up");
+    for (const customer of ["bob", "cy"]) await reach(customer, "completed");
+    const refunded = ["charge", "refund"];
+    const shipped = [...refunded, "charge", "ship"];
+    expect(ledger).toEqual({ ada: shipped, bob: shipped, cy: shipped, di: refunded, eve: refunded, fay: refunded });
+  });
+});

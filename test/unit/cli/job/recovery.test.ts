@@ -1,0 +1,56 @@
+/** The commands print what a retry or a removal repeats or loses, and ask no further question. */
+
+import { expect, it, onTestFinished } from "vitest";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { WorkerCore } from "../../../../src/features/worker/worker.ts";
+import type { Handler } from "../../../../src/index.ts";
+import { until } from "../../../support/until.ts";
+import { failing } from "../../features/steps/step-world.ts";
+import { setupStore } from "../store.ts";
+
+/** An approved order that has died at its first try to ship. */
+async function deadOrder(undo: () => unknown = () => {}) {
+  const store = setupStore();
+  let tries = 0;
+  const order: Handler = async (_, { step }) => {
+    await step.run("charge", () => 1, { undo, undoAttempts: 1 });
+    await step.wait("approve");
+    await step.run("ship", () => tries++ === 0 && failing("down")());
+  };
+  const worker = new WorkerCore("mail", order, borrowed(store.engine), { attempts: 1, removeOnComplete: false });
+  onTestFinished(() => worker.close());
+  const { id } = await store.queue.add("order", {}, { jobId: "order" });
+  await store.queue.send(id, "approve");
+  const reach = (state: string) => until(async () => (await store.queue.getState(id)) === state);
+  await reach("dead");
+  return { ...store, id, reach };
+}
+
+it.each(["retry mail order", "retry mail --all", "retry mail order --flow", "search mail --retry"])(
+  "%s takes --messages",
+  async (line) => {
+    const { run, id, reach } = await deadOrder();
+    const err = `The retry repeats steps that were undone in 1 job (${id}).\n`;
+    expect(await run([...line.split(" "), "--messages", "redeliver"])).toMatchObject({ code: 0, err });
+    await reach("completed");
+  },
+);
+
+it("a retry without --messages names that flag", async () => {
+  const { run } = await deadOrder();
+  expect((await run(["retry", "mail", "order"])).err).toMatch(/discards messages .* set --messages/);
+});
+
+it.each(["remove mail order", "search mail dead --remove --yes", "clean mail dead --dry-run"])(
+  "%s names a failed clean-up once",
+  async (line) => {
+    const { run, id } = await deadOrder(failing("down"));
+    expect((await run(line.split(" "))).err.match(/deletes 1 job \S+/g)).toEqual([`deletes 1 job (${id})`]);
+  },
+);
+
+it.each(["cancel mail order", "search mail --name order --cancel --yes"])("%s marks a dead job", async (line) => {
+  const { run, queue } = await deadOrder();
+  const { out, err } = await run(line.split(" "));
+  expect([out + err, await queue.retryDead()]).toEqual([expect.stringContaining("bulk retries"), 0]);
+});
