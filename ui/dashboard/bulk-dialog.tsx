@@ -65,7 +65,7 @@ function SkipNotice({ skipped, verb }: { skipped: Skipped; verb: string }) {
           {plural(count, "job")}: {SKIPS[reason as keyof typeof SKIPS]}
         </p>
       ))}
-      <p>This includes the parents and children of such jobs. Check each job, and retry it from its own page.</p>
+      <p>This includes the parents and children of such jobs. A retry from a job's own page overrides it.</p>
     </Notice>
   );
 }
@@ -216,7 +216,8 @@ export function BulkDialog(props: Props) {
   const error = bulk.error ?? preview.error;
   const isUndecided = messages === undefined && preview.consequences.some(({ kind }) => kind === "discards_messages");
   const { verb, effect } = wordsFor(props.change, props);
-  const label = `${verb} ${plural(total, "job")}`;
+  const left = Math.max(0, total - countOf(preview.skipped));
+  const label = `${verb} ${left < total ? `${number(left)} of ` : ""}${plural(total, "job")}`;
   return (
     <Modal title={isCounted ? `${label}?` : `Counting jobs: ${number(total)} so far`}>
       <p class="muted">{effect}</p>
@@ -259,7 +260,7 @@ export function BulkDialog(props: Props) {
         <button
           type="button"
           class={props.change === "remove" ? "primary danger" : "primary"}
-          disabled={!isCounted || preview.isLoading || isUndecided || total === 0 || done !== undefined}
+          disabled={!isCounted || preview.isLoading || isUndecided || left === 0 || done !== undefined}
           onClick={() => start(messages)}
         >
           {label}

@@ -70,6 +70,8 @@ export type Reason =
       readonly error: string;
       readonly failedChild?: string;
       readonly cleanUp?: "done" | "failed";
+      /** Present if it died of something else, but has also been cancelled. */
+      readonly isCancelled?: true;
     }
   | {
       readonly kind: "active";

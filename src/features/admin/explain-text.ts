@@ -91,14 +91,15 @@ function firstLine(error: string): string {
   return headlineOf(error).replace(/\.$/, "");
 }
 
-function deathWords({ cause, error, failedChild, cleanUp }: Extract<Reason, { kind: "dead" }>): string {
+function deathWords({ cause, error, failedChild, cleanUp, isCancelled }: Extract<Reason, { kind: "dead" }>): string {
   if (cleanUp === "failed") {
     const problem = firstLine(error).replace(/^Clean-up failed: /, "");
     const why = problem === firstLine(error) ? "some of its work was not undone" : problem;
     return `It is dead, and its clean-up failed: ${why}. Retry the clean-up to repeat what failed.`;
   }
+  const mark = isCancelled && "It has also been cancelled, so bulk retries skip it.";
   if (failedChild !== undefined) {
-    return `It is dead because of its required child ${failedChild}: ${firstLine(error)}. Retrying it retries its dead children first.`;
+    return `It is dead because of its required child ${failedChild}: ${firstLine(error)}. ${mark ?? "Retrying it retries its dead children first."}`;
   }
   const why = {
     failed: error === "" ? "no error was recorded" : firstLine(error),
@@ -107,7 +108,7 @@ function deathWords({ cause, error, failedChild, cleanUp }: Extract<Reason, { ki
     deadline: `it did not finish by its deadline${lastFailure(error)}`,
     expired: "its time to live expired before it started",
   }[cause];
-  return `It is dead: ${why}. ${cleanUp === "done" ? "Its work was undone. " : ""}Retry it manually to run it again.`;
+  return `It is dead: ${why}. ${cleanUp === "done" ? "Its work was undone. " : ""}${mark ?? "Retry it manually to run it again."}`;
 }
 
 /** The error of a job that has missed its deadline has the job's last failure as its cause. */

@@ -67,6 +67,10 @@ export async function explainJob(
     : reasonsOf(info, workers, holds);
   const job = { id, queueName: keys.queue };
   const found = await withWorkflowState(engine, job, info, await withFlowReasons(engine, job, info, own));
+  if (found[0]?.kind === "dead" && found[0].cause !== "cancelled") {
+    const [withdrawn] = await readFields(engine, job, "withdrawn");
+    if (withdrawn !== undefined) found[0] = { ...found[0], isCancelled: true };
+  }
   const wait = found.find((reason) => reason.kind === "awaiting_children" || reason.kind === "steps");
   const failing = wait && (await readFailing(engine, job));
   const reasons = found.map((reason) => (reason === wait && failing !== undefined ? { ...wait, failing } : reason));

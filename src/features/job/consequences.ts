@@ -13,7 +13,8 @@ const TEXTS = {
     `The retry discards messages that ${jobs} had received. To choose, set the messages option to redeliver or discard.`,
   restarts_children: (jobs: string) =>
     `The retry runs children of ${jobs} again, without any messages that those children had received.`,
-  skips_unread: (jobs: string) => `The retry skips ${jobs} with unread messages. Retry each by its ID, or act on them.`,
+  skips_unread: (jobs: string) =>
+    `The retry skips ${jobs} with unread messages. Check whether their senders are owed anything.`,
   loses_undos: (jobs: string) =>
     `The removal deletes ${jobs} with a failed clean-up or pending undos. Those undos will not run.`,
 };

@@ -178,6 +178,18 @@ export class Facts {
     return this.recent(this.calls).filter((call) => call.job === job.id && call.method === method);
   }
 
+  /** Whether a user has cancelled the workflow, alive or dead, and no single retry has overridden that since. */
+  hasCancelMark(): boolean {
+    const { root, round, before } = this;
+    if ([...this.callsOn(root, "cancel"), ...this.callsOn(root, "force")].some(({ isDeadline }) => !isDeadline))
+      return true;
+    if (before === undefined) return false;
+    const isPlain = round.retry!.by === "retry" || round.retry!.by === "fromStep";
+    const overrides = round.fromStep !== undefined || (isPlain && before.root.sighting.cleanUp !== "failed");
+    const { reply, isRepeated } = this.callsOn(root, "retry")[0]!.reply!;
+    return !(overrides && (reply === "ok" || isRepeated)) && before.hasCancelMark();
+  }
+
   /** Whether the two versions of a job's own code differ, and the second does not check on which the job started. */
   hasUnguardedEdits({ code }: Pick<Job, "code">): boolean {
     const isEdited = (node: Node): boolean =>

@@ -133,6 +133,8 @@ export type Report =
       readonly method: "send" | "cancel" | "force" | "drain" | "retry" | "promote" | "fromStep";
       readonly job: string;
       readonly message?: Message;
+      /** The cancellation stands for the job's deadline, and no user has asked for it. */
+      readonly isDeadline?: true;
     }
   /** `isRepeated` means that an earlier try got no reply, and may have had its effect. */
   | { readonly type: "reply"; readonly call: number; readonly reply: unknown; readonly isRepeated: boolean }

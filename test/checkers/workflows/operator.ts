@@ -104,7 +104,7 @@ export class Operator {
     const { program, stage } = this.#session;
     if (program.deadline === undefined) return;
     await this.#session.sleep(Math.max(0, this.#startedAt + program.deadline - 1 - stage.now()));
-    await this.#call({ method: "cancel", job: this.id }, async () => {
+    await this.#call({ method: "cancel", job: this.id, isDeadline: true }, async () => {
       for (;;) {
         const job = await this.#main.getJob(this.id);
         if (job?.cancelReason === "deadline exceeded") return "marked";

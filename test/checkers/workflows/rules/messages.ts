@@ -47,7 +47,7 @@ export const deadJobsKeepMessages: Rule = function* (facts) {
   const { before, round, root, program } = facts;
   const sent = facts.messages.find(({ n, message }) => n > round.n && message.ifDead === "keep");
   if (before === undefined || sent === undefined || program.hasReplica) return;
-  const expected = before.root.sighting.isCancelled ? "finished" : "kept";
+  const expected = before.root.sighting.isCancelled || before.hasCancelMark() ? "finished" : "kept";
   if (sent.reply!.reply !== expected)
     yield `message ${sent.call} was ${String(sent.reply!.reply)} instead of ${expected}`;
   for (const step of root.steps) {

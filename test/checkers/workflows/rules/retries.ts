@@ -1,6 +1,15 @@
 /** A retry reopens what failed, repeats no more than it must, and never goes forward over a rollback unasked. */
 
-import { errorIn, type Facts, hasFailedByHand, isNumbered, isValue, type Step, wasDiscarded } from "../facts.ts";
+import {
+  errorIn,
+  type Facts,
+  hasFailedByHand,
+  isNumbered,
+  isValue,
+  type Job,
+  type Step,
+  wasDiscarded,
+} from "../facts.ts";
 import { type Failure, predict } from "../reference.ts";
 import { wasKilled } from "./endings.ts";
 import { nameOf, type Rule } from "./rule.ts";
@@ -13,7 +22,8 @@ export const bulkRetriesSkipRollbacks: Rule = function* (facts) {
   const hasSteps = before.root.steps.some(
     ({ gots, node }) => gots.length > 0 && ["run", "call", "sleep", "wait"].includes(node.kind),
   );
-  if (deathReason === "cancelled" && hasSteps) yield "a bulk retry ran a cancelled workflow";
+  if ((deathReason === "cancelled" && hasSteps) || (before.hasCancelMark() && !facts.program.hasReplica))
+    yield "a bulk retry ran a cancelled workflow";
   if (cleanUp === "failed") yield "a bulk retry ran a workflow whose clean-up had failed";
   if (failure?.isRolledBack && failure.source !== undefined)
     yield "a bulk retry ran a workflow that had rolled back by hand";
@@ -54,12 +64,17 @@ export const retriesRun: Rule = function* (facts) {
     fromStep: round.fromStep !== undefined,
     cleanUp: cleanUp === "failed" && hasFailedUndo(before),
   };
-  const hasCancelledChild = before.root.steps.some(
-    ({ children }) => children.at(-1)?.sighting.deathReason === "cancelled",
-  );
+  const isCancelled = (child: Job) =>
+    child.sighting.deathReason === "cancelled" ||
+    (child.sighting.state === "dead" &&
+      before.calls.some(
+        ({ method, job, reply }) => method === "cancel" && job === child.id && reply!.n > child.runs.at(-1)!.n,
+      ));
+  const hasCancelled =
+    before.hasCancelMark() || before.root.steps.some(({ children }) => children.slice(-1).some(isCancelled));
   const isOwnQueue = round.retry!.by !== "retryDead of the parent";
   const isDue = isBulk(facts)
-    ? isPlain && isOwnQueue && !hasCancelledChild && cleanUp !== "failed" && !source.place.isParallel
+    ? isPlain && isOwnQueue && !hasCancelled && cleanUp !== "failed" && !source.place.isParallel
     : mustRun[round.retry!.by as keyof typeof mustRun];
   if (isDue) yield `${round.retry!.by} did not run the workflow`;
 };

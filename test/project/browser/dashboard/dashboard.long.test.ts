@@ -409,8 +409,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await see("Clean-up failed");
       await open("jobs", { state: "dead", cleanUp: "failed" });
       await press("Retry all matching");
-      await press("Retry 1 job");
-      await see("Skipped 1 job");
+      for (const text of ["This skips 1 job", "Retry 0 of 1 job?"]) await see(text);
       await press("Close");
       await open("job", { id });
       await press("Retry clean-up");

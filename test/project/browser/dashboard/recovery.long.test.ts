@@ -91,10 +91,12 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await page.goto(`${url}/#/failures`);
     await press("Retry group");
     await stage("group", "This skips 1 job", "Messages stay unread in 1 job", "Undone steps run again in 2 jobs");
-    expect(await page.getByRole("button", { name: "Retry 3 jobs" }).isDisabled()).toBe(true);
+    expect(await page.getByRole("button", { name: "Retry 2 of 3 jobs" }).isDisabled()).toBe(true);
     await expectAccessible(page);
     await page.getByLabel("Redeliver the messages").check();
-    await press("Retry 3 jobs");
+    await page.getByRole("button", { name: "Close" }).focus();
+    await stage("chosen");
+    await press("Retry 2 of 3 jobs");
     await stage("retried", "Skipped 1 job");
     await press("Close");
 

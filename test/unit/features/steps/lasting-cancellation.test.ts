@@ -10,6 +10,7 @@ it.each(["order", "plain"])("a dead %s job keeps its cancellation until a single
   const id = await run(name);
   expect(await queue.cancel(id)).toBe("gone");
   expect((await queue.getJob(id))?.deathReason).toBe("failed");
+  expect((await queue.explain(id)).text).toContain("has also been cancelled");
   expect(await queue.send(id, "sign", "eve", { ifDead: "keep" })).toBe("finished");
   expect(await recover()).toEqual([0, "cancelled"]);
   down.add("ship");
