@@ -158,7 +158,8 @@ function usePreview({ change, selected, state, ...filter }: Props, isNeeded: boo
     async function load() {
       if (change === "promote" || state === "retrying") return setFound(none);
       const all = structuredClone(none);
-      for (let cursor: string | undefined; isCurrent; ) {
+      for (let cursor: string | undefined; ; ) {
+        if (!isCurrent) return;
         const page = await read("bulkPreview", {
           ...filter,
           state,

@@ -11,6 +11,7 @@ import { progressHook, type SliceOptions } from "../../core/support/slice-option
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { activeCountsKey, laneKey, ringKey } from "../../transition/store/keys.ts";
 import { numberReply } from "../command/command-reply.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import { namePages } from "../command/key-pages.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import { laneNameSnapshot } from "../command/lane-names.ts";
@@ -19,9 +20,10 @@ import { requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { removalWord } from "../flow/actions/job-actions.ts";
 import { flushSignals } from "../flow/relay/flow-delivery.ts";
+import { Consequences } from "../job/consequences.ts";
 import { drainLines } from "../permits/drain-lines.ts";
 import { applyToJobs, type BulkSource } from "./bulk-actions.ts";
-import type { BulkScan, MatchPages } from "./bulk-scan.ts";
+import { BulkScan, type MatchPages } from "./bulk-scan.ts";
 import { checkOptions } from "./missing-values.ts";
 
 /** Which jobs to remove in addition to pending jobs without a lane. */
@@ -48,13 +50,31 @@ export async function drainQueue(source: BulkSource, options: DrainOptions): Pro
   assertBoolean(lanes, "lanes");
   assertBoolean(released, "schedule");
   assertBoolean(scheduled, "scheduled");
-  return await new Drain(source, options).ofQueue({ lanes, scheduled });
+  return await runDrain(source, options, undefined, (drain) => drain.ofQueue({ lanes, scheduled }));
 }
 
 /** Removes a lane's waiting jobs, fails the parents that require them, and returns the count. */
 export async function drainLane(source: BulkSource, lane: string, options: DrainOptions): Promise<number> {
   checkOptions(options, source.logger, { owner: "drain", known: ["suspended", "onProgress"] });
-  return await new Drain(source, options).ofLane(bytesOf(lane));
+  return await runDrain(source, options, lane, (drain) => drain.ofLane(bytesOf(lane)));
+}
+
+/** A drain that takes workflows reads the waiting jobs first, so that it can name those whose undos it has deleted. */
+function runDrain(
+  source: BulkSource,
+  options: DrainOptions,
+  lane: string | undefined,
+  work: (drain: Drain) => Promise<number>,
+): Promise<number> {
+  return Consequences.logged(source.logger, async (consequences) => {
+    const drain = new Drain(source, options, consequences);
+    const scan = new BulkScan(source, { lane });
+    const workflows: JobPlace[] = [];
+    for (const state of options.suspended === true ? (["scheduled", "pending"] as const) : [])
+      for await (const jobs of scan.inState(state))
+        for (const { id, isWorkflow } of jobs) if (isWorkflow) workflows.push({ id, queueName: source.queue });
+    return await consequences.ofRemoval(source.engine, workflows, () => work(drain));
+  });
 }
 
 /** One drain. Each part stops at the number of jobs that it found at first, so producers cannot prolong it. */
@@ -64,12 +84,14 @@ class Drain {
   /** Whether to keep the jobs that have started a step. */
   readonly #spares: boolean;
   readonly #report: (done: number) => void;
+  readonly #consequences: Consequences;
   #done = 0;
 
-  constructor(source: BulkSource, options: DrainOptions) {
+  constructor(source: BulkSource, options: DrainOptions, consequences: Consequences) {
     const { suspended = false } = options;
     assertBoolean(suspended, "suspended");
     this.#source = source;
+    this.#consequences = consequences;
     this.#keys = new QueueKeys(source.queue);
     this.#spares = !suspended;
     this.#report = progressHook(options);
@@ -160,7 +182,8 @@ class Drain {
   async #remove(select: (scan: BulkScan) => MatchPages, limit?: number): Promise<void> {
     if (limit !== undefined && limit <= 0) return;
     const options = { limit, suspended: !this.#spares, onProgress: this.#reportMore };
-    this.#done += await applyToJobs(this.#source, "removeJobs", { filter: { state: "pending" }, options, select });
+    const request = { filter: { state: "pending" }, options, select, consequences: this.#consequences } as const;
+    this.#done += await applyToJobs(this.#source, "removeJobs", request);
   }
 
   #count(removed: number): void {

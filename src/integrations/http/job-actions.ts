@@ -83,7 +83,9 @@ export async function cancelJob(
   const { job } = await find(call);
   if (job === undefined) throw missing();
   const outcome = await written(call.queue.cancel(job.id, reason ?? undefined), "stepwise");
-  if (outcome === "gone") throw new Problem(409, "state", "The job has finished");
+  const ending =
+    job.state === "dead" ? "The job is dead already, and bulk retries now skip it" : "The job has finished";
+  if (outcome === "gone") throw new Problem(409, "state", ending);
   return { outcome };
 }
 

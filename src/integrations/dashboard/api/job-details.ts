@@ -87,14 +87,7 @@ function locate(queue: string, { id, field, step }: InputOf<typeof FIELD>): [key
 /** A job's details, history, logs and the reasons for its state. */
 export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
   const { engine, redactor, directory } = services;
-  const [
-    head,
-    explanation,
-    entries,
-    childCount,
-    [journal, cancel, deadlineAt, withdrawn, cleanUpField = "done"],
-    listed,
-  ] = await Promise.all([
+  const [head, explanation, entries, childCount, fields, listed] = await Promise.all([
     readHead(engine, queue, id),
     queue.explain(id),
     queue.getLogEntries(id),
@@ -102,6 +95,7 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
     readFields(engine, { id, queueName: queue.name }, "steps", "cancel", "deadline_at", "withdrawn", "clean_up"),
     readCandidate(engine, new QueueKeys(queue.name), id),
   ]);
+  const [journal, cancel, deadlineAt, withdrawn, cleanUpField = "done"] = fields;
   const [summary] = (await withStepFailures({ engine, queue: queue.name }, listed ? [listed] : [])).candidates;
   const logs = entries === "gone" ? [] : entries;
   const isDeadParent = explanation.state === "dead" && childCount > 0;

@@ -52,13 +52,14 @@ it.each(["remove", "removeChildren", "removeJobs", "clean"])(
   },
 );
 
-it("names a removed job with pending undos, but not a spared or completed one", async () => {
+it.each(["removeJobs", "drain"])("%s names a job with pending undos, but not a spared or completed one", async (by) => {
   const { queue, world, run, down, warnings } = outageWorld();
   down.clear();
   await run();
   const { id } = await queue.add("order", {}, { lane: "ada" });
   await world.clock.advance(10);
   expect([await queue.removeJobs({ state: ["scheduled", "completed"] }), warnings]).toEqual([1, []]);
-  await queue.removeJobs({ state: "scheduled" }, { suspended: true });
+  if (by === "drain") await queue.drain({ scheduled: true, suspended: true });
+  else await queue.removeJobs({ state: "scheduled" }, { suspended: true });
   expect(warnings).toEqual(lines(`deletes 1 job (${id})`));
 });
