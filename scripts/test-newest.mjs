@@ -15,6 +15,8 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const FILES = [
   "test/ecosystem/newest/",
   "test/ecosystem/ai/",
+  "test/ecosystem/observability/tools",
+  "test/project/examples/project",
   "test/ecosystem/schemas/",
   "test/ecosystem/web/examples",
   "test/ecosystem/web/frameworks",

@@ -1,8 +1,8 @@
 /**
  * Finds the one line of an error's text that says what went wrong.
  *
- * That is usually the first. Later ones often hold data, such as the parameters of a query, so they are used only if the
- * first merely introduces them: Zod's message starts with `[`, and Prisma's with an empty line.
+ * That is usually the first. Later ones often hold data, such as the parameters of a query, so they are used only if
+ * the first merely introduces them: Zod's message starts with `[`, and Prisma's with an empty line.
  */
 
 import { ENDING_MARK, ERROR_BYTES_MAX, ERROR_MARKS } from "./error-text.ts";

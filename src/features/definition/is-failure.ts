@@ -8,7 +8,7 @@ import { findError, isInterruption } from "../steps/step-errors.ts";
  * cancellation, a lost lease, and a shutdown or outage that makes the job run again.
  *
  * @example
- * if (isFailure(error)) Sentry.captureException(error);
+ * if (isFailure(error)) failedRuns.inc();
  */
 export function isFailure(error: unknown): boolean {
   if (isEchoMQError(error, "clean_up_failed")) return true;

@@ -23,6 +23,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 };
 
 const WEB = "test/ecosystem/web/frameworks/package.json";
+const TOOLS = "test/ecosystem/observability/packages/package.json";
 const AI = "test/ecosystem/ai/packages/package.json";
 
 /** The package of each framework, and the manifests that pin it. */
@@ -31,6 +32,11 @@ const FRAMEWORKS: Readonly<Record<string, readonly [name: string, ...manifests: 
   Fastify: ["fastify", WEB],
   Hono: ["hono", WEB],
   NestJS: ["@nestjs/core", WEB],
+  pino: ["pino", TOOLS],
+  winston: ["winston", TOOLS],
+  Sentry: ["@sentry/node", TOOLS],
+  "OpenTelemetry SDK": ["@opentelemetry/sdk-trace-node", TOOLS],
+  Effect: ["effect", TOOLS],
   "AI SDK": ["ai", "examples/assistant/package.json", AI],
   "`@ai-sdk/openai`": ["@ai-sdk/openai", AI],
   "`@ai-sdk/anthropic`": ["@ai-sdk/anthropic", AI],
@@ -43,6 +49,10 @@ const TESTS: readonly (readonly [RegExp, string])[] = [
   [/^Frameworks and clients: \| Next\.js /, "test/project/package/toolchains.long.test.ts"],
   [/^Frameworks and clients: \| NestJS /, "test/ecosystem/web/recipes.long.test.ts"],
   [/^Frameworks and clients: \| (?:AI SDK|`@ai-sdk)/, "test/ecosystem/ai/providers.long.test.ts"],
+  [
+    /^Frameworks and clients: \| (?:pino|winston|Sentry|OpenTelemetry SDK|Effect) \|/,
+    "test/ecosystem/observability/tools.long.test.ts",
+  ],
   [/^Frameworks and clients: \| openapi-/, "test/ecosystem/newest/clients.long.test.ts"],
   [/^Frameworks and clients: \| npm /, "test/ecosystem/newest/npm.long.test.ts"],
   [/^Runtimes and tools: \| Node\.js/, "test/project/package/installed.long.test.ts"],

@@ -92,6 +92,31 @@ it("sees no failure if the handler replaces a limiter's refusal", async () => {
   expect(new Set(seen)).toEqual(new Set(["success", "no failure: DelayedError"]));
 });
 
+it("sees no failure if the handler replaces the error of a wait for children", async () => {
+  const { world, queue, seen, start } = setup();
+  const child = reports.job("review", {}, { delay: "1d" });
+  start((_job, { children }) => children.run({ child }).catch(() => Promise.reject(new Error("Build error"))));
+  await world.waitForState(await queue.add("build"), "awaiting_children");
+  expect(seen).toEqual(["no failure: ParkedError"]);
+});
+
+it.each([
+  ["10s", "no failure: timeout"],
+  ["1h", "no failure: lease_lost"],
+] as const)("in an outage, a job with a timeout of %s sees %s", async (timeout, expected) => {
+  const { world, queue, seen, start, sleep } = setup();
+  start(async (job, { signal }) => {
+    if (seen.length > 0) return;
+    await sleep(1000);
+    world.faults.outage("2m");
+    void job.updateData({}).catch(() => {});
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+  });
+  await queue.add("build", {}, { timeout, attempts: 1 });
+  await world.clock.advance("4m");
+  expect(seen).toEqual([expected, "success"]);
+});
+
 it("the span of a run without middleware fails at a timeout, and not at a shutdown", async () => {
   const { world, queue, spans, start, sleep } = setup();
   const worker = start(async () => {
