@@ -11,6 +11,7 @@ import { captureContext } from "../../../core/engine/context-ports.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import { tolerateRejection } from "../../../core/engine/rejection-ports.ts";
 import { assertWhole } from "../../../core/support/option-check.ts";
+import type { SuspendListeners } from "../../../core/support/suspend-listeners.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { FlowJob } from "../../flow/add/flow-literal.ts";
 import { ParkedError } from "../../retry/control-error.ts";
@@ -43,7 +44,6 @@ import { StepDriver } from "./step-driver.ts";
 import { isRefused, isWork, type RunState } from "./step-fate.ts";
 import { StepPromise } from "./step-promise.ts";
 import { Scope } from "./step-scope.ts";
-import type { SuspendListeners } from "./suspend-listeners.ts";
 
 /** How many steps of a lost branch throw. Later ones never settle, which ends a loop that swallows errors. */
 const THROWS_MAX = 100;

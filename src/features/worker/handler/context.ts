@@ -7,6 +7,7 @@
 
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Signal } from "../../../core/support/signal.ts";
+import { SuspendListeners } from "../../../core/support/suspend-listeners.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { KnownNames } from "../../job/job-rules.ts";
 import { hasOutput } from "../../job/stored-options.ts";
@@ -15,7 +16,6 @@ import type { OutputHost } from "../../output/output-host.ts";
 import { CALLER_RUN, type CallerRun, type LimiterHost } from "../../permits/limiter-host.ts";
 import { unfinishedWorkReason } from "../../retry/unfinished-work.ts";
 import type { StepRun } from "../../steps/replay/step-run.ts";
-import { SuspendListeners } from "../../steps/replay/suspend-listeners.ts";
 import type { Step } from "../../steps/step.ts";
 import type { Attempt } from "../attempt.ts";
 import type { Ending } from "../settlement/decide-settlement.ts";

@@ -6,8 +6,8 @@
  * apart by time: a rejection in the turn of the event loop in which a listener runs or settles belongs to the listener.
  */
 
-import { captureContext } from "../../../core/engine/context-ports.ts";
-import type { Ports } from "../../../core/engine/ports.ts";
+import { captureContext } from "../engine/context-ports.ts";
+import type { Ports } from "../engine/ports.ts";
 
 /** Who has added a listener: the handler with `step.onSuspend`, or a limiter that must return its permit. */
 type ListenerOwner = "handler" | "limiter";
