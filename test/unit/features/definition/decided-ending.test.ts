@@ -1,7 +1,15 @@
 /** Middleware and spans see what the worker decides, whatever the handler returns or throws after an abort. */
 
 import { expect, it } from "vitest";
-import { defineQueue, isFailure, Limiter, type Middleware, type Telemetry } from "../../../../src/index.ts";
+import {
+  defineQueue,
+  isFailure,
+  Limiter,
+  type Middleware,
+  type PlainContext,
+  type Telemetry,
+  type WorkerJob,
+} from "../../../../src/index.ts";
 import { openWorld } from "./defined-world.ts";
 
 const reports = defineQueue("reports", { jobs: { build: {} }, workflows: { review: {} } });
@@ -95,7 +103,9 @@ it("sees no failure if the handler replaces a limiter's refusal", async () => {
 it("sees no failure if the handler replaces the error of a wait for children", async () => {
   const { world, queue, seen, start } = setup();
   const child = reports.job("review", {}, { delay: "1d" });
-  start((_job, { children }) => children.run({ child }).catch(() => Promise.reject(new Error("Build error"))));
+  start((_job: WorkerJob, { children }: PlainContext) =>
+    children.run({ child }).catch(() => Promise.reject(new Error("Build error"))),
+  );
   await world.waitForState(await queue.add("build"), "awaiting_children");
   expect(seen).toEqual(["no failure: ParkedError"]);
 });
@@ -105,7 +115,7 @@ it.each([
   ["1h", "no failure: lease_lost"],
 ] as const)("in an outage, a job with a timeout of %s sees %s", async (timeout, expected) => {
   const { world, queue, seen, start, sleep } = setup();
-  start(async (job, { signal }) => {
+  start(async (job: WorkerJob, { signal }: PlainContext) => {
     if (seen.length > 0) return;
     await sleep(1000);
     world.faults.outage("2m");
