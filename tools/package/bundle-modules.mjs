@@ -39,10 +39,19 @@ function keepImportsOf(files) {
   };
 }
 
+/**
+ * The modules that the main entry point re-exports. Users' bundlers drop unused files, but little within a file, so
+ * each gets its own. Otherwise a web page that imports only `defineQueue` would grow from 60 kB to 1 MB.
+ */
+function exportedModules() {
+  const code = readFileSync(join(dist, "index.js"), "utf8");
+  return Array.from(code.matchAll(/ from "\.\/([^"]+)";$/gm), ([, module]) => module);
+}
+
 /** Returns the chunks. Each entry point has the path of its compiled module. */
 export async function bundleModules(entries) {
   const ownFiles = [...replaceableFiles(), ...SANDBOX_FILES];
-  const modules = [...entries.map(({ module }) => module), ...ownFiles];
+  const modules = [...entries.map(({ module }) => module), ...exportedModules(), ...ownFiles];
   const chunks = await bundle(Object.fromEntries(modules.map((module) => [module.replace(/\.js$/, ""), module])), {
     platform: "neutral",
     plugins: [keepImportsOf(ownFiles)],

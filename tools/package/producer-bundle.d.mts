@@ -1,3 +1,3 @@
 /** The types of producer-bundle.mjs. */
 
-export function bundleProducer(conditions: readonly string[]): Promise<string>;
+export function bundleProducer(conditions: readonly string[], program?: string): Promise<string>;

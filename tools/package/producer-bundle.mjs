@@ -13,11 +13,11 @@ const PROGRAM = `
 `;
 
 /** Returns the minified CommonJS bundle. `conditions` are the export conditions to add. */
-export async function bundleProducer(conditions) {
+export async function bundleProducer(conditions, program = PROGRAM) {
   const entry = {
     name: "entry",
     resolveId: { filter: { id: /producer\.js$/ }, handler: (id) => (id === ENTRY ? id : undefined) },
-    load: { filter: { id: /producer\.js$/ }, handler: (id) => (id === ENTRY ? PROGRAM : undefined) },
+    load: { filter: { id: /producer\.js$/ }, handler: (id) => (id === ENTRY ? program : undefined) },
   };
   const { output } = await build({
     input: ENTRY,

@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
+import { bundleProducer } from "../../../tools/package/producer-bundle.mjs";
 import { useServer } from "../../support/server/use-server.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { root } from "../tidy/repository.ts";
@@ -55,7 +56,12 @@ it("the bundled CLI imports a user's module that has top-level await", async () 
 it.each(["cjs", "esm"])("dist/%s has few files, with one byte per character and no code of a dependency", (format) => {
   const folder = join(root, "dist", format);
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".js"));
-  expect(files.length).toBeLessThan(200);
+  expect(files.length).toBeLessThan(300);
   const unwanted = /[\u0100-\uffff]|^\/\/ \S*node_modules/m;
   expect(files.filter((file) => unwanted.test(readFileSync(join(folder, file), "utf8")))).toEqual([]);
+});
+
+it("a bundle that imports only defineQueue leaves out the queue, the worker and the engines", async () => {
+  const code = await bundleProducer([], 'export { defineQueue } from "echomq";');
+  expect(code.length).toBeLessThan(150_000);
 });
