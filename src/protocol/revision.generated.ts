@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "ce34cb2b1e02e768";
+export const REVISION: string = "f354bee28483154d";

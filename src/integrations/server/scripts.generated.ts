@@ -128,7 +128,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["2421a6131f5cef9cab62da40c7488c8fea98553e", "SREWIND"],
   ["9bb27396910f26309d577d85b66e59938b852d3c", "SSAVE"],
   ["d2293b250173d079fd729fce3dc6f98599c53318", "SSEND"],
-  ["f0056352eb61e8e74f5d877fa66316b540a2071d", "SSTART"],
+  ["c7049b3a25b85d260a87a708aaf4ca031e2b8828", "SSTART"],
   ["2e0de6cb78137a2eb98b314450865caa1e5dad0c", "SAPPEND"],
   ["28d934cf570f0c2e2bae3f6eff01f7caf26a30a2", "SLEAVE"],
 ]);

@@ -11,7 +11,7 @@ import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { noteSuccessor, recipientOf } from "../logic/steps/alias-holder.ts";
 import { bufferMessage, fitsMailbox, MAILBOX_FULL } from "../logic/steps/mailbox.ts";
 import { isKeyHeldElsewhere, isRepeat, passMessageKeys } from "../logic/steps/message-keys.ts";
-import { mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
+import { isCancelled, mailboxMark, noteWantedJob, readLeftByDead } from "../logic/steps/unread-messages.ts";
 import { SSTART_ARG, SSTART_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ADMIT_BACKLOG_FULL, ADMIT_LETTER_ALIAS } from "../spec-names.generated.ts";
@@ -20,7 +20,7 @@ import { assignName, assignNameFor, nameOwner } from "../store/jobs/names.ts";
 import { jobKey } from "../store/keys.ts";
 import { waitingKey } from "../store/states/ready.ts";
 import { isAsk } from "../store/steps/asks.ts";
-import { numberOfKey, UNKNOWN_KEY } from "../store/steps/journal.ts";
+import { numberOfKey, REOPENED_KEY, UNKNOWN_KEY } from "../store/steps/journal.ts";
 import { moveMailbox } from "../store/steps/mailbox-move.ts";
 
 /** Positions in the job's run. */
@@ -71,6 +71,8 @@ function deliver(s: Server, base: Bytes, owner: Bytes, args: Bytes[], receipt: B
   const key = args[SSTART_ARG.key];
   const row = jobKey(base, owner);
   if (key !== "" && isKeyHeldElsewhere(s, base, row, key)) return "duplicate";
+  // A retry reopens a key for its own job. After a cancellation, a late repeat would start that work again in a new one.
+  if (key !== "" && numberOfKey(s, row, key) === REOPENED_KEY && isCancelled(s, row)) return "duplicate";
   let isNewer = hasField(s, row, "successor");
   if (isNewer && key !== "") isNewer = numberOfKey(s, row, key) === UNKNOWN_KEY && !isRepeat(s, base, owner, key, "");
   const id = isNewer ? recipientOf(s, base, owner) : owner;

@@ -13,6 +13,7 @@ import { openChildren, placeOf } from "../../flow/read/flow-children.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
+import { abandonedCalls } from "./abandoned-calls.ts";
 import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
 import { childrenIn } from "./retry-effects.ts";
 
@@ -22,6 +23,7 @@ import { childrenIn } from "./retry-effects.ts";
  * - `cancelled`: it was cancelled, before or after its death, or it is a workflow that missed its deadline.
  * - `clean_up_failed`: its clean-up failed.
  * - `rolled_back`: its handler ran further steps between a failure and its end, which may have undone earlier work.
+ *   Or its parent has given up on it.
  * - `rejected`: its versioned handler threw `UnrecoverableError`, and its steps were undone.
  * - `out_of_order`: `send` has added it, and it could handle its messages after later ones of its `jobId`.
  * - `mailbox_full`: the messages to redeliver do not fit into its mailbox.
@@ -59,7 +61,7 @@ interface Facts {
   readonly isWithdrawn?: boolean;
   /** The children of the calls that its retry would reopen. */
   readonly calls?: readonly JobPlace[];
-  /** The children whose failure its handler has caught and reacted to. */
+  /** The children whose failure its handler has reacted to or, if it is not dead, is about to. */
   readonly caught?: readonly JobPlace[];
 }
 
@@ -101,10 +103,11 @@ export class RetrySkips {
     while (parent !== undefined && !seen.has(keyOf(parent))) {
       seen.add(keyOf(parent));
       const facts = await this.#read(parent);
-      if (facts.state !== "dead") return facts.isWithdrawn === true ? { reason: "cancelled", job: parent } : undefined;
-      const hasReacted = facts.cleanUp === "done" || facts.caught?.some((child) => seen.has(keyOf(child)));
+      if (facts.isWithdrawn === true) return { reason: "cancelled", job: parent };
+      const hasReacted = facts.cleanUp !== undefined || facts.caught?.some((child) => seen.has(keyOf(child)));
       const reason = facts.reason ?? (hasReacted === true ? "rolled_back" : undefined);
       if (reason !== undefined) return { reason, job: parent };
+      if (facts.state !== "dead") return undefined;
       const later = await this.#later(parent);
       if (later !== undefined) return later;
       ({ parent } = facts);
@@ -148,7 +151,11 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   const [state, steps = "messages", cancel, cleanUpField, parentId = "", parentQueue = "", withdrawn, successor] =
     fields;
   const cleanUp = cleanUpOf(state, cleanUpField);
-  if (state !== "dead") return { state, isWithdrawn: withdrawn !== undefined && (cancel ?? cleanUp) !== undefined };
+  if (state !== "dead") {
+    const stored = steps === "messages" ? undefined : await readIntactJournal(engine, job);
+    const caught = stored === undefined ? [] : abandonedCalls(stored, state === "completed");
+    return { state, cleanUp, caught, isWithdrawn: withdrawn !== undefined && (cancel ?? cleanUp) !== undefined };
+  }
   if (cleanUp === "failed") return { state, reason: "clean_up_failed" };
   if (withdrawn !== undefined || (cancel !== undefined && steps !== "messages")) return { state, reason: "cancelled" };
   const parent = isValidId(parentId) ? { id: parentId, queueName: textOf(parentQueue) || job.queueName } : undefined;

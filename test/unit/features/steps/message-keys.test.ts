@@ -42,6 +42,20 @@ it("keyTtl remembers only a message that was accepted", async () => {
   expect(await queue.send("ada", "paid", 1, options)).toBe("duplicate");
 });
 
+it("a key that a retry has reopened starts no new job after a cancellation", async () => {
+  const { queue, world } = stepWorld(async (_, { step }) => {
+    await step.run("hold", () => {}, { undo() {} });
+    await step.wait("paid");
+    await step.run("ship", () => Promise.reject(new Error("down")), { attempts: 1 });
+  });
+  const pay = (key: string) => queue.send("ada", "paid", 1, { add, key, keyTtl: "1d" });
+  for (const act of [() => pay("1"), () => queue.retry("ada", { messages: "discard" }), () => queue.cancel("ada")]) {
+    await act();
+    await world.drain();
+  }
+  expect([await pay("1"), await pay("2")]).toEqual(["duplicate", "sent"]);
+});
+
 it("rejects a keyTtl that could not work", async () => {
   const { queue } = stepWorld(() => {});
   for (const options of [{ keyTtl: 1 }, { key: "k", keyTtl: 0 }, { key: "k".repeat(247), keyTtl: 1 }])
