@@ -27,17 +27,20 @@ type Container = Record<string, unknown>;
  */
 export function addedMembers(input: unknown, output: unknown, max: number): AddedMember[] {
   const found: AddedMember[] = [];
+  const note = (member: AddedMember): void => {
+    // `randomUUID()` returns a chain of pieces, ten times the size of its text. Converting it makes V8 join them.
+    if (typeof member.value === "string") Number(member.value);
+    if (member.value !== undefined) found.push(member);
+  };
   const visit = (given: unknown, made: unknown, parent: Place | undefined, depth: number): void => {
     if (given === made || !isContainer(given) || !isObject(made) || depth === DEPTH_MAX) return;
     if (Array.isArray(given) !== Array.isArray(made)) return;
-    for (const key of Object.keys(made)) {
+    for (const each of Array.isArray(made) ? made.keys() : Object.keys(made)) {
+      const key = String(each);
       if (found.length > max) return;
       const part = Object.hasOwn(given, key) ? given[key] : undefined;
       if (isObject(part)) visit(part, ownValue(made, key), { parent, key }, depth + 1);
-      else if (part === undefined && !Array.isArray(given)) {
-        const value = ownValue(made, key);
-        if (value !== undefined) found.push({ parent, key, value });
-      }
+      else if (part === undefined && !Array.isArray(given)) note({ parent, key, value: ownValue(made, key) });
     }
   };
   visit(input, output, undefined, 0);

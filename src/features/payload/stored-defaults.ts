@@ -35,7 +35,7 @@ const TRIES_MAX = 3;
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT/;
 
 /** Stands for the result of a validator that has thrown for data that the caller never passed. */
-const THREW: SchemaResult<unknown> = { issues: [{ message: "" }] };
+const THREW: SchemaResult<never> = { issues: [{ message: "" }] };
 
 /** Yields data, and receives the schema's result for it. The same code then serves synchronous and other schemas. */
 type Validations<Result> = Generator<unknown, Result, SchemaResult<unknown>>;
@@ -93,12 +93,8 @@ function isEmptyObject(data: unknown): boolean {
 function withoutData<Output>(schema: StandardSchema<unknown, Output>, rejection: SchemaResult<Output>) {
   const choose = (result: SchemaResult<Output>) =>
     result.issues === undefined && result.value === undefined ? result : rejection;
-  try {
-    const result = runSchema(schema, undefined);
-    return isThenable(result) ? Promise.resolve(result).then(choose, () => rejection) : choose(result);
-  } catch {
-    return rejection;
-  }
+  const result = tryValidating(schema, undefined);
+  return isThenable(result) ? result.then(choose) : choose(result);
 }
 
 /** Returns `adapted`, which then stores the defaults that `original` stores, if any. */
@@ -142,19 +138,37 @@ function runValidations<Result>(
   validations: Validations<ValidData>,
   use: (valid: ValidData) => Result,
 ): Result | Promise<Result> {
-  const resume = (result: SchemaResult<unknown>): Result | Promise<Result> => {
-    const next = validations.next(result);
-    if (next.done === true) return use(next.value);
-    let later: ReturnType<StandardSchema["~standard"]["validate"]>;
-    try {
-      later = runSchema(schema, next.value);
-    } catch {
-      later = THREW;
-    }
-    return isThenable(later) ? Promise.resolve(later).then(resume, () => resume(THREW)) : resume(later);
-  };
   // A generator ignores the first value.
-  return resume(THREW);
+  let next = validations.next(THREW);
+  const advance = (result: SchemaResult<unknown>): void => {
+    next = validations.next(result);
+  };
+  const validate = (data: unknown): Promise<void> | undefined => {
+    const result = tryValidating(schema, data);
+    return isThenable(result) ? result.then(advance) : void advance(result);
+  };
+  // With recursion, the stack would keep the input and the output of every earlier validation in memory.
+  const resume = (): Result | Promise<Result> => {
+    while (next.done !== true) {
+      const validating = validate(next.value);
+      if (validating !== undefined) return validating.then(resume);
+    }
+    return use(next.value);
+  };
+  return resume();
+}
+
+/** Validates data that the caller never passed, so an error counts as a mismatch. */
+function tryValidating<Output>(
+  schema: StandardSchema<unknown, Output>,
+  data: unknown,
+): SchemaResult<Output> | Promise<SchemaResult<Output>> {
+  try {
+    const result = runSchema(schema, data);
+    return isThenable(result) ? Promise.resolve(result).catch(() => THREW) : result;
+  } catch {
+    return THREW;
+  }
 }
 
 function* completed(valid: ValidData, added: readonly AddedMember[], copiedBy?: CopiedBy): Validations<ValidData> {

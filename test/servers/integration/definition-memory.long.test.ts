@@ -24,7 +24,7 @@ const UUID = "{ id: z.string().default(() => crypto.randomUUID()) }";
 it.each([
   { what: "constants past the limit", row: CONSTANTS, rows: 330_000, status: 413 },
   { what: "generated IDs at the limit, below a long key", row: UUID, rows: 100_000, key: 700_000, status: 200 },
-  { what: "generated IDs past the limit", row: UUID, rows: 150_000, status: 413 },
+  { what: "generated IDs past the limit", row: UUID, rows: 300_000, status: 413 },
   { what: "a long default", row: '{ terms: z.string().default("x".repeat(5000)) }', rows: 90_000, status: 413 },
   {
     what: "a bulk",
