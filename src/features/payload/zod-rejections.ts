@@ -3,8 +3,8 @@
  *
  * Zod's Standard Schema entry first runs a schema synchronously. At the first promise it starts over, and abandons that
  * promise, whose rejection is then unhandled. `safeParseAsync` is no cure: it abandons the second of two checks on one
- * value, and it would make every schema asynchronous. So the parts of a schema that call the application are wrapped, in
- * place, to mark their promises as handled. The validation still rejects.
+ * value, and it would make every schema asynchronous. So the parts of a schema that call the application are wrapped
+ * in place to mark their promises as handled. The validation still rejects.
  */
 
 /** How many parts of one schema are visited. A lazy schema can produce new ones without end. */

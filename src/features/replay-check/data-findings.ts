@@ -40,7 +40,7 @@ export class DataFindings {
   }
 }
 
-/** Whether jobs would certainly fail. An unknown name may belong to another service, and a message may never be read. */
+/** Whether jobs would fail. An unknown name may belong to another service, and a message may never be read. */
 export function failsJobs({ subject, problem }: DataFinding): boolean {
   return problem === "invalid" && (subject === "job" || subject === "scheduler");
 }

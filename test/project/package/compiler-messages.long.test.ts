@@ -102,7 +102,8 @@ describe.each([
     const source = `
       import { defineQueue, Queue, QueueEvents, typed, Worker } from "echomq";
       import { z } from "zod";
-      const job = { data: z.looseObject({ id: z.string() }), result: z.object({ log: z.array(z.object({ at: z.coerce.date() })) }), progress: typed<number>() };
+      const result = z.object({ log: z.array(z.object({ at: z.coerce.date() })) });
+      const job = { data: z.looseObject({ id: z.string() }), result, progress: typed<number>() };
       export const all = defineQueue("all", { jobs: { a: job, none: {} }, workflows: { b: { ...job, messages: { go: z.number() }, replies: { go: z.number() } } } });
       export const handlers = all.handlers({ a: () => ({ log: [] }), none() {}, b: async () => ({ log: [] }) });
       export const queue = new Queue(all);
