@@ -37,17 +37,18 @@ function expectingNewData(scenario: Scenario, engine: EmbeddedEngine, oldInspect
   return { ...scenario, expectFindings, run };
 }
 
-/** `refuse_shape` sends one argument too many. Omits that call for a command that has gained an optional argument. */
+/** `refuse_shape` sends one argument too many or too few. Omits a call that a newly optional argument allows. */
 function allowingNewArguments(scenario: Scenario, oldCommands: typeof VERBS): Scenario {
   if (scenario.name !== "refuse_shape") return scenario;
   const most = ({ args, optional, rest }: VerbShape) => (rest === undefined ? args.length + optional.length : Infinity);
+  const takes = (shape: VerbShape, count: number) => count >= shape.args.length && count <= most(shape);
   const run: Scenario["run"] = (trial) => {
     // Before 0.3.0, `rejection` had another name.
     const name = "refusal" in trial ? "refusal" : "rejection";
     const released = trial as unknown as Record<typeof name, Trial["rejection"]>;
     const rejection = released[name].bind(trial);
     released[name] = async (command, keys, args) =>
-      args.length > most(oldCommands[command]) && args.length <= most(VERBS[command])
+      !takes(oldCommands[command], args.length) && takes(VERBS[command], args.length)
         ? `ERR wrong number of arguments for 'EMQ.${command}' command`
         : await rejection(command, keys, args);
     return scenario.run(trial);
