@@ -6,8 +6,8 @@ import { database } from "./services.ts";
 
 const queue = new Queue(mail);
 
-// Each tenant sends at most two mails at a time.
-await queue.setLimits({ lanes: { concurrency: 2 } });
+// Workers store only the limits that are missing. This also applies those that have changed.
+await queue.setLimits(mail.limits);
 
 // The group becomes exactly this list, so a deleted tenant gets no more digests.
 const digests = (await database.listTenants()).map(({ id }) => ({

@@ -11,6 +11,8 @@ export const mail = defineQueue("mail", {
     digest: { data: forTenant },
   },
   lane: (data) => data.tenantId,
+  // Each tenant sends at most two mails at a time.
+  limits: { lanes: { concurrency: 2 } },
   defaultJobOptions: { timeout: "30s" },
 });
 

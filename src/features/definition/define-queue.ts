@@ -80,7 +80,8 @@ const JOB_FOREIGN = {
 /**
  * Defines a queue's jobs, schemas and options once, for producers and workers. Pass the result in place of the name.
  *
- * @throws EchoMQError `invalid_queue`, `invalid_name`, `invalid_option`, `unknown_option`, `invalid_limit`, `invalid_rate`.
+ * @throws EchoMQError `invalid_queue`, `invalid_name`, `invalid_option`, `unknown_option`, `invalid_limit`,
+ *   `invalid_rate`.
  * @example
  * const mail = defineQueue("mail", { jobs: { send: { data: mailSchema } }, lane: (data) => data.tenantId });
  * await new Queue(mail).add("send", { tenantId: "acme", to: "ada@example.com" });

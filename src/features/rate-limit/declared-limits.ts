@@ -64,7 +64,7 @@ function compare(declared: object, stored: object, prefix: string): { missing?: 
   return missing.length === 0 ? { differences } : { missing: Object.fromEntries(missing), differences };
 }
 
-/** Gives equal limits the same text. Returns `undefined` for no limit and the default fairness, which are not stored. */
+/** Gives equal limits the same text, and `undefined` for no limit and the default fairness, which are not stored. */
 function limitText(value: unknown): string | undefined {
   if (value === undefined || value === null || value === "jobs") return undefined;
   if (typeof value !== "object") return quote(value);

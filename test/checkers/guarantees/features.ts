@@ -247,7 +247,7 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
   },
   "declared limits": {
     since: "0.7.0",
-    needs: ["definition"],
+    needs: ["definition", "concurrency", "bulk"],
     program: (t) => ({ declaredLimits: { concurrency: t.int(1, 2), ...(t.chance() && { rate: rate(t) }) } }),
   },
   "child schema": {
