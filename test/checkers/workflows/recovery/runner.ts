@@ -1,0 +1,202 @@
+/** Plays a program's outages, its customers, and an operator who follows docs/recipes/outage-recovery.md. */
+
+import type * as Api from "../../../../src/index.ts";
+import { SimulatedProcess } from "../../guarantees/simulated-process.ts";
+import { isAtLeast, SILENT, type Stage, type Target } from "../../guarantees/target.ts";
+import { type Action, type Order, type Outage, PHASES, type Phase, type Program } from "./generator.ts";
+import type { Ledger } from "./ledger.ts";
+import { defineShop, type Shop, shopHandlers } from "./shop.ts";
+
+/** In units. Three attempts of a step, and then of its undo, take less than `failing`. */
+const PHASE_UNITS: Record<Phase, number> = { healthy: 8, failing: 30, dead: 9, recovering: 9 };
+
+/** A child's clean-up, its parent's and the parent's retry each take one pass. */
+const PASSES_MAX = 6;
+
+export async function runProgram(program: Program, target: Target, ledger: Ledger): Promise<void> {
+  const stage = target.open(program.seed);
+  await stage.drive(new Runner(program, target, stage, ledger).run());
+}
+
+class Runner {
+  readonly #program: Program;
+  readonly #target: Target;
+  readonly #stage: Stage;
+  readonly #ledger: Ledger;
+  readonly #shop: Shop;
+  readonly #queue: Api.Queue;
+  /** Release 0.6.0 has neither `readOnly` nor `messages`. */
+  readonly #hasOptions: boolean;
+  readonly #placed = new Map<string, Promise<unknown>>();
+  readonly #workers: { worker: Pick<Api.Worker, "close">; process: SimulatedProcess }[] = [];
+
+  constructor(program: Program, target: Target, stage: Stage, ledger: Ledger) {
+    const { api } = target.build;
+    this.#program = program;
+    this.#target = target;
+    this.#stage = stage;
+    this.#ledger = ledger;
+    this.#hasOptions = isAtLeast(target, "0.7.0");
+    this.#shop = defineShop(api, `${stage.prefix}shop`, target.unitMs);
+    this.#queue = new api.Queue(this.#shop, { connection: this.#newProcess(0).connection, logger: SILENT }) as never;
+  }
+
+  async run(): Promise<void> {
+    this.#startWorker();
+    this.#startWorker();
+    try {
+      for (const [at, outage] of this.#program.outages.entries())
+        for (const phase of PHASES) await this.#play(at, outage, phase);
+      for (const { process } of this.#workers) process.heal();
+      await this.#finish();
+    } finally {
+      const living = this.#workers.filter(({ process }) => !process.isCrashed);
+      await Promise.all([...living.map(({ worker }) => worker.close({ timeout: 0 })), this.#queue.close()]);
+    }
+  }
+
+  async #play(at: number, outage: Outage, phase: Phase): Promise<void> {
+    const ledger = this.#ledger;
+    ledger.record("", "note", phase);
+    ledger.outage = phase === "failing" || phase === "dead" ? outage : undefined;
+    if (phase === "dead" && outage.pauses) await this.#queue.pause();
+    if (phase === "recovering" && outage === this.#program.outages.at(-1)) ledger.healedAt = ledger.entries.length;
+    const actions = this.#program.actions.filter((action) => action.outage === at && action.phase === phase);
+    await Promise.all([
+      ...actions.map((action) => this.#sleep(action.afterUnits).then(() => this.#act(action))),
+      this.#sleep(0).then(() => (phase === "recovering" ? this.#recover() : undefined)),
+      this.#sleep(PHASE_UNITS[phase]),
+    ]);
+  }
+
+  async #act(action: Action): Promise<void> {
+    const order = this.#program.orders.find(({ id }) => id === action.order)!;
+    if (action.do === "crash") return this.#crash(action.afterUnits);
+    // Customers act only on an order that they have placed.
+    if (!this.#placed.has(order.id)) this.#placed.set(order.id, this.#place(order));
+    await this.#placed.get(order.id);
+    if (action.do === "approve") await this.#approve(order);
+    else if (action.do === "ask") await this.#ask(order);
+    else if (action.do !== "place" && this.#ledger.stopShipment(order.id)) await this.#cancel(order, action);
+  }
+
+  #place(order: Order): Promise<unknown> {
+    if (order.start === "send") return this.#approve(order);
+    return this.#queue.add("order", order, { jobId: order.id, ...labelsOf(order) });
+  }
+
+  async #approve(order: Order): Promise<void> {
+    const add = order.start === "send" ? { name: "order", data: order, opts: labelsOf(order) } : undefined;
+    const outcome = await this.#queue.send(order.id, "approve", undefined, { key: "approval", add });
+    this.#ledger.record(order.id, "approved", outcome);
+  }
+
+  async #ask({ id }: Order): Promise<void> {
+    const options = { timeout: this.#target.unitMs, ...(this.#hasOptions && { readOnly: true }) };
+    const reply = await this.#queue.ask(id, "status", undefined, options).catch((error: Api.EchoMQError) => {
+      if (error.code !== "no_reply" && error.code !== "result_timeout") throw error;
+      return error.code;
+    });
+    this.#ledger.record(id, "note", `status ${String(reply)}`);
+  }
+
+  async #cancel({ id }: Order, action: Action): Promise<void> {
+    const job = await this.#queue.getJob(id);
+    if (action.do === "cancel") await this.#queue.cancel(id, "customer");
+    else
+      await this.#queue.cancelJobs(action.do === "cancel by tag" ? { tag: id } : { lane: id }, { reason: "customer" });
+    this.#ledger.record(id, "cancelled", `while ${job?.cleanUp === "running" ? "cleaning up" : job?.state}`);
+  }
+
+  /** The recipe. Returns how many jobs it has retried, and those that it leaves to the operator. */
+  async #recover(): Promise<{ retried: number; left: Api.RetrySkip[] }> {
+    const queue = this.#queue;
+    const { messages, repeatsCleanUps, retriesFirst: name } = this.#program;
+    const skipped: Api.RetrySkip[] = [];
+    await queue.promoteJobs({ retrying: true });
+    await queue.promoteJobs({ blocked: true });
+    const options = this.#hasOptions ? { messages } : {};
+    let retried = name === undefined ? 0 : await queue.retryJobs({ name }, options);
+    retried += await queue.retryJobs({}, { ...options, onSkip: (skip) => skipped.push(skip) });
+    if (retried > 0) this.#ledger.record("", "note", `retried with ${messages}`);
+    const unclean = skipped.filter(({ reason, cause }) => reason === "clean_up_failed" && cause === undefined);
+    for (const { id } of repeatsCleanUps ? unclean : []) {
+      this.#ledger.record("", "note", `clean-up ${await queue.retry(id, { cleanUp: true })}`);
+      retried += 1;
+    }
+    await queue.resume();
+    return { retried, left: skipped.filter(({ reason }) => reason !== "cancelled") };
+  }
+
+  /** Repeats the recipe until it finds nothing to do, and gives up on the orders that still wait for an approval. */
+  async #finish(): Promise<void> {
+    for (let pass = 0; pass < PASSES_MAX; pass++) {
+      const waiting = await this.#rest();
+      const { retried, left } = await this.#recover();
+      if (retried > 0) continue;
+      for (const id of waiting) await this.#queue.send(id, "expire");
+      if (waiting.length > 0) continue;
+      for (const { id, reason } of left) {
+        const { data, name } = (await this.#queue.getJob(id))!;
+        this.#ledger.record((data as Order).id, "listed", `${name} ${reason}`);
+      }
+      return;
+    }
+    throw new Error("The recovery does not end");
+  }
+
+  /** Waits until every unfinished job waits for a message, and returns their IDs. */
+  async #rest(): Promise<string[]> {
+    const queue = this.#queue;
+    let texts: string[] = [];
+    for (const end = this.#stage.now() + this.#target.patienceMs; this.#stage.now() < end; await this.#sleep(4)) {
+      const found = await Promise.all((await queue.getJobs("scheduled")).map(({ id }) => queue.explain(id)));
+      const waiting = found.filter(({ reasons: [why] }) => why?.kind === "steps" && why.waiting[0]?.kind === "wait");
+      const { pending, active, scheduled } = await queue.getJobCounts();
+      if (pending + active === 0 && scheduled === waiting.length) return waiting.map(({ id }) => id);
+      texts = found.map(({ text }) => text);
+    }
+    throw new Error(`The jobs do not end: ${texts.join("\n")}`);
+  }
+
+  #startWorker(): void {
+    const { build, unitMs } = this.#target;
+    const process = this.#newProcess(this.#workers.length + 1);
+    const outside = () => {
+      if (process.isCrashed) throw new Error("The process is gone");
+      return this.#ledger;
+    };
+    const worker = new build.api.Worker(this.#shop, shopHandlers(this.#shop, outside, unitMs), {
+      connection: process.connection,
+      logger: SILENT,
+      concurrency: 4,
+      lease: 40 * unitMs,
+      heartbeatInterval: 10 * unitMs,
+      crashLimit: 100,
+    });
+    this.#workers.push({ worker, process });
+  }
+
+  #crash(afterCalls: number): void {
+    const { worker, process } = this.#workers.find((each) => !each.process.isCrashed)!;
+    process.crashAfter(afterCalls, () => {
+      this.#ledger.record("", "note", "crash");
+      // This only stops timers, because no command reaches the server any more.
+      void worker.close({ timeout: 0 }).catch(() => {});
+      this.#startWorker();
+    });
+  }
+
+  #newProcess(number: number): SimulatedProcess {
+    const { latencyMs } = this.#program;
+    return new SimulatedProcess({ api: this.#target.build.api, engine: this.#stage.engine, latencyMs, number });
+  }
+
+  #sleep(units: number): Promise<void> {
+    return new Promise((resolve) => this.#stage.engine.ports.clock.after(units * this.#target.unitMs, resolve));
+  }
+}
+
+function labelsOf({ id }: Order) {
+  return { tags: [id], lane: id };
+}
