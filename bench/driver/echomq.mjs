@@ -7,7 +7,8 @@ const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** `entry` selects another build. */
 export async function open(url, { native, fsync, folder, entry = "../../dist/index.js" } = {}) {
-  const { createIdGenerator, FlowProducer, Queue, QueueEvents, Worker } = await import(entry);
+  const library = await import(entry);
+  const { createIdGenerator, FlowProducer, Queue, Worker } = library;
   const embedded = fsync === undefined ? "memory:" : { url: `file:${folder}`, fsync };
   const connection = url === "" ? embedded : { url, native };
   const openedAt = performance.now();
@@ -25,7 +26,7 @@ export async function open(url, { native, fsync, folder, entry = "../../dist/ind
   return {
     add: (data = PAYLOAD) => queue.add(JOB_NAME, data),
     addMany: (items) => queue.addBulk(items),
-    traffic: trafficOf({ Queue, QueueEvents, Worker }, connection),
+    traffic: trafficOf(library, connection),
     retryOptions: { attempts: 3, backoff: 0 },
     work: (handler, concurrency, { isKept = false } = {}) =>
       startWorker("bench", (job) => handler(job.data), {
@@ -44,6 +45,8 @@ export async function open(url, { native, fsync, folder, entry = "../../dist/ind
     noName: "default",
     protocol: protocolOf(queue.jobs, createIdGenerator({ node: 1023, clock: Date.now })),
     queue,
+    library,
+    connection,
     startWorker,
     openedAt,
     weigh: (lane, weight) => queue.lane(lane).weight(weight),

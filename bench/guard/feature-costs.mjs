@@ -9,10 +9,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { FlowProducer, FlowRelay, Queue } from "../../dist/index.js";
+import { defineQueue, FlowProducer, FlowRelay, Queue, typed } from "../../dist/index.js";
 import { SCRIPTS } from "../../dist/storage/valkey/scripts.generated.js";
 import { MODULE_PATH } from "../../tools/rust/module-path.mjs";
 import { startBenchServer } from "../bench-server.mjs";
+import { definedQueue, ownerOf } from "../defined-job.mjs";
 import { FEATURES } from "../features.mjs";
 import { JOB_NAME, PAYLOAD } from "../rows.mjs";
 import { Exchange, infoOf } from "../wire.mjs";
@@ -45,8 +46,20 @@ const CALLGRIND = [
  */
 const COLLECT_GARBAGE = "collectgarbage()";
 
+/** The job of defined-job.mjs. Lanes get no prefetch, so workers with short handlers claim about two jobs per call. */
+const DEFINED = { isDefined: true, backlog: 200, concurrency: 2 };
+
+/** How long a definition keeps a declared result. */
+const RESULT_MS = 60_000;
+
 /** `add-and-wait` is the server's part of that latency row. That of "add to start" is `plain`. */
-const COUNTED = { ...FEATURES, "add-and-wait": { isAwaited: true } };
+const COUNTED = {
+  ...FEATURES,
+  "add-and-wait": { isAwaited: true },
+  defined: DEFINED,
+  "defined-job-id": { ...DEFINED, ...FEATURES["job-id"] },
+  "defined-deduplication": { ...DEFINED, ...FEATURES.deduplication },
+};
 
 /** The delay of a retry. A call's clock stands still, so the retry is never due in the call that fails the job. */
 const RETRY_MS = 1;
@@ -113,15 +126,20 @@ async function phasesOf({ runOne, addMany, drain, size }, { backlog = BACKLOG })
 
 /** `size` is the number of jobs that one add creates. */
 async function openClient(name, feature, connection, column, exchange) {
-  const { options, setup, hasListener, children = 0, isAcross, isAwaited } = feature;
+  const { options, setup, hasListener, children = 0, isAcross, isAwaited, isDefined } = feature;
   // Without a node number, a producer reserves IDs in blocks whose size depends on its speed.
-  const queue = new Queue(name, { connection, node: 1 });
+  const queue = new Queue(isDefined ? definedQueue({ defineQueue, typed }, name) : name, { connection, node: 1 });
   const flows = children > 0 ? new FlowProducer({ connection, node: 2 }) : undefined;
   const childQueue = isAcross ? `${name}-children` : name;
   await setup?.(queue);
   if (hasListener) await exchange.ask("SET", `emq:{${name}}:listeners`, "9000000000000", "PX", "3600000");
+  // A definition's worker registers its job names, which every claim from a lane then checks.
+  if (isDefined) await exchange.ask(...turnOf(name, column, 0), "w", "1", "3600000", "20", `["${JOB_NAME}"]`);
   let serial = 0;
-  const job = () => ({ name: JOB_NAME, data: PAYLOAD, opts: options?.(serial++) });
+  const job = () => {
+    const at = serial++;
+    return { name: JOB_NAME, data: isDefined ? { ...ownerOf(at), ...PAYLOAD } : PAYLOAD, opts: options?.(at) };
+  };
   const child = () => ({ ...job(), queueName: childQueue });
   const flow = () => ({ ...job(), queueName: name, children: Array.from({ length: children }, child) });
   const drain = async () => {
@@ -145,13 +163,19 @@ async function openClient(name, feature, connection, column, exchange) {
   return { runOne, addMany: isAwaited ? undefined : addMany, drain, size, close };
 }
 
+/** A `TURN` for `want` jobs, up to its runs. */
+function turnOf(name, column, want) {
+  const keys = ["pending", "active", "schedule", "wake", ""].map((key) => `emq:{${name}}:${key}`);
+  const command = column === "native" ? ["EMQ.TURN"] : ["EVALSHA", SCRIPTS.TURN.sha];
+  return [...command, "5", ...keys, "worker-1", "30000", String(want)];
+}
+
 /** Sends a worker's calls until the queue has no job left to claim or retry. */
-async function drainQueue(name, { keep = 0, failsOnce, concurrency = CONCURRENCY }, column, exchange) {
+async function drainQueue(name, { keep = 0, failsOnce, isDefined, concurrency = CONCURRENCY }, column, exchange) {
   const base = `emq:{${name}}:`;
-  const keys = ["pending", "active", "schedule", "wake", ""].map((key) => base + key);
-  const command = [...(column === "native" ? ["EMQ.TURN"] : ["EVALSHA", SCRIPTS.TURN.sha]), "5", ...keys];
-  const terms = ["t", "1", String(keep), "0", "10000", "0", "0"];
-  const prefetch = ["h", "1", String(PREFETCH), "2"];
+  const turn = turnOf(name, column, concurrency);
+  const terms = ["t", "1", String(keep), "0", "10000", "0", String(isDefined ? RESULT_MS : 0)];
+  const prefetch = [isDefined ? "q" : "h", "1", String(PREFETCH), "2"];
   const runOf = (op, rows) => (rows.length === 0 ? [] : [op, String(rows.length), ...rows.flat()]);
   await exchange.ask("LPOP", `${base}wake`);
   let held = [];
@@ -160,9 +184,9 @@ async function drainQueue(name, { keep = 0, failsOnce, concurrency = CONCURRENCY
     const fails = ([, token]) => failsOnce && token === "1";
     failed = held.filter(fails).map((job) => [...job, String(RETRY_MS), "3", "Error: Try again"]);
     const done = held.filter((job) => !fails(job)).map((job) => [...job, "1"]);
-    const retention = failed.length > 0 ? terms : ["n", "1", String(keep)];
+    const retention = failed.length > 0 || isDefined ? terms : ["n", "1", String(keep)];
     const runs = held.length === 0 ? [] : [...retention, ...runOf("f", failed), ...runOf("r", done)];
-    const [, , , jobs] = await exchange.ask(...command, "worker-1", "30000", String(concurrency), ...runs, ...prefetch);
+    const [, , , jobs] = await exchange.ask(...turn, ...runs, ...prefetch);
     held = jobs.flatMap((id, at) => (at % 8 === 0 ? [[id, String(jobs[at + 1])]] : []));
     if (failed.length > 0) await pause(3 * RETRY_MS);
   } while (held.length + failed.length > 0);

@@ -19,6 +19,8 @@ const FOOTPRINT = {
   "The same, with a default concurrency and rate": laneKeys("100-limited-lanes"),
 };
 
+const MEMORY_ROWS = ["memory", "memory-retries"];
+
 function laneKeys(row) {
   return ["add", "backlog"].map((phase) => `${row} ${phase} lua: commands a job`);
 }
@@ -61,18 +63,17 @@ function footprintTable() {
 /** Returns the Markdown. It names `mainRun` once, and any other run beside its figures. */
 export function details(mainRun) {
   const noteOn = ({ run }) => (run === mainRun ? [] : [`**From another run:** ${run}.`]);
-  const timed = ROWS.filter(({ name }) => name !== "memory" && hasRow(name))
+  const timed = ROWS.filter(({ name }) => !MEMORY_ROWS.includes(name) && hasRow(name))
     .map(({ name }) => readRow(name))
     .map((result) => ({ ...result, method: [...noteOn(result), ...conditionsOf(result.machine)].join("\n") }));
-  const memory = readRow("memory");
+  const memory = MEMORY_ROWS.filter(hasRow).map(readRow);
   const sleepingBytes = figureOf(readSuite("steps"), "1,000,000", "Bytes per job");
   return [
     `Unless they name another run, the figures are for ${mainRun}.`,
     "### Jobs",
     ...Object.entries(groupBy(timed, "method")).flatMap(([method, results]) => [method, tableOf(results)]),
     "### Memory",
-    ...noteOn(memory),
-    tableOf([memory]),
+    ...memory.flatMap((result) => [...noteOn(result), tableOf([result])]),
     `A sleeping workflow with an empty payload and one step takes ${shown(sleepingBytes)} bytes, in the suite \`steps\`.\n[Capacity planning](../docs/operate/sizing.md) has estimates for other jobs.`,
     "### Footprint",
     "These counts are the baseline of `guard --instructions --row footprint`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",

@@ -19,8 +19,8 @@ const POLL_MS = 100;
 
 /** Returns the CPU time per job of the server, and of the producer and the workers together. Adds count. */
 export async function deployed(driver, task) {
-  const { jobs, isBacklog, isKept, isLimited, tenants, serverPid } = task;
-  const queue = await driver.traffic(QUEUE, { isKept, isLimited, tenants, lanes: [] });
+  const { jobs, isBacklog, isKept, isLimited, isDefined, tenants, serverPid } = task;
+  const queue = await driver.traffic(QUEUE, { isKept, isLimited, isDefined, tenants, lanes: [] });
   const start = () => startWorkerProcess({ ...task, queue: QUEUE, concurrency: CONCURRENCY });
   const workers = await Promise.all(Array.from({ length: WORKERS }, start));
   const sumOf = async (figure) =>

@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
+import { DEFINED_DEFAULTS, definedQueue, ownerOf } from "../defined-job.mjs";
 import { signal, startMeter, waitedMs } from "../meter.mjs";
 import { BULK, IN_FLIGHT, JOB_NAME, PAYLOAD } from "../rows.mjs";
 import { ask, infoOf } from "../wire.mjs";
@@ -39,6 +40,33 @@ export async function memory(driver, { jobs, sizes, serverPid, server, url }) {
   await weigh(`${least} B`, least, JOB_NAME);
   if (driver.noName !== undefined) await weigh(`${least} B, no name`, least, driver.noName);
   for (const size of others) await weigh(`${size} B`, size, JOB_NAME);
+  return figures;
+}
+
+/**
+ * Returns bytes per waiting job with retries and removal. A job by name stores those options; a defined one does not.
+ */
+export async function memoryWithRetries(driver, task) {
+  const dataOf = (at) => ({ ...ownerOf(100_000 + at), page: 10 });
+  const weigh = async (target, options) => {
+    // Excludes one-off costs, as above.
+    await fill(target, BULK, () => options, dataOf);
+    const before = await bytesOf(task);
+    await fill(target, task.jobs, () => options, dataOf);
+    return ((await bytesOf(task)) - before) / task.jobs;
+  };
+  const figures = { "by name": await weigh(driver, DEFINED_DEFAULTS) };
+  const { library, connection } = driver;
+  if (library === undefined) return figures;
+  const definitions = {
+    defined: library.defineQueue("plain", { jobs: { [JOB_NAME]: {} } }),
+    "defined, with lane, tag and result": definedQueue(library, "owned"),
+  };
+  for (const [figure, definition] of Object.entries(definitions)) {
+    const queue = new library.Queue(definition, { connection });
+    figures[figure] = await weigh({ addMany: (items) => queue.addBulk(items) });
+    await queue.close();
+  }
   return figures;
 }
 

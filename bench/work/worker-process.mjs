@@ -44,8 +44,8 @@ export function startWorkerProcess(task) {
 }
 
 if (process.argv[1] === FILE) {
-  const { driver, url, settings, queue, concurrency } = JSON.parse(process.argv[2]);
-  const traffic = await (await openDriver(driver, url, settings)).traffic(queue, { lanes: [] });
+  const { driver, url, settings, queue, concurrency, isDefined } = JSON.parse(process.argv[2]);
+  const traffic = await (await openDriver(driver, url, settings)).traffic(queue, { isDefined, lanes: [] });
   let completed = 0;
   await traffic.work(ordinaryWait, concurrency, () => completed++);
   serveParent(() => {

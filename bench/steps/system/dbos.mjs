@@ -1,7 +1,7 @@
 /** DBOS, with workflows called directly, which is faster than through its queues. */
 
 import { DBOS } from "@dbos-inc/dbos-sdk";
-import { stepsPerSecond } from "../workload.mjs";
+import { costPerWorkflow, stepsPerSecond } from "../workload.mjs";
 
 export async function open({ postgresUrl, poolSize }) {
   let current;
@@ -22,5 +22,8 @@ export async function open({ postgresUrl, poolSize }) {
     current = body;
     return Promise.all(Array.from({ length: count }, () => workflow()));
   };
-  return { stepsPerSecond: (load) => stepsPerSecond(runAll, load) };
+  return {
+    stepsPerSecond: (load) => stepsPerSecond(runAll, load),
+    costPerWorkflow: (load) => costPerWorkflow(async (body) => (await runAll(1, body))[0], load),
+  };
 }
