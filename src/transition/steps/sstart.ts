@@ -71,7 +71,7 @@ function deliver(s: Server, base: Bytes, owner: Bytes, args: Bytes[], receipt: B
   const key = args[SSTART_ARG.key];
   const row = jobKey(base, owner);
   if (key !== "" && isKeyHeldElsewhere(s, base, row, key)) return "duplicate";
-  // A retry reopens a key for its own job. After a cancellation, a late repeat would start that work again in a new one.
+  // A retry reopens a key for its own job. After a cancellation, a late repeat would redo that work in a new one.
   if (key !== "" && numberOfKey(s, row, key) === REOPENED_KEY && isCancelled(s, row)) return "duplicate";
   let isNewer = hasField(s, row, "successor");
   if (isNewer && key !== "") isNewer = numberOfKey(s, row, key) === UNKNOWN_KEY && !isRepeat(s, base, owner, key, "");

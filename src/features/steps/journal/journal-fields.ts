@@ -32,8 +32,8 @@ export const FIELD = {
   /** Increases whenever a wait may have ended. It has nothing to do with `step.version`. */
   signalVersion: "version",
   /**
-   * The handler went on after a suspension. Do not suspend it again until it has called more steps than this. With 0, an
-   * operator has tried a blocked job.
+   * The handler went on after a suspension. Do not suspend it again until it has called more steps than this. With 0,
+   * an operator has tried a blocked job.
    */
   busy: "busy",
   /** The calls that were waiting at the last suspension, if there were many. See `open-calls.ts`. */

@@ -12,7 +12,6 @@ import type { SignalLike } from "../../../core/support/signal.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { TAKEN } from "../../../transition/store/steps/asks.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import { readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
@@ -38,6 +37,9 @@ const KEYLESS_SPARE_MS = 60_000;
 
 /** How much longer than its timeout an ask may take to read its receipt once more. */
 const LAST_READ_MS_MAX = 500;
+
+/** In a receipt, precedes the ID of the job that has taken the ask (docs/protocol/steps.md). */
+const TAKEN = "t";
 
 const ASK_TABLE = {
   owner: "ask",

@@ -13,6 +13,7 @@ import { openChildren, placeOf } from "../../flow/read/flow-children.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
+import { readOwnChildren } from "../journal/step-commands.ts";
 import { abandonedCalls } from "./abandoned-calls.ts";
 import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
 import { childrenIn } from "./retry-effects.ts";
@@ -144,6 +145,16 @@ export async function requiredChildren(engine: Engine, job: JobPlace): Promise<J
   return (await readChildrenIn(engine, job, "open", "failed")).filter(isRequired).map(placeOf);
 }
 
+/** The children that must not run now, of a workflow that is not dead. */
+async function unwantedChildren(engine: Engine, job: JobPlace, state: string | undefined): Promise<JobPlace[]> {
+  const journal = await readIntactJournal(engine, job);
+  if (journal === undefined) return [];
+  const calls = abandonedCalls(journal, state === "completed");
+  // After a retry that redoes its steps, it retries the children of `context.children` itself when it reaches them.
+  const isRedoing = journal.fields.has(FIELD.baseEpoch) && state !== "awaiting_children";
+  return isRedoing ? [...calls, ...(await readOwnChildren(engine, job, "open")).map(placeOf)] : calls;
+}
+
 const FIELDS = ["state", "steps", "cancel", "clean_up", "parent", "parent_queue", "withdrawn", "successor"];
 
 async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
@@ -152,8 +163,7 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
     fields;
   const cleanUp = cleanUpOf(state, cleanUpField);
   if (state !== "dead") {
-    const stored = steps === "messages" ? undefined : await readIntactJournal(engine, job);
-    const caught = stored === undefined ? [] : abandonedCalls(stored, state === "completed");
+    const caught = steps === "messages" ? [] : await unwantedChildren(engine, job, state);
     return { state, cleanUp, caught, isWithdrawn: withdrawn !== undefined && (cancel ?? cleanUp) !== undefined };
   }
   if (cleanUp === "failed") return { state, reason: "clean_up_failed" };

@@ -1,7 +1,7 @@
 /**
  * Tells the server that a versioned job which has failed before is getting further (rule V14).
  *
- * Otherwise failures would add up over a workflow's life, and an outage in its first week would leave it one attempt for
+ * Otherwise failures would add up over a workflow's life, and an early outage would leave it one attempt for
  * the rest. The server resets them only when this run suspends, because the run itself has already been told whether it
  * is the last attempt.
  */

@@ -57,7 +57,7 @@ function stillApplies(declined: Declined, journal: Journal, isCancelled: boolean
   return situationOf(journal, isCancelled) === declined.situation;
 }
 
-/** Changes when an operator tries the job, when its steps are discarded, and when it needs the handler for its undos. */
+/** Changes when an operator tries the job, when its steps are discarded, and when its undos need the handler. */
 function situationOf(journal: Journal, isCancelled: boolean): string {
   const isDying = journal.fields.has(FIELD.dying);
   return [counterOf(journal, FIELD.operatorTries), counterOf(journal, FIELD.epoch), isCancelled, isDying].join();

@@ -2,7 +2,7 @@
  * Counts the read-only asks that were sent to a job, so that answering one does not pass for progress.
  *
  * A successor that takes no message is the last one. If a status request counted, a page that polls would keep starting
- * jobs for a message that the handler never reads. An inherited ask does count: a handler that takes one message for each
+ * jobs for a message that the handler never reads. An inherited ask does count: a handler that takes one message per
  * job needs another job for the message behind it. So `reads_from` is the number of the job's first own ask.
  */
 

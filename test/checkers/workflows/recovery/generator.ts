@@ -16,7 +16,7 @@ export interface Order {
   readonly start: "add" | "send";
   readonly approval: "before the charge" | "after the charge";
   readonly charge: "run" | "call";
-  readonly ship: "run" | "call";
+  readonly ship: "run" | "call" | "children";
   /** Its handler throws once outside any step, well after the last outage. */
   readonly stumbles: boolean;
 }
@@ -65,7 +65,7 @@ export function generateProgram(seed: number, isVirtual: boolean): Program {
     start: oneOf("add", "add", "send"),
     approval: oneOf("before the charge", "after the charge", "after the charge"),
     charge: oneOf("run", "run", "call"),
-    ship: oneOf("run", "call"),
+    ship: oneOf("run", "call", "children"),
     // A crash or a slow machine can outlast its last sleep. It then never suspends, and keeps its failures (V14).
     stumbles: chance() && isVirtual && !hasCrashes,
   }));

@@ -138,7 +138,8 @@ class Runner {
       if (waiting.length > 0) continue;
       for (const { id, reason } of left) {
         const { data, name } = (await this.#queue.getJob(id))!;
-        this.#ledger.record((data as Order).id, "listed", `${name} ${reason}`);
+        // A dead child that its order has left behind does not put that order on the operator's list.
+        if (name === "order") this.#ledger.record((data as Order).id, "listed", reason);
       }
       return;
     }

@@ -34,7 +34,7 @@ export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number) 
     {
       charge: ({ data }, { step, runFrom }) => step.run(...charge(data.id, runFrom)),
       ship: (job) => outside().ship(job.data.id, job.id),
-      async order({ data: order }, { step, runFrom }) {
+      async order({ data: order }, { step, children, runFrom }) {
         const { id } = order;
         const isApproved = async () => {
           for (let turn = 0; ; turn++) {
@@ -50,7 +50,8 @@ export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number) 
         if (order.approval === "after the charge" && !(await isApproved())) return await step.rollback("expired");
         await step.sleep("pack", 2 * unitMs);
         if (order.ship === "run") await step.run("ship", ({ key }) => outside().ship(id, key));
-        else await step.call("ship", shop.job("ship", order));
+        else if (order.ship === "call") await step.call("ship", shop.job("ship", order));
+        else await children.run({ parcel: shop.job("ship", order) });
         await step.run("invoice", ({ key }) => outside().invoice(id, key), { attempts: 1000, backoff: 20 * unitMs });
         await step.sleep("deliver", 3 * unitMs);
         if (order.stumbles) stumbleOnce(outside(), id);

@@ -1,15 +1,15 @@
 /** A bulk retry does not ship for an order that is alive, but will never use that shipment. */
 
 import { expect, it } from "vitest";
-import { type RetrySkip, type Step, UnrecoverableError } from "../../../../src/index.ts";
+import { type Context, type RetrySkip, type Step, UnrecoverableError } from "../../../../src/index.ts";
 import { failing, stepWorld } from "./step-world.ts";
 
 const charge = (step: Step, undo: () => unknown = () => {}) => step.run("charge", () => {}, { undo, backoff: "1h" });
 const ship = (step: Step) => step.call("ship", { queueName: "parcels", name: "ship" });
 
 /** Runs an order until its child has died. */
-async function setup(order: (step: Step) => Promise<unknown>, isPaused = false) {
-  const { world, queue } = stepWorld((_, { step }) => step.version(1).then(() => order(step)));
+async function setup(order: (step: Step, children: Context["children"]) => Promise<unknown>, isPaused = false) {
+  const { world, queue } = stepWorld((_, { step, children }) => step.version(1).then(() => order(step, children)));
   const { id } = await queue.add("flow", {}, { backoff: "1h" });
   await world.clock.advance(10);
   if (isPaused) await queue.pause();
@@ -39,6 +39,12 @@ it("skips a child whose failure its parent has yet to receive", async () => {
 
 it.each([
   ["adds a new one", "rolled_back", (step: Step) => charge(step).then(() => ship(step))],
+  [
+    "must charge before it gets to children.run",
+    "rolled_back",
+    (step: Step, children: Context["children"]) =>
+      charge(step).then(() => children.run({ one: { queueName: "parcels", name: "ship" } })),
+  ],
   ["waits for it again", "retried", ship],
 ])("if its parent's pending retry %s, it is %s", async (_, outcome, order) => {
   const { queue, id, retryChild } = await setup(order);
