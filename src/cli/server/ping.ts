@@ -6,6 +6,7 @@
 
 import type { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
+import { isMemoryLow, memoryOf, usageText } from "../../features/memory/server-memory.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -55,7 +56,10 @@ export function pingCommand(context: CommandContext): Command {
       const url = safeUrl(serverUrl(call));
       const found = await pastFence(call, async (engine, fence) => {
         const info = await infoOf(engine);
-        return { url, ...info, fence, latencyMs: await latencyOf(engine, host), warnings: warningsOf(info) };
+        const warnings = warningsOf(info);
+        const memory = memoryOf(await inform(engine, "memory"));
+        if (memory !== undefined && isMemoryLow(memory)) warnings.push(`${usageText(memory)}: see echomq doctor`);
+        return { url, ...info, fence, latencyMs: await latencyOf(engine, host), warnings };
       });
       if (options.json === true) writeJson(host, found);
       else host.out.write(pingText(found, host.out));

@@ -45,8 +45,8 @@ export async function readServerMemory(engine: Engine, queue: string): Promise<S
   }
 }
 
-/** The server does not count its buffers for replicas and the append-only file towards the limit. */
-function memoryOf(info: string): ServerMemory | undefined {
+/** Parses `INFO memory`. The server does not count its buffers for replicas and the append-only file. */
+export function memoryOf(info: string): ServerMemory | undefined {
   const field = (name: string) => Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)?.[1] ?? 0);
   const maxBytes = field("maxmemory");
   return maxBytes === 0

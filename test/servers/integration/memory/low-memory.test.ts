@@ -117,6 +117,7 @@ describe("an operator", () => {
     await fillTo(server, 1.08);
     await expect(mail.add("send", {})).rejects.toThrow("echomq doctor <queue>");
     const env = { ECHOMQ_URL: server.url };
+    expect((await run(["ping"], { env })).out).toContain("refuses new jobs");
     const { out } = await run(["doctor", "mail"], { env });
     expect(out).toMatch(/refuses new jobs\n {2}about 4\.\d+ MB {2}documents: 8 completed jobs\n/);
     await run([.../echomq (clean .*)/.exec(out)![1]!.split(" "), "--yes"], { env });
