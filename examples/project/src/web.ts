@@ -39,6 +39,11 @@ app.post("/trials/:email/subscribe", async (c) => {
   return c.json({ outcome }, outcome === "gone" ? 404 : 200);
 });
 
+app.get("/trials/:email", async (c) => {
+  const state = await queue.getState(trialOf(c.var.tenantId, c.req.param("email")));
+  return c.json({ state }, state === "absent" ? 404 : 200);
+});
+
 app.onError((error, c) => {
   if (error instanceof SyntaxError) return c.json({ error: "The body is not JSON" }, 400);
   if (error instanceof EchoMQError && error.code === "invalid_payload") return c.json({ error: error.message }, 422);

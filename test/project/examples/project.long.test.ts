@@ -66,6 +66,9 @@ it("starts with one command and no server", async () => {
     await post("ada@example.com/subscribe", "acme", '{"plan":"yearly"}'),
   ]).toEqual([422, 401, 404, 422, 400, 200]);
   await app.prints(/"tenantId":"acme","job":"trial".*Charged the yearly plan/);
+  const status = async () =>
+    (await fetch(`${origin}/trials/ada@example.com`, { headers: { "x-tenant": "acme" } })).text();
+  await expect.poll(status, { timeout: 60_000 }).toBe('{"state":"completed"}');
   expect((await fetch(`${origin}/queues/`)).status).toBe(200);
   expect(await (await fetch(`${origin}/queues/_api/overview?input={}`)).text()).toContain('"billing"');
 });
