@@ -34,7 +34,7 @@ it("is bounded, and names the first issues of a list that was cut short", () => 
 
 it("is in the log, the job list and the explanation", async () => {
   const world = openWorld();
-  const handlers = mail.handlers(() => Promise.reject(zodError));
+  const handlers = mail.handlers({ send: () => Promise.reject(zodError), count: () => 1 });
   const worker = new Worker(mail, handlers, { connection: world.connection, logger: world.logger });
   const queue = world.queue(mail);
   const { id } = await queue.add("send", ACME, { attempts: 1 });

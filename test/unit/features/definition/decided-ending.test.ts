@@ -14,7 +14,7 @@ import { openWorld } from "./defined-world.ts";
 
 const reports = defineQueue("reports", { jobs: { build: {} }, workflows: { review: {} } });
 
-type Handlers = Parameters<typeof reports.handlers>[0];
+type Build = (job: WorkerJob, context: PlainContext) => unknown;
 
 function setup() {
   const world = openWorld();
@@ -35,8 +35,13 @@ function setup() {
     beginAdd: () => undefined,
     beginRun: () => ({ run: (handler) => handler(), end: ({ outcome }) => void spans.push(outcome) }),
   };
-  const start = (handlers: Handlers, use = [observe]) =>
-    world.worker(reports, reports.handlers(handlers, { use }), { stopGrace: "5s", telemetry });
+  const start = (build: Build, use = [observe]) => {
+    const handlers = reports.handlers(
+      { build, review: (_job, { step }) => step.sleep("pause", "1d").catch(() => {}) },
+      { use },
+    );
+    return world.worker(reports, handlers, { stopGrace: "5s", telemetry });
+  };
   const sleep = (ms: number) => new Promise<void>((resolve) => world.clock.after(ms, resolve));
   return { world, queue: world.queue(reports), seen, spans, observe, start, sleep };
 }
@@ -77,7 +82,7 @@ it("sees a timeout that passes in inner middleware, after the handler", async ()
 
 it("sees the cancellation of a workflow that catches it and returns", async () => {
   const { world, queue, seen, start } = setup();
-  start({ build() {}, review: (_job, { step }) => step.sleep("pause", "1d").catch(() => {}) });
+  start(() => {});
   const job = await queue.add("review");
   await world.drain();
   await queue.cancel(job.id);
@@ -88,10 +93,7 @@ it("sees the cancellation of a workflow that catches it and returns", async () =
 it("sees no failure if the handler replaces a limiter's refusal", async () => {
   const { world, queue, seen, start } = setup();
   const limiter = new Limiter("api", { connection: world.connection, rate: { max: 1, duration: "1h" } });
-  start({
-    build: (_job, context) => limiter.run(context, () => {}).catch(() => Promise.reject(new Error("API error"))),
-    review() {},
-  });
+  start((_job, context) => limiter.run(context, () => {}).catch(() => Promise.reject(new Error("API error"))));
   await queue.add("build");
   const job = await queue.add("build", {}, { attempts: 1 });
   await world.clock.advance("10s");
@@ -103,9 +105,7 @@ it("sees no failure if the handler replaces a limiter's refusal", async () => {
 it("sees no failure if the handler replaces the error of a wait for children", async () => {
   const { world, queue, seen, start } = setup();
   const child = reports.job("review", {}, { delay: "1d" });
-  start((_job: WorkerJob, { children }: PlainContext) =>
-    children.run({ child }).catch(() => Promise.reject(new Error("Build error"))),
-  );
+  start((_job, { children }) => children.run({ child }).catch(() => Promise.reject(new Error("Build error"))));
   await world.waitForState(await queue.add("build"), "awaiting_children");
   expect(seen).toEqual(["no failure: ParkedError"]);
 });
@@ -115,7 +115,7 @@ it.each([
   ["1h", "no failure: lease_lost"],
 ] as const)("in an outage, a job with a timeout of %s sees %s", async (timeout, expected) => {
   const { world, queue, seen, start, sleep } = setup();
-  start(async (job: WorkerJob, { signal }: PlainContext) => {
+  start(async (job, { signal }) => {
     if (seen.length > 0) return;
     await sleep(1000);
     world.faults.outage("2m");

@@ -132,7 +132,7 @@ describe("around a workflow", () => {
       await new Promise<void>((resolve) => world.clock.after(2000, resolve));
       return await next();
     };
-    const handlers = billing.handlers({ trial: () => void trace.push("handler") }, { use: [tracing(trace), slow] });
+    const handlers = billing.handlers({ trial: async () => trace.push("handler") }, { use: [tracing(trace), slow] });
     const worker = world.worker(billing, handlers);
     await world.queue(billing).add("trial");
     await world.clock.advance("1s");
