@@ -35,7 +35,7 @@ const FRAMEWORKS: Readonly<Record<string, readonly [name: string, ...manifests: 
   pino: ["pino", TOOLS],
   winston: ["winston", TOOLS],
   Sentry: ["@sentry/node", TOOLS],
-  "OpenTelemetry SDK": ["@opentelemetry/sdk-trace-node", TOOLS],
+  "OpenTelemetry SDK": ["@opentelemetry/sdk-trace", TOOLS],
   Effect: ["effect", TOOLS],
   "AI SDK": ["ai", "examples/assistant/package.json", AI],
   "`@ai-sdk/openai`": ["@ai-sdk/openai", AI],
