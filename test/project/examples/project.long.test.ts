@@ -1,7 +1,7 @@
 /** A copy of examples/project, outside the repository, with the packed tarball. */
 
 import { once } from "node:events";
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { basename, join } from "node:path";
@@ -14,12 +14,14 @@ import { suiteFolder } from "../../support/temp-folder.ts";
 import { ConsumerProject } from "../package/consumer-project.ts";
 import { readText, root } from "../tidy/repository.ts";
 
-/** `test:newest` updates these. The OpenTelemetry API stays at a version that its SDK accepts. */
+/** `test:newest` updates these. The project pins the last OpenTelemetry SDK that runs on Node.js 20. */
 const TOOLS = [
   "pino",
   "@sentry/node",
   "@hono/otel",
-  ...["sdk-trace-node", "resources", "exporter-trace-otlp-http"].map((name) => `@opentelemetry/${name}`),
+  ...["api", "core", "context-async-hooks", "sdk-trace", "resources", "exporter-trace-otlp-http"].map(
+    (name) => `@opentelemetry/${name}`,
+  ),
 ];
 
 const folder = suiteFolder();
@@ -32,6 +34,8 @@ beforeAll(async () => {
   cpSync(join(root, "examples/project"), folder, { recursive: true, filter });
   const { filename } = packedOf(await project.run("npm", "pack", root, "--ignore-scripts", "--json"));
   const newest = process.env["ECHOMQ_NEWEST"] === "1" ? TOOLS.map((name) => `${name}@latest`) : [];
+  // The locked versions would conflict with the peer ranges of a new major version.
+  if (newest.length > 0) rmSync(join(folder, "package-lock.json"));
   await project.run("npm", "install", "--ignore-scripts", filename, ...newest);
 }, 600_000);
 
