@@ -1,4 +1,4 @@
-/** Sends the retries that a user has asked for. It redelivers messages on request, and notes what the retries repeat. */
+/** Sends the retries that a user has asked for. It redelivers messages on request, and notes what they repeat. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";

@@ -111,7 +111,7 @@ function chooseCancelled(s: Server, base: Bytes, count: number, reported: Bytes[
 
 /**
  * Type-checks keys for `deaths`, of which `cancellations` are no failures, and finds the dead jobs to evict. A job is
- * never evicted by the call that fails it, so it can be inspected. `reported` are earlier deaths that this call reports.
+ * never evicted by the call that fails it, so it can be inspected. `reported` are earlier deaths that it reports.
  */
 export function readDeaths(
   s: Server,

@@ -190,7 +190,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await page.getByText("timed out").waitFor({ state: "detached" });
       await press("Remove");
       await submit("Remove 1 job");
-      await see("No dead jobs");
+      await see("No failed jobs");
       const delayed = await queue.addBulk([1, 2, 3].map((data) => ({ name: "later", data, opts: { delay: "1h" } })));
       await open("jobs", { state: "scheduled" });
       await page.getByLabel(`Select ${delayed[1]!.id}`).check();

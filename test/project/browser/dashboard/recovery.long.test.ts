@@ -1,4 +1,4 @@
-/** An operator recovers from an outage in the dashboard. `ECHOMQ_SCREENSHOTS` names a folder for a picture of each stage. */
+/** An operator recovers from an outage in the dashboard. `ECHOMQ_SCREENSHOTS` names a folder for pictures. */
 
 import { connect, type Handler, Queue, Worker } from "echomq";
 import { createDashboard } from "echomq/dashboard";

@@ -59,6 +59,7 @@ it.each(["removeJobs", "drain"])("%s names a job with pending undos, but not a s
   const { id } = await queue.add("order", {}, { lane: "ada" });
   await world.clock.advance(10);
   expect([await queue.removeJobs({ state: ["scheduled", "completed"] }), warnings]).toEqual([1, []]);
+  expect([await queue.drain({ suspended: true }), warnings]).toEqual([0, []]);
   if (by === "drain") await queue.drain({ scheduled: true, suspended: true });
   else await queue.removeJobs({ state: "scheduled" }, { suspended: true });
   expect(warnings).toEqual(lines(`deletes 1 job (${id})`));

@@ -45,14 +45,15 @@ function setup(workerOptions: WorkerOptions = {}) {
 it("keeps 10,000 of each", async () => {
   const { end, fill, states } = setup();
   const oldest = [await end("failed"), await end("cancelled")];
-  await fill("failed", 9999);
+  const second = await end("failed");
+  await fill("failed", 9998);
   await fill("cancelled", 9998);
   await end("cancelled");
   expect(await states(...oldest)).toEqual(["dead", "dead"]);
   await end("cancelled");
   expect(await states(...oldest)).toEqual(["dead", "absent"]);
   await end("failed");
-  expect(await states(...oldest)).toEqual(["absent", "absent"]);
+  expect(await states(...oldest, second)).toEqual(["absent", "absent", "dead"]);
 });
 
 it("spares a job that was asked to stay, and one that an earlier release has retried since", async () => {

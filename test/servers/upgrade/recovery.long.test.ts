@@ -1,0 +1,46 @@
+/** A current client recovers from an outage beside the workers and the `echomq serve` of release 0.6.0. */
+
+import { beforeAll, expect, it } from "vitest";
+import type { Handler } from "../../../src/index.ts";
+import { BUILD_MS_MAX, type Build, currentBuild, releasedBuild } from "./release.ts";
+import { closing, PATIENCE, startServe, startValkey } from "./resources.ts";
+
+const logger = { debug() {}, info() {}, warn() {}, error() {} };
+let old: Build;
+
+beforeAll(async () => {
+  old = await releasedBuild("0.6.0");
+}, BUILD_MS_MAX);
+
+/** An old worker has failed two approved orders. The second is then cancelled. */
+async function afterOutage(connection: string, approval: string) {
+  let isDown = true;
+  const order: Handler = async (_, { step }) => {
+    await step.run("charge", () => 1, { undo() {} });
+    const { data } = await step.wait("approve");
+    return await step.run("ship", () => (isDown ? Promise.reject(new Error("down")) : data));
+  };
+  closing(new old.api.Worker("orders", order, { connection, logger, attempts: 1, removeOnComplete: false }));
+  const queue = closing(new (currentBuild().api.Queue)("orders", { connection, logger }));
+  for (const jobId of ["wanted", "cancelled"]) {
+    await queue.add("order", {}, { jobId });
+    await queue.send(jobId, "approve", approval);
+    await expect.poll(() => queue.getState(jobId), PATIENCE).toBe("dead");
+  }
+  expect([await queue.cancel("cancelled"), await queue.cancelJobs({ id: "cancelled" })]).toEqual(["gone", 0]);
+  isDown = false;
+  return queue;
+}
+
+it.each([1, 50_000])("an old worker gets a redelivered message of %i characters", async (length) => {
+  const approval = "é".repeat(length);
+  const queue = await afterOutage((await startValkey()).url, approval);
+  expect(await queue.retryJobs({}, { messages: "redeliver" })).toBe(1);
+  expect([await queue.result("wanted"), await queue.getState("cancelled")]).toEqual([approval, "dead"]);
+});
+
+it("the old serve refuses a redelivery, and leaves the job dead", async () => {
+  const queue = await afterOutage((await startServe(old)).url, "yes");
+  await expect(queue.retry("wanted", { messages: "redeliver" })).rejects.toMatchObject({ code: "unsupported" });
+  expect(await queue.retry("wanted", { messages: "discard" })).toBe("ok");
+});
