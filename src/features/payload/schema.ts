@@ -8,7 +8,7 @@
 import { invalidOption } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { pathText } from "../../protocol/mismatch-text.ts";
-import { handleZodRejections } from "./zod-rejections.ts";
+import { withZodRejectionsHandled } from "./zod-rejections.ts";
 
 /** The part of the Standard Schema interface (version 1) that is used. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -40,7 +40,7 @@ export function runSchema<Output>(
   value: unknown,
 ): SchemaResult<Output> | Promise<SchemaResult<Output>> {
   const standard = schema["~standard"];
-  if (standard.vendor === "zod") handleZodRejections(schema);
+  if (standard.vendor === "zod") return withZodRejectionsHandled(schema, () => standard.validate(value));
   return standard.validate(value);
 }
 

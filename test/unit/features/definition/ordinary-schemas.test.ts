@@ -25,6 +25,8 @@ describe("an async Zod check that rejects", () => {
     ["a lazy union", (lookup) => inObject(z.lazy(() => z.union([z.number(), z.string().refine(lookup)])))],
     ["Zod Mini", (lookup) => mini.object({ ids: mini.array(mini.pipe(mini.string(), mini.transform(lookup))) })],
     ["Zod 3", (lookup) => z3.object({ ids: z3.array(z3.string().refine(lookup)) })],
+    ["a lazy schema of Zod 3", (lookup) => z3.lazy(() => z3.object({ ids: z3.array(z3.string().refine(lookup)) }))],
+    ["two members in Zod 3", (lookup) => z3.object({ ids: z3.any().refine(lookup), by: z3.any().transform(lookup) })],
   ])("fails only its call or attempt, in %s", async (_, schemaOf) => {
     const unhandled: unknown[] = [];
     const note = (error: unknown) => unhandled.push(error);
@@ -53,6 +55,39 @@ describe("an async Zod check that rejects", () => {
   it("leaves a synchronous schema synchronous", () => {
     const schema = z.string().refine(Boolean).transform(Number);
     expect([whenValid(withStoredDefaults(schema), "7", (output) => output), schema.parse("8")]).toEqual([7, 8]);
+  });
+});
+
+describe("a Zod schema that a queue has used", () => {
+  const use = (schema: StandardSchema, data: unknown) => whenValid(schema, data, (output) => output);
+  const slow = () => z.string().transform(async (id) => await Promise.resolve(id));
+
+  it("keeps Zod's own errors", async () => {
+    const schema = slow();
+    await use(schema, "7");
+    expect(() => schema.parse("7")).toThrow(z.core.$ZodAsyncError);
+    expect(() => z.compile(schema, { strict: true })).toThrow("async");
+  });
+
+  it("resolves a lazy part or a getter only when data reaches it", () => {
+    const kinds = ["mail"];
+    const row = z.object({
+      get kind() {
+        return z.enum(kinds);
+      },
+    });
+    const schema = z.object({ kinds: z.array(z.lazy(() => z.enum(kinds))), rows: z.array(row) });
+    use(schema, { kinds: [], rows: [] });
+    kinds.push("sms");
+    expect(schema.safeParse({ kinds: ["sms"], rows: [{ kind: "sms" }] }).error).toBeUndefined();
+  });
+
+  it("still reports a transform's issue under zod/compile", async () => {
+    await import("zod/compile");
+    onTestFinished(() => void Reflect.deleteProperty(z.core.globalConfig, "postProcessor"));
+    const schema = z.string().transform((id, context) => (id === "" ? context.addIssue("empty") : id));
+    use(schema, "7");
+    expect(schema.safeParse("").error?.issues).toMatchObject([{ message: "empty" }]);
   });
 });
 
