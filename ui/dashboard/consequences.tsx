@@ -20,6 +20,7 @@ const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
     "The retry skips these jobs. Check their messages: one could be a late payment.",
   ],
   repeats_undone: ["Undone steps run again in", "For example, a charge that was refunded is made again."],
+  risks_messages: ["Messages may be lost in", "They followed a caught failure. To keep them, retry from that step."],
   restarts_children: ["Children run again for", "They do not get the messages that they had received."],
   discards_messages: ["Waits run again in", "Do the messages that they had received, such as approvals, still count?"],
 };

@@ -96,6 +96,7 @@ import { type CleanOptions, cleanJobs } from "../search/clean-jobs.ts";
 import { type DrainOptions, drainLane, drainQueue } from "../search/drain-jobs.ts";
 import { readFailingChildren } from "../search/failing-children.ts";
 import type { JobFilter } from "../search/job-filter.ts";
+import { warnOfObliterated } from "../search/obliterated-undos.ts";
 import { countRetryingJobs } from "../search/retrying-jobs.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
 import { type SendToJobsOptions, type SendToJobsResult, sendToJobs } from "../search/send-to-jobs.ts";
@@ -844,7 +845,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async obliterate(options: ObliterateOptions = {}): Promise<void> {
     const context = this.#context.requireOpen();
-    await context.operator.obliterate(options);
+    await warnOfObliterated(context, () => context.operator.obliterate(options));
     context.adder.forgetName();
   }
 

@@ -31,7 +31,7 @@ export async function cancelWorkflow(
   const wasDead =
     outcome === "gone" && manner.isByUser === true && (await readFields(engine, job, "state"))[0] === "dead";
   // A dead job has no next run, so its caller must learn of a failure.
-  if (wasDead) await cancelChildren(engine, job, reason, false);
+  if (wasDead) await cancelChildrenOfDead(engine, job, reason);
   if (outcome === "marked" || outcome === "dead")
     await cancelChildren(engine, job, reason, manner.mode === "force").catch(() => {});
   return outcome;
@@ -119,20 +119,45 @@ function hasStarted(steps: string | undefined): boolean {
 
 /** Cancels the children of a cancelled job with steps, except those that must finish. */
 export async function cancelChildren(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
+  const tree = new CancelledTree(engine, job);
+  await readEach(await childrenToCancel(engine, job, ["open"], force), (child) => cancelChild(tree, child, reason));
+}
+
+/**
+ * A dead workflow's failed children count too. An operator may have retried one already. One that is still dead gets
+ * its own mark, or a bulk retry would run it once the workflow has been removed.
+ */
+async function cancelChildrenOfDead(engine: Engine, job: JobPlace, reason: string): Promise<void> {
+  const tree = new CancelledTree(engine, job);
+  await readEach(await childrenToCancel(engine, job, ["open", "failed", "ignored"], false), async (child) => {
+    const place = placeOf(child);
+    const [state] = await readFields(engine, place, "state");
+    if (child.state === "open" || isUnfinished(state)) await cancelChild(tree, child, reason);
+    if (state === "dead" && (await isOwnChild(engine, child)) && !(await hasWaitingParent(engine, place, job)))
+      await cancelWorkflow(engine, place, reason, { isByUser: true });
+  });
+}
+
+async function childrenToCancel(
+  engine: Engine,
+  job: JobPlace,
+  states: readonly Child["state"][],
+  force: boolean,
+): Promise<Child[]> {
   const [steps] = await readFields(engine, job, "steps");
-  if (!hasStarted(steps)) return;
-  const children = await readChildrenIn(engine, job, "open");
+  if (!hasStarted(steps)) return [];
+  const children = await readChildrenIn(engine, job, ...states);
   const read = children.length === 0 ? "gone" : await readEntries(new StepCommands(engine, job));
-  if (read === "gone") return;
+  if (read === "gone") return [];
   const { entries, fields } = read.journal;
   // Once the job is cleaning up, its children must finish. So must those in a shield.
-  if (!force && fields.has(FIELD.cancelled)) return;
-  const shielded = [...entries.values()].filter((entry) => entry.shielded === true && entry.state === "waiting");
+  if (!force && fields.has(FIELD.cancelled)) return [];
+  const shielded = [...entries.values()].filter((entry) => entry.shielded === true);
   const isSpared = (child: Child): boolean =>
-    shielded.some((entry) => (isStepChild(child) ? entry.child?.id === child.id : entry.kind === "children"));
-  const tree = new CancelledTree(engine, job);
-  await readEach(
-    children.filter((child) => force || !isSpared(child)),
-    (child) => cancelChild(tree, child, reason),
-  );
+    shielded.some(
+      (entry) =>
+        (entry.state === "waiting" || child.state !== "open") &&
+        (isStepChild(child) ? entry.child?.id === child.id : entry.kind === "children"),
+    );
+  return children.filter((child) => force || !isSpared(child));
 }

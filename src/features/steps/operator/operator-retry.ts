@@ -132,6 +132,7 @@ export class OperatorRetry extends RetrySender {
     for (const [each, { repeatsUndone }] of [[job, effects] as const, ...children])
       if (repeatsUndone) this.#consequences.add("repeats_undone", each);
     if (this.#messages === undefined && effects.waits.length > 0) this.#consequences.add("discards_messages", job);
+    if (this.#messages !== "discard" && effects.risksMessages) this.#consequences.add("risks_messages", job);
     const restartsChild =
       effects.redoesCall || children.some(([, child]) => child.redoesCall || child.waits.length > 0);
     if (this.#messages !== "discard" && restartsChild) this.#consequences.add("restarts_children", job);

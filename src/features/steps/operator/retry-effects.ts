@@ -4,8 +4,9 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { type JobPlace, readFields } from "../../command/job-place.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
-import type { Journal, StepState } from "../journal/journal.ts";
+import { counterOf, type Journal, type StepEntry, type StepState } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
+import { isStale } from "../journal/stale-steps.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
 import { isUndone, type Named } from "./retry-updates.ts";
 
@@ -17,6 +18,8 @@ export interface RetryEffects {
   readonly repeatsUndone: boolean;
   /** The discarded waits that hold a message, in the order in which they ended. */
   readonly waits: readonly Named[];
+  /** Whether a wait with a message follows a caught failure. Only the job's next run can tell whether it stays. */
+  readonly risksMessages: boolean;
   /** A wait that stays, although an earlier retry has already returned its message to the mailbox. */
   readonly doubledWait: string | undefined;
   /** Whether a call gets a new child. */
@@ -46,11 +49,14 @@ export async function readRetryEffects(
   const undone = before.filter(([name]) => isUndone(journal, name));
   applyOperatorChanges(journal);
   const holding = before.filter(([, { message, redelivered }]) => message !== undefined && redelivered === undefined);
+  const caughtAt = counterOf(journal, FIELD.caught) || Number.POSITIVE_INFINITY;
+  const isAtRisk = (entry: StepEntry) => isStale(journal, entry) || entry.after >= caughtAt;
   return {
     token,
     from,
     repeatsUndone: undone.some(([name]) => !entries.has(name)),
     waits: holding.filter(([name]) => entries.get(name)?.message === undefined),
+    risksMessages: [...entries.values()].some((entry) => entry.message !== undefined && isAtRisk(entry)),
     doubledWait: before.find(([name]) => entries.get(name)?.redelivered !== undefined)?.[0],
     redoesCall: before.some(([name, { child }]) => child !== undefined && !entries.has(name)),
     calls: childrenIn(journal, "waiting"),

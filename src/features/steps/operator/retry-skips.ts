@@ -17,6 +17,7 @@ import { readOwnChildren } from "../journal/step-commands.ts";
 import { abandonedCalls } from "./abandoned-calls.ts";
 import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
 import { childrenIn } from "./retry-effects.ts";
+import { supersededChildren } from "./superseded-children.ts";
 
 /**
  * Why a bulk retry skips a job.
@@ -62,6 +63,8 @@ interface Facts {
   readonly isWithdrawn?: boolean;
   /** The children of the calls that its retry would reopen. */
   readonly calls?: readonly JobPlace[];
+  /** The children of the calls that its retry would redo with new ones. */
+  readonly replaced?: readonly JobPlace[];
   /** The children whose failure its handler has reacted to or, if it is not dead, is about to. */
   readonly caught?: readonly JobPlace[];
 }
@@ -88,13 +91,29 @@ export class RetrySkips {
   async #below(job: JobPlace, isParent: boolean, seen: Set<string>): Promise<Obstacle | undefined> {
     if (seen.has(keyOf(job))) return undefined;
     seen.add(keyOf(job));
-    const { state, reason, calls = [] } = await this.#read(job);
+    const { state, reason, calls = [], replaced = [] } = await this.#read(job);
     if (reason !== undefined) return { reason, job };
     if (state !== "dead" && state !== "awaiting_children") return undefined;
-    const later = await this.#later(job);
-    if (later !== undefined) return later;
+    const cancelled = (await this.#later(job)) ?? (await this.#cancelledAmong(replaced, new Set()));
+    if (cancelled !== undefined) return cancelled;
     const children = isParent ? [...calls, ...(await requiredChildren(this.#engine, job))] : calls;
     return (await readEach(children, (child) => this.#below(child, true, seen))).find((found) => found !== undefined);
+  }
+
+  /**
+   * Finds a user's cancellation on these dead jobs or below them. A refunded order gets a new shipment job when it is
+   * retried, so the old job's other obstacles do not matter. The new one must not do what was cancelled, though.
+   */
+  async #cancelledAmong(jobs: readonly JobPlace[], seen: Set<string>): Promise<Obstacle | undefined> {
+    const unseen = jobs.filter((job) => !seen.has(keyOf(job)) && seen.add(keyOf(job)));
+    const found = await readEach(unseen, async (job): Promise<Obstacle | undefined> => {
+      const [state, withdrawn] = await readFields(this.#engine, job, "state", "withdrawn");
+      if (state !== "dead") return undefined;
+      if (withdrawn !== undefined) return { reason: "cancelled", job };
+      const { calls = [], replaced = [] } = await this.#read(job);
+      return await this.#cancelledAmong([...calls, ...replaced, ...(await requiredChildren(this.#engine, job))], seen);
+    });
+    return found.find((each) => each !== undefined);
   }
 
   /** A child's work must not happen once its parent has given back what came before it. */
@@ -174,6 +193,7 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
   if (journal.fields.has(FIELD.rejected)) return { state, reason: "rejected" };
   if (mayHaveRolledBack(journal)) return { state, reason: "rolled_back" };
+  const before = new Map(journal.entries);
   // Tries the retry on this copy of the journal.
   journal.fields.set(FIELD.retry, "dead");
   applyRetry(journal);
@@ -183,6 +203,10 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
     parent,
     successor,
     calls: childrenIn(journal, "waiting"),
+    replaced: supersededChildren(before, journal.entries).map(({ id, substituteId, queueName }) => ({
+      id: substituteId ?? id,
+      queueName,
+    })),
     caught: childrenIn(journal, "failed"),
   };
 }

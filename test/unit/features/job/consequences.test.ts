@@ -64,3 +64,36 @@ it.each(["removeJobs", "drain"])("%s names a job with pending undos, but not a s
   else await queue.removeJobs({ state: "scheduled" }, { suspended: true });
   expect(warnings).toEqual(lines(`deletes 1 job (${id})`));
 });
+
+it.each([
+  ["the step's", undefined],
+  ["its own", undefined],
+  ["its own", "ship"],
+])("warns of a message after a caught failure, unless fromStep returns it (%s error, %s)", async (whose, fromStep) => {
+  const { queue, world, run, down, warnings, finished } = outageWorld((call) => ({
+    async review(_, { step }) {
+      const failure = await step.run("ship", call("ship")).catch((error: unknown) => error);
+      await step.wait("sign");
+      if (failure instanceof Error) throw whose === "its own" ? new Error("not shipped") : failure;
+    },
+  }));
+  const id = await run("review");
+  await queue.send(id, "sign", "ada");
+  await finished({ id }, "dead");
+  down.clear();
+  await queue.retry(id, { messages: "redeliver", fromStep });
+  await world.clock.advance(10);
+  expect([await queue.getState(id), warnings]).toEqual(
+    fromStep === undefined ? ["scheduled", lines(`may discard messages that 1 job (${id})`)] : ["completed", []],
+  );
+});
+
+it("obliterate names the jobs with pending undos or a failed refund", async () => {
+  const { queue, run, down, warnings, finished } = outageWorld();
+  await run();
+  down.add("refund");
+  const waiting = await queue.add("order", {});
+  const dead = await finished({ id: await run() }, "dead");
+  await queue.obliterate({ force: true });
+  expect(warnings).toEqual(lines(`deletes 2 jobs (${waiting.id}, ${dead.id})`));
+});

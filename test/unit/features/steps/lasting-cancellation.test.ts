@@ -144,3 +144,44 @@ it.each([
   await run(name, { tags: [tag] });
   expect(warnings).toEqual(texts.map((text): unknown => expect.stringContaining(text)));
 });
+
+/** An order that is refunded when its shipment, two calls below it, dies. */
+const callingOrder = () =>
+  outageWorld((call) => ({
+    async parent(_, { step }) {
+      await step.run("charge", call("charge"), { undo: call("refund") });
+      await step.call("fulfil", { queueName: "q", name: "fulfil" });
+    },
+    fulfil: (_, { step }) => step.call("ship", { queueName: "q", name: "plain", opts: { jobId: "shipment" } }),
+  }));
+
+it.each(["fulfil", "plain"])("skips a workflow whose retry would replace its cancelled %s job", async (name) => {
+  const { queue, run, recover, done } = callingOrder();
+  await run("parent");
+  await queue.cancelJobs({ name });
+  expect(await recover()).toEqual([0, "cancelled", "cancelled", "cancelled"]);
+  expect(done).toEqual(["charge", "refund"]);
+});
+
+it("skips the dead descendants of a cancelled workflow that has been removed", async () => {
+  const { queue, run, recover } = callingOrder();
+  const id = await run("parent");
+  await queue.cancel(id);
+  await queue.remove(id);
+  expect(await recover()).toEqual([0, "cancelled", "cancelled"]);
+});
+
+it("stops a failed descendant that was retried before its dead workflow was cancelled", async () => {
+  const { queue, world, run, down, done, finished } = callingOrder();
+  const id = await run("parent");
+  await queue.pause();
+  down.clear();
+  expect(await queue.retry("shipment")).toBe("ok");
+  await queue.cancel(id);
+  await queue.resume();
+  await world.clock.advance("1m");
+  expect(done).toEqual(["charge", "refund"]);
+  await queue.retry(id);
+  await finished({ id });
+  expect(done).toEqual(["charge", "refund", "charge", "ship"]);
+});
