@@ -373,8 +373,8 @@ describe("retryDead", () => {
     await kill(600);
     expect(await queue.retryDead()).toBe(600);
     expect(await queue.getJobCounts("pending", "dead")).toEqual({ pending: 700, dead: 0 });
-    // Each job leaves two sets, `dead` and `expiry`.
-    expect(most.get("FEDIT")).toBe(200);
+    // Each job leaves three sets: `dead`, `expiry` and the index of cancelled jobs.
+    expect(most.get("FEDIT")).toBe(300);
     expect(await checkInvariants(engine, "q")).toEqual([]);
     expect(await queue.retryDead()).toBe(0);
   });
