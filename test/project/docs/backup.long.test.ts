@@ -5,9 +5,12 @@ import { delimiter, dirname } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
 import { findServer } from "../../../scripts/server/find-server.mjs";
+import { QueueKeys } from "../../../src/features/command/queue-keys.ts";
 import { defineQueue, Queue, typed, Worker } from "../../../src/index.ts";
+import { jobKey, scheduleKey, stepsKey } from "../../../src/transition/store/keys.ts";
 import { closing, ownServer } from "../../servers/integration/connection/everyday-use.ts";
 import { recordingPorts } from "../../servers/integration/valkey/setup-engine.ts";
+import type { TestServer } from "../../support/server/start-server.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
 import { run } from "../../unit/cli/run.ts";
@@ -20,8 +23,7 @@ const orders = defineQueue("orders", {
   jobs: { label: { data: typed<{ key: string }>() } },
   workflows: { order: { data: typed<number>(), messages: { approve: typed<undefined>() } } },
 });
-/** Long enough to take the snapshot and approve. The server's clock cannot be moved. */
-const TIMEOUT_MS = 8000;
+const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 
 /** Runs a block's lines in a folder, and returns what `echomq` has printed. */
@@ -40,6 +42,18 @@ async function follow(block: string, cwd: string, env: Record<string, string>): 
     } else await promisify(execFile)("sh", ["-c", line], { cwd, env: { ...env, PATH } });
   }
   return printed;
+}
+
+/** Makes every wait for an approval older. The server's clock cannot be moved, so this moves the stored times back. */
+async function ageWaits(server: TestServer, ms: number): Promise<void> {
+  const { base } = new QueueKeys(orders.name);
+  for (const id of (await server.command("ZRANGE", scheduleKey(base), "0", "-1")) as string[]) {
+    const journal = stepsKey(jobKey(base, id));
+    const header = String(await server.command("HGET", journal, "s:approve"));
+    const aged = header.replaceAll(/(?<="(?:startedAt|dueAt)":)\d+/g, (time) => String(Number(time) - ms));
+    await server.command("HSET", journal, "s:approve", aged);
+    await server.command("ZINCRBY", scheduleKey(base), String(-ms), id);
+  }
 }
 
 async function openShop() {
@@ -74,15 +88,14 @@ async function openShop() {
 it("a restore repeats, loses and times out what the page says, and its steps prevent the damage", async () => {
   const [old, restored, folder] = [await openShop(), await openShop(), tempFolder()];
   const timeouts = {
-    "order-123": TIMEOUT_MS,
-    late: TIMEOUT_MS,
+    "order-123": HOUR_MS,
+    late: HOUR_MS,
     "order-124": DAY_MS,
     cancelled: DAY_MS,
     repeated: DAY_MS,
   };
   for (const [jobId, timeout] of Object.entries(timeouts)) await old.queue.add("order", timeout, { jobId });
   await old.workUntil(5);
-  const overdueAt = Date.now() + TIMEOUT_MS;
   await follow(BACK_UP, folder, { ECHOMQ_URL: old.url });
   for (const jobId of ["order-123", "late", "repeated"]) await old.queue.send(jobId, "approve");
   for (const jobId of ["order-124", "cancelled"]) await old.queue.cancel(jobId);
@@ -93,7 +106,7 @@ it("a restore repeats, loses and times out what the page says, and its steps pre
   await restored.server.kill();
   await follow(PLACE_FILE, folder, { VALKEY_DIR: dirname(restored.server.socketPath) });
   await restored.server.start();
-  await until(() => Date.now() > overdueAt);
+  await ageWaits(restored.server, 2 * HOUR_MS);
   await follow(RECONCILE, folder, { ECHOMQ_URL: restored.url });
   for (const jobId of ["late", "repeated"]) await restored.queue.send(jobId, "approve");
   await restored.workUntil(1);
