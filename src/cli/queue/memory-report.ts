@@ -14,6 +14,9 @@ import { sizeText } from "../demo/summary.ts";
 import { type Output, paint } from "../host.ts";
 import { jobCount, printable, shellWord } from "../terminal/printable.ts";
 
+/** Jobs that take a smaller share of `maxmemory` are not worth deleting. */
+const NEGLIGIBLE_SHARE = 0.01;
+
 /** `null` if the server has no `maxmemory` or does not allow `INFO`. */
 type MemoryReport = (ServerMemory & { readonly sizes: readonly StateSize[] }) | null;
 
@@ -33,6 +36,15 @@ async function queuesWithLowMemory(engine: Engine): Promise<string[]> {
   return names.filter((_, at) => isMemoryLow(memories[at]));
 }
 
+function adviceFor(largest: StateSize | undefined, maxBytes: number): string {
+  if (largest !== undefined && largest.bytes >= maxBytes * NEGLIGIBLE_SHARE) {
+    const command = `echomq clean ${shellWord(largest.queue)} --state ${largest.state}`;
+    if (largest.state === "completed") return `delete completed jobs: ${command}`;
+    if (largest.state === "dead") return `delete dead jobs if you will not retry them: ${command}`;
+  }
+  return "let workers drain the queues, or delete jobs with echomq clean";
+}
+
 export function memoryLines(report: MemoryReport, out: Output): string[] {
   if (report === null)
     return [paint(out, "faint", "memory: not watched, because the server has no maxmemory or does not allow INFO")];
@@ -43,14 +55,9 @@ export function memoryLines(report: MemoryReport, out: Output): string[] {
       `  about ${sizeText(bytes).padStart(7)}  ${printable(queue)}: ${jobCount(jobs, state)}`,
   );
   if (!isMemoryLow(report)) return [head, ...rows];
-  const completed = sizes.find(({ state }) => state === "completed");
-  const cure =
-    completed === undefined
-      ? "let workers drain the queues, or delete jobs with echomq clean"
-      : `delete completed jobs: echomq clean ${shellWord(completed.queue)} --state completed`;
   return [
     paint(out, "bad", `${head}; ${usageText(report)}`),
     ...rows,
-    paint(out, "note", printable(`raise maxmemory, or ${cure}`)),
+    paint(out, "note", printable(`raise maxmemory, or ${adviceFor(sizes[0], maxBytes)}`)),
   ];
 }

@@ -19,6 +19,9 @@ export const COUNTED_QUEUES_MAX = 1000;
 const GROUPS_MAX = 50;
 const SAMPLED_JOBS = 20;
 
+/** The most pairs from which those are chosen. */
+const CANDIDATES_MAX = 1000;
+
 /** The jobs of one queue in one state. */
 export interface StateSize {
   readonly queue: string;
@@ -29,15 +32,21 @@ export interface StateSize {
 
 type Group = Omit<StateSize, "bytes">;
 
-/** Measures the groups with the most jobs, and returns the largest first. It skips what the ACL user cannot read. */
+/** Measures the largest groups, and returns the largest first. It skips what the ACL user cannot read. */
 export async function estimateSizes(engine: Engine, queues: readonly string[]): Promise<StateSize[]> {
   const counted = await readEach(queues.slice(0, COUNTED_QUEUES_MAX), (queue) =>
     groupsOf(engine, queue).catch(skipUnreadable),
   );
   const groups = counted.flat().sort((a, b) => b.jobs - a.jobs);
+  // A few large workflows can outweigh many queues of small jobs, so one job of each group decides which are measured.
+  const ranked = groups.length > GROUPS_MAX ? await largestFirst(engine, groups.slice(0, CANDIDATES_MAX), 1) : groups;
+  return await largestFirst(engine, ranked.slice(0, GROUPS_MAX), SAMPLED_JOBS);
+}
+
+async function largestFirst(engine: Engine, groups: readonly Group[], samples: number): Promise<StateSize[]> {
   const sizes: StateSize[] = [];
-  for (const group of groups.slice(0, GROUPS_MAX))
-    sizes.push(...(await measure(engine, group).then((bytes) => [{ ...group, bytes }], skipUnreadable)));
+  for (const group of groups)
+    sizes.push(...(await measure(engine, group, samples).then((bytes) => [{ ...group, bytes }], skipUnreadable)));
   return sizes.sort((a, b) => b.bytes - a.bytes);
 }
 
@@ -58,14 +67,14 @@ async function groupsOf(engine: Engine, queue: string): Promise<Group[]> {
 }
 
 /** The sets of a group are sampled as one long list, so that each lane counts by its depth. */
-async function measure(engine: Engine, { queue, state, jobs }: Group): Promise<number> {
+async function measure(engine: Engine, { queue, state, jobs }: Group, samples: number): Promise<number> {
   const keys = new QueueKeys(queue);
   const sets = [keys.base + LISTED[state], ...(state === "pending" ? await someLanes(engine, keys) : [])];
   const depths = await readEach(sets, async (key) => numberReply(await engine.command(["ZCARD", key])));
   const starts = [0];
   for (const depth of depths) starts.push((starts.at(-1) ?? 0) + depth);
   const listed = starts.pop() ?? 0;
-  const bytes = await sampledTotal(listed, SAMPLED_JOBS, async (at) => {
+  const bytes = await sampledTotal(listed, samples, async (at) => {
     const set = starts.findLastIndex((start) => start <= at);
     const rank = String(at - (starts[set] ?? 0));
     const [id] = listOf(await engine.command(["ZRANGE", sets[set] ?? "", rank, rank]));

@@ -124,6 +124,27 @@ describe("an operator", () => {
     await mail.add("send", {});
   });
 
+  it("is not advised to delete jobs that would free next to nothing", async () => {
+    const { server, queue, ids } = await setup([LARGE + 1, 10], [{ attempts: 1 }]);
+    await fillTo(server, 1.08);
+    const report = async () => (await run(["doctor", "documents", "--url", server.url])).out;
+    expect(await report()).toContain("echomq clean documents --state dead");
+    await queue.remove(ids[0]!);
+    expect(await report()).toContain("raise maxmemory, or let workers drain");
+  });
+
+  it("finds one large job among many queues with more jobs", async () => {
+    const { server } = await setup([LARGE]);
+    for (let tenant = 0; tenant < 50; tenant++) {
+      const queue = closing(new Queue(`tenant-${tenant}`, { connection: server.url }));
+      await queue.addBulk([1, 2].map((data) => ({ name: "send", data })));
+    }
+    await fillTo(server, 0.95);
+    const { out } = await run(["doctor", "tenant-0", "--url", server.url]);
+    expect(out).toContain("documents: one completed job");
+    expect(out.match(/^ {2}about /gm)).toHaveLength(50);
+  });
+
   it("is told that nothing is watched without a limit or without INFO", async () => {
     const { server, queue } = await setup([10]);
     const expectOff = async () => {
