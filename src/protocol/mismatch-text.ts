@@ -1,6 +1,6 @@
 /** Describes a schema mismatch for logs and stored errors. Validators such as Valibot quote the values they reject. */
 
-import { isEchoMQError } from "./errors.ts";
+import { EchoMQError, isEchoMQError } from "./errors.ts";
 
 const PATHS_SHOWN = 10;
 
@@ -22,6 +22,19 @@ export function mismatchText(thrown: unknown, format = (path: string): string =>
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Returns a copy of a mismatch that is safe to print, and any other value as it is. The copy has the same `details`,
+ * but loggers skip them, because they are not enumerable.
+ */
+export function withoutRejectedValues(thrown: unknown): unknown {
+  const message = mismatchText(thrown);
+  if (message === undefined || !isEchoMQError(thrown)) return thrown;
+  const { code, details, cause, stack = "" } = thrown;
+  const copy = new EchoMQError(code, message, { details, cause: withoutRejectedValues(cause) });
+  if (stack.includes(thrown.message)) copy.stack = stack.replace(thrown.message, () => message);
+  return Object.defineProperty(copy, "details", { enumerable: false });
 }
 
 /** Formats an issue's path with dots, as in `to.0.address`. */

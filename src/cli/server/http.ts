@@ -8,7 +8,7 @@ import { listenHttp } from "../../runtime/platform/listen-http.ts";
 import { endStreams } from "../../runtime/platform/open-streams.ts";
 import { ServerDrain } from "../../runtime/platform/server-drain.ts";
 import { givenText, listenHost } from "../argument/non-empty-text.ts";
-import { type TraceFlag, traceOption, tracingOf } from "../argument/trace-option.ts";
+import { flushSpans, type TraceFlag, traceOption, tracingOf } from "../argument/trace-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -91,5 +91,6 @@ async function run(options: Options, context: CommandContext): Promise<number> {
   } finally {
     await Promise.all(queues.map((queue) => queue.close()));
     await engine.close();
+    await flushSpans(options);
   }
 }

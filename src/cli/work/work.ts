@@ -12,7 +12,7 @@ import { SandboxHost } from "../../runtime/sandbox/sandbox-host.ts";
 import { SANDBOX_MODES, type SandboxMode } from "../../runtime/sandbox/sandbox-options.ts";
 import type { PrometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
 import { durationOption } from "../argument/duration-option.ts";
-import { type TraceFlag, traceOption, tracingOf } from "../argument/trace-option.ts";
+import { flushSpans, type TraceFlag, traceOption, tracingOf } from "../argument/trace-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -181,6 +181,7 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
   } finally {
     await health?.close();
     if (typeof metrics === "object") metrics.stop();
+    await flushSpans(options);
   }
 }
 

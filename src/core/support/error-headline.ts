@@ -11,7 +11,8 @@ const CHARACTERS_MAX = 500;
 
 const INTRODUCTION = /^$|[:,>[{(]$/;
 const { code, member, cause } = ERROR_MARKS;
-const MESSAGE_END = new RegExp(["\n +at ", code, member, cause, ENDING_MARK].join("|"));
+/** Drizzle appends the parameters to a query, whose first line may be empty or end in a comma. */
+const MESSAGE_END = new RegExp(["\n +at ", "\nparams: ", code, member, cause, ENDING_MARK].join("|"));
 
 /** An issue in Zod's JSON, which a stored error may have cut short. A long pattern can precede these two members. */
 const ISSUE = /"path": \[([^\]]*)\], "message": "((?:[^"\\]|\\.)*)"/g;

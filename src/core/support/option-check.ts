@@ -6,6 +6,7 @@
 
 import { bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { withoutRejectedValues } from "../../protocol/mismatch-text.ts";
 import { quote } from "../../protocol/quote.ts";
 import { runInCleanContext } from "../engine/context-ports.ts";
 import type { Logger } from "../engine/ports.ts";
@@ -125,8 +126,9 @@ export function checkedLogger(logger: Logger | undefined, otherwise: Logger): Lo
     const text = `logger must be an object with ${LEVELS.join(", ")}, not ${quote(logger)}`;
     throw new EchoMQError("invalid_option", text, { details: { option: "logger" } });
   }
-  const write = (level: (typeof LEVELS)[number], text: string, fields?: Record<string, unknown>): void => {
+  const write = (level: (typeof LEVELS)[number], text: string, given?: Record<string, unknown>): void => {
     try {
+      const fields = given?.error === undefined ? given : { ...given, error: withoutRejectedValues(given.error) };
       const message = logMessage(text, fields);
       runInCleanContext(() => (fields === undefined ? logger[level](message) : logger[level](message, fields)));
     } catch {

@@ -18,6 +18,7 @@ export class SuspendListeners {
   readonly #onError: (error: unknown) => void;
   /** How many times a listener has run or settled in this turn. */
   #recentCount = 0;
+  #handlerRejection: { readonly error: unknown } | undefined;
 
   constructor(onError: (error: unknown) => void) {
     this.#onError = onError;
@@ -39,15 +40,22 @@ export class SuspendListeners {
       this.#recentCount += 1;
       ports.later(() => this.#recentCount--);
     };
+    // A listener that awaits the work that it has aborted rejects with the handler's error, which is no failure.
+    const report = (error: unknown): void => {
+      ports.later(() => {
+        if (this.#handlerRejection === undefined || this.#handlerRejection.error !== error) this.#onError(error);
+      });
+    };
     for (const { call } of listeners) {
-      void new Promise((resolve) => resolve(call())).catch(this.#onError).then(noteTurn);
+      void new Promise((resolve) => resolve(call())).catch(report).then(noteTurn);
       noteTurn();
     }
     return listeners.some(({ owner }) => owner === "handler");
   }
 
-  /** Calls `action` unless a listener runs or settles in this turn, before or after this call. */
-  unlessInTheirTurn(ports: Pick<Ports, "later">, action: () => void): void {
-    if (this.#recentCount === 0) ports.later(() => this.#recentCount === 0 && action());
+  /** The handler has rejected. Calls `resume` unless a listener runs or settles in this turn, earlier or later. */
+  noteRejection(ports: Pick<Ports, "later">, error: unknown, resume: () => void): void {
+    this.#handlerRejection = { error };
+    if (this.#recentCount === 0) ports.later(() => this.#recentCount === 0 && resume());
   }
 }

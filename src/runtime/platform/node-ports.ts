@@ -4,6 +4,7 @@
  */
 
 import type { Clock, Logger, Ports, Timer } from "../../core/engine/ports.ts";
+import { mismatchText } from "../../protocol/mismatch-text.ts";
 import { printable } from "../../protocol/printable.ts";
 
 /** The maximum timer delay. Node.js fires longer timers immediately. */
@@ -107,6 +108,6 @@ function write(level: string, message: string, fields: Record<string, unknown> =
 }
 
 function shown(value: unknown): string {
-  if (value instanceof Error) return value.message;
+  if (value instanceof Error) return mismatchText(value) ?? value.message;
   return typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
 }

@@ -383,7 +383,8 @@ export class StepRun {
     // A handler that has returned will declare no other version. One that has thrown might have.
     if ("value" in ending && this.#version.assumed !== undefined) this.#version.declared ??= this.#version.assumed;
     const { suspendListeners, ports } = this.#source;
-    if ("error" in ending && this.#isReleasing) suspendListeners.unlessInTheirTurn(ports, () => this.#noteActivity());
+    if ("error" in ending && this.#isReleasing)
+      suspendListeners.noteRejection(ports, ending.error, () => this.#noteActivity());
     else this.#noteActivity();
     void this.parts.then(async (parts) => {
       if (parts.state.phase !== "forward" || this.#stop !== undefined) return;

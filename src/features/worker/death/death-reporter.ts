@@ -11,6 +11,7 @@ import { errorText } from "../../../core/support/error-text.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { withoutRejectedValues } from "../../../protocol/mismatch-text.ts";
 import { printable } from "../../../protocol/printable.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { readFields } from "../../command/job-place.ts";
@@ -109,7 +110,8 @@ export class DeathReporter {
     else if (diesOfCrashes(attempt)) reason = "crashed";
     return {
       reason,
-      error,
+      // Listeners pass it on to logs and error trackers.
+      error: withoutRejectedValues(error),
       hasFailedCleanUp: cleanUpOf("dead", cleanUp) === "failed" || isEchoMQError(error, "clean_up_failed"),
     };
   }

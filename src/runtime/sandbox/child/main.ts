@@ -1,6 +1,7 @@
 /** The main script of a sandbox process or thread. A process receives its parent's ID as the only argument. */
 
 import { parentPort } from "node:worker_threads";
+import { flushTelemetry } from "../../platform/flush-telemetry.ts";
 import { nodePorts } from "../../platform/node-ports.ts";
 import type { FromSandbox, Load, ToSandbox } from "../messages.ts";
 import { packError } from "../packed-error.ts";
@@ -9,7 +10,7 @@ import { followParent } from "./follow-parent.ts";
 import { JobRunner } from "./job-runner.ts";
 import { loadHandlers } from "./load-handlers.ts";
 import { unbuffered, unbufferOutput } from "./output.ts";
-import { flushTelemetry, windDown } from "./wind-down.ts";
+import { windDown } from "./wind-down.ts";
 
 let runner: JobRunner | undefined;
 let onExit: (() => unknown) | undefined;

@@ -2,25 +2,12 @@
 
 import { within } from "../../../core/support/with-deadline.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
+import { flushTelemetry } from "../../platform/flush-telemetry.ts";
 import { nodePorts } from "../../platform/node-ports.ts";
 import { flushOutput } from "./output.ts";
 
 /** An exporter whose collector is unreachable must not hold up a shutdown or a retry. Below `EXIT_MS_MAX`. */
 const WIND_DOWN_MS_MAX = 3000;
-
-/** Where every copy of the OpenTelemetry API registers its providers, including one that is bundled. */
-const OPENTELEMETRY = Symbol.for("opentelemetry.js.api.1");
-
-interface Provider {
-  getDelegate?(): Provider;
-  forceFlush?(): unknown;
-}
-
-/** Exports the spans that have ended, and the current metrics. Never rejects. */
-export async function flushTelemetry(): Promise<void> {
-  const { trace, metrics } = (Reflect.get(globalThis, OPENTELEMETRY) ?? {}) as Record<string, Provider | undefined>;
-  await Promise.allSettled([trace?.getDelegate?.(), metrics].map(async (provider) => await provider?.forceFlush?.()));
-}
 
 /** Never rejects. `onExit` is the module's `onSandboxExit` export. */
 export async function windDown(onExit: (() => unknown) | undefined): Promise<void> {

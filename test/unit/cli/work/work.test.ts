@@ -2,7 +2,9 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { trace } from "@opentelemetry/api";
+import { BasicTracerProvider, BatchSpanProcessor, InMemorySpanExporter } from "@opentelemetry/sdk-trace-base";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
 import type { OpenEngine } from "../../../../src/cli/connection/open-server.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
@@ -65,6 +67,19 @@ describe("work", () => {
       const output = flags.length === 0 ? host.stdout() : host.stderr();
       expect(output.match(/fetch failed \(caused by Error: connect ECONNREFUSED\)/g)).toHaveLength(2);
     }
+  });
+
+  it("exports the last spans before it forces an exit, which skips beforeExit", async () => {
+    const exporter = new InMemorySpanExporter();
+    trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [new BatchSpanProcessor(exporter)] }));
+    onTestFinished(() => trace.disable());
+    const { work, host, queue } = setup();
+    await queue.add("welcome", {});
+    const code = work("--trace");
+    await until(async () => (await queue.getJobCounts("completed")).completed === 1);
+    host.interrupt("SIGTERM");
+    await code;
+    expect(exporter.getFinishedSpans().map(({ name }) => name)).toEqual(["process mail"]);
   });
 
   it("silences warnings by their code", async () => {

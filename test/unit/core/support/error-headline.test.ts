@@ -1,12 +1,14 @@
 /** The one line that logs and lists show of an error. */
 
 import { format } from "node:util";
-import { describe, expect, it } from "vitest";
+import * as v from "valibot";
+import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { errorText } from "../../../../src/core/support/error-text.ts";
 import { checkedLogger } from "../../../../src/core/support/option-check.ts";
 import { errorLine } from "../../../../src/features/job/error-line.ts";
-import { Worker } from "../../../../src/index.ts";
+import { defineQueue, Worker } from "../../../../src/index.ts";
+import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { ACME, mail, openWorld } from "../../features/definition/defined-world.ts";
 
 const zodError = z.object({ items: z.array(z.object({ at: z.iso.datetime() })) }).safeParse({ items: [{ at: "" }] })
@@ -21,6 +23,7 @@ it.each([
   ['Error: 429 { "error": "quota" }', new Error('429 {\n  "error": "quota"\n}')],
   ["Error: <html> <title>Bad Gateway</title>", new Error("<html>\n<title>Bad Gateway</title>")],
   ["Error: Failed query: select $1", new Error("Failed query: select $1\nparams: ada@example.com")],
+  ["Error: Failed query: select a, $1", new Error("Failed query: \n  select a,\n  $1\nparams: ada@example.com")],
   ["Error: failed: (caused by Error: down)", { message: "failed:", code: 7, cause: new Error("down") }],
   ["Response: HTTP 503", new Response(null, { status: 503 })],
 ])("reads %s", (line, thrown) => {
@@ -64,4 +67,29 @@ describe("a logger's message", () => {
     const message = logged("It threw", new Error("GET /%d0 \u001b[2J 5%"));
     expect(format(message, "fields")).toBe(String.raw`It threw: Error: GET /\u0025d0 \u001b[2J 5% fields`);
   });
+});
+
+it("a schema mismatch reaches logs and error reports without the rejected value", async () => {
+  const world = openWorld();
+  const counts = defineQueue("counts", { jobs: { count: { data: v.object({ to: v.number() }) } } });
+  const data = { to: "ada@example.com" as never };
+  const printed: string[] = [];
+  const print = (...parts: unknown[]) => printed.push(format(...parts)) > 0;
+  const deaths: unknown[] = [];
+  world.worker(counts, counts.handlers({ count() {} })).on("dead", (_job, { error }) => deaths.push(error));
+  await world.queue("counts").add("count", data);
+  await world.clock.advance("2h");
+  expect(deaths).toMatchObject([{ code: "invalid_payload", details: { issues: [{ input: data.to }] } }]);
+  print(...deaths);
+
+  const queue = world.queue(counts);
+  for (const add of [() => queue.add("count", data), () => queue.addBulk([{ name: "count", data }])]) {
+    const error = await add().catch((thrown: unknown) => thrown);
+    checkedLogger({ ...console, error: print }, console).error("It threw", { error });
+    const write = vi.spyOn(process.stderr, "write").mockImplementation(print);
+    nodePorts().logger.error("It threw", { error });
+    write.mockRestore();
+  }
+  expect(printed.join()).not.toContain(data.to);
+  expect(printed.filter((line) => line.includes("its schema at to"))).toHaveLength(5);
 });

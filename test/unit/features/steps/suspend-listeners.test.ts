@@ -10,6 +10,7 @@ const trials = defineQueue("trials", { workflows: { trial: {} } });
 
 /** What a listener can do to its handler. */
 interface Scope {
+  readonly work: () => Promise<void>;
   readonly reject: () => void;
   readonly resolve: () => void;
   readonly callStep: () => void;
@@ -29,13 +30,15 @@ describe.each(["alone", "in middleware", "in a limiter"])("a handler %s", (place
       {
         trial(_job, context) {
           const { step } = context;
-          const work = () =>
-            new Promise<void>((resolve, reject) => {
+          const work = () => {
+            const running: Promise<void> = new Promise<void>((resolve, reject) => {
               const callStep = () => void step.run("late", () => {});
               const scope = { reject: () => reject(new Error("aborted")), resolve, callStep, pause };
-              if (++runs === 1) step.onSuspend(() => listener(scope));
+              if (++runs === 1) step.onSuspend(() => listener({ ...scope, work: () => running }));
               step.sleep("trial", "5m").then(resolve, reject);
             });
+            return running;
+          };
           return place === "in a limiter" ? limiter.run(context, work) : work();
         },
       },
@@ -54,6 +57,7 @@ describe.each(["alone", "in middleware", "in a limiter"])("a handler %s", (place
 
   it.each<[string, (scope: Scope) => unknown]>([
     ["as the listener runs", ({ reject }) => reject()],
+    ["with the work that the listener awaits", ({ reject, pause, work }) => pause().then(reject).then(work)],
     ["as a slow listener starts", ({ reject, pause }) => Promise.resolve(reject()).then(pause)],
     ["just after the listener settles", ({ reject, pause }) => pause().then(reject)],
     [
