@@ -43,6 +43,7 @@ describe("completion bash", () => {
       "--dry-run",
       "--clean-up",
       "--skip-failed-children",
+      "--messages",
       "--help",
     ]);
     expect(complete("--v")).toEqual(["--version"]);

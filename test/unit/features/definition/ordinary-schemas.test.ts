@@ -113,7 +113,8 @@ describe("a job without data", () => {
   it("is refused if the schema needs a member, or has a default that could not be stored", async () => {
     const add = (schema: StandardSchema) => openWorld().queue(define(schema)).add("go");
     await expect(add(z.object({ to: z.string() }))).rejects.toMatchObject({ details: { path: "to" } });
-    await expect(add(z.number().default(Math.random))).rejects.toMatchObject({ code: "invalid_payload" });
+    let counter = 0;
+    await expect(add(z.number().default(() => counter++))).rejects.toMatchObject({ code: "invalid_payload" });
   });
 });
 
