@@ -44,7 +44,9 @@ const handlers = {
   step: (_job, { step }) => step.run("charge", fail),
   overdue: (_job, { step }) => step.sleep("wait", "1d"),
   cancelled: cancelledWith(() => {}),
-  unrefunded: cancelledWith(() => Promise.reject(new UnrecoverableError("no refund"))),
+  unrefunded: cancelledWith(() => {
+    throw new UnrecoverableError("no refund");
+  }),
 };
 const run = work.handlers((job, context) => handlers[job.name](job, context));
 const worker = reportDeaths(new Worker(work, run, { crashLimit: 1, logger }), logger);
