@@ -2,6 +2,7 @@
 
 import { expect } from "vitest";
 import type { Context, JobOf, Queue } from "../../../src/index.ts";
+import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 import { DECADES_MS, KEPT, statesOf, untilIdle, withoutStackTraces } from "./sample-workflows.ts";
@@ -157,5 +158,5 @@ export async function expectOrdersFinish(build: Build, connection: string): Prom
   let text = "";
   for await (const event of queue.watch<string>("streaming")) if (event.type === "output") text += event.data;
   expect(text).toBe("Hello, world");
-  expect((await queue.doctor()).findings).toEqual([]);
+  await expectNoDamage(queue, { connection });
 }

@@ -2,6 +2,7 @@
 
 import { expect } from "vitest";
 import type { Context, JobOf, Queue } from "../../../src/index.ts";
+import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 import { DECADES_MS, KEPT, statesOf, untilIdle, withoutStackTraces } from "./sample-workflows.ts";
@@ -120,5 +121,5 @@ export async function expectVersionsFinish(build: Build, connection: string): Pr
   };
   for (const [name, result] of Object.entries(results)) expect(await queue.result(name), name).toEqual(result);
   expect(await queue.getJob("cancelled")).toMatchObject({ cleanUp: "done" });
-  expect((await queue.doctor()).findings).toEqual([]);
+  await expectNoDamage(queue, { connection });
 }

@@ -2,6 +2,7 @@
 
 import { expect } from "vitest";
 import type { Context, JobOf, Queue } from "../../../src/index.ts";
+import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 
@@ -145,5 +146,5 @@ export async function expectWorkflowsFinish(build: Build, connection: string): P
     const [key, ...later] = await queue.getLogs(name);
     expect(later, `the idempotency key of ${name}`).toEqual([key]);
   }
-  expect((await queue.doctor()).findings).toEqual([]);
+  await expectNoDamage(queue, { connection });
 }
