@@ -52,14 +52,23 @@ function setupSlices() {
   const engine = new EmbeddedEngine({ ports });
   const slices: number[] = [];
   let inTurn = 0;
+  let turnEnd: NodeJS.Immediate | undefined;
+  const watchTurn = () => {
+    turnEnd ??= setImmediate(() => {
+      if (inTurn > 0) slices.push(inTurn);
+      inTurn = 0;
+      turnEnd = undefined;
+    });
+  };
+  // Reads make the engine yield too. If it resumed before this count had ended, two turns would be counted as one.
+  const command = engine.command.bind(engine);
+  engine.command = (...call) => {
+    watchTurn();
+    return command(...call);
+  };
   const act = engine.act.bind(engine);
   engine.act = (...call) => {
-    if (inTurn === 0) {
-      setImmediate(() => {
-        slices.push(inTurn);
-        inTurn = 0;
-      });
-    }
+    watchTurn();
     inTurn += 1;
     time.now += 1;
     return act(...call);
