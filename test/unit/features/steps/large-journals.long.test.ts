@@ -206,7 +206,9 @@ test.each(BACKLOGS)("a backlog %s is not read again after each %s", async (place
   };
   const sizes = await withBacklog(handler, [...notes, ...Array<string>(40).fill("event")]);
   expect(taken).toEqual([...Array(40).keys()]);
-  expect(sum(sizes)).toBeLessThan(4 * 40 * 5000);
+  // A small journal is read whole at each resume, and each earlier wait in it has 25 bytes for its message's arrival.
+  const arrivalBytes = pause === "sleep" ? 25 * sum(taken) : 0;
+  expect(sum(sizes) - arrivalBytes).toBeLessThan(4 * 40 * 5000);
 });
 
 test("waits for several names get the messages of a mixed backlog oldest first", async () => {
