@@ -21,7 +21,7 @@ function busiestWindow(acts: readonly { readonly at: number }[], windowMs: numbe
 }
 
 describe("a thousand queues in one process", () => {
-  test("use three timers and one command per heartbeat each, at staggered times", async () => {
+  test("use four timers and one command per heartbeat each, at staggered times", async () => {
     const world = new WorkerWorld();
     const timersBefore = world.ports.clock.timerCount;
     for (let at = 0; at < THOUSAND; at++) {
@@ -29,8 +29,8 @@ describe("a thousand queues in one process", () => {
       world.workers.push(new WorkerCore(`queue-${at}`, () => {}, lease));
     }
     await world.advance(5 * HEARTBEAT_MS);
-    // The heartbeat, lease renewal and the sweep. Relays and schedulers set no timer while they have no work.
-    expect(world.ports.clock.timerCount - timersBefore).toBeLessThanOrEqual(3 * THOUSAND);
+    // The heartbeat, lease renewal, the sweep and the memory watch. Idle relays and schedulers set no timer.
+    expect(world.ports.clock.timerCount - timersBefore).toBeLessThanOrEqual(4 * THOUSAND);
     const before = world.engine.acts.length;
     const heartbeats = 10;
     await world.advance(heartbeats * HEARTBEAT_MS);

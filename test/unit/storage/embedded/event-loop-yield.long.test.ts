@@ -52,12 +52,14 @@ function setupSlices() {
   const engine = new EmbeddedEngine({ ports });
   const slices: number[] = [];
   let inTurn = 0;
-  let turnEnd: NodeJS.Immediate | undefined;
+  let isWatching = false;
   const watchTurn = () => {
-    turnEnd ??= setImmediate(() => {
+    if (isWatching) return;
+    isWatching = true;
+    setImmediate(() => {
       if (inTurn > 0) slices.push(inTurn);
       inTurn = 0;
-      turnEnd = undefined;
+      isWatching = false;
     });
   };
   // Reads make the engine yield too. If it resumed before this count had ended, two turns would be counted as one.
