@@ -106,7 +106,8 @@ export class FlowWatch extends PeriodicService {
   async #remove(id: string, problem: string): Promise<void> {
     const { engine, queue: queueName } = this.#options;
     await cancelJob(engine, { id, queueName }, `it ${problem}`);
-    this.#log.warn("abandoned", `removed job ${id}. It ${problem}, and the job that was adding them is gone.`, { id });
+    const message = `removed job ${id}. It ${problem}, and the job that was adding them is gone or cancelled.`;
+    this.#log.warn("abandoned", message, { id });
   }
 
   /** Reads the next members of a sorted set, and starts over at its end. */

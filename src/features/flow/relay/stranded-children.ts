@@ -68,13 +68,14 @@ export async function findStranded(
 
 /**
  * Whether nobody can store a waiting job's missing children any more, because the job that was adding them is gone. A
- * dead one does not count, since its retry stores them.
+ * dead one does not count, since its retry stores them, unless it was cancelled: bulk retries then skip it.
  */
 export async function isAbandoned(engine: Engine, job: JobPlace): Promise<boolean> {
   let place = job;
   for (let depth = 0; depth < FLOW_JOBS_MAX; depth++) {
-    const [state, attempts] = await readFields(engine, place, "state", "attempts");
-    if (state === undefined) return depth > 0;
+    const [state, attempts, withdrawn] = await readFields(engine, place, "state", "attempts", "withdrawn");
+    const isCancelledAdder = state === "dead" && attempts !== "0" && withdrawn !== undefined;
+    if (state === undefined || isCancelledAdder) return depth > 0;
     const [parent, other] = await readParents(engine, place.queueName, place.id);
     if (attempts !== "0" || parent === undefined || other !== undefined) return false;
     place = parent;

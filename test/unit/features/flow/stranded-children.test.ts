@@ -87,9 +87,11 @@ it("a worker warns of a stranded parent unasked, and not of one that waits by de
 });
 
 it.each([
-  ["fails", "fail-parent", 1],
-  ["removes", "ignore", 0],
-] as const)("a worker %s a half-stored child (%s) once its adder cannot be retried", async (_, onFailure, dead) => {
+  ["fails", "fail-parent", "removed", 1],
+  ["removes", "ignore", "removed", 0],
+  ["fails", "fail-parent", "cancelled", 1],
+  ["removes", "ignore", "cancelled", 0],
+] as const)("a worker %s a half-stored child (%s) once its adder is %s", async (_, onFailure, fate, dead) => {
   const { world, send, loseChild, logger } = setup();
   world.worker("top", async (_, { children }) => {
     const b = { name: "b", queueName: "c", opts: { onFailure } };
@@ -103,8 +105,8 @@ it.each([
   world.worker("p", async () => void runs++, { logger });
   await world.advance(6 * WATCH_REST_MS);
   expect(await send("ZCARD", "emq:{p}:awaiting")).toBe(1);
-  await world.queue("top").clean({ state: "dead" });
-  expect(await world.queue("top").getState(id)).toBe("absent");
+  await (fate === "removed" ? world.queue("top").clean({ state: "dead" }) : world.queue("top").cancel(id));
+  expect(await world.queue("top").getState(id)).toBe(fate === "removed" ? "absent" : "dead");
   await world.advance(6 * WATCH_REST_MS);
   expect([await send("ZCARD", "emq:{p}:awaiting"), await send("ZCARD", "emq:{p}:dead"), runs]).toEqual([0, dead, 0]);
 });
