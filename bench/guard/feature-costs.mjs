@@ -74,6 +74,16 @@ export async function featureCosts(column, settings = {}) {
   if (unknown !== undefined) {
     throw new Error(`--row must be one of ${Object.keys(features).join(", ")}, not ${unknown}.`);
   }
+  // Each defined job gets an empty server. After the other rows, the cost of its add varies by more than the margin.
+  const defined = names.filter((name) => features[name].isDefined);
+  const groups = [names.filter((name) => !defined.includes(name)), ...defined.map((name) => [name])];
+  const figures = {};
+  for (const group of groups.filter(({ length }) => length > 0))
+    Object.assign(figures, await costsOnOneServer(column, { features, names: group, countsInstructions }));
+  return figures;
+}
+
+async function costsOnOneServer(column, { features, names, countsInstructions }) {
   const folder = mkdtempSync(join(tmpdir(), "echomq-bench-"));
   const server = await startBenchServer(
     [...QUIET, ...(column === "native" ? ["--loadmodule", MODULE_PATH] : [])],
