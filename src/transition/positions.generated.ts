@@ -3,13 +3,17 @@
  */
 
 // The positions of keys and arguments. Further keys start at `more`, and repeated arguments at `rest`.
+// The other tables hold offsets within a repeated group.
 
 export const CHILD_KEY = { row: 0, pending: 1, base: 2 } as const;
 export const CHILD_ARG = { parentId: 0, parentQueue: 1, policy: 2, shape: 3, id: 4, payload: 5, rest: 6 } as const;
+export const CHILD_NEW = { kind: 0, id: 1, receiptMs: 2, aliasReceipt: 3, dedupReceipt: 4 } as const;
 export const EXPECT_KEY = { row: 0, base: 1 } as const;
 export const EXPECT_ARG = { id: 0, token: 1, rest: 2 } as const;
+export const EXPECT_CHILD = { id: 0, queue: 1, policy: 2, substitute: 3, key: 4 } as const;
 export const FADD_KEY = { pending: 0, base: 1 } as const;
 export const FADD_ARG = { rest: 0 } as const;
+export const FADD_STEP = { op: 0, count: 1, values: 2 } as const;
 export const FCLEAR_KEY = { outbox: 0, base: 1 } as const;
 export const FCLEAR_ARG = { mode: 0, rest: 1 } as const;
 export const FDELIVER_KEY = { dependencies: 0, processed: 1, row: 2, base: 3 } as const;
@@ -20,16 +24,22 @@ export const FFAIL_KEY = { dependencies: 0, failed: 1, unsuccessful: 2, row: 3, 
 export const FFAIL_ARG = { childId: 0, error: 1, policy: 2, parentId: 3 } as const;
 export const FLOW_KEY = { row: 0, pending: 1, base: 2, more: 3 } as const;
 export const FLOW_ARG = { shape: 0, id: 1, payload: 2, rest: 3 } as const;
+export const FLOW_JOB = { shape: 0, id: 1, payload: 2, values: 3 } as const;
+export const FLOW_CHILD = { policy: 0, shape: 1, id: 2, payload: 3, values: 4 } as const;
 export const FPAGE_KEY = { row: 0, base: 1 } as const;
 export const FPAGE_ARG = { id: 0, state: 1, offset: 2, limit: 3 } as const;
 export const HOLD_KEY = { row: 0, pending: 1, base: 2 } as const;
 export const HOLD_ARG = { n: 0, shape: 1, id: 2, payload: 3, rest: 4 } as const;
+export const HOLD_LINK = { id: 0, queue: 1, policy: 2 } as const;
+export const HOLD_CLAUSE = { kind: 0, id: 1, queue: 2, policy: 3, key: 4 } as const;
 export const PARK_KEY = { active: 0, row: 1, base: 2 } as const;
 export const PARK_ARG = { id: 0, token: 1, timeoutMs: 2, deadN: 3, deadMs: 4, resultMs: 5, lane: 6, rerun: 7 } as const;
 export const ACK_KEY = { base: 0, pending: 1 } as const;
 export const ACK_ARG = { id: 0, token: 1, result: 2 } as const;
 export const ADMIT_KEY = { base: 0, pending: 1, wake: 2 } as const;
 export const ADMIT_ARG = { rest: 0 } as const;
+export const ADMIT_RUN = { shape: 0, count: 1, rows: 2 } as const;
+export const ADMIT_ROW = { id: 0, payload: 1, values: 2 } as const;
 export const BCLAIM_KEY = { pending: 0, active: 1, base: 2 } as const;
 export const BCLAIM_ARG = { leaseMs: 0, size: 1 } as const;
 export const CANCEL_KEY = { row: 0, active: 1, base: 2 } as const;
@@ -40,16 +50,30 @@ export const COMPLETE_KEY = { active: 0, row: 1, base: 2 } as const;
 export const COMPLETE_ARG = { id: 0, token: 1, result: 2, keepN: 3, keepMs: 4, resultMs: 5 } as const;
 export const CYCLE_KEY = { base: 0, pending: 1 } as const;
 export const CYCLE_ARG = { now: 0, worker: 1, leaseMs: 2, rateMax: 3, rateMs: 4, points: 5, rest: 6 } as const;
+export const CYCLE_KEEP = { op: 0, count: 1, cutoff: 2, limit: 3 } as const;
+export const CYCLE_DONE = { op: 0, reference: 1, token: 2, result: 3 } as const;
+export const CYCLE_FAIL = { op: 0, reference: 1, token: 2, error: 3, stack: 4, attempts: 5 } as const;
+export const CYCLE_TAKE = { op: 0, token: 1 } as const;
 export const DELAY_KEY = { row: 0, active: 1, schedule: 2, base: 3 } as const;
 export const DELAY_ARG = { id: 0, token: 1, mode: 2, ms: 3 } as const;
 export const EDIT_KEY = { base: 0, pending: 1 } as const;
 export const EDIT_ARG = { now: 0, rest: 1 } as const;
+export const EDIT_STEP = { op: 0, operand: 1 } as const;
+export const EDIT_FIELD = { op: 0, name: 1, value: 2 } as const;
+export const EDIT_MOVE = { op: 0, target: 1, time: 2 } as const;
+export const EDIT_LOG = { op: 0, line: 1, keep: 2 } as const;
+export const EDIT_PRIORITY = { op: 0, level: 1, side: 2 } as const;
+export const EDIT_EXPECT = { op: 0, child: 1, queue: 2, policy: 3, reference: 4 } as const;
+export const EDIT_SIGNAL = { op: 0, child: 1, how: 2, value: 3 } as const;
+export const EDIT_EMIT = { op: 0, event: 1, value: 2 } as const;
+export const EDIT_SERIES = { op: 0, name: 1, old: 2, new: 3, score: 4 } as const;
 export const ENQUEUE_KEY = { row: 0, pending: 1 } as const;
 export const ENQUEUE_ARG = { id: 0, payload: 1 } as const;
 export const EXTEND_KEY = { active: 0, row: 1 } as const;
 export const EXTEND_ARG = { id: 0, token: 1, leaseMs: 2 } as const;
 export const EXTENDM_KEY = { active: 0, base: 1 } as const;
 export const EXTENDM_ARG = { leaseMs: 0, rest: 1 } as const;
+export const EXTENDM_LEASE = { id: 0, token: 1 } as const;
 export const GIVEBACK_KEY = { active: 0, row: 1, pending: 2, base: 3 } as const;
 export const GIVEBACK_ARG = { id: 0, token: 1 } as const;
 export const HTRIM_KEY = { base: 0, completed: 1 } as const;
@@ -60,6 +84,7 @@ export const MAINTAIN_KEY = { base: 0, pending: 1 } as const;
 export const MAINTAIN_ARG = { maxStalled: 0 } as const;
 export const MEASURE_KEY = { base: 0, pending: 1 } as const;
 export const MEASURE_ARG = { minute: 0, hour: 1, rest: 2 } as const;
+export const MEASURE_PAIR = { counter: 0, amount: 1 } as const;
 export const NACK_KEY = { base: 0, pending: 1 } as const;
 export const NACK_ARG = { id: 0, token: 1, error: 2, mode: 3 } as const;
 export const OOPEN_KEY = { row: 0, base: 1 } as const;
@@ -80,6 +105,34 @@ export const PROMOTE_KEY = { schedule: 0, pending: 1, base: 2 } as const;
 export const PROMOTE_ARG = { batch: 0 } as const;
 export const PUT_KEY = { base: 0, pending: 1 } as const;
 export const PUT_ARG = { now: 0, rest: 1 } as const;
+export const PUT_ADD = {
+  op: 0,
+  id: 1,
+  alias: 2,
+  name: 3,
+  payload: 4,
+  opts: 5,
+  priority: 6,
+  time: 7,
+  delay: 8,
+  target: 9,
+} as const;
+export const PUT_BARE_ADD = {
+  job: 0,
+  reference: 1,
+  add: 2,
+  id: 3,
+  alias: 4,
+  name: 5,
+  payload: 6,
+  opts: 7,
+  priority: 8,
+  time: 9,
+  delay: 10,
+  target: 11,
+} as const;
+export const PUT_DEDUP = { op: 0, name: 1, flags: 2, ttl: 3 } as const;
+export const PUT_PARENT = { op: 0, reference: 1, queue: 2, policy: 3, info: 4 } as const;
 export const REAP_KEY = { active: 0, pending: 1, base: 2 } as const;
 export const REAP_ARG = { limit: 0 } as const;
 export const RELAY_KEY = { base: 0, pending: 1 } as const;
@@ -124,6 +177,17 @@ export const TPRUNE_KEY = { base: 0, pending: 1 } as const;
 export const TPRUNE_ARG = { runLength: 0 } as const;
 export const TURN_KEY = { pending: 0, active: 1, schedule: 2, wake: 3, base: 4 } as const;
 export const TURN_ARG = { worker: 0, leaseMs: 1, want: 2, rest: 3 } as const;
+export const TURN_RUN = { letter: 0, count: 1, values: 2 } as const;
+export const TURN_JOB = { id: 0, token: 1 } as const;
+export const TURN_COMPLETE = { id: 0, token: 1, result: 2 } as const;
+export const TURN_FAIL = { id: 0, token: 1, delayMs: 2, maxAttempts: 3, error: 4 } as const;
+export const TURN_KILL = { id: 0, token: 1, error: 2 } as const;
+export const TURN_DELAY = { id: 0, token: 1, ms: 2 } as const;
+export const TURN_RESTORE_TTL = { id: 0, token: 1, deadline: 2 } as const;
+export const TURN_RETENTION = { keepN: 0, keepMs: 1, deadN: 2, deadMs: 3, resultMs: 4 } as const;
+export const TURN_PREFETCH = { ahead: 0, suspectAt: 1 } as const;
+export const TURN_PREFETCH_RUN = { letter: 0, count: 1, ahead: 2, suspectAt: 3 } as const;
+export const TURN_REGISTER_RUN = { letter: 0, count: 1, heartbeatMs: 2, concurrency: 3, names: 4 } as const;
 export const UPDATE_KEY = { row: 0 } as const;
 export const UPDATE_ARG = { payload: 0, token: 1 } as const;
 export const GBCLAIM_KEY = { ring: 0, active: 1, base: 2 } as const;
@@ -210,6 +274,7 @@ export const PTAKE_ARG = {
   patience: 9,
   rest: 10,
 } as const;
+export const PTAKE_RATE = { max: 0, duration: 1, way: 2, burst: 3 } as const;
 export const CLEAN_KEY = { pending: 0, schedule: 1, dead: 2, base: 3 } as const;
 export const CLEAN_ARG = { state: 0, rest: 1 } as const;
 export const DRAIN_KEY = { pending: 0, base: 1, schedule: 2 } as const;
@@ -265,6 +330,7 @@ export const IDSUFFIX_KEY = { set: 0, record: 1 } as const;
 export const IDSUFFIX_ARG = { name: 0, mode: 1, suffix: 2 } as const;
 export const REPEAT_KEY = { set: 0, record: 1, base: 2 } as const;
 export const REPEAT_ARG = { name: 0, mode: 1, everyMs: 2, template: 3, firstAt: 4, rest: 5 } as const;
+export const REPEAT_PAIR = { word: 0, value: 1 } as const;
 export const RPAUSE_KEY = { set: 0, record: 1, base: 2 } as const;
 export const RPAUSE_ARG = { name: 0, mode: 1, rev: 2, nextAt: 3 } as const;
 export const SHOW_KEY = { set: 0, base: 1 } as const;
@@ -307,6 +373,7 @@ export const SREWIND_KEY = { row: 0, base: 1 } as const;
 export const SREWIND_ARG = { id: 0, state: 1, step: 2, only: 3 } as const;
 export const SSAVE_KEY = { row: 0, base: 1 } as const;
 export const SSAVE_ARG = { id: 0, token: 1, write: 2, rest: 3 } as const;
+export const SSAVE_CHANGE = { field: 0, value: 1 } as const;
 export const SSEND_KEY = { row: 0, base: 1 } as const;
 export const SSEND_ARG = { id: 0, name: 1, data: 2, key: 3, resume: 4, receipt: 5, receiptMs: 6, alias: 7 } as const;
 export const SSTART_KEY = { base: 0, pending: 1 } as const;

@@ -13,6 +13,7 @@ function tablesOf(commands) {
   const tables = commands.flatMap(({ verb, keys, moreKeys, args, optional = [], rest }) => [
     [`${verb}_KEY`, [...namesOf(keys), ...(moreKeys ? [nameOfMoreKeys(moreKeys)] : [])]],
     [`${verb}_ARG`, [...namesOf([...args, ...optional]), ...(rest ? ["rest"] : [])]],
+    ...Object.entries(rest?.groups ?? {}).map(([group, names]) => [`${verb}_${group.toUpperCase()}`, names.map(camel)]),
   ]);
   return new Map(tables.filter(([, names]) => names.length > 0));
 }
@@ -29,6 +30,7 @@ export function positionsModule(commands) {
   );
   return `${HEADER}
 // The positions of keys and arguments. Further keys start at \`more\`, and repeated arguments at \`rest\`.
+// The other tables hold offsets within a repeated group.
 
 ${lines.join("\n")}
 `;
@@ -41,7 +43,7 @@ export function numberingHost(ts, options, commands) {
     return ts.sys
       .readFile(path)
       ?.replace(/^import \{[^}]*\} from "[./]+positions\.generated\.ts";/m, (lines) => lines.replaceAll(/./g, ""))
-      .replaceAll(/\b([A-Z]+_(?:ARG|KEY))\.(\w+)/g, (text, table, name) => {
+      .replaceAll(/\b([A-Z]+_[A-Z_]+)\.(\w+)/g, (text, table, name) => {
         const position = tables.get(table)?.indexOf(name);
         if (position === -1) throw new Error(`${path}: spec/ has no ${text}`);
         return position ?? text;

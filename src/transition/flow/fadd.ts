@@ -9,7 +9,7 @@ import { checkFadd } from "../check/flow/fadd.generated.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
 import { addSiblings, countSiblings } from "../logic/flow/siblings.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
-import { CHILD_ARG, FADD_KEY } from "../positions.generated.ts";
+import { CHILD_ARG, FADD_KEY, FADD_STEP } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowAtMaxmemory } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -31,7 +31,7 @@ export function fadd(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply 
   const replies: TransitionReply[] = [];
   let at = 0;
   while (at < args.length) {
-    const width = 2 + s.num(args[at + 1]);
+    const width = 2 + s.num(args[at + FADD_STEP.count]);
     const count = countSiblings(s, args, at, width);
     const areAdded = count > 1 && addSiblings(s, base, args, at, width, count);
     for (let i = 0; i < count; i += 1) replies[replies.length] = areAdded ? 1 : runStep(s, base, args, at + i * width);

@@ -18,7 +18,7 @@ import {
   writeParent,
 } from "../logic/flow/flow-job.ts";
 import { linkFields } from "../logic/flow/link.ts";
-import { FLOW_ARG, FLOW_KEY } from "../positions.generated.ts";
+import { FLOW_ARG, FLOW_CHILD, FLOW_JOB, FLOW_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { indexNewParent } from "../store/flows/child-index.ts";
 import { registerChildren } from "../store/flows/children.ts";
@@ -37,7 +37,7 @@ function jobsOf(args: Bytes[]): number[] {
   let at = childrenAt(args);
   while (at < args.length) {
     jobs[jobs.length] = at + 1;
-    at += 1 + widthOfJob(args[at + 1]);
+    at += 1 + widthOfJob(args[at + FLOW_CHILD.shape]);
   }
   return jobs;
 }
@@ -114,7 +114,7 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const jobs = jobsOf(args);
   if (!isLaidOut(keys, args, jobs)) return s.error("ERR EMQ.FLOW keys do not match the wire-4 layout");
   if (!isJobId(args[FLOW_ARG.id])) return s.error(NO_JOB_ID);
-  for (const at of jobs) if (!isJobId(args[at + 1])) return s.error(NO_JOB_ID);
+  for (const at of jobs) if (!isJobId(args[at + FLOW_JOB.id])) return s.error(NO_JOB_ID);
   if (jobExists(s, keys[FLOW_KEY.row])) return 0;
   const taken = judgeChildren(s, keys, args, jobs);
   if (taken !== "") return s.error(taken);

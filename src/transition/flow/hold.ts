@@ -12,7 +12,7 @@ import { childEntry, emitAdded, widthOfJob, writeParent } from "../logic/flow/fl
 import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
-import { HOLD_ARG, HOLD_KEY } from "../positions.generated.ts";
+import { HOLD_ARG, HOLD_CLAUSE, HOLD_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { HOLD_ADDED, HOLD_DUPLICATE, HOLD_TAKEN } from "../spec-names.generated.ts";
 import { findAudience } from "../store/events/events.ts";
@@ -38,8 +38,8 @@ function childrenOf(base: Bytes, args: Bytes[], from: number): Bytes[] {
   const stop = args.length;
   for (let at = from + 3; at < stop; at += 5) {
     if (args[at] === "c") {
-      pairs[pairs.length] = args[at + 1];
-      pairs[pairs.length] = childEntry(base, args, at + 1, "", args[at + 4]);
+      pairs[pairs.length] = args[at + HOLD_CLAUSE.id];
+      pairs[pairs.length] = childEntry(base, args, at + 1, "", args[at + HOLD_CLAUSE.key]);
     }
   }
   return pairs;

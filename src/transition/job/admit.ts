@@ -6,10 +6,9 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAdmit } from "../check/job/admit.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import { hasFreeNames } from "../logic/enqueue/free-names.ts";
-import { RUN_COUNT } from "../logic/enqueue/run.ts";
 import { plainAdmit } from "../logic/plain/plain-admit.ts";
 import { rejectIfLate, withoutTimeLimit } from "../logic/time-limit.ts";
-import { ADMIT_KEY } from "../positions.generated.ts";
+import { ADMIT_KEY, ADMIT_RUN } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { takeSignal } from "../store/wake.ts";
 
@@ -20,7 +19,7 @@ import { takeSignal } from "../store/wake.ts";
  */
 export function generalAdmit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const admission = startAdmission(keys[ADMIT_KEY.base]);
-  admission.hasFreeNames = args[RUN_COUNT] !== "1" && hasFreeNames(s, keys[ADMIT_KEY.base], args);
+  admission.hasFreeNames = args[ADMIT_RUN.count] !== "1" && hasFreeNames(s, keys[ADMIT_KEY.base], args);
   const verdict = admitRuns(s, admission, keys[ADMIT_KEY.pending], args);
   if (verdict !== "") return s.error(verdict);
   if (keys.length > ADMIT_KEY.wake) takeSignal(s, keys[ADMIT_KEY.wake]);

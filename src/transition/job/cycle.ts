@@ -6,7 +6,7 @@ import { endBatch, logChange, startBatch } from "../logic/bullmq/batch.ts";
 import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } from "../logic/bullmq/cycle-finish.ts";
 import { type Taking, takeJobs } from "../logic/bullmq/cycle-take.ts";
 import { cycleWidth } from "../logic/bullmq/step-syntax.ts";
-import { CYCLE_ARG, CYCLE_KEY } from "../positions.generated.ts";
+import { CYCLE_ARG, CYCLE_DONE, CYCLE_KEEP, CYCLE_KEY, CYCLE_TAKE } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { ALL } from "../store/finished/finished.ts";
 import { isOpen } from "../store/settings.ts";
@@ -39,17 +39,22 @@ export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts:
     const op = args[at];
     if (op === "take") {
       // A `take` without a lock token reuses that of the step before it, if that step succeeded.
-      if (args[at + 1] !== "") taking.tokens[taking.tokens.length] = args[at + 1];
+      if (args[at + CYCLE_TAKE.token] !== "") taking.tokens[taking.tokens.length] = args[at + CYCLE_TAKE.token];
       else if (freed !== "") taking.tokens[taking.tokens.length] = freed;
       freed = "";
     } else if (op === "keep") {
       finished += endFinishing(s, batch, run, points);
-      run = startFinishing(args[CYCLE_ARG.now], s.num(args[at + 1]), s.num(args[at + 2]), s.num(args[at + 3]));
+      run = startFinishing(
+        args[CYCLE_ARG.now],
+        s.num(args[at + CYCLE_KEEP.count]),
+        s.num(args[at + CYCLE_KEEP.cutoff]),
+        s.num(args[at + CYCLE_KEEP.limit]),
+      );
     } else {
       const verdict =
         op === "done" ? finishDone(s, batch, run, args, at, childless) : finishFailed(s, batch, run, args, at);
       verdicts[verdicts.length] = verdict;
-      freed = verdict === "ok" ? args[at + 2] : "";
+      freed = verdict === "ok" ? args[at + CYCLE_DONE.token] : "";
     }
     at += cycleWidth(op);
   }

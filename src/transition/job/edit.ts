@@ -5,7 +5,7 @@ import { checkEdit } from "../check/job/edit.generated.ts";
 import { endBatch, startBatch } from "../logic/bullmq/batch.ts";
 import { REPLY_STATUS, runStep, startGroup } from "../logic/bullmq/edit-steps.ts";
 import { putSignature } from "../logic/bullmq/step-syntax.ts";
-import { EDIT_ARG, EDIT_KEY } from "../positions.generated.ts";
+import { EDIT_ARG, EDIT_KEY, EDIT_STEP } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen } from "../store/settings.ts";
 import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
@@ -24,7 +24,7 @@ export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     const op = args[at];
     if (op === "job") {
       if (at > 1) replies[replies.length] = group.reply;
-      group = startGroup(s, base, args[at + 1]);
+      group = startGroup(s, base, args[at + EDIT_STEP.operand]);
     } else if (group.reply[REPLY_STATUS] === "ok") {
       const fault = runStep(s, batch, group, args, at);
       if (fault !== "") group.reply[REPLY_STATUS] = fault;

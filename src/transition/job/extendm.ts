@@ -6,7 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtendm } from "../check/job/extendm.generated.ts";
-import { EXTENDM_ARG, EXTENDM_KEY } from "../positions.generated.ts";
+import { EXTENDM_ARG, EXTENDM_KEY, EXTENDM_LEASE } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readFields } from "../store/jobs/job.ts";
 import { jobKey } from "../store/keys.ts";
@@ -28,7 +28,10 @@ export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   for (let i = EXTENDM_ARG.rest; i < stop; i += 2) {
     const id = args[i];
     const fields = readFields(s, jobKey(keys[EXTENDM_KEY.base], id), ["attempts", "cancel"]);
-    if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || readLeaseEnd(s, keys[EXTENDM_KEY.base], id) === false) {
+    if (
+      !isCurrent(fields[ATTEMPTS], args[i + EXTENDM_LEASE.token]) ||
+      readLeaseEnd(s, keys[EXTENDM_KEY.base], id) === false
+    ) {
       failed[failed.length] = id;
     } else {
       renewed[renewed.length] = id;

@@ -7,7 +7,7 @@ import { REPLY_REF, REPLY_STATUS, runStep, type StepGroup, startGroup } from "..
 import { plainPut } from "../logic/bullmq/plain-put.ts";
 import { flushTail, type Putting, putJob } from "../logic/bullmq/put-job.ts";
 import { isBareAdd, putSignature } from "../logic/bullmq/step-syntax.ts";
-import { PUT_ARG, PUT_KEY } from "../positions.generated.ts";
+import { EDIT_STEP, PUT_ARG, PUT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { wholeOr } from "../store/jobs/job.ts";
 import { readSettings, writeSettings } from "../store/settings.ts";
@@ -50,7 +50,7 @@ export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, 
     if (op === "job") {
       if (at > from) appendReply(replies, group, isBare);
       isBare = isBareAdd(args, at);
-      group = startGroup(s, base, args[at + 1]);
+      group = startGroup(s, base, args[at + EDIT_STEP.operand]);
       putting.dedupAt = 0;
       putting.parentAt = 0;
     } else if (op === "dedup") putting.dedupAt = at;

@@ -7,7 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelay } from "../check/job/relay.generated.ts";
 import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
-import { RELAY_ARG, RELAY_KEY } from "../positions.generated.ts";
+import { ADMIT_RUN, RELAY_ARG, RELAY_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { countJobs } from "../store/jobs/job.ts";
 import { checkReceiptAccess, readReceipt, writeReceipt } from "../store/jobs/names.ts";
@@ -20,7 +20,7 @@ function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {
   let at = 0;
   while (at < stop) {
     const width = 2 + runs[at].length;
-    const past = at + 2 + s.num(runs[at + 1]) * width;
+    const past = at + ADMIT_RUN.rows + s.num(runs[at + ADMIT_RUN.count]) * width;
     for (let row = at + 2; row < past; row += width) jobs[jobs.length] = jobKey(base, runs[row]);
     at = past;
   }

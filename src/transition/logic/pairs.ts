@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
+import { EXTENDM_LEASE } from "../positions.generated.ts";
 import type { Server } from "../server.ts";
 
 /** Maximum pairs per call. */
@@ -15,7 +16,7 @@ export function badPair(s: Server, args: Bytes[], from: number): Bytes {
   if (stop - from > PAIRS_MAX * 2) return "id";
   let at = from;
   while (at < stop) {
-    if (at + 1 >= stop || !s.int(args[at + 1], 0, NUMBER_MAX)) return "token";
+    if (at + 1 >= stop || !s.int(args[at + EXTENDM_LEASE.token], 0, NUMBER_MAX)) return "token";
     at += 2;
   }
   return "";

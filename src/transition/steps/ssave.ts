@@ -10,7 +10,7 @@ import { stepHeaders } from "../logic/output/step-headers.ts";
 import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { forgiveCrashes } from "../logic/steps/clean-up.ts";
 import { reopenKeys } from "../logic/steps/reopened-keys.ts";
-import { SSAVE_ARG, SSAVE_KEY } from "../positions.generated.ts";
+import { SSAVE_ARG, SSAVE_CHANGE, SSAVE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { countNotice, publishNotice } from "../store/events/watchers.ts";
 import { notifyWaiters } from "../store/finished/results.ts";
@@ -61,7 +61,7 @@ function describesMailbox(s: Server, row: Bytes, note: Bytes): boolean {
 function restsOnLostData(s: Server, row: Bytes, args: Bytes[], stop: number, ahead: number): boolean {
   for (let at = SSAVE_ARG.rest; at < stop; at += 2) {
     if (ahead > 1 && args[at] === "w:index") return true;
-    if (ahead > 0 && args[at] === "w:took" && !describesMailbox(s, row, args[at + 1])) return true;
+    if (ahead > 0 && args[at] === "w:took" && !describesMailbox(s, row, args[at + SSAVE_CHANGE.value])) return true;
   }
   return false;
 }
@@ -72,7 +72,7 @@ function advanceAsks(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: nu
     const field = args[at];
     const isReply = field.slice(0, 2) === "a:";
     if (isReply || field.slice(0, 2) === "m:") {
-      const value = isReply ? args[at + 1] : `${TAKEN}${args[SSAVE_ARG.id]}`;
+      const value = isReply ? args[at + SSAVE_CHANGE.value] : `${TAKEN}${args[SSAVE_ARG.id]}`;
       const name = advanceAsk(s, base, row, wholeOr(s, field.slice(2), -1), value);
       if (isReply && name !== "") notifyWaiters(s, base, name);
     }
@@ -84,7 +84,10 @@ function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: n
   const pairs: Bytes[] = ["writes", args[SSAVE_ARG.write]];
   for (let at = SSAVE_ARG.rest; at < stop; at += 2) {
     const field = args[at];
-    const value = field === "w:names" && !describesMailbox(s, row, args[at + 1]) ? "" : args[at + 1];
+    const value =
+      field === "w:names" && !describesMailbox(s, row, args[at + SSAVE_CHANGE.value])
+        ? ""
+        : args[at + SSAVE_CHANGE.value];
     if (field === "w:blocked") markBlocked(s, base, row, args[SSAVE_ARG.id], value);
     else if (field === "w:version") noteInOptions(s, row, '"versioned":1');
     if (field === "clean_up" || field === "cancel") writeField(s, row, field, value);
@@ -119,7 +122,7 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (!isCurrent(fields[ATTEMPTS], args[SSAVE_ARG.token])) return s.error("EMQSTALE step token mismatch");
   if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
   const stop = endOfChanges(args, SSAVE_ARG.rest);
-  if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop + 1]))
+  if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop + SSAVE_CHANGE.value]))
     return s.error("EMQSTALE step token mismatch");
   const counters: (Bytes | false)[] =
     fields[STEPS] === false ? [false, false, false] : readJournalFields(s, row, ["writes", "buffered", "retry"]);

@@ -1,6 +1,7 @@
 /** The `done`, `fail` and `keep` steps of `CYCLE`. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { CYCLE_DONE, CYCLE_FAIL } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { EVENT_RESULT_BYTES_MAX, NO_AUDIENCE } from "../../store/events/events.ts";
 import { sampleMinutes, tally } from "../../store/finished/counters.ts";
@@ -110,8 +111,8 @@ export function areChildless(s: Server, base: Bytes, args: Bytes[], from: number
   let at = from;
   while (at < args.length) {
     if (args[at] === "done") {
-      if (args[at + 1].length !== 14 || !isJobId(args[at + 1])) return false;
-      ids[ids.length] = args[at + 1];
+      if (args[at + CYCLE_DONE.reference].length !== 14 || !isJobId(args[at + CYCLE_DONE.reference])) return false;
+      ids[ids.length] = args[at + CYCLE_DONE.reference];
     }
     at += cycleWidth(args[at]);
   }
@@ -130,7 +131,7 @@ const ANY_ALIAS = 2;
  */
 function finishAnyDone(s: Server, batch: Batch, run: Finishing, args: Bytes[], at: number): Bytes {
   filePlain(s, batch, run);
-  const id = resolveRef(s, batch.base, args[at + 1]);
+  const id = resolveRef(s, batch.base, args[at + CYCLE_DONE.reference]);
   if (id === "") return "gone";
   const row = jobKey(batch.base, id);
   const fields = readFields(s, row, ["state", "owner", "alias"]);
@@ -138,14 +139,14 @@ function finishAnyDone(s: Server, batch: Batch, run: Finishing, args: Bytes[], a
   const open = readOpenCount(s, row);
   if (open !== false && open !== "0")
     return wholeOr(s, open, 0) > countFailedChildren(s, row) ? "children" : "failed_child";
-  const fault = ownerFault(fields[ANY_STATE], fields[ANY_OWNER], args[at + 2]);
+  const fault = ownerFault(fields[ANY_STATE], fields[ANY_OWNER], args[at + CYCLE_DONE.token]);
   if (fault !== "") return fault;
   const ref = fields[ANY_ALIAS] === false ? id : fields[ANY_ALIAS];
   allowWrites(s, batch.base);
-  logChange(batch, "completed", ref, "active", args[at + 3]);
-  if (batch.audience > 0) publishCompleted(s, batch, id, ref, args[at + 3]);
+  logChange(batch, "completed", ref, "active", args[at + CYCLE_DONE.result]);
+  if (batch.audience > 0) publishCompleted(s, batch, id, ref, args[at + CYCLE_DONE.result]);
   run.completed += 1;
-  finishLinked(s, batch, run, id, true, args[at + 3]);
+  finishLinked(s, batch, run, id, true, args[at + CYCLE_DONE.result]);
   return "ok";
 }
 
@@ -184,7 +185,12 @@ export function finishDone(
     fields[DONE_DEDUP] === "" &&
     fields[DONE_WAIT] === false &&
     fields[DONE_PARENT] === false;
-  if (ref === false || !isPlain || fields[DONE_STATE] !== "active" || fields[DONE_OWNER] !== args[at + 2])
+  if (
+    ref === false ||
+    !isPlain ||
+    fields[DONE_STATE] !== "active" ||
+    fields[DONE_OWNER] !== args[at + CYCLE_DONE.token]
+  )
     return finishAnyDone(s, batch, run, args, at);
   logChange(batch, "completed", ref, "active", result);
   if (batch.audience > 0) publishCompleted(s, batch, id, ref, result);
@@ -210,23 +216,25 @@ const FAILED_DEFERRED = 4;
 export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Bytes[], at: number): Bytes {
   const error = args[at + 3];
   filePlain(s, batch, run);
-  const id = resolveRef(s, batch.base, args[at + 1]);
+  const id = resolveRef(s, batch.base, args[at + CYCLE_FAIL.reference]);
   if (id === "") return "gone";
   const ref = refOf(s, batch.base, id);
   const row = jobKey(batch.base, id);
   const fields = readFields(s, row, ["state", "owner", "attempts", "stalled", "deferred"]);
   const fault =
-    fields[FAILED_STATE] === false ? "gone" : ownerFault(fields[FAILED_STATE], fields[FAILED_OWNER], args[at + 2]);
+    fields[FAILED_STATE] === false
+      ? "gone"
+      : ownerFault(fields[FAILED_STATE], fields[FAILED_OWNER], args[at + CYCLE_FAIL.token]);
   if (fault !== "") return fault;
   const failures =
     countOf(s, fields[FAILED_ATTEMPTS]) - countOf(s, fields[FAILED_STALLED]) - countOf(s, fields[FAILED_DEFERRED]);
   allowWrites(s, batch.base);
   logChange(batch, "dead", ref, "active", error);
-  if (failures >= s.num(args[at + 5])) logChange(batch, "exhausted", ref, "", s.text(failures));
+  if (failures >= s.num(args[at + CYCLE_FAIL.attempts])) logChange(batch, "exhausted", ref, "", s.text(failures));
   publishChange(s, batch, "failed", id, ["attempts", orEmpty(fields[FAILED_ATTEMPTS]), "error", error]);
   publishChange(s, batch, "dead", id, ["error", error]);
   clearField(s, row, "doomed");
-  if (args[at + 4] !== "") writeField(s, row, "stacktrace", args[at + 4]);
+  if (args[at + CYCLE_FAIL.stack] !== "") writeField(s, row, "stacktrace", args[at + CYCLE_FAIL.stack]);
   finishLinked(s, batch, run, id, false, error);
   run.failed += 1;
   return "ok";

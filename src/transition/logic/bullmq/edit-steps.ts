@@ -2,6 +2,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../../bound.ts";
+import {
+  EDIT_EMIT,
+  EDIT_EXPECT,
+  EDIT_FIELD,
+  EDIT_LOG,
+  EDIT_MOVE,
+  EDIT_PRIORITY,
+  EDIT_SERIES,
+  EDIT_SIGNAL,
+  EDIT_STEP,
+} from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { countFailedChildren, openChildCount } from "../../store/flows/children.ts";
 import { recordAttempt } from "../../store/jobs/failed-attempts.ts";
@@ -67,8 +78,8 @@ function waitFault(s: Server, row: Bytes, child: Bytes): Bytes {
 /** Compares and sets a series record. An empty record is an absent one. */
 function swapSeries(s: Server, base: Bytes, args: Bytes[], at: number): Bytes {
   const name = args[at + 1];
-  if (orEmpty(readSeriesRecord(s, base, name)) !== args[at + 2]) return "changed";
-  replaceSeries(s, base, name, args[at + 3], args[at + 4]);
+  if (orEmpty(readSeriesRecord(s, base, name)) !== args[at + EDIT_SERIES.old]) return "changed";
+  replaceSeries(s, base, name, args[at + EDIT_SERIES.new], args[at + EDIT_SERIES.score]);
   return "";
 }
 
@@ -169,26 +180,39 @@ function changeJob(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at:
   const base = batch.base;
   const id = group.id;
   const row = jobKey(base, id);
-  if (op === "set") setField(s, base, id, args[at + 1] as Attribute, args[at + 2]);
+  if (op === "set") setField(s, base, id, args[at + EDIT_FIELD.name] as Attribute, args[at + EDIT_FIELD.value]);
   else if (op === "count") {
-    const counter = args[at + 1] as Attribute;
-    const count = Math.min(countOf(s, readField(s, row, counter)) + s.num(args[at + 2]), NUMBER_MAX);
+    const counter = args[at + EDIT_FIELD.name] as Attribute;
+    const count = Math.min(countOf(s, readField(s, row, counter)) + s.num(args[at + EDIT_FIELD.value]), NUMBER_MAX);
     if (count > 0) writeField(s, row, counter, count);
   } else if (op === "move") {
     const state = readField(s, row, "state");
-    moveJob(s, batch, id, args[at + 1], s.num(args[at + 2]));
+    moveJob(s, batch, id, args[at + EDIT_MOVE.target], s.num(args[at + EDIT_MOVE.time]));
     if (state === "completed" || state === "dead") reportToParents(s, batch, id, "reopened", "");
   } else if (op === "remove") {
     allowWrites(s, base);
-    discardJob(s, batch, id, args[at + 1]);
+    discardJob(s, batch, id, args[at + EDIT_STEP.operand]);
     group.id = "";
-  } else if (op === "extend") renewLease(s, base, id, dueIn(s, s.num(args[at + 1])));
-  else if (op === "log") group.reply[group.reply.length] = s.text(appendLog(s, row, args[at + 1], s.num(args[at + 2])));
-  else if (op === "reset") resetCounter(s, row, args[at + 1]);
-  else if (op === "priority") reprioritize(s, base, id, s.num(args[at + 1]), args[at + 2]);
-  else if (op === "expect") adoptChild(s, batch, id, args[at + 1], args[at + 2], args[at + 3], args[at + 4]);
+  } else if (op === "extend") renewLease(s, base, id, dueIn(s, s.num(args[at + EDIT_STEP.operand])));
+  else if (op === "log")
+    group.reply[group.reply.length] = s.text(
+      appendLog(s, row, args[at + EDIT_LOG.line], s.num(args[at + EDIT_LOG.keep])),
+    );
+  else if (op === "reset") resetCounter(s, row, args[at + EDIT_STEP.operand]);
+  else if (op === "priority")
+    reprioritize(s, base, id, s.num(args[at + EDIT_PRIORITY.level]), args[at + EDIT_PRIORITY.side]);
+  else if (op === "expect")
+    adoptChild(
+      s,
+      batch,
+      id,
+      args[at + EDIT_EXPECT.child],
+      args[at + EDIT_EXPECT.queue],
+      args[at + EDIT_EXPECT.policy],
+      args[at + EDIT_EXPECT.reference],
+    );
   else if (op === "promote") promoteByCaller(s, batch);
-  else if (op === "failure") noteFailure(s, batch, id, args[at + 1]);
+  else if (op === "failure") noteFailure(s, batch, id, args[at + EDIT_STEP.operand]);
   else if (op === "seal") sealParent(s, batch, id);
   else if (op === "detach") unlinkParent(s, row);
   else readJob(s, row, group, op === "read");
@@ -198,17 +222,31 @@ function runJobStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at
   const op = args[at];
   const base = batch.base;
   const row = jobKey(base, group.id);
-  if (op === "state") return readField(s, row, "state") === args[at + 1] ? "" : "state";
-  if (op === "equal") return orEmpty(readField(s, row, args[at + 1] as JobField)) === args[at + 2] ? "" : "changed";
-  if (op === "owner") return ownerFault(readField(s, row, "state"), readField(s, row, "owner"), args[at + 1]);
-  if (op === "waits") return waitFault(s, row, args[at + 1]);
+  if (op === "state") return readField(s, row, "state") === args[at + EDIT_STEP.operand] ? "" : "state";
+  if (op === "equal")
+    return orEmpty(readField(s, row, args[at + EDIT_FIELD.name] as JobField)) === args[at + EDIT_FIELD.value]
+      ? ""
+      : "changed";
+  if (op === "owner")
+    return ownerFault(readField(s, row, "state"), readField(s, row, "owner"), args[at + EDIT_STEP.operand]);
+  if (op === "waits") return waitFault(s, row, args[at + EDIT_STEP.operand]);
   if (op === "idle") return countOf(s, readLeaseEnd(s, base, group.id)) > s.now() ? "locked" : "";
   if (op === "signal") {
-    if (!recordChild(s, batch, group.id, args[at + 1], args[at + 2], args[at + 3])) return "no_children";
+    if (
+      !recordChild(
+        s,
+        batch,
+        group.id,
+        args[at + EDIT_SIGNAL.child],
+        args[at + EDIT_SIGNAL.how],
+        args[at + EDIT_SIGNAL.value],
+      )
+    )
+      return "no_children";
     resumeIfUnblocked(s, batch, group.id);
   } else if (op === "undedup") {
-    const key = heldDedup(s, base, args[at + 1], group.id);
-    if (key !== "") freeNotedName(s, base, args[at + 1]);
+    const key = heldDedup(s, base, args[at + EDIT_STEP.operand], group.id);
+    if (key !== "") freeNotedName(s, base, args[at + EDIT_STEP.operand]);
     group.reply[group.reply.length] = key === "" ? "0" : "1";
   } else changeJob(s, batch, group, args, at);
   return "";
@@ -218,9 +256,11 @@ function runJobStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at
 export function runStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): Bytes {
   const op = args[at];
   if (op === "series") return swapSeries(s, batch.base, args, at);
-  if (op === "absent") return startGroup(s, batch.base, args[at + 1]).reply[REPLY_STATUS] === "ok" ? "exists" : "";
-  if (op === "worker") return notePresence(s, batch.base, args[at + 1], args, at + 1) === 1 ? "paused" : "";
+  if (op === "absent")
+    return startGroup(s, batch.base, args[at + EDIT_STEP.operand]).reply[REPLY_STATUS] === "ok" ? "exists" : "";
+  if (op === "worker")
+    return notePresence(s, batch.base, args[at + EDIT_STEP.operand], args, at + 1) === 1 ? "paused" : "";
   if (op !== "emit") return group.id === "" ? "gone" : runJobStep(s, batch, group, args, at);
-  emitChange(s, batch, group.id, args[at + 1], args[at + 2]);
+  emitChange(s, batch, group.id, args[at + EDIT_EMIT.event], args[at + EDIT_EMIT.value]);
   return "";
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { PUT_ARG, PUT_KEY } from "../../positions.generated.ts";
+import { PUT_ARG, PUT_BARE_ADD, PUT_KEY } from "../../positions.generated.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { appendEnqueued } from "../../store/events/change-log.ts";
@@ -47,14 +47,14 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   let hasAliases = false;
   let count = 0;
   let at = from;
-  while (count < JOBS_MAX && isBareAdd(args, at) && args[at + 8] === level) {
+  while (count < JOBS_MAX && isBareAdd(args, at) && args[at + PUT_BARE_ADD.priority] === level) {
     let ref = args[at + 4];
     if (ref === "") ref = `%id:${s.text(serial + count + 1)}`;
     else hasAliases = true;
-    ids[count] = args[at + 3];
-    setProbeKeys(free, count, base, args[at + 3], ref);
+    ids[count] = args[at + PUT_BARE_ADD.id];
+    setProbeKeys(free, count, base, args[at + PUT_BARE_ADD.id], ref);
     changes[count * 2] = ref;
-    changes[count * 2 + 1] = args[at + 5];
+    changes[count * 2 + 1] = args[at + PUT_BARE_ADD.name];
     count += 1;
     at += BARE_ADD_WIDTH;
   }

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
+import { PUT_ADD } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { orEmpty, readField, setCount, writeFields } from "../../store/jobs/job.ts";
 import { assignName, assignNameFor, nameOwner, nameTtl, noteOwnerRef, readOwnerRef } from "../../store/jobs/names.ts";
@@ -34,7 +35,7 @@ export function applyDedup(s: Server, batch: Batch, rule: DedupRule, ref: Bytes,
   const state = readField(s, row, "state");
   const left = nameTtl(s, base, rule.name);
   if (holder === "" || (state === false && left < 0)) {
-    assignDedup(s, base, rule.name, args[at + 1], ref, rule.ttl);
+    assignDedup(s, base, rule.name, args[at + PUT_ADD.id], ref, rule.ttl);
     return "";
   }
   const noted = readOwnerRef(s, base, rule.name, holder);
@@ -48,7 +49,7 @@ export function applyDedup(s: Server, batch: Batch, rule: DedupRule, ref: Bytes,
       s,
       base,
       rule.name,
-      args[at + 1],
+      args[at + PUT_ADD.id],
       ref,
       renews || rule.ttl === 0 || left < 0 ? rule.ttl : Math.max(1, left),
     );
@@ -57,15 +58,21 @@ export function applyDedup(s: Server, batch: Batch, rule: DedupRule, ref: Bytes,
   if (state === "active" && rule.flags.indexOf("f") >= 0) {
     const former = readField(s, row, "next");
     if (former !== false) discardJob(s, batch, former, "quiet");
-    writeFields(s, row, ["next", args[at + 1], "dedup", rule.name]);
+    writeFields(s, row, ["next", args[at + PUT_ADD.id], "dedup", rule.name]);
     assignName(s, base, rule.name, holder);
     rule.leader = holder;
   } else if (replaces) return ownerRef;
   if (renews) assignDedup(s, base, rule.name, holder, ownerRef, rule.ttl);
   logChange(batch, "deduplicated", ownerRef, ref, rule.name);
   if (state === "scheduled" && rule.flags.indexOf("s") >= 0) {
-    setCount(s, row, "delay", s.num(args[at + 8]));
-    moveJob(s, batch, holder, "scheduled", Math.min(s.num(args[at + 7]) + s.num(args[at + 8]), NUMBER_MAX));
+    setCount(s, row, "delay", s.num(args[at + PUT_ADD.delay]));
+    moveJob(
+      s,
+      batch,
+      holder,
+      "scheduled",
+      Math.min(s.num(args[at + PUT_ADD.time]) + s.num(args[at + PUT_ADD.delay]), NUMBER_MAX),
+    );
   }
   return ownerRef;
 }

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
+import { PUT_ADD, PUT_DEDUP, PUT_PARENT } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { NO_AUDIENCE } from "../../store/events/events.ts";
 import { registerChild, writeOpenCount } from "../../store/flows/children.ts";
@@ -42,11 +43,11 @@ export function flushTail(s: Server, base: Bytes, putting: Putting): void {
 /** `at` is the `parent` step. The caller tells a parent in another queue with `expect`. @cold */
 function attachParent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: Bytes, args: Bytes[], at: number): void {
   const row = jobKey(batch.base, id);
-  const policy = args[at + 3] === "fp" || args[at + 3] === "wt" ? "fp" : "id";
+  const policy = args[at + PUT_PARENT.policy] === "fp" || args[at + PUT_PARENT.policy] === "wt" ? "fp" : "id";
   unlinkParent(s, row);
-  writeFields(s, row, ["parent", parent, "parent_policy", policy, "parent_info", args[at + 4]]);
-  if (args[at + 2] === "") adoptChild(s, batch, parent, id, "", args[at + 3], ref);
-  else writeField(s, row, "parent_queue", args[at + 2]);
+  writeFields(s, row, ["parent", parent, "parent_policy", policy, "parent_info", args[at + PUT_PARENT.info]]);
+  if (args[at + PUT_PARENT.queue] === "") adoptChild(s, batch, parent, id, "", args[at + PUT_PARENT.policy], ref);
+  else writeField(s, row, "parent_queue", args[at + PUT_PARENT.queue]);
 }
 
 /** Positions in the fields that {@link reparent} reads. */
@@ -71,25 +72,25 @@ function reparent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: Bytes,
 function placeElsewhere(s: Server, batch: Batch, putting: Putting, ref: Bytes, args: Bytes[], at: number): void {
   const base = batch.base;
   const id = args[at + 1];
-  const state = args[at + 9] === "front" ? "pending" : args[at + 9];
+  const state = args[at + PUT_ADD.target] === "front" ? "pending" : args[at + PUT_ADD.target];
   if (state === "completed" || state === "dead") {
-    fileFinished(s, base, id, state, s.num(args[at + 7]));
+    fileFinished(s, base, id, state, s.num(args[at + PUT_ADD.time]));
     return;
   }
-  logChange(batch, "added", ref, "", args[at + 3]);
-  if (batch.audience > 0) publishByRef(s, batch, "added", id, ref, ["state", state, "name", args[at + 3]]);
+  logChange(batch, "added", ref, "", args[at + PUT_ADD.name]);
+  if (batch.audience > 0) publishByRef(s, batch, "added", id, ref, ["state", state, "name", args[at + PUT_ADD.name]]);
   let due = "";
   if (state === "pending") {
     flushTail(s, base, putting);
-    placeOne(s, base, id, false, s.num(args[at + 6]), FRONT);
+    placeOne(s, base, id, false, s.num(args[at + PUT_ADD.priority]), FRONT);
   } else if (state === "scheduled") {
-    due = s.text(Math.min(s.num(args[at + 7]) + s.num(args[at + 8]), NUMBER_MAX - 1));
+    due = s.text(Math.min(s.num(args[at + PUT_ADD.time]) + s.num(args[at + PUT_ADD.delay]), NUMBER_MAX - 1));
     scheduleJob(s, base, id, due);
     const change = beginSilentChange(base, false);
     noteDue(change, id);
     endChange(s, change);
   } else {
-    addToAwaiting(s, base, id, args[at + 7]);
+    addToAwaiting(s, base, id, args[at + PUT_ADD.time]);
     registerChild(s, jobKey(base, id), UNSEALED, "wt\0");
     writeOpenCount(s, jobKey(base, id), 1);
   }
@@ -97,16 +98,16 @@ function placeElsewhere(s: Server, batch: Batch, putting: Putting, ref: Bytes, a
 }
 
 function placeNew(s: Server, batch: Batch, putting: Putting, ref: Bytes, args: Bytes[], at: number): void {
-  if (args[at + 9] !== "back") {
+  if (args[at + PUT_ADD.target] !== "back") {
     placeElsewhere(s, batch, putting, ref, args, at);
     return;
   }
-  logChange(batch, "enqueued", ref, "", args[at + 3]);
+  logChange(batch, "enqueued", ref, "", args[at + PUT_ADD.name]);
   if (batch.audience > 0)
-    publishByRef(s, batch, "added", args[at + 1], ref, ["state", "pending", "name", args[at + 3]]);
-  if (args[at + 6] !== putting.level) flushTail(s, batch.base, putting);
-  putting.level = args[at + 6];
-  putting.tail[putting.tail.length] = args[at + 1];
+    publishByRef(s, batch, "added", args[at + PUT_ADD.id], ref, ["state", "pending", "name", args[at + PUT_ADD.name]]);
+  if (args[at + PUT_ADD.priority] !== putting.level) flushTail(s, batch.base, putting);
+  putting.level = args[at + PUT_ADD.priority];
+  putting.tail[putting.tail.length] = args[at + PUT_ADD.id];
 }
 
 export function storeNew(
@@ -118,11 +119,23 @@ export function storeNew(
   args: Bytes[],
   at: number,
 ): void {
-  const state = args[at + 9] === "back" || args[at + 9] === "front" ? "pending" : args[at + 9];
-  createJob(s, row, state, args[at + 4], ["name", args[at + 3], "opts", args[at + 5], "alias", ref, "dedup", dedup]);
-  assignName(s, base, ref, args[at + 1]);
-  if (args[at + 6] !== "0") writeField(s, row, "priority", args[at + 6]);
-  if (args[at + 8] !== "0") writeField(s, row, "delay", args[at + 8]);
+  const state =
+    args[at + PUT_ADD.target] === "back" || args[at + PUT_ADD.target] === "front"
+      ? "pending"
+      : args[at + PUT_ADD.target];
+  createJob(s, row, state, args[at + PUT_ADD.payload], [
+    "name",
+    args[at + PUT_ADD.name],
+    "opts",
+    args[at + PUT_ADD.opts],
+    "alias",
+    ref,
+    "dedup",
+    dedup,
+  ]);
+  assignName(s, base, ref, args[at + PUT_ADD.id]);
+  if (args[at + PUT_ADD.priority] !== "0") writeField(s, row, "priority", args[at + PUT_ADD.priority]);
+  if (args[at + PUT_ADD.delay] !== "0") writeField(s, row, "delay", args[at + PUT_ADD.delay]);
 }
 
 /** Every add uses up a number. A job without an alias gets the next free one. */
@@ -160,8 +173,13 @@ function putUnlessHeld(
   let dedup = "";
   let leader = "";
   const from = putting.dedupAt;
-  if (from > 0 && args[from + 1] !== "") {
-    const rule: DedupRule = { name: args[from + 1], flags: args[from + 2], ttl: s.num(args[from + 3]), leader: "" };
+  if (from > 0 && args[from + PUT_DEDUP.name] !== "") {
+    const rule: DedupRule = {
+      name: args[from + PUT_DEDUP.name],
+      flags: args[from + PUT_DEDUP.flags],
+      ttl: s.num(args[from + PUT_DEDUP.ttl]),
+      leader: "",
+    };
     held = applyDedup(s, batch, rule, ref, args, at);
     if (held !== "" && rule.leader === "") {
       replyWithJob(group, "", held);
@@ -170,7 +188,8 @@ function putUnlessHeld(
     if (rule.ttl === 0) dedup = rule.name;
     leader = rule.leader;
   }
-  if (args[at + 9] !== "back" && args[at + 9] !== "front") typeCheckState(s, base, args[at + 9]);
+  if (args[at + PUT_ADD.target] !== "back" && args[at + PUT_ADD.target] !== "front")
+    typeCheckState(s, base, args[at + PUT_ADD.target]);
   storeNew(s, base, jobKey(base, id), ref, dedup, args, at);
   if (leader === "") placeNew(s, batch, putting, ref, args, at);
   else
@@ -195,16 +214,18 @@ export function putJob(s: Server, batch: Batch, putting: Putting, group: StepGro
   if (jobExists(s, jobKey(base, id))) {
     const stored = readFields(s, jobKey(base, id), ["payload", "opts"]);
     replyWithJob(group, id, refOf(s, base, id));
-    return stored[STORED_PAYLOAD] === args[at + 4] && stored[STORED_OPTS] === args[at + 5] ? "duplicate" : "collision";
+    return stored[STORED_PAYLOAD] === args[at + PUT_ADD.payload] && stored[STORED_OPTS] === args[at + PUT_ADD.opts]
+      ? "duplicate"
+      : "collision";
   }
   let parent = "";
   if (link > 0) {
-    const isLocal = args[link + 2] === "";
-    parent = resolveRef(s, base, args[link + 1]);
+    const isLocal = args[link + PUT_PARENT.queue] === "";
+    parent = resolveRef(s, base, args[link + PUT_PARENT.reference]);
     if (parent === "" || (isLocal && !jobExists(s, jobKey(base, parent)))) return "no_parent";
   }
-  const ref = nextAlias(s, base, putting, args[at + 2]);
-  const twin = args[at + 2] === "" ? "" : resolveRef(s, base, ref);
+  const ref = nextAlias(s, base, putting, args[at + PUT_ADD.alias]);
+  const twin = args[at + PUT_ADD.alias] === "" ? "" : resolveRef(s, base, ref);
   if (twin !== "" && jobExists(s, jobKey(base, twin))) {
     replyWithJob(group, twin, ref);
     if (link > 0 && !reparent(s, batch, twin, ref, parent, args, link)) return "other_parent";

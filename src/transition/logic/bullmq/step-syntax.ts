@@ -2,7 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
-import { PUT_ARG } from "../../positions.generated.ts";
+import { CYCLE_FAIL, PUT_ARG, PUT_BARE_ADD } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { isJobId } from "../../store/jobs/job.ts";
 import { badPresence } from "../claim/presence.ts";
@@ -48,8 +48,14 @@ export const BARE_ADD_WIDTH = 12;
 /** Whether the group at `at` only adds a job at the back of the queue. */
 export function isBareAdd(args: Bytes[], at: number): boolean {
   const next = at + BARE_ADD_WIDTH;
-  if (next > args.length || args[at] !== "job" || args[at + 1] !== "" || args[at + 2] !== "add") return false;
-  return args[at + 11] === "back" && (next === args.length || args[next] === "job");
+  if (
+    next > args.length ||
+    args[at] !== "job" ||
+    args[at + PUT_BARE_ADD.reference] !== "" ||
+    args[at + PUT_BARE_ADD.add] !== "add"
+  )
+    return false;
+  return args[at + PUT_BARE_ADD.target] === "back" && (next === args.length || args[next] === "job");
 }
 
 function wordsFor(kind: Bytes): Bytes {
@@ -102,12 +108,13 @@ export function badPut(s: Server, args: Bytes[], from: number): Bytes {
   let steps = 0;
   let time = args[PUT_ARG.now];
   while (steps < STEPS_MAX && isBareAdd(args, at)) {
-    if (!isJobId(args[at + 3]) || !s.branded(args[at + 3])) return "step";
-    if (args[at + 4] !== "" && !s.name(args[at + 4])) return "step";
-    if (args[at + 8] !== "0" && !s.int(args[at + 8], 0, PRIORITY_MAX)) return "step";
-    if (args[at + 9] !== time && !s.int(args[at + 9], 0, NUMBER_MAX)) return "step";
-    if (args[at + 10] !== "0" && !s.int(args[at + 10], 0, NUMBER_MAX)) return "step";
-    time = args[at + 9];
+    if (!isJobId(args[at + PUT_BARE_ADD.id]) || !s.branded(args[at + PUT_BARE_ADD.id])) return "step";
+    if (args[at + PUT_BARE_ADD.alias] !== "" && !s.name(args[at + PUT_BARE_ADD.alias])) return "step";
+    if (args[at + PUT_BARE_ADD.priority] !== "0" && !s.int(args[at + PUT_BARE_ADD.priority], 0, PRIORITY_MAX))
+      return "step";
+    if (args[at + PUT_BARE_ADD.time] !== time && !s.int(args[at + PUT_BARE_ADD.time], 0, NUMBER_MAX)) return "step";
+    if (args[at + PUT_BARE_ADD.delay] !== "0" && !s.int(args[at + PUT_BARE_ADD.delay], 0, NUMBER_MAX)) return "step";
+    time = args[at + PUT_BARE_ADD.time];
     at += BARE_ADD_WIDTH;
     steps += 2;
   }
@@ -125,7 +132,7 @@ export function badCycle(s: Server, args: Bytes[], from: number): Bytes {
     const op = args[at];
     const next = at + cycleWidth(op);
     if (next === at || next > args.length) return "step";
-    if (op === "fail" && !s.int(args[at + 5], 0, NUMBER_MAX)) return "step";
+    if (op === "fail" && !s.int(args[at + CYCLE_FAIL.attempts], 0, NUMBER_MAX)) return "step";
     if (op === "keep") for (let i = at + 1; i < next; i += 1) if (!s.int(args[i], 0, NUMBER_MAX)) return "step";
     at = next;
     steps += 1;

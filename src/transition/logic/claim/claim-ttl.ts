@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
+import { TURN_RESTORE_TTL } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { typeCheckFinished } from "../../store/finished/finished.ts";
 import { clearField, hasField, readField, writeField } from "../../store/jobs/job.ts";
@@ -105,8 +106,9 @@ export function restoreDeadlines(s: Server, base: Bytes, args: Bytes[], from: nu
   const past = from + count * 3;
   for (let at = from; at < past; at += 3) {
     const row = jobKey(base, args[at]);
-    const isLeased = readField(s, row, "attempts") === args[at + 1] && readField(s, row, "state") === "active";
+    const isLeased =
+      readField(s, row, "attempts") === args[at + TURN_RESTORE_TTL.token] && readField(s, row, "state") === "active";
     // A cancelled job is not requeued, and a later retry must not find its old deadline.
-    if (isLeased && !hasField(s, row, "cancel")) replaceTtl(s, base, args[at], args[at + 2]);
+    if (isLeased && !hasField(s, row, "cancel")) replaceTtl(s, base, args[at], args[at + TURN_RESTORE_TTL.deadline]);
   }
 }

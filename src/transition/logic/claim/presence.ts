@@ -1,6 +1,7 @@
 /** The `w` or `v` run, with which a worker registers or deregisters (store/workers.ts). */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { TURN_REGISTER_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { TURN_LETTER_REGISTER, TURN_LETTER_REGISTER_LONG } from "../../spec-names.generated.ts";
 import { deregisterWorker, registerWorker } from "../../store/workers.ts";
@@ -24,15 +25,25 @@ export function isPresence(letter: Bytes): boolean {
  */
 export function badPresence(s: Server, args: Bytes[], at: number, isLong: boolean): Bytes {
   if (args.length < at + PRESENCE_WIDTH) return "row";
-  if (args[at + 1] !== "1") return "count";
-  if (!s.int(args[at + 2], 1, 3600000)) return "beat_ms";
-  if (!s.int(args[at + 3], 0, 1000000)) return "concurrency";
-  return args[at + 4].length > (isLong ? LONG_NAMES_MAX : NAMES_MAX) ? "names" : "";
+  if (args[at + TURN_REGISTER_RUN.count] !== "1") return "count";
+  if (!s.int(args[at + TURN_REGISTER_RUN.heartbeatMs], 1, 3600000)) return "beat_ms";
+  if (!s.int(args[at + TURN_REGISTER_RUN.concurrency], 0, 1000000)) return "concurrency";
+  return args[at + TURN_REGISTER_RUN.names].length > (isLong ? LONG_NAMES_MAX : NAMES_MAX) ? "names" : "";
 }
 
 /** Applies the run at position `at`. Returns 1 if the worker is paused, otherwise 0. @cold */
 export function notePresence(s: Server, base: Bytes, worker: Bytes, args: Bytes[], at: number): number {
-  if (args[at + 3] !== "0") return registerWorker(s, base, worker, args[at + 2], args[at + 3], args[at + 4]) ? 1 : 0;
+  if (args[at + TURN_REGISTER_RUN.concurrency] !== "0")
+    return registerWorker(
+      s,
+      base,
+      worker,
+      args[at + TURN_REGISTER_RUN.heartbeatMs],
+      args[at + TURN_REGISTER_RUN.concurrency],
+      args[at + TURN_REGISTER_RUN.names],
+    )
+      ? 1
+      : 0;
   deregisterWorker(s, base, worker);
   return 0;
 }

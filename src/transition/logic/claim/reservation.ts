@@ -6,7 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { TURN_ARG } from "../../positions.generated.ts";
+import { TURN_ARG, TURN_JOB } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { emitRemoved, NO_AUDIENCE } from "../../store/events/events.ts";
 import { DEADLINE_REASON } from "../../store/finished/counters.ts";
@@ -79,7 +79,7 @@ export function confirmStarts(s: Server, base: Bytes, args: Bytes[], from: numbe
   const past = from + count * 2;
   for (let at = from; at < past; at += 2) {
     const row = jobKey(base, args[at]);
-    if (readField(s, row, "reserved") === args[at + 1]) clearFields(s, row, ["reserved", "drained"]);
+    if (readField(s, row, "reserved") === args[at + TURN_JOB.token]) clearFields(s, row, ["reserved", "drained"]);
   }
 }
 
@@ -101,7 +101,7 @@ export function announceStarts(
   for (let at = from; at < past; at += 2) {
     const row = jobKey(base, args[at]);
     const job = readFields(s, row, ["reserved", "owner", "name", "alias"]);
-    if (job[RESERVED] === args[at + 1] && job[OWNER] === args[TURN_ARG.worker]) {
+    if (job[RESERVED] === args[at + TURN_JOB.token] && job[OWNER] === args[TURN_ARG.worker]) {
       if (audience !== NO_AUDIENCE)
         emitStart(s, base, audience, args[at], orEmpty(job[NAME]), args[TURN_ARG.worker], orEmpty(job[ALIAS]));
       clearFields(s, row, ["reserved", "drained"]);

@@ -19,6 +19,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../../bound.ts";
+import { ADMIT_ROW } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import {
   ADMIT_ALIAS_HELD,
@@ -662,10 +663,10 @@ function writeEntry(s: Server, admission: Admission, entry: Entry, args: Bytes[]
     fields[fields.length] = "alias";
     fields[fields.length] = entry.alias;
   }
-  if (stored.length === 0) createJob(s, entry.row, entry.state, args[at + 1], fields);
+  if (stored.length === 0) createJob(s, entry.row, entry.state, args[at + ADMIT_ROW.payload], fields);
   else {
     resetReplaced(s, admission.base, entry);
-    writeField(s, entry.row, "payload", args[at + 1]);
+    writeField(s, entry.row, "payload", args[at + ADMIT_ROW.payload]);
     const change = nestedChange(admission.base, NO_AUDIENCE);
     changeState(s, change, fromNoSet(entry.id, false, false), toUnlisted(entry.state), fields);
   }

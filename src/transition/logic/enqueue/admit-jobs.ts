@@ -6,6 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { ADMIT_ROW, ADMIT_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_DUPLICATE, ADMIT_LETTER_RESULT_WAIT } from "../../spec-names.generated.ts";
 import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
@@ -110,7 +111,7 @@ function judgeRun(s: Server, admission: Admission, args: Bytes[], at: number, po
   const shape = args[at];
   const width = 2 + shape.length;
   const first = at + 2;
-  const past = first + s.num(args[at + 1]) * width;
+  const past = first + s.num(args[at + ADMIT_RUN.count]) * width;
   const keys: Bytes[] = [];
   let count = 0;
   for (let row = first; row < past; row += width) {
@@ -135,7 +136,7 @@ function writeRow(s: Server, admission: Admission, run: Run, key: Bytes, args: B
     fields[fields.length] = "tags";
     fields[fields.length] = args[at + run.tags];
   }
-  createJob(s, key, stateOf(admission, id), args[at + 1], fields);
+  createJob(s, key, stateOf(admission, id), args[at + ADMIT_ROW.payload], fields);
   const due = admission.dues[id];
   if (due !== undefined) writeField(s, key, "due", due);
   if (run.expire > 0) startTtl(s, admission.base, id, dueOf(s, run, args, at), args[at + run.expire]);
@@ -170,7 +171,7 @@ function writeRun(s: Server, admission: Admission, run: Run, args: Bytes[]): voi
     const at = fresh[i];
     const name = nameAt > 0 ? args[at + nameAt] : "";
     const opts = run.opts > 0 ? args[at + run.opts] : "";
-    createPendingJob(s, keys[i], args[at + 1], name, opts);
+    createPendingJob(s, keys[i], args[at + ADMIT_ROW.payload], name, opts);
   }
 }
 

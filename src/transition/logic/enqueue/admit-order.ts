@@ -5,6 +5,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { ADMIT_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { noteLaneJobs } from "../../store/lanes/lane-intake.ts";
 import { FRONT, waitingKey, waitsAtPriority, writeAtSide } from "../../store/states/ready.ts";
@@ -20,7 +21,7 @@ function lineUp(s: Server, admission: Admission, args: Bytes[]): Arrival[] {
   let at = 0;
   while (at < args.length) {
     const width = 2 + args[at].length;
-    const past = at + 2 + s.num(args[at + 1]) * width;
+    const past = at + ADMIT_RUN.rows + s.num(args[at + ADMIT_RUN.count]) * width;
     for (let row = at + 2; row < past; row += width) {
       const index = indexes[args[row]];
       if (index !== undefined && index >= 0) {

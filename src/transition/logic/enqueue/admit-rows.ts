@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../../bound.ts";
+import { ADMIT_ROW, ADMIT_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import {
   ADMIT_LETTER_ALIAS,
@@ -172,8 +173,8 @@ function badNamed(s: Server, args: Bytes[], from: number): Bytes {
     const shape = args[at];
     const width = 2 + shape.length;
     const mode = shape.indexOf(ADMIT_LETTER_DEDUP_MODE);
-    const past = at + 2 + s.num(args[at + 1]) * width;
-    if (isNamedShape(shape)) rows += s.num(args[at + 1]);
+    const past = at + ADMIT_RUN.rows + s.num(args[at + ADMIT_RUN.count]) * width;
+    if (isNamedShape(shape)) rows += s.num(args[at + ADMIT_RUN.count]);
     if (rows > NAMED_MAX) return "count";
     if (mode >= 0 && shape.indexOf(ADMIT_LETTER_DEDUP_TTL) < 0) {
       for (let row = at + 2; row < past; row += width) if (isWord(TIMED_MODES, args[row + 2 + mode])) return "dedup_ms";
@@ -219,11 +220,11 @@ function payloadOf(shape: Bytes, args: Bytes[], from: number, past: number): num
   let bytes = 0;
   if (shape === ADMIT_LETTER_NAME || shape === "no") {
     for (let row = from; row < past; row += width) {
-      bytes += args[row + 1].length;
-      if (args[row + 2].length > NAME_MAX) return -1;
+      bytes += args[row + ADMIT_ROW.payload].length;
+      if (args[row + ADMIT_ROW.values].length > NAME_MAX) return -1;
     }
   } else {
-    for (let row = from; row < past; row += width) bytes += args[row + 1].length;
+    for (let row = from; row < past; row += width) bytes += args[row + ADMIT_ROW.payload].length;
   }
   return bytes;
 }
@@ -241,18 +242,18 @@ export function badAdmitRow(s: Server, args: Bytes[], from: number): Bytes {
     const isPlain = isPlainShape(shape);
     const letters = isPlain ? [] : readShape(s, shape);
     if (!isPlain && letters[0] === "") return "shape";
-    if (at + 1 >= stop || !s.int(args[at + 1], 1, ROWS_MAX)) return "count";
+    if (at + 1 >= stop || !s.int(args[at + ADMIT_RUN.count], 1, ROWS_MAX)) return "count";
     const count = s.num(args[at + 1]);
     const width = 2 + shape.length;
     const past = at + 2 + count * width;
     rows += count;
     if (rows > ROWS_MAX) return "count";
     if (past > stop) return "row";
-    const bytes = payloadOf(shape, args, at + 2, past);
+    const bytes = payloadOf(shape, args, at + ADMIT_RUN.rows, past);
     if (bytes < 0) return "name";
     payload += bytes;
     if (!isPlain) {
-      const bad = badValues(s, letters, args, at + 2, past);
+      const bad = badValues(s, letters, args, at + ADMIT_RUN.rows, past);
       if (bad !== "") return bad;
       needsCheck = needsCheck || mayBreakNamedRules(shape, args);
     }

@@ -6,6 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { ADMIT_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_ALIAS_HELD, ADMIT_LETTER_RESULT_WAIT, ADMIT_REPLACED_WAITING } from "../../spec-names.generated.ts";
 import { addWaiter } from "../../store/finished/results.ts";
@@ -38,7 +39,7 @@ export function markAwaited(s: Server, admission: Admission, args: Bytes[]): voi
   while (at < args.length) {
     const waitAt = offsetOf(args[at], ADMIT_LETTER_RESULT_WAIT);
     const width = 2 + args[at].length;
-    const past = at + 2 + s.num(args[at + 1]) * width;
+    const past = at + ADMIT_RUN.rows + s.num(args[at + ADMIT_RUN.count]) * width;
     for (let row = at + 2; row < past; row += width) {
       let id = args[row];
       if (next < exceptions.length && (exceptions[next] as number) === position) {

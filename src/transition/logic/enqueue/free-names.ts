@@ -5,10 +5,11 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { ADMIT_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { areNamesFree, assignName } from "../../store/jobs/names.ts";
-import { RUN_COUNT, RUN_ROWS, RUN_SHAPE, type Run, startRun } from "./run.ts";
+import { type Run, startRun } from "./run.ts";
 
 /**
  * Whether `args` is one run of rows with names, all of which are distinct and free.
@@ -16,13 +17,14 @@ import { RUN_COUNT, RUN_ROWS, RUN_SHAPE, type Run, startRun } from "./run.ts";
  * @cold
  */
 export function hasFreeNames(s: Server, base: Bytes, args: Bytes[]): boolean {
-  const run = startRun(s, args[RUN_SHAPE], []);
+  const run = startRun(s, args[ADMIT_RUN.shape], []);
   const width = 2 + run.shape.length;
   const stop = args.length;
   // Modes, lifetimes, lane limits and receipts all need the planning.
-  if (!run.isNamed || run.otherValues > 0 || stop !== RUN_ROWS + s.num(args[RUN_COUNT]) * width) return false;
+  if (!run.isNamed || run.otherValues > 0 || stop !== ADMIT_RUN.rows + s.num(args[ADMIT_RUN.count]) * width)
+    return false;
   const names: Bytes[] = [];
-  for (let at = RUN_ROWS; at < stop; at += width) {
+  for (let at = ADMIT_RUN.rows; at < stop; at += width) {
     if (run.dedup > 0) names[names.length] = args[at + run.dedup];
     if (run.alias > 0) names[names.length] = args[at + run.alias];
   }

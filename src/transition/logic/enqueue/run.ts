@@ -26,11 +26,6 @@ import {
   ADMIT_LETTER_TAGS,
 } from "../../spec-names.generated.ts";
 
-/** Positions in a run: its option letters, its number of rows, and its first row. */
-export const RUN_SHAPE = 0;
-export const RUN_COUNT = 1;
-export const RUN_ROWS = 2;
-
 /** A run's new rows and the offset of each value in a row (0 if not in the shape). */
 export interface Run {
   readonly shape: Bytes;

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
+import { TURN_COMPLETE } from "../../positions.generated.ts";
 import type { Argument, Server } from "../../server.ts";
 import { areDistinct } from "../../store/bulk.ts";
 import { emitCompleted } from "../../store/events/events.ts";
@@ -150,10 +151,18 @@ interface Completing {
  */
 function completeAlone(s: Server, base: Bytes, settled: Settled, run: Completing, at: number, position: number): void {
   const id = run.args[at];
-  const result = run.hasResults ? run.args[at + 2] : false;
+  const result = run.hasResults ? run.args[at + TURN_COMPLETE.result] : false;
   const jobFields = readJobFields(s, jobKey(base, id));
   typeCheckLeases(s, base);
-  const verdict = completeOne(s, base, id, run.args[at + 1], jobFields, result, retentionFor(s, settled));
+  const verdict = completeOne(
+    s,
+    base,
+    id,
+    run.args[at + TURN_COMPLETE.token],
+    jobFields,
+    result,
+    retentionFor(s, settled),
+  );
   if (verdict !== "") except(settled, position, verdict);
   // A missing job may have left a member in `active`.
   if (verdict === "0") dropLease(s, base, id);
@@ -202,7 +211,7 @@ function gatherLinks(run: Completing, lane: Bytes | false, parent: Bytes | false
   const next = children.ids.length;
   children.ids[next] = run.args[at];
   children.parents[next] = parent;
-  children.results[next] = run.hasResults ? run.args[at + 2] : false;
+  children.results[next] = run.hasResults ? run.args[at + TURN_COMPLETE.result] : false;
   run.children = children;
 }
 
@@ -219,8 +228,8 @@ function emitRun(s: Server, base: Bytes, run: Completing, positions: number[], a
   for (let i = 0; i < stop; i += 1) {
     const at = positions[i];
     const alias = aliases === false ? "" : aliasIn(aliases, run.rows[i]);
-    const result = run.hasResults ? args[at + 2] : false;
-    emitCompleted(s, base, audience, args[at], args[at + 1], alias, result);
+    const result = run.hasResults ? args[at + TURN_COMPLETE.result] : false;
+    emitCompleted(s, base, audience, args[at], args[at + TURN_COMPLETE.token], alias, result);
   }
 }
 

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
+import { TURN_DELAY, TURN_FAIL, TURN_PREFETCH, TURN_RETENTION, TURN_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import {
   TURN_LETTER_ANNOUNCE,
@@ -80,18 +81,18 @@ function isWhole(s: Server, text: Bytes): boolean {
 
 /** Validates the values after a row's token. Returns the invalid value's name, or an empty string. */
 function badRow(s: Server, op: Bytes, args: Bytes[], at: number): Bytes {
-  if (op !== TURN_LETTER_FAIL) return s.int(args[at + 2], 0, NUMBER_MAX) ? "" : "ms";
-  if (!s.int(args[at + 2], 0, NUMBER_MAX)) return "delay_ms";
-  return s.int(args[at + 3], 0, 2147483648) ? "" : "max_attempts";
+  if (op !== TURN_LETTER_FAIL) return s.int(args[at + TURN_DELAY.ms], 0, NUMBER_MAX) ? "" : "ms";
+  if (!s.int(args[at + TURN_FAIL.delayMs], 0, NUMBER_MAX)) return "delay_ms";
+  return s.int(args[at + TURN_FAIL.maxAttempts], 0, 2147483648) ? "" : "max_attempts";
 }
 
 /** The name of the first invalid value of the retention policy at position `at`. */
 function badPolicies(s: Server, args: Bytes[], at: number): Bytes {
   if (args[at] !== "" && !isWhole(s, args[at])) return "keep_n";
-  if (!isWhole(s, args[at + 1])) return "keep_ms";
-  if (!s.int(args[at + 2], 0, NUMBER_MAX)) return "dead_n";
-  if (!isWhole(s, args[at + 3])) return "dead_ms";
-  return isWhole(s, args[at + 4]) ? "" : "result_ms";
+  if (!isWhole(s, args[at + TURN_RETENTION.keepMs])) return "keep_ms";
+  if (!s.int(args[at + TURN_RETENTION.deadN], 0, NUMBER_MAX)) return "dead_n";
+  if (!isWhole(s, args[at + TURN_RETENTION.deadMs])) return "dead_ms";
+  return isWhole(s, args[at + TURN_RETENTION.resultMs]) ? "" : "result_ms";
 }
 
 /**
@@ -110,7 +111,7 @@ function badRows(s: Server, op: Bytes, width: number, args: Bytes[], from: numbe
 /** The name of the first invalid value of the `p` row at position `at`. */
 function badPrefetch(s: Server, args: Bytes[], at: number): Bytes {
   if (args[at] !== "0" && !s.int(args[at], 0, TURN_MAX)) return "ahead";
-  return s.int(args[at + 1], 0, NUMBER_MAX) ? "" : "suspect_at";
+  return s.int(args[at + TURN_PREFETCH.suspectAt], 0, NUMBER_MAX) ? "" : "suspect_at";
 }
 
 /** The name of the first invalid value of one run. */
@@ -153,14 +154,14 @@ export function badSettlement(s: Server, args: Bytes[], from: number): Bytes {
       op === TURN_LETTER_PREFETCH ||
       width === 1;
     if (at + 1 >= stop) return "count";
-    const isOne = args[at + 1] === "1";
-    if (!isOne && (isSingle || !s.int(args[at + 1], 1, TURN_MAX))) return "count";
-    const count = isOne ? 1 : s.num(args[at + 1]);
+    const isOne = args[at + TURN_RUN.count] === "1";
+    if (!isOne && (isSingle || !s.int(args[at + TURN_RUN.count], 1, TURN_MAX))) return "count";
+    const count = isOne ? 1 : s.num(args[at + TURN_RUN.count]);
     const past = at + 2 + count * width;
     if (!isSingle) units += count;
     if (units > TURN_MAX) return "count";
     if (past > stop) return "row";
-    const bad = badRun(s, op, width, args, at + 2, past);
+    const bad = badRun(s, op, width, args, at + TURN_RUN.values, past);
     if (bad !== "") return bad;
     at = past;
   }

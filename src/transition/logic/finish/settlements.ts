@@ -16,7 +16,15 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
-import { TURN_ARG } from "../../positions.generated.ts";
+import {
+  TURN_ARG,
+  TURN_DELAY,
+  TURN_FAIL,
+  TURN_JOB,
+  TURN_KILL,
+  TURN_PREFETCH_RUN,
+  TURN_RUN,
+} from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import {
   TURN_LETTER_ANNOUNCE,
@@ -114,7 +122,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   const id = args[at];
   if ((op === TURN_LETTER_DELAY || op === TURN_LETTER_DELAY_UNTIL) && !isJobId(id)) return NO_JOB_ID;
   const jobFields = readJobFields(s, jobKey(base, id));
-  const rejection = judge(jobFields, args[at + 1], "EMQSTALE job gone", staleText(op));
+  const rejection = judge(jobFields, args[at + TURN_JOB.token], "EMQSTALE job gone", staleText(op));
   if (rejection !== "") return rejection;
   const hadMovedJobs = settled.hasMovedJobs;
   settled.hasMovedJobs = true;
@@ -135,7 +143,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     typeCheckBackoffs(s, base);
     requeue(s, change, id, jobFields);
     run.returned[run.returned.length] = id;
-    startBackoff(s, base, "", dueIn(s, s.num(args[at + 2])));
+    startBackoff(s, base, "", dueIn(s, s.num(args[at + TURN_DELAY.ms])));
     noteCooldown(settled, "");
     return "";
   }
@@ -143,7 +151,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   if (op === TURN_LETTER_LIMIT_LANE && lane !== false) {
     readLanes(s, base, [lane], 1);
     // First, so that the requeued job does not put the lane on the ring.
-    backOffLane(s, base, lane, dueIn(s, s.num(args[at + 2])));
+    backOffLane(s, base, lane, dueIn(s, s.num(args[at + TURN_DELAY.ms])));
     requeue(s, change, id, jobFields);
     run.returned[run.returned.length] = id;
     noteCooldown(settled, lane);
@@ -155,12 +163,21 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return "";
   }
   if (op === TURN_LETTER_KILL) {
-    const word = kill(s, change, id, jobFields, args[at + 2], retentionFor(s, settled));
+    const word = kill(s, change, id, jobFields, args[at + TURN_KILL.error], retentionFor(s, settled));
     return word === "dead" ? "" : word;
   }
   if (op === TURN_LETTER_FAIL) {
     const policy = retentionFor(s, settled);
-    const word = fail(s, change, id, jobFields, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], policy);
+    const word = fail(
+      s,
+      change,
+      id,
+      jobFields,
+      s.num(args[at + TURN_FAIL.delayMs]),
+      s.num(args[at + TURN_FAIL.maxAttempts]),
+      args[at + TURN_FAIL.error],
+      policy,
+    );
     if (word !== "scheduled") return word;
   } else {
     const ms = s.num(args[at + 2]);
@@ -277,12 +294,12 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
   let at = from;
   while (at < stop) {
     const op = args[at];
-    const count = args[at + 1] === "1" ? 1 : s.num(args[at + 1]);
+    const count = args[at + TURN_RUN.count] === "1" ? 1 : s.num(args[at + TURN_RUN.count]);
     const width = widthOf(op);
     if (op === TURN_LETTER_KEEP_COUNT) {
-      takeKeepCount(settled, numberAt(s, args, at + 2));
+      takeKeepCount(settled, numberAt(s, args, at + TURN_RUN.values));
     } else if (op === TURN_LETTER_RETENTION) {
-      takePolicy(s, settled, args, at + 2);
+      takePolicy(s, settled, args, at + TURN_RUN.values);
     } else if (
       op === TURN_LETTER_PREFETCH_ANY_NAME ||
       op === TURN_LETTER_PREFETCH_WITH_DEADLINES ||
@@ -290,22 +307,22 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     ) {
       settled.wantsDeadlines = op !== TURN_LETTER_PREFETCH;
       settled.handlesAllNames = op === TURN_LETTER_PREFETCH_ANY_NAME;
-      settled.ahead = numberAt(s, args, at + 2);
-      settled.suspectAt = s.num(args[at + 3]);
+      settled.ahead = numberAt(s, args, at + TURN_PREFETCH_RUN.ahead);
+      settled.suspectAt = s.num(args[at + TURN_PREFETCH_RUN.suspectAt]);
     } else if (op === TURN_LETTER_COMPLETE || op === TURN_LETTER_COMPLETE_WITH_RESULT) {
-      completeRun(s, base, settled, args, at + 2, count, width, settled.count);
+      completeRun(s, base, settled, args, at + TURN_RUN.values, count, width, settled.count);
       settled.count += count;
     } else if (width === 1) {
-      takeOption(settled, op, s.num(args[at + 2]));
+      takeOption(settled, op, s.num(args[at + TURN_RUN.values]));
     } else if (op === TURN_LETTER_ANNOUNCE) {
-      announceStarts(s, base, features.audience, args, at + 2, count);
+      announceStarts(s, base, features.audience, args, at + TURN_RUN.values, count);
     } else if (op === TURN_LETTER_RESTORE_TTL) {
-      restoreDeadlines(s, base, args, at + 2, count);
+      restoreDeadlines(s, base, args, at + TURN_RUN.values, count);
       settled.hasMovedJobs = true;
     } else if (op === TURN_LETTER_START) {
-      confirmStarts(s, base, args, at + 2, count);
+      confirmStarts(s, base, args, at + TURN_RUN.values, count);
     } else {
-      settleRun(s, base, settled, args, at + 2, width, settled.count);
+      settleRun(s, base, settled, args, at + TURN_RUN.values, width, settled.count);
       settled.count += count;
     }
     at += 2 + count * width;

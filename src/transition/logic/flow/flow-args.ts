@@ -7,7 +7,16 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
-import { CHILD_ARG, FLOW_ARG, HOLD_ARG } from "../../positions.generated.ts";
+import {
+  CHILD_ARG,
+  CHILD_NEW,
+  EXPECT_CHILD,
+  FLOW_ARG,
+  FLOW_CHILD,
+  HOLD_ARG,
+  HOLD_CLAUSE,
+  HOLD_LINK,
+} from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { badJob, CHILD_LETTERS, isLike, NAMED_CHILD_LETTERS, PARENT_LETTERS, widthOfJob } from "./flow-job.ts";
 import { badLink, isPolicy } from "./link.ts";
@@ -45,15 +54,15 @@ export function badFlow(s: Server, args: Bytes[], from: number): Bytes {
   let width = stop;
   for (let i = 0; i < count; i += 1) {
     if (at >= stop || !isPolicy(args[at])) return "policy";
-    if (at + width > stop || !isLike(args, at + 1, previous) || !s.branded(args[at + 2])) {
+    if (at + width > stop || !isLike(args, at + 1, previous) || !s.branded(args[at + FLOW_CHILD.id])) {
       const wrong = badJob(s, args, at + 1, CHILD_LETTERS);
       if (wrong !== "") return wrong;
-      width = 1 + widthOfJob(args[at + 1]);
+      width = 1 + widthOfJob(args[at + FLOW_CHILD.shape]);
     }
-    const name = `s:${args[at + 2]}`;
+    const name = `s:${args[at + FLOW_CHILD.id]}`;
     if (seen[name] === true) return "id";
     seen[name] = true;
-    payload += args[at + 3].length;
+    payload += args[at + FLOW_CHILD.payload].length;
     previous = at + 1;
     at += width;
   }
@@ -69,8 +78,8 @@ function isKey(text: Bytes): boolean {
 /** The name of the first invalid value of the child at `at`: id, queue or empty, policy. */
 function badChildOf(s: Server, args: Bytes[], at: number): Bytes {
   if (!s.branded(args[at])) return "child_id";
-  if (args[at + 1] !== "" && !s.name(args[at + 1])) return "child_queue";
-  return isPolicy(args[at + 2]) ? "" : "policy";
+  if (args[at + HOLD_LINK.queue] !== "" && !s.name(args[at + HOLD_LINK.queue])) return "child_queue";
+  return isPolicy(args[at + HOLD_LINK.policy]) ? "" : "policy";
 }
 
 /**
@@ -79,13 +88,21 @@ function badChildOf(s: Server, args: Bytes[], at: number): Bytes {
  */
 export function knownAs(args: Bytes[], from: number): Bytes {
   const at = args.length - 5;
-  return at >= from && args[at] === "new" ? args[at + 1] : "";
+  return at >= from && args[at] === "new" ? args[at + CHILD_NEW.id] : "";
 }
 
 /** Checks the values after the ID of the `new` clause at `at`. Only that of a `CHILD` can ask for a receipt. */
 function isValidNewClause(s: Server, args: Bytes[], at: number, isChild: boolean): boolean {
-  if (`${args[at + 2]}${args[at + 3]}${args[at + 4]}` === "") return true;
-  return isChild && s.int(args[at + 2], 1, NUMBER_MAX) && s.name(args[at + 3]) && s.name(args[at + 4]);
+  if (
+    `${args[at + CHILD_NEW.receiptMs]}${args[at + CHILD_NEW.aliasReceipt]}${args[at + CHILD_NEW.dedupReceipt]}` === ""
+  )
+    return true;
+  return (
+    isChild &&
+    s.int(args[at + CHILD_NEW.receiptMs], 1, NUMBER_MAX) &&
+    s.name(args[at + CHILD_NEW.aliasReceipt]) &&
+    s.name(args[at + CHILD_NEW.dedupReceipt])
+  );
 }
 
 /** The name of the first invalid value of the clause at `at`. */
@@ -94,8 +111,8 @@ function badClause(s: Server, args: Bytes[], at: number, own: Bytes): Bytes {
   if (!isChild && args[at] !== "p") return "group";
   const bad = isChild ? badChildOf(s, args, at + 1) : badLink(s, args, at + 1);
   if (bad !== "") return bad;
-  if (args[at + 1] === own) return isChild ? "child_id" : "parent_id";
-  return isKey(args[at + 4]) && (isChild || args[at + 4] === "") ? "" : "key";
+  if (args[at + HOLD_CLAUSE.id] === own) return isChild ? "child_id" : "parent_id";
+  return isKey(args[at + HOLD_CLAUSE.key]) && (isChild || args[at + HOLD_CLAUSE.key] === "") ? "" : "key";
 }
 
 /**
@@ -114,8 +131,8 @@ function badClauses(s: Server, args: Bytes[], from: number, open: number, own: B
     const bad = at + 5 > stop ? "group" : badClause(s, args, at, own);
     if (bad !== "") return bad;
     if (args[at] === "c") {
-      if (seen[`s:${args[at + 1]}`] === true) return "child_id";
-      seen[`s:${args[at + 1]}`] = true;
+      if (seen[`s:${args[at + HOLD_CLAUSE.id]}`] === true) return "child_id";
+      seen[`s:${args[at + HOLD_CLAUSE.id]}`] = true;
       children += 1;
     }
   }
@@ -130,7 +147,7 @@ export function badHold(s: Server, args: Bytes[], from: number): Bytes {
   const stop = args.length;
   if (at === stop) return "";
   if (at + 3 > stop) return "parent_id";
-  const isRoot = args[at] === "" && args[at + 1] === "" && args[at + 2] === "";
+  const isRoot = args[at] === "" && args[at + HOLD_LINK.queue] === "" && args[at + HOLD_LINK.policy] === "";
   const wrong = isRoot ? "" : badLink(s, args, at);
   if (args[at] === args[from - 2]) return "parent_id";
   return wrong === "" ? badClauses(s, args, at + 3, s.num(args[HOLD_ARG.n]), args[from - 2]) : wrong;
@@ -158,8 +175,8 @@ export function badExpect(s: Server, args: Bytes[], from: number): Bytes {
     const bad = badChildOf(s, args, at);
     if (bad !== "") return bad;
     if (args[at] === args[from - 2]) return "child_id";
-    if (args[at + 3] !== "" && !s.branded(args[at + 3])) return "job_id";
-    if (!isKey(args[at + 4])) return "key";
+    if (args[at + EXPECT_CHILD.substitute] !== "" && !s.branded(args[at + EXPECT_CHILD.substitute])) return "job_id";
+    if (!isKey(args[at + EXPECT_CHILD.key])) return "key";
   }
   return "";
 }

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
+import { FLOW_JOB, HOLD_LINK } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import {
   ADMIT_LETTER_ALIAS,
@@ -58,8 +59,8 @@ export const NAMED_CHILD_LETTERS = "npgoaidtjxcfey";
 
 /** Encodes the child at `at` for its parent's list, with its substitute `job` and name `key` (each empty for none). */
 export function childEntry(base: Bytes, args: Bytes[], at: number, job: Bytes, key: Bytes): Bytes {
-  const queue = args[at + 1] === queueOf(base) ? "" : args[at + 1];
-  const entry = `${args[at + 2]}\0${queue}`;
+  const queue = args[at + HOLD_LINK.queue] === queueOf(base) ? "" : args[at + HOLD_LINK.queue];
+  const entry = `${args[at + HOLD_LINK.policy]}\0${queue}`;
   if (key !== "") return `${entry}\0${job}\0${key}`;
   return job === "" ? entry : `${entry}\0${job}`;
 }
@@ -78,7 +79,7 @@ export function badJob(s: Server, args: Bytes[], at: number, letters: Bytes): By
   const stop = shape.length;
   if (stop > 0 && lettersOf(s, shape)[0] === "") return "shape";
   if (at + widthOfJob(shape) > args.length) return "row";
-  if (!s.branded(args[at + 1])) return "id";
+  if (!s.branded(args[at + FLOW_JOB.id])) return "id";
   for (let i = 0; i < stop; i += 1) {
     const letter = s.char(shape, i);
     if (letters.indexOf(letter) < 0) return "shape";
@@ -147,7 +148,7 @@ export function emitAdded(s: Server, base: Bytes, args: Bytes[], at: number, sta
   ];
   more[6] = "alias";
   more[7] = valueOf(args, at, ADMIT_LETTER_ALIAS);
-  emitEvent(s, base, "added", args[at + 1], more);
+  emitEvent(s, base, "added", args[at + FLOW_JOB.id], more);
 }
 
 /** Appends a field unless its value is empty or the default. */
@@ -187,13 +188,13 @@ function fieldsOf(args: Bytes[], at: number, links: Bytes[]): Bytes[] {
 function startTimeLimits(s: Server, base: Bytes, args: Bytes[], at: number): void {
   const expire = valueOf(args, at, ADMIT_LETTER_EXPIRE_IN);
   const deadline = valueOf(args, at, ADMIT_LETTER_DEADLINE);
-  if (expire !== "") startTtl(s, base, args[at + 1], dueAt(s, args, at), expire);
-  if (deadline !== "") startJobDeadline(s, base, args[at + 1], deadline);
+  if (expire !== "") startTtl(s, base, args[at + FLOW_JOB.id], dueAt(s, args, at), expire);
+  if (deadline !== "") startJobDeadline(s, base, args[at + FLOW_JOB.id], deadline);
 }
 
 function writeRow(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes, links: Bytes[]): void {
   const id = args[at + 1];
-  createJob(s, jobKey(base, id), state, args[at + 2], fieldsOf(args, at, links));
+  createJob(s, jobKey(base, id), state, args[at + FLOW_JOB.payload], fieldsOf(args, at, links));
   const last = args[at] === "" ? "" : s.char(args[at], args[at].length - 1);
   if (last === ADMIT_LETTER_TAGS) tagJob(s, base, id, args[at + 2 + args[at].length]);
   // Only these letters can follow `x`, so one look rules out both limits.
@@ -247,8 +248,8 @@ export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[]
   const stop = jobs.length;
   for (let i = 0; i < stop; i += 1) {
     const at = jobs[i];
-    ids[i] = args[at + 1];
-    createJob(s, jobKey(base, args[at + 1]), "pending", args[at + 2], fields);
+    ids[i] = args[at + FLOW_JOB.id];
+    createJob(s, jobKey(base, args[at + FLOW_JOB.id]), "pending", args[at + FLOW_JOB.payload], fields);
   }
   const priority = scoreOf(s, priorityOf(args, first));
   const side = sideOf(orderOf(s, base, false), true, valueOf(args, first, ADMIT_LETTER_LIFO) !== "");

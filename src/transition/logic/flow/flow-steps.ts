@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
+import { FADD_STEP } from "../../positions.generated.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { badChild, badHold } from "./flow-args.ts";
 import { badLink } from "./link.ts";
@@ -34,7 +35,9 @@ export function rejection(s: Server, text: Bytes, isStep: boolean): TransitionRe
 
 /** Whether the step at `at` has a valid count. */
 function isFramed(s: Server, args: Bytes[], at: number): boolean {
-  return args.length <= ARGUMENTS_MAX && at + 2 < args.length && s.int(args[at + 1], 1, args.length - at - 2);
+  return (
+    args.length <= ARGUMENTS_MAX && at + 2 < args.length && s.int(args[at + FADD_STEP.count], 1, args.length - at - 2)
+  );
 }
 
 function badAddStep(s: Server, name: Bytes, values: Bytes[]): Bytes {
@@ -49,7 +52,7 @@ export function badAddSteps(s: Server, args: Bytes[], from: number): Bytes {
   while (at < args.length) {
     const bad = isFramed(s, args, at) ? badAddStep(s, args[at], stepValues(s, args, at)) : "step";
     if (bad !== "") return bad;
-    const width = 2 + s.num(args[at + 1]);
+    const width = 2 + s.num(args[at + FADD_STEP.count]);
     if (args[at] === "call" && args.length - from !== width) return "step";
     at += width * countSiblings(s, args, at, width);
   }
@@ -102,7 +105,7 @@ export function badEditSteps(s: Server, args: Bytes[], from: number): Bytes {
   let at = from;
   while (at < args.length) {
     if (!isFramed(s, args, at) || !isEditStep(s, args[at], stepValues(s, args, at))) return "step";
-    at += 2 + s.num(args[at + 1]);
+    at += 2 + s.num(args[at + FADD_STEP.count]);
   }
   return "";
 }

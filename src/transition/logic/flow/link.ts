@@ -7,6 +7,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { HOLD_LINK } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { addExtraParent, countExtraParents, hasExtraParent, typeCheckExtraParents } from "../../store/flows/parents.ts";
 import { hasField, readFields, writeFields } from "../../store/jobs/job.ts";
@@ -32,8 +33,8 @@ export function isPolicy(word: Bytes): boolean {
 /** The name of the first invalid value of the link at `at`, empty if valid. */
 export function badLink(s: Server, args: Bytes[], at: number): Bytes {
   if (!s.branded(args[at])) return "parent_id";
-  if (args[at + 1] !== "" && !s.name(args[at + 1])) return "parent_queue";
-  return isPolicy(args[at + 2]) ? "" : "policy";
+  if (args[at + HOLD_LINK.queue] !== "" && !s.name(args[at + HOLD_LINK.queue])) return "parent_queue";
+  return isPolicy(args[at + HOLD_LINK.policy]) ? "" : "policy";
 }
 
 /** The policy as stored in the child's hash. */
@@ -49,14 +50,14 @@ function storedQueue(base: Bytes, queue: Bytes): Bytes {
 /** Returns the hash fields for the first parent link, at `at`. An empty `childId` means the job's own ID. */
 export function linkFields(base: Bytes, args: Bytes[], at: number, childId: Bytes): Bytes[] {
   const fields = ["parent", args[at]];
-  const queue = storedQueue(base, args[at + 1]);
+  const queue = storedQueue(base, args[at + HOLD_LINK.queue]);
   if (queue !== "") {
     fields[2] = "parent_queue";
     fields[3] = queue;
   }
   fields[fields.length] = "parent_policy";
-  fields[fields.length] = storedPolicy(args[at + 2]);
-  if (args[at + 2] === FORGET) {
+  fields[fields.length] = storedPolicy(args[at + HOLD_LINK.policy]);
+  if (args[at + HOLD_LINK.policy] === FORGET) {
     fields[fields.length] = "forget";
     fields[fields.length] = "1";
   }
@@ -69,7 +70,14 @@ export function linkFields(base: Bytes, args: Bytes[], at: number, childId: Byte
 
 /** Stores the link at `at` as an additional parent. */
 export function addParent(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number, childId: Bytes): void {
-  addExtraParent(s, row, args[at], childId, storedPolicy(args[at + 2]), storedQueue(base, args[at + 1]));
+  addExtraParent(
+    s,
+    row,
+    args[at],
+    childId,
+    storedPolicy(args[at + HOLD_LINK.policy]),
+    storedQueue(base, args[at + HOLD_LINK.queue]),
+  );
 }
 
 /** Positions in the fields that {@link isLinked} reads. */
@@ -83,7 +91,8 @@ export function isLinked(s: Server, base: Bytes, id: Bytes, args: Bytes[], at: n
   const fields = readFields(s, row, ["parent", "parent_queue", "parent_as"]);
   const queue = fields[LINK_PARENT_QUEUE] === false ? "" : fields[LINK_PARENT_QUEUE];
   const known = fields[LINK_PARENT_AS] === false ? id : fields[LINK_PARENT_AS];
-  if (fields[LINK_PARENT] === args[at] && queue === storedQueue(base, args[at + 1]) && known === childId) return true;
+  if (fields[LINK_PARENT] === args[at] && queue === storedQueue(base, args[at + HOLD_LINK.queue]) && known === childId)
+    return true;
   return hasExtraParent(s, row, args[at], childId === id ? "" : childId);
 }
 
@@ -113,10 +122,10 @@ function signalOutcome(
   const far: Bytes[] = [];
   for (const at of links) {
     const next = far.length;
-    far[next] = args[at + 1] === "" ? own : args[at + 1];
+    far[next] = args[at + HOLD_LINK.queue] === "" ? own : args[at + HOLD_LINK.queue];
     far[next + 1] = args[at];
     far[next + 2] = childId;
-    far[next + 3] = storedPolicy(args[at + 2]);
+    far[next + 3] = storedPolicy(args[at + HOLD_LINK.policy]);
   }
   const related: ParentLinks = { parent: "", child: childId, policy: IGNORE, far };
   callDeliverer(s, base, startNotified());

@@ -1,6 +1,7 @@
 /** Validates the trailing rate limits of the limiter commands. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { PTAKE_RATE } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { QUOTA_MS_MAX, UNITS_MAX } from "../../store/limits/quota.ts";
 
@@ -14,8 +15,8 @@ export function badRates(s: Server, args: Bytes[], from: number): Bytes {
     if (at + RATE_WIDTH > stop) return "rate";
     const way = args[at + 2];
     if (way !== "window" && way !== "sliding" && way !== "bucket") return "rate";
-    if (!s.int(args[at], 1, UNITS_MAX) || !s.int(args[at + 1], 1, QUOTA_MS_MAX)) return "rate";
-    if (!s.int(args[at + 3], 0, UNITS_MAX)) return "rate";
+    if (!s.int(args[at], 1, UNITS_MAX) || !s.int(args[at + PTAKE_RATE.duration], 1, QUOTA_MS_MAX)) return "rate";
+    if (!s.int(args[at + PTAKE_RATE.burst], 0, UNITS_MAX)) return "rate";
   }
   return "";
 }

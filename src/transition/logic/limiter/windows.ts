@@ -6,6 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { PTAKE_RATE } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { keepLimiterUsage, type Limiter, readLimiterUsage, writeLimiterUsage } from "../../store/limits/permits.ts";
 import { lowerBucket, nextUnitMs, type Quota, quotaOf, refillMs, scale } from "../../store/limits/quota.ts";
@@ -16,7 +17,7 @@ export function readWindows(s: Server, limiter: Limiter, args: Bytes[], from: nu
   const windows: Quota[] = [];
   const stop = args.length;
   for (let at = from; at < stop; at += RATE_WIDTH) {
-    const subject = `:${args[at + 2]}:${args[at + 1]}`;
+    const subject = `:${args[at + PTAKE_RATE.way]}:${args[at + PTAKE_RATE.duration]}`;
     windows[windows.length] = quotaOf(s, subject, args, at, readLimiterUsage(s, limiter, subject));
   }
   return windows;

@@ -7,6 +7,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { ADMIT_ROW, ADMIT_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_LETTER_NAME, ADMIT_LETTER_OPTS } from "../../spec-names.generated.ts";
 import { countSettings, LISTENERS_WEIGHT } from "../../store/blocked.generated.ts";
@@ -17,7 +18,6 @@ import { jobKey } from "../../store/keys.ts";
 import { beginSilentChange, endChange, noteNewJobs } from "../../store/states/change.ts";
 import { placeFewNewJobs } from "../../store/states/ready.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
-import { RUN_COUNT, RUN_ROWS, RUN_SHAPE } from "../enqueue/run.ts";
 import { admitSingle } from "./single-admit.ts";
 
 /** Maximum jobs that fit in one command. */
@@ -29,20 +29,20 @@ const OPTS_WAIT = "or";
 
 /** @cold */
 function publishAdded(s: Server, base: Bytes, args: Bytes[], width: number, hasName: boolean): void {
-  for (let at = RUN_ROWS; at < args.length; at += width) {
-    const name = hasName ? eventField(s, "name", args[at + 2]) : "";
+  for (let at = ADMIT_RUN.rows; at < args.length; at += width) {
+    const name = hasName ? eventField(s, "name", args[at + ADMIT_ROW.values]) : "";
     publishEvent(s, base, "added", args[at], `,"state":"pending"${name}`);
   }
 }
 
 /** Adds the validated rows in `args`. Returns `false` without any effect if they need the general path. */
 export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]): boolean {
-  const shape = args[RUN_SHAPE];
+  const shape = args[ADMIT_RUN.shape];
   const width = 2 + shape.length;
   const isAwaited = shape === NAME_OPTS_WAIT || shape === OPTS_WAIT;
-  const count = s.num(args[RUN_COUNT]);
+  const count = s.num(args[ADMIT_RUN.count]);
   const isPlain = isAwaited || isPlainShape(shape);
-  if (count > (isPlain ? JOBS_MAX : 1) || args.length !== RUN_ROWS + count * width) return false;
+  if (count > (isPlain ? JOBS_MAX : 1) || args.length !== ADMIT_RUN.rows + count * width) return false;
   const found = countSettings(s, base);
   const hasSettings = found !== 0 && found !== LISTENERS_WEIGHT;
   if (hasSettings || !isPlain) return count === 1 && admitSingle(s, base, args, hasSettings, found >= LISTENERS_WEIGHT);
@@ -51,7 +51,7 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   const rows: Bytes[] = [""];
   const members: Bytes[] = ["0", ""];
   for (let i = 0; i < count; i += 1) {
-    const id = args[RUN_ROWS + i * width];
+    const id = args[ADMIT_RUN.rows + i * width];
     if (!isJobId(id)) return false;
     ids[i] = id;
     rows[i] = jobKey(base, id);
@@ -64,12 +64,12 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   if (found > 0) publishAdded(s, base, args, width, hasName);
   placeFewNewJobs(s, pending, members);
   for (let i = 0; i < count; i += 1) {
-    const at = RUN_ROWS + i * width;
+    const at = ADMIT_RUN.rows + i * width;
     createPendingJob(
       s,
       rows[i],
-      args[at + 1],
-      hasName ? args[at + 2] : "",
+      args[at + ADMIT_ROW.payload],
+      hasName ? args[at + ADMIT_ROW.values] : "",
       optionsAt >= 0 ? args[at + 2 + optionsAt] : "",
     );
     if (isAwaited) writeFields(s, rows[i], ["wait", s.now() + s.num(args[at + width - 1]), "waiters", "1"]);

@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { dueIn } from "../../bound.ts";
+import { ADMIT_ROW, ADMIT_RUN } from "../../positions.generated.ts";
 import type { Argument, Server } from "../../server.ts";
 import { createJob, isJobId } from "../../store/jobs/job.ts";
 import { assignName, isJobOrNameTaken } from "../../store/jobs/names.ts";
@@ -20,7 +21,7 @@ import { placeInOrder } from "../../store/states/position.ts";
 import { waitingKey } from "../../store/states/ready.ts";
 import { emitAdded } from "../enqueue/admit-event.ts";
 import { hasTenancy, readBacklog, takeRoom } from "../enqueue/backlog.ts";
-import { RUN_ROWS, RUN_SHAPE, type Run, startRun } from "../enqueue/run.ts";
+import { type Run, startRun } from "../enqueue/run.ts";
 import { enterSingle, readLaneEntry } from "./lane-entry.ts";
 
 /** Whether the job's only options are a name, priority, lane, `opts`, deduplication ID, alias, TTL and tags. */
@@ -30,11 +31,11 @@ function isSupported(run: Run): boolean {
 
 /** The value at this offset of the row; empty if the row has none. */
 function valueAt(args: Bytes[], offset: number): Bytes {
-  return offset > 0 ? args[RUN_ROWS + offset] : "";
+  return offset > 0 ? args[ADMIT_RUN.rows + offset] : "";
 }
 
 function priorityOf(s: Server, run: Run, args: Bytes[]): number {
-  return run.priority > 0 ? s.num(args[RUN_ROWS + run.priority]) : 0;
+  return run.priority > 0 ? s.num(args[ADMIT_RUN.rows + run.priority]) : 0;
 }
 
 function addField(fields: (Bytes | number)[], name: Bytes, value: Bytes | number): void {
@@ -47,23 +48,23 @@ function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[], expires: numb
   const fields: Argument[] = [];
   const name = valueAt(args, run.name);
   if (name !== "" && name !== "default") addField(fields, "name", name);
-  if (valueAt(args, run.opts) !== "") addField(fields, "opts", args[RUN_ROWS + run.opts]);
-  if (run.lane > 0) addField(fields, "group", args[RUN_ROWS + run.lane]);
-  if (run.priority > 0 && args[RUN_ROWS + run.priority] !== "0")
-    addField(fields, "priority", args[RUN_ROWS + run.priority]);
+  if (valueAt(args, run.opts) !== "") addField(fields, "opts", args[ADMIT_RUN.rows + run.opts]);
+  if (run.lane > 0) addField(fields, "group", args[ADMIT_RUN.rows + run.lane]);
+  if (run.priority > 0 && args[ADMIT_RUN.rows + run.priority] !== "0")
+    addField(fields, "priority", args[ADMIT_RUN.rows + run.priority]);
   if (run.isNamed) addField(fields, "dedup", valueAt(args, run.dedup));
-  if (run.alias > 0) addField(fields, "alias", args[RUN_ROWS + run.alias]);
+  if (run.alias > 0) addField(fields, "alias", args[ADMIT_RUN.rows + run.alias]);
   if (expires > 0) addField(fields, "expires", expires);
-  if (run.tags > 0) addField(fields, "tags", args[RUN_ROWS + run.tags]);
-  createJob(s, row, "pending", args[RUN_ROWS + 1], fields);
+  if (run.tags > 0) addField(fields, "tags", args[ADMIT_RUN.rows + run.tags]);
+  createJob(s, row, "pending", args[ADMIT_RUN.rows + ADMIT_ROW.payload], fields);
 }
 
 /** Writes the job's hash, and indexes its TTL and tags. */
 function writeJob(s: Server, base: Bytes, row: Bytes, run: Run, args: Bytes[]): void {
-  const expires = run.expire > 0 ? dueIn(s, s.num(args[RUN_ROWS + run.expire])) : 0;
+  const expires = run.expire > 0 ? dueIn(s, s.num(args[ADMIT_RUN.rows + run.expire])) : 0;
   writeHash(s, row, run, args, expires);
-  if (expires > 0) indexTtl(s, base, args[RUN_ROWS], expires);
-  if (run.tags > 0) indexTags(s, base, args[RUN_ROWS], args[RUN_ROWS + run.tags]);
+  if (expires > 0) indexTtl(s, base, args[ADMIT_RUN.rows], expires);
+  if (run.tags > 0) indexTags(s, base, args[ADMIT_RUN.rows], args[ADMIT_RUN.rows + run.tags]);
 }
 
 /** Returns the queue's order, as `orderOf` does. */
@@ -85,13 +86,13 @@ export function admitSingle(
   hasSettings: boolean,
   hasAudience: boolean,
 ): boolean {
-  const id = args[RUN_ROWS];
+  const id = args[ADMIT_RUN.rows];
   const row = jobKey(base, id);
-  const run = startRun(s, args[RUN_SHAPE], [row]);
+  const run = startRun(s, args[ADMIT_RUN.shape], [row]);
   if (!isSupported(run) || !isJobId(id)) return false;
   const dedup = valueAt(args, run.dedup);
   const alias = valueAt(args, run.alias);
-  const lane = run.lane > 0 ? args[RUN_ROWS + run.lane] : false;
+  const lane = run.lane > 0 ? args[ADMIT_RUN.rows + run.lane] : false;
   const isTenanted = hasSettings && hasTenancy(s, base);
   const order = readOrder(s, base, hasSettings);
   const entry = lane === false ? false : readLaneEntry(s, base, lane, row, order, isTenanted);
@@ -102,7 +103,7 @@ export function admitSingle(
   if (run.expire > 0) typeCheckTtls(s, base);
   if (run.tags > 0) countTagEntries(s, base);
 
-  if (hasAudience) emitAdded(s, base, run, args, RUN_ROWS, id, "pending");
+  if (hasAudience) emitAdded(s, base, run, args, ADMIT_RUN.rows, id, "pending");
   if (entry === false) placeInOrder(s, waitingKey(base, false), order, id, priority);
   else enterSingle(s, base, entry, id, priority);
   writeJob(s, base, row, run, args);

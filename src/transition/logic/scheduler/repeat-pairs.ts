@@ -6,7 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
-import { REPEAT_ARG } from "../../positions.generated.ts";
+import { REPEAT_ARG, REPEAT_PAIR } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_LETTER_LANE, ADMIT_LETTER_OPTS } from "../../spec-names.generated.ts";
 import { badAdmitRow } from "../enqueue/admit-rows.ts";
@@ -86,6 +86,6 @@ export function badRepeat(s: Server, args: Bytes[], from: number): Bytes {
 /** Returns an option's value, or `false` if it is absent. */
 export function pairOf(args: Bytes[], word: Bytes): Bytes | false {
   const stop = args.length;
-  for (let i = REPEAT_ARG.rest; i < stop; i += 2) if (args[i] === word) return args[i + 1];
+  for (let i = REPEAT_ARG.rest; i < stop; i += 2) if (args[i] === word) return args[i + REPEAT_PAIR.value];
   return false;
 }

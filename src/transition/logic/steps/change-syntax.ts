@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
+import { SSAVE_CHANGE } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { RESULT_BYTES_MAX } from "../../store/finished/results.ts";
 
@@ -43,6 +44,7 @@ export function endOfChanges(args: Bytes[], from: number): number {
 export function badChanges(s: Server, args: Bytes[], from: number): Bytes {
   const stop = endOfChanges(args, from);
   if (stop - from > CHANGES_MAX * 2) return "changes";
-  for (let at = from; at < stop; at += 2) if (at + 1 === stop || !isChange(s, args[at], args[at + 1])) return "changes";
+  for (let at = from; at < stop; at += 2)
+    if (at + 1 === stop || !isChange(s, args[at], args[at + SSAVE_CHANGE.value])) return "changes";
   return "";
 }

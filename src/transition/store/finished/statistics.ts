@@ -1,7 +1,7 @@
 /** Workers' statistics by job name, in one hash for each minute and each hour (docs/protocol/history.md). */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { MEASURE_ARG } from "../../positions.generated.ts";
+import { MEASURE_ARG, MEASURE_PAIR } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { activeKey, metricsKey, metricsMinutesKey, pendingKey, ringKey, scheduleKey } from "../keys.ts";
 
@@ -32,7 +32,7 @@ function addAmounts(s: Server, key: Bytes, args: Bytes[]): void {
     const name = args[i].slice(4);
     if (name !== last) counted = countedName(s, key, name);
     last = name;
-    s.call("HINCRBY", key, `${args[i].slice(0, 3)}:${counted}`, s.num(args[i + 1]));
+    s.call("HINCRBY", key, `${args[i].slice(0, 3)}:${counted}`, s.num(args[i + MEASURE_PAIR.amount]));
   }
 }
 

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
+import { PTAKE_RATE } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { burstOf, FIXED_WINDOW, RATE_MAX, RATE_MS_MAX } from "./rate-arithmetic.ts";
 
@@ -128,7 +129,7 @@ export function quotaOf(s: Server, subject: Bytes, args: Bytes[], from: number, 
   const quota: Quota = {
     subject,
     max: s.num(args[from]),
-    duration: s.num(args[from + 1]),
+    duration: s.num(args[from + PTAKE_RATE.duration]),
     burst,
     at: numberIn(s, usage[AT], NUMBER_MAX, 0),
     level: numberIn(s, usage[LEVEL], burst > 0 ? NUMBER_MAX : UNITS_MAX, 0),

@@ -17,6 +17,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
+import { PTAKE_RATE } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 
 /** The largest `max` and burst. */
@@ -159,9 +160,9 @@ export function priceOf(s: Server, rate: Rate, cost: Bytes): number {
  * window, `0` for a sliding window, or the token bucket size.
  */
 export function burstOf(args: Bytes[], from: number): Bytes {
-  if (args[from + 2] === "window") return "";
-  if (args[from + 2] === "sliding") return "0";
-  return args[from + 3] === "0" ? args[from] : args[from + 3];
+  if (args[from + PTAKE_RATE.way] === "window") return "";
+  if (args[from + PTAKE_RATE.way] === "sliding") return "0";
+  return args[from + PTAKE_RATE.burst] === "0" ? args[from] : args[from + PTAKE_RATE.burst];
 }
 
 /** Positions in a stored rate. */
