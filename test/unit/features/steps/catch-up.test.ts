@@ -41,6 +41,18 @@ test.each(["resumed", "cancelled", "dying"])("jobs that are %s and do not match 
   expect(await queue.getBlockedCount()).toBe(6);
 });
 
+test("replays that have ended without a slot leave the worker's concurrency as it was", async () => {
+  const { world, queue, jobs, start, renamed } = await renamedOrders(2);
+  for (const { id } of jobs) await queue.send(id, "approve");
+  const worker = start({ ...renamed, report: () => new Promise<void>((end) => world.clock.after(100, end)) });
+  await world.clock.advance("62s");
+  await queue.addBulk([0, 1, 2].map(() => ({ name: "report", data: {} })));
+  await world.clock.advance(10);
+  const { running } = worker.health();
+  await world.clock.advance(200);
+  expect([running, await queue.getBlockedCount()]).toEqual([2, 2]);
+});
+
 test("blocked jobs do not use up their queue's concurrency limit", async () => {
   const { world, queue, jobs, start, renamed } = await renamedOrders(20);
   await queue.setLimits({ concurrency: 2 });
