@@ -15,6 +15,10 @@ describe("defineQueue", () => {
     [{ jobs: { a: {} }, workflows: { a: {} } }, "invalid_option", "both a job and a workflow"],
     [{ jobs: { a: z.string() } }, "invalid_option", "jobs.a must be { data: schema }"],
     [{ jobs: { a: { data: undefined } } }, "invalid_option", "jobs.a.data must be a Standard Schema"],
+    [{ jobs: { a: undefined } }, "invalid_option", "jobs.a must be { data: schema }"],
+    [{ jobs: null }, "invalid_option", "{ name: { data: schema } }"],
+    [{ workflows: { a: { messages: null } } }, "invalid_option", "workflows.a.messages"],
+    [{ jobs: { a: { result: typed() } }, defaultJobOptions: null }, "invalid_option", "defaultJobOptions"],
     [{ jobs: { a: { attempts: 3 } } }, "unknown_option", "put it in opts"],
     [{ jobs: { a: { messages: {} } } }, "unknown_option", "only a workflow"],
     [{ jobs: { a: { opts: { jobId: "x" } } } }, "unknown_option", "pass it to add"],
@@ -36,6 +40,45 @@ describe("defineQueue", () => {
     expect(Object.isFrozen(mail)).toBe(true);
     expect(() => world.queue(mail, { codec: json })).toThrow(thrown("invalid_option", "decides codec"));
     expect(() => world.worker(mail, () => 1, { schemas: {} })).toThrow(thrown("invalid_option", "decides schemas"));
+  });
+
+  it.each([
+    ["laneOf", () => "acme"],
+    ["tagsOf", () => ["acme"]],
+    ["codec", json],
+  ])("decides %s even if it does not set it", (option, value) => {
+    expect(() => openWorld().queue(billing, { [option]: value })).toThrow(
+      thrown("invalid_option", `decides ${option}`),
+    );
+  });
+
+  it("lets two workflows share a message's schema", async () => {
+    const messages = { paid: z.number() };
+    const queue = openWorld().queue(defineQueue("q", { workflows: { order: { messages }, renewal: { messages } } }));
+    const { id } = await queue.add("renewal");
+    expect(await queue.send(id, "paid", 5)).toBe("sent");
+  });
+
+  it("lets two workflows share a message pattern", () => {
+    const messages = { "approve-*": typed() };
+    expect(() => defineQueue("q", { workflows: { order: { messages }, renewal: { messages } } })).not.toThrow();
+  });
+
+  it.each([
+    [{ name: "count" }, () => mail.handlers({ send() {} } as never)],
+    [{ name: "trail" }, () => billing.handlers({ trial() {}, trail() {} } as never)],
+    [
+      { option: "limits.lanes.ordered" },
+      () => defineQueue("q", { jobs: { a: {} }, limits: { lanes: { ordered: true } as never } }),
+    ],
+  ])("has %j in the details of its error", (details, define) => {
+    expect(define).toThrow(expect.objectContaining({ details }));
+  });
+
+  it("describes a job as a flow literal, with options only if it was given some", () => {
+    const literal = { queueName: "mail", name: "send", data: ACME };
+    expect(Object.entries(mail.job("send", ACME))).toEqual(Object.entries(literal));
+    expect(mail.job("send", ACME, { priority: 2 })).toMatchObject({ ...literal, opts: { priority: 2 } });
   });
 
   it("needs exactly its own handlers", () => {
@@ -63,6 +106,17 @@ describe("storing a job", () => {
       priority: 3,
       options: { attempts: 2, timeoutMs: 1000, keepResultMs: 60_000 },
     });
+  });
+
+  it("derives its tags, and keeps a declared result for as long as defaultJobOptions says", async () => {
+    const reports = defineQueue("reports", {
+      jobs: { build: { data: typed<typeof ACME>(), result: typed<number>() } },
+      tags: (data) => [data.tenantId],
+      defaultJobOptions: { keepResult: "1h" },
+    });
+    const queue = openWorld().queue(reports);
+    const { id } = await queue.add("build", ACME);
+    expect(await queue.getJob(id)).toMatchObject({ tags: ["acme"], options: { keepResultMs: 3_600_000 } });
   });
 
   it("refuses unknown names, invalid data and another lane, and stores nothing", async () => {

@@ -28,6 +28,30 @@ function tracing(trace: string[], label = "run"): Middleware {
   };
 }
 
+const flushFails: Middleware = (_job, _context, next) =>
+  next().finally(() => Promise.reject(new Error("flush failed")));
+
+it.each([
+  [{ use: flushFails }, "use must be an array of middleware functions"],
+  [{ use: [flushFails, undefined] }, "use must be an array of middleware functions"],
+  [{ middleware: [flushFails] }, "it is called use"],
+])("handlers refuses the options %o", (options, text) => {
+  expect(() => billing.handlers({ async trial() {} }, options as never)).toThrow(text);
+});
+
+it("a plain job's handler without middleware is not wrapped, so it can return synchronously", () => {
+  const handlers = mail.handlers({ send() {}, count: () => 7 });
+  expect(Reflect.apply(handlers.count, undefined, [{}, {}])).toBe(7);
+});
+
+it("a unit test can call a workflow's handler and its middleware with a context of its own", async () => {
+  const trace: string[] = [];
+  const handlers = billing.handlers({ trial: (_job, { step }) => step.wait("paid") }, { use: [tracing(trace)] });
+  const context = { step: { wait: async () => "a message" } };
+  expect(await Reflect.apply(handlers.trial, undefined, [{}, context])).toBe("a message");
+  expect(trace).toEqual(["run in", "run returned"]);
+});
+
 describe("around a job", () => {
   async function run(use: readonly Middleware<object | void>[], count: () => number = () => 7) {
     const world = openWorld();
@@ -86,8 +110,30 @@ describe("around a job", () => {
     ["returned without calling next", async () => undefined as never],
     ["must call next once", (_job, _context, next) => Promise.race([next(), next()])],
     ["cannot replace context.log", (_job, _context, next) => next({ log: 1 })],
+    ["cannot replace context.constructor", (_job, _context, next) => next({ constructor: 1 })],
   ])("fails the job if it %s", async (text, middleware) => {
     expect(await run([middleware])).toContain(text);
+  });
+
+  it.each([null, "acme"])("fails the job if it passes %j to next", async (adds) => {
+    expect(await run([(_job, _context, next) => next(adds as never)])).toContain("must pass an object to next");
+  });
+
+  it.each(["token", "signal", "children", "step", "progress", "output"])("cannot add a member %s", async (name) => {
+    expect(await run([(_job, _context, next) => next({ [name]: 1 })])).toContain(`cannot replace context.${name}`);
+  });
+
+  it("can replace a member that outer middleware took from a frozen object", async () => {
+    const world = openWorld();
+    const withLimit =
+      (limit: number): Middleware<{ limit: number }> =>
+      (_job, _context, next) =>
+        next(Object.freeze({ limit }));
+    const use = [withLimit(1), withLimit(2)];
+    world.worker(mail, mail.handlers({ send() {}, count: (_job, { limit }) => limit }, { use }));
+    const job = await world.queue(mail).add("count", ACME);
+    await world.drain();
+    expect(await job.result()).toBe(2);
   });
 
   it("cannot start the handler after it has returned", async () => {
@@ -123,6 +169,84 @@ describe("around a workflow", () => {
     world.worker(billing, handlers);
     await world.waitForState((await world.queue(billing).add("trial")).id, "dead");
     expect(trace).toEqual(["run in", "charge acme", "run suspended", "run in", "refund acme", "run failed"]);
+  });
+
+  it("sees a workflow return, and passes its result on", async () => {
+    const world = openWorld();
+    const trace: string[] = [];
+    const use = [tracing(trace)];
+    world.worker(billing, billing.handlers({ trial: (_job, { step }) => step.run("charge", () => 7) }, { use }));
+    expect([await world.queue(billing).addAndWait("trial", {}), trace]).toEqual([7, ["run in", "run returned"]]);
+  });
+
+  it("one that gives up on a running handler ends the job with its error, after the undos", async () => {
+    const world = openWorld();
+    let refunds = 0;
+    const impatient: Middleware = (_job, _context, next) =>
+      new Promise((resolve, reject) => {
+        next().then(resolve, reject);
+        world.clock.after(1000, () => reject(new UnrecoverableError("too slow")));
+      });
+    const handlers = billing.handlers(
+      {
+        async trial(_job, { step }) {
+          await step.run("charge", () => 1, { undo: () => ++refunds });
+          await new Promise(() => {});
+        },
+      },
+      { use: [impatient] },
+    );
+    world.worker(billing, handlers);
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial");
+    await world.clock.advance("2s");
+    expect([await queue.getJob(id), refunds]).toMatchObject([{ state: "dead", error: { message: "too slow" } }, 1]);
+  });
+
+  it.each([
+    ["rethrows the snooze", tracing([]), 0],
+    ["throws an error of its own", flushFails, 1],
+  ])("a snoozed workflow does not fail if it %s", async (_, middleware, logged) => {
+    const world = openWorld();
+    world.worker(billing, billing.handlers({ trial: () => Promise.reject(snooze("1h")) }, { use: [middleware] }));
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial");
+    await world.drain();
+    expect(await queue.getJob(id)).toMatchObject({ state: "scheduled", failures: 0 });
+    expect(world.logger.messages("error")).toHaveLength(logged);
+  });
+
+  it("one that throws after a suspension does not wake the job", async () => {
+    const world = openWorld();
+    world.worker(billing, billing.handlers({ trial: (_job, { step }) => step.wait("paid") }, { use: [flushFails] }));
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial");
+    await world.clock.advance("1s");
+    expect(await queue.getJob(id)).toMatchObject({ state: "scheduled", attempts: 1 });
+  });
+
+  it("sees a failure if a cancelled workflow cannot clean up", async () => {
+    const world = openWorld();
+    const trace: string[] = [];
+    const handlers = billing.handlers(
+      {
+        async trial(_job, { step }) {
+          try {
+            await step.wait("paid");
+          } finally {
+            await step.shield((own) => own.run("release", () => Promise.reject(new UnrecoverableError())));
+          }
+        },
+      },
+      { use: [tracing(trace)] },
+    );
+    world.worker(billing, handlers);
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial");
+    await world.drain();
+    await queue.cancel(id);
+    await world.waitForState(id, "dead");
+    expect(trace.at(-1)).toBe("run failed");
   });
 
   it("does not start the handler of a job that a shutdown requeued while middleware prepared it", async () => {
