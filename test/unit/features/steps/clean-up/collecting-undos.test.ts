@@ -1,0 +1,169 @@
+/** The replay that collects the undos of a dying job (rule C3). */
+
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { EchoMQError, type Handler, snooze, UnrecoverableError } from "../../../../../src/index.ts";
+import { WorkerWorld } from "../../worker/worker-world.ts";
+import { failing } from "../step-world.ts";
+import { awaitPayment, type Code, startOrder, versioned } from "./order-world.ts";
+
+/** An order that was charged by `first`, and whose undos `next` has to declare. */
+async function collecting(first: Code, next: Code, timeout = 0) {
+  const order = await startOrder(first, { attempts: 1, timeout });
+  await order.after("10s");
+  order.deploy(next);
+  await order.collectUndos();
+  return order;
+}
+
+const rejecting = (error: Error) => () => Promise.reject(error);
+
+describe("a replay that throws before an undo", () => {
+  it.each([
+    ["an ordinary error", 4, new Error("no tenant")],
+    ["an UnrecoverableError", 1, new UnrecoverableError("no tenant")],
+    ["a cancellation", 1, new EchoMQError("cancelled", "no tenant")],
+  ])("fails the clean-up with %s in attempt %i", async (_, runs, error) => {
+    const replay = vi.fn(rejecting(error));
+    const order = await collecting(awaitPayment, replay);
+    expect((await order.after("1m")).lastError).toMatch(
+      /no longer declares its undo \(its replay threw: .*no tenant\)/,
+    );
+    expect(replay).toHaveBeenCalledTimes(runs);
+  });
+
+  it("can snooze even in its last attempt", async () => {
+    const replay = vi.fn(awaitPayment);
+    for (let count = 0; count < 3; count++) replay.mockRejectedValueOnce(new Error("no database"));
+    const order = await collecting(awaitPayment, replay.mockRejectedValueOnce(snooze("1s")));
+    expect([(await order.after("1m")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+  });
+
+  it("blocks a versioned job until it gets further", async () => {
+    const order = await collecting(versioned(awaitPayment), versioned(failing("no tenant")));
+    expect((await order.after("20s")).blocked?.message).toContain("no tenant");
+    order.deploy(versioned(awaitPayment));
+    expect([await order.after("1m"), order.done]).toMatchObject([{ cleanUp: "done", blocked: undefined }, ["refund"]]);
+  });
+
+  it("ends a versioned job with an UnrecoverableError", async () => {
+    const order = await collecting(versioned(awaitPayment), versioned(rejecting(new UnrecoverableError())));
+    expect(await order.after("1s")).toMatchObject({ state: "dead", cleanUp: "failed" });
+  });
+});
+
+it("a replay that returns before an undo fails the clean-up at once", async () => {
+  const order = await collecting(awaitPayment, () => "skipped");
+  expect((await order.after(10)).lastError).toMatch(/no longer declares its undo\n/);
+});
+
+describe("a replay that pauses before an undo", () => {
+  const pausing = (ms: number) => versioned((tools) => tools.pause(ms).then(() => awaitPayment(tools)));
+
+  it("may use nearly all of the job's timeout", async () => {
+    const order = await collecting(pausing(0), pausing(4900), 5000);
+    expect([(await order.after("5s")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+  });
+
+  it("fails after that timeout, and is tried again", async () => {
+    const order = await collecting(pausing(0), vi.fn(pausing(0)).mockImplementationOnce(pausing(5500)), 5000);
+    expect([(await order.after("10s")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+    expect(order.errors[0]).toMatchObject({ code: "job_timeout", details: { timeoutMs: 5000 } });
+    expect(order.errors[0]?.message).toContain("did not reach the steps that it must undo");
+  });
+});
+
+it("a versioned replay that waits at an unknown step is blocked after a second", async () => {
+  const order = await collecting(
+    versioned(awaitPayment),
+    versioned(({ step }) => step.wait("review")),
+  );
+  expect((await order.after(900)).blocked).toBeUndefined();
+  expect((await order.after(200)).blocked).toMatchObject({ expected: "charge", called: "review" });
+});
+
+it.each<[string, Code]>([
+  ["has removed a later step", ({ charge }) => charge()],
+  ["throws after the last undo", ({ charge }) => charge().then(failing("bug"))],
+  ["hangs after the last undo", ({ charge, pause }) => charge().then(() => pause(500))],
+])("the undos run at once although new code %s", async (_, next) => {
+  const order = await collecting(versioned(awaitPayment), versioned(next));
+  expect([(await order.after(10)).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+});
+
+it("an undo sees the results of later steps, although the replay is slow to reach them", async () => {
+  const code: Code = async ({ step, pause, effect }) => {
+    let invoice = "no invoice";
+    await step.run("charge", () => {}, { undo: () => effect(`refund ${invoice}`)() });
+    await pause(3000);
+    invoice = await step.run("invoice", () => "invoice 7");
+    await step.wait("paid");
+  };
+  const order = await collecting(code, code);
+  await order.after("4s");
+  expect(order.done).toEqual(["refund invoice 7"]);
+});
+
+it("an unversioned replay is repeated with another placeholder if it cannot use the first", async () => {
+  const order = await collecting(awaitPayment, async (tools) => {
+    for (const item of await tools.step.run("list", () => ["desk"])) tools.effect(item)();
+    await awaitPayment(tools);
+  });
+  expect([(await order.after(10)).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+});
+
+describe("a parallel branch", () => {
+  const chargeAfter =
+    (ms: number): Code =>
+    ({ step, pause, charge }) =>
+      Promise.all([step.wait("paid"), ms === 0 ? charge() : pause(ms).then(charge)]);
+
+  it.each([
+    ["was slow in the first run too", chargeAfter(5000), chargeAfter(5000)],
+    ["has become slow in a versioned job", versioned(chargeAfter(0)), versioned(chargeAfter(5000))],
+    ["takes less than a second", chargeAfter(0), chargeAfter(900)],
+  ])("is waited for if it %s", async (_, first, next) => {
+    const order = await collecting(first, next);
+    expect([(await order.after("6s")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+  });
+
+  it("gets only a second in an unversioned job, if nothing shows that it is slow", async () => {
+    const order = await collecting(chargeAfter(0), ({ step }) => step.wait("paid"));
+    expect((await order.after(1100)).cleanUp).toBe("failed");
+  });
+});
+
+describe("after its workers have crashed", () => {
+  /** Runs an order whose code after the charge ends its worker while `crashes` says so. Returns what the undo saw. */
+  async function refundsAfter(crashes: (run: number) => boolean) {
+    const world = new WorkerWorld();
+    onTestFinished(() => world.closeAll());
+    const refunds: object[] = [];
+    let runs = 0;
+    function start(): void {
+      const engine = world.otherEngine();
+      const order: Handler = async (_job, { step }) => {
+        let variable = "unset";
+        variable = await step.run("charge", () => "pay-1", {
+          undo: ({ result }) => refunds.push({ result, variable }),
+        });
+        if (!crashes(++runs)) return;
+        engine.setState("closed");
+        start();
+        await new Promise(() => {});
+      };
+      world.workerOn(engine, { order }, { lease: 500, crashLimit: 2 });
+    }
+    start();
+    await world.add({ name: "order" });
+    await world.advance(60_000);
+    return refunds;
+  }
+
+  it("the first replay delivers every result", async () => {
+    expect(await refundsAfter((run) => run <= 2)).toEqual([{ result: "pay-1", variable: "pay-1" }]);
+  });
+
+  it("the next stops before the code that crashes", async () => {
+    expect(await refundsAfter(() => true)).toEqual([{ result: "pay-1", variable: "unset" }]);
+  });
+});

@@ -1,0 +1,175 @@
+/** What a job waits for once its handler has ended, and whether it is then retried, blocked or undone. */
+
+import { describe, expect, it, vi } from "vitest";
+import { EchoMQError, Limiter, UnrecoverableError } from "../../../../../src/index.ts";
+import { failing } from "../step-world.ts";
+import { awaitPayment, type Code, startOrder, type Tools, versioned } from "./order-world.ts";
+
+const ONCE = { attempts: 1 };
+
+describe("a handler that returns", () => {
+  it("waits for a shield that it has not awaited", async () => {
+    const order = await startOrder(({ step, pause, effect }) => {
+      void step.shield((own) => pause(1000).then(() => own.run("audit", effect("audit"))));
+    });
+    expect([(await order.after("2s")).state, order.done]).toEqual(["completed", ["audit"]]);
+  });
+
+  it("after a cancellation waits for the clean-up of a parallel branch", async () => {
+    const order = await startOrder(({ step, effect }) =>
+      Promise.race([
+        step.wait("packed").catch(() => step.sleep("settle", "1m").then(() => step.run("unpack", effect("unpack")))),
+        step.wait("paid").catch(() => {}),
+      ]),
+    );
+    await order.cancel();
+    expect([(await order.after("2m")).state, order.done]).toEqual(["dead", ["unpack"]]);
+  });
+
+  it("is blocked if it leaves a stored result unread that led to a further step", async () => {
+    const quotes = ({ step }: Tools) => ["air", "sea"].map((name) => step.run(name, () => {}));
+    const order = await startOrder(versioned((tools) => Promise.all(quotes(tools)).then(() => awaitPayment(tools))));
+    order.deploy(versioned((tools) => Promise.race(quotes(tools))));
+    await order.queue.send(order.id, "paid");
+    expect((await order.after("10s")).blocked).toMatchObject({ expected: "charge" });
+  });
+});
+
+it("a job is retried if it throws the cancellation of another job", async () => {
+  const error = new EchoMQError("cancelled", "The export was cancelled");
+  const order = await startOrder(({ charge }) => charge().then(() => Promise.reject(error)));
+  expect([(await order.after(10)).state, order.done]).toEqual(["scheduled", []]);
+});
+
+describe("a cancelled job whose replay throws keeps its attempts", () => {
+  it("if it has stored steps ahead", async () => {
+    const code: Code = (tools) => awaitPayment(tools).catch(() => tools.step.run("mail", tools.effect("mail")));
+    const order = await startOrder(code);
+    order.deploy(vi.fn(code).mockImplementationOnce(({ charge }) => charge().then(failing("no database"))));
+    await order.cancel();
+    expect([(await order.after("5s")).cleanUp, order.done]).toEqual(["done", ["mail", "refund"]]);
+  });
+
+  it("if it has a version", async () => {
+    const order = await startOrder(versioned(awaitPayment));
+    order.deploy(
+      versioned(vi.fn(awaitPayment).mockImplementationOnce(({ charge }) => charge().then(failing("no database")))),
+    );
+    await order.cancel();
+    expect([(await order.after("5s")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+  });
+});
+
+describe("a cancelled job that does not match its code", () => {
+  const renamed: Code = ({ step, charge }) => charge().then(() => step.wait("settled"));
+
+  it.each([
+    ["started without a version", awaitPayment, versioned(renamed)],
+    ["needs a later version", versioned(({ step }) => step.wait("paid"), 2), () => "older code"],
+  ])("is blocked if it %s", async (_, first, next) => {
+    const order = await startOrder(first);
+    order.deploy(next);
+    await order.cancel();
+    expect([(await order.after("2s")).state, await order.queue.getBlockedCount(), order.done]).toEqual([
+      "scheduled",
+      1,
+      [],
+    ]);
+  });
+
+  it("dies if the code throws an UnrecoverableError before its undo", async () => {
+    const order = await startOrder(versioned(awaitPayment));
+    order.deploy(versioned(() => Promise.reject(new UnrecoverableError("no tenant"))));
+    await order.cancel();
+    expect(await order.after("1s")).toMatchObject({ state: "dead", deathReason: "cancelled", cleanUp: "failed" });
+  });
+});
+
+it.each([
+  ["failed", 5000],
+  ["cancelled", 20_000],
+])("the undos of a %s job wait %i ms for a branch that a limiter holds up for 20 seconds", async (reason, ms) => {
+  const order = await startOrder(awaitPayment, { ...ONCE, timeout: "1h" });
+  await using limiter = new Limiter("api", { connection: order.world.connection, concurrency: 1, maxWait: "1m" });
+  await limiter.pauseFor("20s");
+  order.deploy(async (tools) => {
+    await awaitPayment(tools).catch(() => {});
+    await Promise.all([limiter.run(tools.context, () => {}), Promise.reject(new Error("bug"))]);
+  });
+  await (reason === "cancelled" ? order.cancel() : order.queue.send(order.id, "paid"));
+  await order.after(ms - 100);
+  expect(order.done).toEqual([]);
+  await order.after(200);
+  expect(order.done).toEqual(["refund"]);
+  expect((await order.after("2s")).deathReason).toBe(reason);
+});
+
+describe("a retry of a job that threw its own error after a fallback (rule C14)", () => {
+  it("redoes an undone fallback first, and the next retry reopens the failure", async () => {
+    const courier = vi.fn().mockRejectedValueOnce(new Error("no driver"));
+    const order = await startOrder(
+      ({ step, effect }) =>
+        step.run("courier", courier).catch(async () => {
+          await step.run("notify", effect("notify"));
+          await step.run("post", effect("post"), { undo: effect("recall") });
+          throw new Error("too late");
+        }),
+      ONCE,
+    );
+    for (const state of ["dead", "completed"]) {
+      await order.queue.retry(order.id);
+      expect((await order.after("1s")).state).toBe(state);
+    }
+    expect(order.done).toEqual(["notify", "post", "recall", "post", "recall"]);
+  });
+
+  it("reopens nothing if the replay throws before its stored steps", async () => {
+    const courier = vi.fn(failing("no driver"));
+    const code: Code = ({ step }) =>
+      step.run("courier", courier).catch(() => step.run("post", () => {}).then(failing("bug")));
+    const order = await startOrder(code, ONCE);
+    order.deploy(vi.fn(code).mockRejectedValueOnce(new Error("no database")));
+    await order.queue.retry(order.id);
+    expect((await order.after("1s")).lastError).toContain("no database");
+    expect(courier).toHaveBeenCalledOnce();
+  });
+
+  it("reopens the failure that led to the error, although another branch failed later", async () => {
+    const courier = vi.fn().mockRejectedValueOnce(new Error("no driver"));
+    const order = await startOrder(
+      ({ step }) =>
+        Promise.all([
+          step.run("courier", courier).catch(() => step.sleep("grace", "5s").then(failing("too late"))),
+          step
+            .sleep("later", "1s")
+            .then(() => step.run("mail", failing("down")))
+            .catch(() => step.run("text", () => {})),
+        ]),
+      ONCE,
+    );
+    expect((await order.after("10s")).state).toBe("dead");
+    await order.queue.retry(order.id);
+    expect((await order.after("10s")).state).toBe("completed");
+  });
+});
+
+it("a retry repeats the failed step of a catch block, and only the next reopens the caught failure", async () => {
+  const [ship, refund] = [vi.fn(), vi.fn()];
+  for (const work of [ship, refund]) work.mockRejectedValueOnce(new Error("down"));
+  const order = await startOrder(
+    ({ step }) =>
+      step.run("ship", ship).catch(async (error: unknown) => {
+        try {
+          await step.run("refund", refund);
+        } finally {
+          await step.run("mail", () => {});
+        }
+        throw error;
+      }),
+    ONCE,
+  );
+  for (const state of ["dead", "completed"]) {
+    await order.queue.retry(order.id);
+    expect([(await order.after("1s")).state, refund.mock.calls.length]).toEqual([state, 2]);
+  }
+});

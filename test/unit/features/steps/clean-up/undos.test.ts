@@ -1,0 +1,134 @@
+/** Which undos run, in what order, and what a rollback or a race throws if one cannot. */
+
+import { describe, expect, it, vi } from "vitest";
+import { type Step, UnrecoverableError } from "../../../../../src/index.ts";
+import { failing } from "../step-world.ts";
+import { type Code, startOrder } from "./order-world.ts";
+
+const CHILD = { queueName: "c", name: "book" };
+
+it("parallel steps are undone in the reverse order of their start, whenever they ended", async () => {
+  const order = await startOrder(async ({ step, pause, effect }) => {
+    const book = (name: string, ms: number) => step.run(name, () => pause(ms), { undo: effect(name) });
+    await book("visa", 10);
+    await Promise.all([book("flight", 10).then(() => book("seat", 10)), book("hotel", 50), book("car", 30)]);
+    throw new UnrecoverableError();
+  });
+  await order.after("1s");
+  expect(order.done).toEqual(["seat", "car", "hotel", "flight", "visa"]);
+});
+
+it("undos keep the order in which their steps ran after a deploy has swapped them", async () => {
+  const booking =
+    (...names: string[]): Code =>
+    async ({ step, effect }) => {
+      for (const name of names) await step.run(name, () => {}, { undo: effect(name) });
+      await step.wait("paid");
+    };
+  const order = await startOrder(booking("flight", "hotel"));
+  order.deploy(booking("hotel", "flight"));
+  await order.cancel();
+  await order.after("1m");
+  expect(order.done).toEqual(["hotel", "flight"]);
+});
+
+it("an undo has the attempts and the backoff of its step", async () => {
+  const undo = vi.fn(failing("down"));
+  const order = await startOrder(async ({ step }) => {
+    await step.run("charge", () => {}, { undo, attempts: 2, backoff: "1m" });
+    throw new UnrecoverableError();
+  });
+  expect([(await order.after("50s")).cleanUp, undo.mock.calls.length]).toEqual(["running", 1]);
+  expect([(await order.after("20s")).cleanUp, undo.mock.calls.length]).toEqual(["failed", 2]);
+});
+
+describe("a rollback", () => {
+  it("leaves a step alone that starts while its undos run, also in a replay", async () => {
+    const order = await startOrder(async ({ step, pause, effect }) => {
+      await step.run("charge", () => {}, { undo: () => pause(2000).then(effect("refund")) });
+      const voucher = () => step.run("voucher", () => {}, { undo: effect("void") });
+      await Promise.all([step.rollback("rejected"), step.sleep("later", "1s").then(voucher)]);
+      await step.sleep("replay", "10s");
+    });
+    expect([(await order.after("20s")).state, order.done]).toEqual(["completed", ["refund"]]);
+  });
+
+  it("leaves a later step alone that is waiting for its next attempt", async () => {
+    const voucher = vi.fn().mockRejectedValueOnce(new Error("busy"));
+    const order = await startOrder(async ({ step, charge, effect }) => {
+      await charge();
+      await step.rollback("rejected");
+      await step.run("voucher", voucher, { undo: effect("void"), backoff: "10s" });
+    });
+    expect([(await order.after("20s")).state, order.done]).toEqual(["completed", ["refund"]]);
+  });
+
+  const rejectedAfter =
+    (other: Code): Code =>
+    (tools) =>
+      Promise.all([other(tools), tools.step.wait("reject").then(() => tools.step.rollback("rejected"))]);
+
+  async function rejectedAfterDeploy(first: Code, next: Code) {
+    const order = await startOrder(rejectedAfter(first));
+    order.deploy(rejectedAfter(next));
+    await order.queue.send(order.id, "reject");
+    return order;
+  }
+
+  it("waits for a slow branch to declare its undo", async () => {
+    const order = await rejectedAfterDeploy(
+      ({ charge }) => charge(),
+      ({ pause, charge }) => pause(20_000).then(charge),
+    );
+    expect([(await order.after("21s")).state, order.done]).toEqual(["completed", ["refund"]]);
+  });
+
+  it("throws after 30 seconds if a deploy has removed a step with an undo", async () => {
+    const order = await rejectedAfterDeploy(
+      ({ charge }) => charge(),
+      () => {},
+    );
+    expect((await order.after("29s")).state).toBe("active");
+    expect((await order.after("20s")).cleanUp).toBe("running");
+    expect((await order.after("1m")).lastError).toMatch(/\n.*"charge" was not undone/);
+  });
+
+  it("does not wait for a removed step that has no undo", async () => {
+    const order = await rejectedAfterDeploy(
+      ({ step }) => step.run("mail", () => {}),
+      () => {},
+    );
+    expect((await order.after("10s")).state).toBe("completed");
+  });
+});
+
+describe("a child that does not stop within an hour", () => {
+  async function withStuckChild(code: Code) {
+    const order = await startOrder(code);
+    const worker = order.world.worker("c", (_job, { step }) => step.wait("never"));
+    await order.after(10);
+    await worker.close();
+    return order;
+  }
+
+  it("fails the race that it has lost", async () => {
+    const order = await withStuckChild(({ step }) =>
+      step
+        .race("booking", { book: (own: Step) => own.call("book", CHILD), late: (own: Step) => own.sleep("late", "1s") })
+        .catch(({ code, details }: { code: string; details: object }) => ({ code, details })),
+    );
+    const { jobs } = await order.world.queue("c").searchJobs({});
+    await order.world.waitForState(order.id, "completed");
+    expect((await order.after(0)).returnValue).toEqual({
+      code: "step_failed",
+      details: { step: "book", childId: jobs[0]?.id },
+    });
+  });
+
+  it("counts as one failure of its parent's clean-up", async () => {
+    const order = await withStuckChild(({ step }) => step.call("book", CHILD));
+    await order.cancel();
+    await order.world.waitForState(order.id, "dead");
+    expect(order.errors).toMatchObject([{ code: "clean_up_failed", details: { failures: 1 } }]);
+  });
+});
