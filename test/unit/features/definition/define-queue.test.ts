@@ -69,7 +69,7 @@ describe("defineQueue", () => {
     [{ name: "trail" }, () => billing.handlers({ trial() {}, trail() {} } as never)],
     [
       { option: "limits.lanes.ordered" },
-      () => defineQueue("q", { jobs: { a: {} }, limits: { lanes: { ordered: true } as never } }),
+      () => defineQueue("q", { jobs: { a: {} }, limits: { lanes: { ordered: true } } }),
     ],
   ])("has %j in the details of its error", (details, define) => {
     expect(define).toThrow(expect.objectContaining({ details }));

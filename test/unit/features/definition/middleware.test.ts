@@ -29,7 +29,9 @@ function tracing(trace: string[], label = "run"): Middleware {
 }
 
 const flushFails: Middleware = (_job, _context, next) =>
-  next().finally(() => Promise.reject(new Error("flush failed")));
+  next().finally(() => {
+    throw new Error("flush failed");
+  });
 
 it.each([
   [{ use: flushFails }, "use must be an array of middleware functions"],
@@ -308,13 +310,9 @@ describe("around a workflow", () => {
   it("an error after the handler's last attempt still runs the undos", async () => {
     const world = openWorld();
     let refunds = 0;
-    const flush: Middleware = (_job, _context, next) =>
-      next().finally(() => {
-        throw new Error("flush failed");
-      });
     const handlers = billing.handlers(
       { trial: (_job, { step }) => step.run("charge", () => 1, { undo: () => ++refunds }) },
-      { use: [flush] },
+      { use: [flushFails] },
     );
     world.worker(billing, handlers);
     await world.waitForState((await world.queue(billing).add("trial", {}, { attempts: 1 })).id, "dead");
