@@ -13,7 +13,6 @@ import { LongRunWatch } from "../../core/support/long-run-watch.ts";
 import { MistakeLog } from "../../core/support/mistake-log.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { OlderWorkerWatch } from "../admin/older-workers.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
@@ -120,7 +119,6 @@ export class WorkerParts {
   readonly deaths: DeathReporter;
   readonly outputRepair: OutputRepair;
   readonly #mistakes: MistakeLog;
-  readonly #olderWorkers: OlderWorkerWatch;
   readonly #options: WorkerPartsOptions;
   readonly #engine: Engine;
   readonly #ports: Ports;
@@ -140,7 +138,6 @@ export class WorkerParts {
     this.tracker = new HandlerTracker(engine.ports, options.workerId);
     this.#attachHost();
     const keys = new QueueKeys(name);
-    this.#olderWorkers = new OlderWorkerWatch(engine, keys, settings.logger);
     const prefetchSizer = new PrefetchSizer(settings.prefetchMax);
     this.stats = new StatsRecorder(engine, keys.base, settings.logger);
     this.longRuns = this.#createLongRunWatch();
@@ -408,7 +405,6 @@ export class WorkerParts {
       onFailure: (attempt, failure) => this.#reporter.stepFailed(attempt, failure),
       onAdded: this.#options.onAdded,
       onOpen: () => this.loop.expectSteps(),
-      onVersion: () => this.#olderWorkers.noteVersion(),
     });
   }
 

@@ -82,7 +82,6 @@ export class AttemptJournal {
 
   save(given: readonly Change[]): Promise<void> {
     const isStart = given.some(([field]) => field === FIELD.startedOn);
-    if (isStart) this.#source.onVersion();
     const startsWorkflow = isStart && this.#source.settings.workflows?.(this.#attempt.claimed.name) !== undefined;
     const changes: readonly Change[] = startsWorkflow ? [...given, [FIELD.workflow, "1"]] : given;
     this.openCalls.noteChanges(changes);

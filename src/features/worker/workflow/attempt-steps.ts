@@ -81,7 +81,6 @@ export class AttemptSteps implements StepHost {
       ? { journal: this.#journal.current, now: undefined, cancel: undefined }
       : await this.#readJournal();
     this.#journal.mailbox.mayHaveInherited = isFirstRun && attempt.run.overrides.hasMailbox === true;
-    if (journal.fields.has(FIELD.startedOn)) this.#source.onVersion();
     const isDying = journal.fields.has(FIELD.dying);
     workflowOf(attempt).noteJournal({ isDying, retriesOwnChildren: journal.fields.has(FIELD.baseEpoch) });
     return {

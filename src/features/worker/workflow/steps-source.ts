@@ -60,6 +60,4 @@ export interface StepsSource {
   readonly onAdded: (jobs: readonly AddedFlowJob[]) => void;
   /** Called when a handler starts to use steps. */
   readonly onOpen: () => void;
-  /** Called when a versioned job starts or resumes. */
-  readonly onVersion: () => void;
 }

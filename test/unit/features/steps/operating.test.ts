@@ -185,21 +185,6 @@ it("explains that the only worker has paused itself, until it closes", async () 
 });
 
 it.each([
-  ["0.4.0", 1],
-  ["0.5.0", 0],
-  ["0.10.1", 0],
-])("warns about a worker of %s beside versions %d times", async (version, count) => {
-  const { world, started } = stepWorld((_job, { step }) => step.version(1));
-  const entry = { askedAt: world.clock.now(), beatMs: 1000, concurrency: 1, names: null, version };
-  await world.connection.command(["HSET", "emq:{q}:workers", "other", JSON.stringify(entry)]);
-  await started();
-  await started();
-  expect(world.logger.lines.filter((line) => JSON.stringify(line).includes("older than EchoMQ 0.5"))).toHaveLength(
-    count,
-  );
-});
-
-it.each([
   ["done", () => {}, false],
   ["done", () => {}, true],
   ["failed", failing("bank down"), false],
