@@ -2,8 +2,8 @@
  * Advises raising `hash-max-listpack-value`. A job hash with a longer value loses its compact encoding.
  */
 
+import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 
 /** With fewer keys, the saving is below a megabyte. */
 const KEYS_MIN = 1000;
@@ -22,7 +22,7 @@ export async function memoryAdvice(engine: Engine, keys: number): Promise<string
     if (!(Number(entries[at + 1]) <= VALUE_BYTES_DEFAULT)) return undefined;
     return `set ${entries[at]} to 2048 on the server, which saves about 40% of the memory of small jobs`;
   } catch (error) {
-    if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return undefined;
+    if (isRejectedCommand(error)) return undefined;
     throw error;
   }
 }

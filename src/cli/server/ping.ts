@@ -5,10 +5,10 @@
  */
 
 import type { Command } from "commander";
+import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { isMemoryLow, memoryOf, usageText } from "../../features/memory/server-memory.ts";
 import { textOf } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import type { CommandContext } from "../command-context.ts";
 import { safeUrl } from "../connection/connect-timeout.ts";
 import {
@@ -103,7 +103,7 @@ async function inform(engine: Engine, section: string): Promise<string> {
     const reply = await engine.command(["INFO", section]);
     return typeof reply === "string" ? textOf(reply) : "";
   } catch (error) {
-    if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return "";
+    if (isRejectedCommand(error)) return "";
     throw error;
   }
 }

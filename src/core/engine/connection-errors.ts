@@ -14,6 +14,11 @@ export function isSilence(error: unknown): error is EchoMQError {
   return isEchoMQError(error, "disconnected") || isEchoMQError(error, "timeout");
 }
 
+/** Whether the server has rejected a command that is forbidden or unknown, or whose key has the wrong type. */
+export function isRejectedCommand(error: unknown): boolean {
+  return isEchoMQError(error, "permission") || isEchoMQError(error, "refused");
+}
+
 /** Whether the connection broke during a call. Calls queued behind it may still succeed on the next connection. */
 export function isCut(error: EchoMQError): boolean {
   return error.code === "disconnected" && error.details["sent"] !== false;

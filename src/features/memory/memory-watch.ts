@@ -8,6 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Logger, Timer } from "../../core/engine/ports.ts";
+import { LogThrottle } from "../../core/support/log-throttle.ts";
 import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { HistoryTrimmer } from "./history-trimmer.ts";
@@ -47,7 +48,7 @@ export interface MemoryWatchOptions extends PeriodicOptions {
 export class MemoryWatch extends PeriodicService {
   readonly #options: MemoryWatchOptions;
   readonly #history: HistoryTrimmer;
-  readonly #loggedAt = new Map<string, number>();
+  readonly #logThrottle: LogThrottle;
   #hasLimit = true;
   #earliestReadAt = 0;
   #earlyRead: Timer | undefined;
@@ -56,6 +57,7 @@ export class MemoryWatch extends PeriodicService {
   constructor(options: MemoryWatchOptions) {
     super(options);
     this.#options = options;
+    this.#logThrottle = new LogThrottle(options.clock, Number.POSITIVE_INFINITY, LOG_EVERY_MS);
     this.#history = new HistoryTrimmer(options.engine, new QueueKeys(options.queue).base, () => this.isRunning);
   }
 
@@ -136,9 +138,8 @@ export class MemoryWatch extends PeriodicService {
 
   /** Returns whether the line was logged. */
   #warn(code: string, text: string, fields: object): boolean {
-    const { clock, logger, queue } = this.#options;
-    if (Math.abs(clock.now() - (this.#loggedAt.get(code) ?? Number.NEGATIVE_INFINITY)) < LOG_EVERY_MS) return false;
-    this.#loggedAt.set(code, clock.now());
+    const { logger, queue } = this.#options;
+    if (!this.#logThrottle.shouldLog(code)) return false;
     logger.warn(`queue ${queue}: ${text}`, { code, queue, ...fields });
     return true;
   }

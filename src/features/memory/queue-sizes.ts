@@ -1,8 +1,8 @@
 /** Estimates what takes up a server's memory, by queue and state, from a sample of the jobs. */
 
+import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import { jobKey, laneKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { Jobs } from "../command/job-commands.ts";
@@ -52,7 +52,7 @@ async function largestFirst(engine: Engine, groups: readonly Group[], samples: n
 
 /** A rejection handler for keys that are forbidden, or have the wrong type. */
 export function skipUnreadable(error: unknown): never[] {
-  if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return [];
+  if (isRejectedCommand(error)) return [];
   throw error;
 }
 

@@ -1,7 +1,7 @@
 /** Reads how full the server of a queue is. */
 
+import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 
 /** The memory of a server, which all queues on it share. */
@@ -40,7 +40,7 @@ export async function readServerMemory(engine: Engine, queue: string): Promise<S
     if (engine.isCluster === true) await engine.command(["EXISTS", meta]);
     return memoryOf(String(await engine.command(["INFO", "memory"], meta)));
   } catch (error) {
-    if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return undefined;
+    if (isRejectedCommand(error)) return undefined;
     throw error;
   }
 }

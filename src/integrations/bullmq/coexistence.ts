@@ -1,9 +1,9 @@
 /** Protects a queue that also exists in BullMQ's own keys on the same server. It only reads those keys. */
 
+import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Reply } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import {
   copyRecordKey,
   describeBacklog,
@@ -110,7 +110,7 @@ export class Coexistence {
         unlessNodeDown(session.engine, key, () => session.engine.command([command, key, ...args])),
       );
     } catch (error) {
-      if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return undefined;
+      if (isRejectedCommand(error)) return undefined;
       throw error;
     }
   }

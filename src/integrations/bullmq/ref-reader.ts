@@ -3,9 +3,9 @@
  * so the last whole list is kept. A job's alias never changes.
  */
 
+import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import { jobKey } from "../../transition/store/keys.ts";
 import { readHash } from "./job-reads.ts";
 import type { QueueStore } from "./queue-store.ts";
@@ -75,7 +75,7 @@ async function readAliases(store: QueueStore, { key, rank, asc }: Position, coun
         if (index % 2 === 1 && alias) aliases.set(pairs[index - 1] ?? "", alias);
     }
   } catch (error) {
-    if (!isEchoMQError(error, "refused") && !isEchoMQError(error, "permission")) throw error;
+    if (!isRejectedCommand(error)) throw error;
     withoutSort.add(engine);
   }
   return aliases;

@@ -3,9 +3,10 @@
  * The check is skipped if ACL permissions forbid it.
  */
 
+import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Reply } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
-import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
 import type { RunCommand } from "./fence.ts";
 
 /** Versions before Redis 6.2, which added `ZRANGE BYSCORE` and `XAUTOCLAIM`. */
@@ -44,7 +45,7 @@ async function inform(runCommand: RunCommand, section: string): Promise<Reply> {
   try {
     return await runCommand(["INFO", section]);
   } catch (error) {
-    if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return null;
+    if (isRejectedCommand(error)) return null;
     throw error;
   }
 }

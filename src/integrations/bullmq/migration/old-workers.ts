@@ -1,8 +1,9 @@
 /** Detects BullMQ's workers, including idle ones. After a copy, they would run the originals as well. */
 
+import { isRejectedCommand } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
-import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { SourceQueue } from "./source-queue.ts";
 
@@ -29,7 +30,7 @@ async function readClients(engine: Engine): Promise<Clients | undefined> {
     }
     return { names, hasUnnamedWorker };
   } catch (error) {
-    if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return undefined;
+    if (isRejectedCommand(error)) return undefined;
     throw error;
   }
 }
