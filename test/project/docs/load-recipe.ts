@@ -26,10 +26,22 @@ export async function loadRecipe<Exports>(name: string, part?: RecipePart): Prom
   const text = part === undefined ? code : `${code.split(part.before)[0]}\nexport { ${part.names.join(", ")} };`;
   const pathOf = (from: string) =>
     from in SOURCES ? join(root, SOURCES[from]!) : createRequire(import.meta.url).resolve(from);
+  return await importText(text.replaceAll(/(?<= from ")[^"]+/g, (from) => pathOf(from)));
+}
+
+/**
+ * Runs a page's code with `scope` in place of its imports, and returns the definitions in `names`. Each call runs it
+ * anew, like another process.
+ */
+export async function runInScope<Exports>(code: string, scope: object, names: readonly string[]): Promise<Exports> {
+  const body = `${code.replaceAll(/^import .*\n/gm, "")}\nreturn { ${names.join(", ")} };`;
+  const text = `export const run = async ({ ${Object.keys(scope).join(", ")} }) => {\n${body}\n};`;
+  const { run } = await importText<{ run: (scope: object) => Promise<Exports> }>(text);
+  return await run(scope);
+}
+
+async function importText<Exports>(text: string): Promise<Exports> {
   const file = join(tempFolder(), "recipe.mts");
-  writeFileSync(
-    file,
-    text.replaceAll(/(?<= from ")[^"]+/g, (from) => pathOf(from)),
-  );
+  writeFileSync(file, text);
   return (await import(file)) as Exports;
 }

@@ -1,0 +1,92 @@
+/** The recipe for reminders with an expiry, through crashes and outages. */
+
+import { expect, it } from "vitest";
+import { type Handlers, Worker } from "../../../src/index.ts";
+import { blocksOf } from "./page.ts";
+import { pageWorld } from "./page-world.ts";
+
+const DAY = 86_400_000;
+const [code = ""] = blocksOf("docs/recipes/reminders.md")[0]!.code.split("// Try it");
+const REMINDERS = ["7: Days left: 7", "11: Days left: 3", "13: Days left: 1"];
+
+async function invite(guests: readonly string[]) {
+  const { world, launch } = pageWorld<{ handlers: Handlers }>(code, ["handlers"]);
+  const startedAt = world.clock.now();
+  const provider = { isDown: false, calls: 0, mails: new Map<string, { to: string; text: string }>() };
+  async function startWorker() {
+    const { handlers, connection, crash } = await launch((work) => ({
+      async sendMail(to: string, subject: string, key: string) {
+        if (provider.isDown) throw new Error("HTTP 503");
+        provider.calls++;
+        const text = `${Math.floor((world.clock.now() - startedAt) / DAY)}: ${subject}`;
+        if (!provider.mails.has(key)) provider.mails.set(key, { to, text });
+        await work("mail");
+      },
+    }));
+    const worker = new Worker("invitations", handlers, { connection, concurrency: 10 });
+    return () => {
+      crash();
+      void worker.close({ timeout: 0 }).catch(() => {});
+    };
+  }
+  const queue = world.queue("invitations");
+  for (const to of guests) await queue.add("invite", { to, expiresAt: startedAt + 14 * DAY }, { jobId: to });
+  return {
+    provider,
+    startWorker,
+    crash: await startWorker(),
+    accept: (guest: string) => queue.send(guest, "accept", {}),
+    untilDay: (day: number, ms = 0) => world.clock.advanceTo(startedAt + day * DAY + ms),
+    mailsTo: (guest: string) => [...provider.mails.values()].filter(({ to }) => to === guest).map(({ text }) => text),
+  };
+}
+
+it("sends each mail once and on its day, although a worker crashes while it sends", async () => {
+  const silent = Array.from({ length: 30 }, (_, at) => `guest-${at}`);
+  const { provider, startWorker, crash, accept, untilDay, mailsTo } = await invite(["early", "late", ...silent]);
+  await accept("early");
+  await untilDay(7, 1500);
+  crash();
+  await startWorker();
+  await untilDay(14, -60_000);
+  await accept("late");
+  await untilDay(15);
+  expect(mailsTo("early")).toEqual(["0: Welcome"]);
+  expect(mailsTo("late")).toEqual([...REMINDERS, "13: Welcome"]);
+  for (const guest of silent) expect(mailsTo(guest)).toEqual([...REMINDERS, "14: Expired"]);
+  expect(provider.calls).toBeGreaterThan(provider.mails.size);
+});
+
+it("keeps the invitation open when a reminder fails for good", async () => {
+  const { provider, untilDay, mailsTo } = await invite(["ada"]);
+  provider.isDown = true;
+  await untilDay(8);
+  provider.isDown = false;
+  await untilDay(15);
+  expect(mailsTo("ada")).toEqual([...REMINDERS.slice(1), "14: Expired"]);
+});
+
+it("after days without a worker, sends only the current reminder, unless the guest accepted before it", async () => {
+  const { startWorker, crash, accept, untilDay, mailsTo } = await invite(["ada", "bob"]);
+  await untilDay(1);
+  crash();
+  await untilDay(9);
+  await accept("bob");
+  await untilDay(11.25);
+  await startWorker();
+  await untilDay(12);
+  expect([mailsTo("ada"), mailsTo("bob")]).toEqual([["11: Days left: 3"], ["11: Welcome"]]);
+});
+
+it("judges an answer by when it was sent, if no worker runs at the expiry", async () => {
+  const { startWorker, crash, accept, untilDay, mailsTo } = await invite(["ada", "bob"]);
+  await untilDay(1);
+  crash();
+  await untilDay(13.5);
+  await accept("ada");
+  await untilDay(14.5);
+  await accept("bob");
+  await startWorker();
+  await untilDay(15);
+  expect([mailsTo("ada"), mailsTo("bob")]).toEqual([["14: Welcome"], ["14: Expired"]]);
+});
