@@ -22,7 +22,7 @@ export function pageWorld<Exports>(code: string, names: readonly (keyof Exports 
     const connected = <Class extends new (...args: never[]) => object>(type: Class, optionsAt: number) =>
       new Proxy(type, {
         construct: (_, args) =>
-          Reflect.construct(type, [...args.slice(0, optionsAt), { ...args[optionsAt], connection }]),
+          Reflect.construct(type, [...args.slice(0, optionsAt), { ...args[optionsAt], connection }]) as object,
       });
     /** A call that takes virtual time, and never ends in a crashed process. */
     async function work(key: string, ms = 1000): Promise<void> {
