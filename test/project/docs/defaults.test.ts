@@ -1,5 +1,5 @@
 /**
- * The defaults and limits in pages and docstrings match `src/core/support/defaults.ts`.
+ * The defaults and limits in pages and docstrings match `src/core/support/defaults.ts`, and those of a definition.
  *
  * A number that is typed twice drifts, and readers see only the copy.
  */
@@ -36,6 +36,9 @@ import {
   SWEEP_LIMIT_DEFAULT,
   WORKER_CLOSE_MS_DEFAULT,
 } from "../../../src/core/support/defaults.ts";
+import { type Duration, durationMs } from "../../../src/core/support/duration.ts";
+import { defineQueue } from "../../../src/features/definition/define-queue.ts";
+import { definitionOf } from "../../../src/features/job/definition.ts";
 import { readJson, readText } from "../tidy/repository.ts";
 
 /** As the pages write them: a comma from five digits on. */
@@ -49,6 +52,15 @@ const sizeLimit = mebibytes(PAYLOAD_BYTES_MAX_DEFAULT);
 const maxPending = count(PENDING_ADDS_MAX_DEFAULT);
 const concurrency = count(CONCURRENCY_DEFAULT);
 
+const defined = definitionOf(defineQueue("any", { jobs: { any: {} } }))!.defaults.worker as {
+  attempts: number;
+  backoff: { type: string; delay: Duration };
+};
+const definedRetries = [
+  ["`attempts`", count(defined.attempts)],
+  ["`backoff`", `${defined.backoff.type}, from ${seconds(durationMs(defined.backoff.delay, "delay"))}`],
+] as const;
+
 /** By page, the rows of its tables: a part of the cells that name the option, and the cell that has the number. */
 const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: string])[]>> = {
   "docs/reference/bullmq-api.md": [
@@ -58,9 +70,9 @@ const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: str
     ["`keepLogs`", count(KEEP_LOGS_DEFAULT)],
     ["`crashLimit`", count(CRASH_LIMIT_DEFAULT)],
   ],
+  "docs/guide/queues-by-name.md": [["`attempts`", attempts], ["`backoff`", backoff], ...definedRetries],
   "docs/guide/adding-jobs.md": [
-    ["`attempts`", attempts],
-    ["`backoff`", backoff],
+    ...definedRetries,
     ["`keepLogs`", count(KEEP_LOGS_DEFAULT)],
     ["`retryOnDisconnect`", "`false`"],
     ["`priority`", "0"],
