@@ -5,6 +5,9 @@
  * PATH is a file or folder in `src/`, or several with commas between them. `FILE:10-20` selects lines. TESTS are files
  * or folders of the quick suite, by default the unit tests of the first path's feature.
  *
+ * Flags go to Stryker, written as `--name` or `--name=value`. With `--incremental`, it keeps the previous result of
+ * each mutant whose code and tests have not changed.
+ *
  * Stryker rewrites the source while it runs, so it gets a temporary copy of the checkout.
  */
 
@@ -74,11 +77,13 @@ function writeConfigs(folder, mutate, include) {
     clearTextReporter: { logTests: false, reportTests: false },
     htmlReporter: { fileName: `${REPORT}.html` },
     jsonReporter: { fileName: `${REPORT}.json` },
+    incrementalFile: `${REPORT}-incremental.json`,
   };
   writeFileSync(join(folder, "stryker.config.json"), JSON.stringify(stryker));
 }
 
-const [paths, ...tests] = process.argv.slice(2);
+const strykerFlags = process.argv.slice(2).filter((argument) => argument.startsWith("--"));
+const [paths, ...tests] = process.argv.slice(2).filter((argument) => !strykerFlags.includes(argument));
 if (paths === undefined) fail("Name a file or folder, as in: npm run test:mutation -- src/features/definition");
 const mutate = paths.split(",").map((path) => patternOf(path, "src", "*.ts"));
 const feature = mutate[0]
@@ -98,7 +103,7 @@ try {
   copyCheckout(folder);
   writeConfigs(folder, mutate, include);
   const env = { ...process.env, ECHOMQ_BUILT: "1" };
-  const command = [join(PACKAGES, "core/bin/stryker.js"), "run"];
+  const command = [join(PACKAGES, "core/bin/stryker.js"), "run", ...strykerFlags];
   process.exitCode = spawnSync(process.execPath, command, { cwd: folder, stdio: "inherit", env }).status ?? 1;
 } finally {
   rmSync(folder, { recursive: true, force: true });
