@@ -57,9 +57,9 @@ export interface SharedJobOptions {
   readonly lifo?: boolean;
   /** How long until the job may run, or when, by the server's clock. A negative number means now. Default 0. */
   readonly delay?: Duration | Date;
-  /** Number of failures after which the job is dead, at least 1. Default 3. */
+  /** Number of failures after which the job is dead, at least 1. Default 3. With a definition, 10. */
   readonly attempts?: number;
-  /** Wait between a failure and the next attempt. Default: fixed, 1 s. */
+  /** Wait between a failure and the next attempt. Default: fixed, 1 s. With a definition, exponential from 5 s. */
   readonly backoff?: JobBackoff;
   /** Handler time limit; 0 disables it. Default: the worker's setting, else none. */
   readonly timeout?: Duration;
@@ -95,7 +95,7 @@ export interface SharedJobOptions {
   readonly removeOnFail?: Retention;
   /**
    * How long `result` can read the outcome, even after the job is deleted: up to a day. Default 0: only callers already
-   * waiting receive it.
+   * waiting receive it. If a definition declares the job's `result`, a minute.
    */
   readonly keepResult?: Duration;
   /**

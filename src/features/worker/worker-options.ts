@@ -99,9 +99,9 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly beat?: Duration;
   /** Stalls after which a job is dead, at least 1. Default 3. */
   readonly crashLimit?: number;
-  /** Failures after which a job is dead, at least 1. Job and queue settings take precedence. Default 3. */
+  /** Failures after which a job is dead, unless it sets its own. At least 1. Default 3. With a definition, 10. */
   readonly attempts?: number;
-  /** Retry delay. Job and queue settings take precedence. Default 1 s. */
+  /** Retry delay. Job and queue settings take precedence. Default 1 s. With a definition, exponential from 5 s. */
   readonly backoff?: Backoff;
   /** The handler timeout. Job and queue settings take precedence. Default 0, which means no limit. */
   readonly timeout?: Duration;
