@@ -1,4 +1,4 @@
-/** Decides which repeated log lines to drop: each topic passes once per interval, and the number of topics is limited. */
+/** Decides which repeated log lines to drop: each topic passes once per interval, up to a limit of topics. */
 
 import type { Clock } from "../engine/ports.ts";
 
