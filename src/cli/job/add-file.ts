@@ -96,11 +96,20 @@ async function* validRecords(
     try {
       await drafter.check({ ...draft, data: parsedRecord(record) }, schema);
     } catch (cause) {
-      const advice = record.unit === "row" ? schemaAdvice(cause, parsedRecord(record) as object) : "";
-      throw badRecord(printable(`${record.unit} ${record.position}: ${causeText(cause)}${advice}`), cause);
+      throw badRecord(
+        printable(`${record.unit} ${record.position}: ${causeText(cause)}${adviceFor(record, cause)}`),
+        cause,
+      );
     }
     yield record;
   }
+}
+
+function adviceFor(record: JobRecord, error: unknown): string {
+  const data = parsedRecord(record);
+  if (record.unit === "row") return schemaAdvice(error, data as object);
+  const mayBeWholeFile = record.unit === "line" && record.position === 1 && Array.isArray(data);
+  return mayBeWholeFile ? ". For one job per item of an array, pass --format json" : "";
 }
 
 function parsedRecord({ payload }: JobRecord): unknown {

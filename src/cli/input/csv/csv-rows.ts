@@ -1,7 +1,7 @@
 /** Splits UTF-8 CSV into rows of text, numbered as a spreadsheet numbers them. */
 
 import { CsvError, type Options, Parser } from "csv-parse";
-import { parse } from "csv-parse/sync";
+import { parse, CsvError as SyncCsvError } from "csv-parse/sync";
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../../core/support/defaults.ts";
 import { badRecord } from "../job-record.ts";
 
@@ -20,6 +20,9 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 };
 
 const STRAY_QUOTE = 'has a stray quote. Put the value in quotes, and write each quote inside it as ""';
+
+/** In CommonJS, each entry point of the parser has its own copy of the class. */
+const isCsvError = (error: unknown): error is CsvError => error instanceof CsvError || error instanceof SyncCsvError;
 
 function dialect(delimiter: string): Options {
   return {
@@ -44,7 +47,7 @@ export function sampleRows(head: Buffer, delimiter: string, count: number): CsvR
     parse(head, { ...dialect(delimiter), to: count, on_record: collect });
   } catch (error) {
     // The sample may end inside a value, or this may be the wrong separator.
-    if (!(error instanceof CsvError)) throw error;
+    if (!isCsvError(error)) throw error;
   }
   return rows;
 }
@@ -68,7 +71,7 @@ export async function* readCsvRows(chunks: AsyncIterable<Uint8Array>, delimiter:
   async function* feed(write: (done: (error?: Error | null) => void) => void): AsyncGenerator<CsvRow> {
     const error = await new Promise<Error | null | undefined>(write);
     yield* parsed.splice(0);
-    if (error instanceof CsvError) throw badRecord(`row ${row} ${PROBLEMS[error.code] ?? STRAY_QUOTE}`, error);
+    if (isCsvError(error)) throw badRecord(`row ${row} ${PROBLEMS[error.code] ?? STRAY_QUOTE}`, error);
     if (error) throw error;
   }
   for await (const chunk of chunks) yield* feed((done) => parser.write(chunk, done));

@@ -7,7 +7,9 @@ import { schemaAdvice } from "../../../../../src/cli/input/csv/schema-advice.ts"
 import { type StandardSchema, validated } from "../../../../../src/features/payload/schema.ts";
 
 const COLUMNS = '. The columns are "Tenant", "seats"';
-const TEXT = ". CSV cells are text: convert them in the schema, as z.coerce.number() does, or use JSON Lines";
+const textAdvice = (schema: string) =>
+  `. CSV cells are text: convert them in the schema, as ${schema} does, or use JSON Lines`;
+const TEXT = textAdvice("z.string().min(1).pipe(z.coerce.number())");
 
 const adviceFor = (schema: StandardSchema, row: object) =>
   validated(schema, row).catch((error) => schemaAdvice(error, row));
@@ -16,7 +18,9 @@ it.each<[string, StandardSchema, string]>([
   ["missing fields", z.object({ tenant: z.string(), age: z.number() }), COLUMNS],
   ["a number", z.object({ seats: z.int() }), TEXT],
   ["a number with a custom message", z.object({ seats: z.number("How many?") }), TEXT],
-  ["a boolean", z.object({ seats: z.boolean() }), TEXT],
+  ["a boolean", z.object({ seats: z.boolean() }), textAdvice("z.stringbool()")],
+  ["a boolean with a custom message", z.object({ seats: z.boolean("Any?") }), textAdvice("z.stringbool()")],
+  ["a rule for the whole row", z.object({}).refine(() => false), ""],
   ["both mistakes in Valibot", v.object({ tenant: v.string(), seats: v.number() }), COLUMNS + TEXT],
   ["text that is no number", z.object({ Tenant: z.coerce.number() }), ""],
   ["a converted number that is too small", z.object({ seats: z.coerce.number().min(5) }), ""],
@@ -28,4 +32,10 @@ it.each<[string, StandardSchema, string]>([
 it("names at most 30 columns", async () => {
   const row = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`c${at + 1}`, ""]));
   expect(await adviceFor(z.object({ tenant: z.string() }), row)).toMatch(/"c30" and more$/);
+});
+
+it("the advised conversions misread neither an empty cell nor false", () => {
+  const schema = z.object({ seats: z.string().min(1).pipe(z.coerce.number()), active: z.stringbool() });
+  expect(schema.parse({ seats: "3", active: "FALSE" })).toEqual({ seats: 3, active: false });
+  expect(schema.safeParse({ seats: "", active: "true" }).success).toBe(false);
 });
