@@ -109,8 +109,10 @@ export class WorkRun {
     });
     try {
       if (handler instanceof HandlerHost) await Promise.race([signalled, handler.ready().catch(rejectModule)]);
-      if (signal === undefined) void this.#worker.run();
-      return await Promise.race([signalled, rejection(engine)]);
+      if (signal !== undefined) return signal;
+      void this.#worker.run();
+      // A worker can fail to start on a healthy connection, if its ACL forbids storing the declared limits.
+      return await Promise.race([signalled, rejection(engine), this.#worker.waitUntilReady().then(() => signalled)]);
     } finally {
       await this.#worker.close({ timeout: closeMs });
       for (const end of ends) end();

@@ -176,7 +176,9 @@ function checkedLimits({ limits, lane }: QueueConfig, jobNames: KnownNames): Lim
       "Call queue.setLimits({ lanes: { ordered: true } }) in a deploy script.";
     throw new EchoMQError("invalid_option", message, { details: { option: "limits.lanes.ordered" } });
   }
-  return JSON.parse(JSON.stringify(limits), (_, value: unknown) => Object.freeze(value)) as LimitsChange;
+  // In `setLimits`, `lanes: null` would also end the order of lanes, which a definition does not control.
+  const lanes = limits.lanes === null ? { concurrency: null, rate: null, maxWaiting: null } : limits.lanes;
+  return JSON.parse(JSON.stringify({ ...limits, lanes }), (_, value: unknown) => Object.freeze(value)) as LimitsChange;
 }
 
 function storeOptions(config: QueueConfig, jobs: readonly NamedJob[]): StoreOptions {

@@ -12,7 +12,6 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { Lanes } from "../command/lane-commands.ts";
-import { NO_DEFAULTS } from "./lane-defaults.ts";
 import { type LimitsChange, readQueueLimits, storeLimits, warnOfShortRates } from "./limits.ts";
 
 const DEPLOY_SCRIPT = "queue.setLimits(definition.limits) in a deploy script";
@@ -28,10 +27,10 @@ export async function storeDeclaredLimits(
   mistakes: MistakeLog,
 ): Promise<void> {
   const place = { engine, queue, jobs: new Jobs(engine), lanes: new Lanes(engine) };
-  const { lanes = {}, names = {}, ...queueWide } = limits;
+  const { lanes, names = {}, ...queueWide } = limits;
   const stored = await readQueueLimits(place, Object.keys(names));
   const own = compare(queueWide, stored, "");
-  const ofLanes = compare(lanes ?? NO_DEFAULTS, stored.lanes ?? {}, "lanes.");
+  const ofLanes = compare(lanes ?? {}, stored.lanes ?? {}, "lanes.");
   const ofNames = compare(names, stored.names, "names.");
   warnOfShortRates(limits, mistakes);
   const differences = [...own.differences, ...ofLanes.differences, ...ofNames.differences];

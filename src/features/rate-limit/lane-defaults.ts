@@ -45,7 +45,7 @@ export interface TenantLimitsChange {
 }
 
 /** What `lanes: null` stands for. */
-export const NO_DEFAULTS = { concurrency: null, rate: null, ordered: null, maxWaiting: null } as const;
+const NO_DEFAULTS = { concurrency: null, rate: null, ordered: null, maxWaiting: null } as const;
 
 /** The position of the queue's cap in the arguments of `GDEFAULTS`. */
 const MAX_WAITING = 7;

@@ -169,6 +169,17 @@ describe("work", () => {
     expect(ends).toEqual([1]);
   });
 
+  it("exits if it may not store the limits of its definition", async () => {
+    const { openEngine: openStore } = setupStore();
+    const act = () => Promise.reject(new EchoMQError("permission", "NOPERM"));
+    const text = `
+      import { defineQueue } from "${new URL("../../../../dist/index.js", import.meta.url).href}";
+      export default defineQueue("mail", { jobs: { send: {} }, limits: { concurrency: 2 } }).handlers({ send() {} });`;
+    const { work, host } = setup({ text, openEngine: (request) => ({ ...openStore(request), act }) });
+    expect(await work()).toBe(1);
+    expect(host.stderr()).toContain("in a deploy script. [permission]");
+  });
+
   it.each([
     [["--concurrency", "0"], "usage"],
     [["--concurrency", "10001"], "usage"],

@@ -82,6 +82,28 @@ it("restores a removed limit only when a worker starts", async () => {
   expect((await queue.limits()).concurrency).toBe(2);
 });
 
+it("keeps lanes ordered when a definition removes their limits", async () => {
+  const { world, mail, queue, start } = setUp({ lanes: null });
+  await queue.setLimits({ lanes: { ...ALL.lanes, ordered: true } });
+  await queue.setLimits(mail.limits);
+  expect((await queue.limits()).lanes).toEqual({ ordered: true });
+  await start().waitUntilReady();
+  expect(world.logger.messages("warn")).toEqual([]);
+});
+
+it("warns if obliterate leaves a worker running without the limits", async () => {
+  const { world, queue, start } = setUp({ concurrency: 2 });
+  const worker = start();
+  await world.clock.settle();
+  await worker.close();
+  await queue.obliterate({ force: true });
+  expect(world.logger.messages("warn")).toEqual([]);
+  start();
+  await world.clock.settle();
+  await queue.obliterate({ force: true });
+  expect(world.logger.messages("warn")).toEqual([expect.stringContaining("workers now run without them")]);
+});
+
 it.each(["server_busy", "out_of_memory"] as const)("claims nothing while it waits out %s", async (code) => {
   const { world, seen, addSix, start } = setUp({ concurrency: 2 });
   await addSix();
