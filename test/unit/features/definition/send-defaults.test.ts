@@ -1,0 +1,20 @@
+/** A queue's own `defaultSendOptions` beside those of its definition (DF19). */
+
+import { expect, it } from "vitest";
+import { defineQueue, type QueueOptions, typed } from "../../../../src/index.ts";
+import { openWorld } from "./defined-world.ts";
+
+const orders = defineQueue("orders", { workflows: { order: { messages: { paid: typed<number>() } } } });
+
+it.each<[NonNullable<QueueOptions["defaultSendOptions"]>, string]>([
+  [{ keyTtl: "7d" }, "kept"],
+  [{ keyTtl: "7d", ifDead: undefined }, "finished"],
+  [{}, "finished"],
+])("with %o, a send to a dead workflow returns %s", async (defaultSendOptions, outcome) => {
+  const world = openWorld();
+  world.worker(orders, { order: (_job, { step }) => step.run("charge", () => Promise.reject(new Error("down"))) });
+  const queue = world.queue(orders, { defaultSendOptions });
+  const job = await queue.add("order", {}, { attempts: 1 });
+  await world.waitForState(job, "dead");
+  expect(await queue.send(job.id, "paid", 5)).toBe(outcome);
+});
