@@ -12,7 +12,7 @@ const REMINDERS = ["7: Days left: 7", "11: Days left: 3", "13: Days left: 1"];
 async function invite(guests: readonly string[]) {
   const { world, launch } = pageWorld<{ handlers: Handlers }>(code, ["handlers"]);
   const startedAt = world.clock.now();
-  const provider = { isDown: false, calls: 0, mails: new Map<string, { to: string; text: string }>() };
+  const provider = { isDown: false, replyMs: 1000, calls: 0, mails: new Map<string, { to: string; text: string }>() };
   async function startWorker() {
     const { handlers, connection, crash } = await launch((work) => ({
       async sendMail(to: string, subject: string, key: string) {
@@ -20,7 +20,7 @@ async function invite(guests: readonly string[]) {
         provider.calls++;
         const text = `${Math.floor((world.clock.now() - startedAt) / DAY)}: ${subject}`;
         if (!provider.mails.has(key)) provider.mails.set(key, { to, text });
-        await work("mail");
+        await work("mail", provider.replyMs);
       },
     }));
     const worker = new Worker("invitations", handlers, { connection, concurrency: 10 });
@@ -89,4 +89,12 @@ it("judges an answer by when it was sent, if no worker runs at the expiry", asyn
   await startWorker();
   await untilDay(15);
   expect([mailsTo("ada"), mailsTo("bob")]).toEqual([["14: Welcome"], ["14: Expired"]]);
+});
+
+it("expires on time while a reminder hangs", async () => {
+  const { provider, untilDay, mailsTo } = await invite(["ada"]);
+  await untilDay(12);
+  provider.replyMs = 2 * DAY;
+  await untilDay(14, 600_000);
+  expect(mailsTo("ada")).toEqual([...REMINDERS, "14: Expired"]);
 });
