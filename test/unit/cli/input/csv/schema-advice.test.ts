@@ -29,9 +29,12 @@ it.each<[string, StandardSchema, string]>([
   expect(await adviceFor(schema, { Tenant: "acme", seats: "3" })).toBe(advice);
 });
 
-it("names at most 30 columns", async () => {
-  const row = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`c${at + 1}`, ""]));
-  expect(await adviceFor(z.object({ tenant: z.string() }), row)).toMatch(/"c30" and more$/);
+it.each([
+  [30, /"c30"$/],
+  [31, /"c30" and more$/],
+])("names 30 of %d columns", async (length, ending) => {
+  const row = Object.fromEntries(Array.from({ length }, (_, at) => [`c${at + 1}`, ""]));
+  expect(await adviceFor(z.object({ tenant: z.string() }), row)).toMatch(ending);
 });
 
 it("the advised conversions misread neither an empty cell nor false", () => {
