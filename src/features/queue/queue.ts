@@ -100,7 +100,6 @@ import { warnOfObliterated } from "../search/obliterated-undos.ts";
 import { countRetryingJobs } from "../search/retrying-jobs.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
 import { type SendToJobsOptions, type SendToJobsResult, sendToJobs } from "../search/send-to-jobs.ts";
-import { readStatus } from "../search/unfinished-jobs.ts";
 import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
 import type { SendOutcome } from "../steps/journal/step-commands.ts";
@@ -846,14 +845,10 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async obliterate(options: ObliterateOptions = {}): Promise<void> {
     const context = this.#context.requireOpen();
-    const status = context.definition?.limits && (await readStatus(context.engine, context.queue));
     await warnOfObliterated(context, () => context.operator.obliterate(options));
-    if ((status?.liveWorkers?.length ?? 0) > 0) {
-      const problem = "obliterate has deleted the declared limits, and the queue's workers now run without them.";
-      context.mistakes.warn(
-        "limits_differ",
-        `${problem} Call queue.setLimits(definition.limits), or close the workers first.`,
-      );
+    if (context.definition?.limits !== undefined) {
+      const problem = "obliterate has deleted the declared limits, and only a starting worker stores them again.";
+      context.mistakes.warn("limits_differ", `${problem} If one is running, call queue.setLimits(definition.limits).`);
     }
     context.adder.forgetName();
   }

@@ -101,7 +101,7 @@ export class UnfinishedJobs {
   }
 }
 
-export async function readStatus(engine: Engine, queue: string): Promise<QueueStatus> {
+async function readStatus(engine: Engine, queue: string): Promise<QueueStatus> {
   const [liveWorkers, isPaused] = await Promise.all([
     Promise.all([readWorkers({ engine, keys: new QueueKeys(queue) }), readServerNow(engine)])
       .then(([workers, now]) => workers.filter((worker) => isLive(worker, now)))

@@ -91,17 +91,12 @@ it("keeps lanes ordered when a definition removes their limits", async () => {
   expect(world.logger.messages("warn")).toEqual([]);
 });
 
-it("warns if obliterate leaves a worker running without the limits", async () => {
+it("warns when obliterate deletes declared limits", async () => {
   const { world, queue, start } = setUp({ concurrency: 2 });
-  const worker = start();
-  await world.clock.settle();
-  await worker.close();
+  await world.queue(defineQueue("other", { jobs: { send: {} } })).obliterate({ force: true });
+  await start().waitUntilReady();
   await queue.obliterate({ force: true });
-  expect(world.logger.messages("warn")).toEqual([]);
-  start();
-  await world.clock.settle();
-  await queue.obliterate({ force: true });
-  expect(world.logger.messages("warn")).toEqual([expect.stringContaining("workers now run without them")]);
+  expect(world.logger.messages("warn")).toEqual([expect.stringContaining('"mail": obliterate has deleted')]);
 });
 
 it.each(["server_busy", "out_of_memory"] as const)("claims nothing while it waits out %s", async (code) => {
