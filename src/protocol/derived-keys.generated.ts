@@ -326,6 +326,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "completed",
     "control",
     "dead",
+    "deadlines",
     "events",
     "expiry",
     "flow:outbox",

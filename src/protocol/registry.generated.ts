@@ -243,6 +243,7 @@ export const RECORD_FIELDS = [
   "suspended",
   "steps",
   "withdrawn",
+  "abandoned",
   "kept",
   "clean_up",
   "blocked",

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "f354bee28483154d";
+export const REVISION: string = "5e061ba8c85b335b";

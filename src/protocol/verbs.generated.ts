@@ -1000,6 +1000,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "control",
       "de:<dedup>",
       "dead",
+      "deadlines",
       "events",
       "expiry",
       "flow:outbox",

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ExplainState, Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
-import { type Consequence, Consequences, type Messages } from "./consequences.tsx";
+import { type Consequence, Consequences, kindToChoose, type Messages } from "./consequences.tsx";
 import { closeDialog, Modal, report } from "./dialog.tsx";
 import { dateTime, number, plural, SHOWN_STATES, WAIT_KINDS } from "./format.ts";
 
@@ -215,7 +215,7 @@ export function BulkDialog(props: Props) {
   const { total, suspended, isCounted, until, done, skipped, start, ...bulk } = useBulk(props, includesSuspended);
   const preview = usePreview({ ...props, until }, isCounted && (props.state === "dead" || includesSuspended));
   const error = bulk.error ?? preview.error;
-  const isUndecided = messages === undefined && preview.consequences.some(({ kind }) => kind === "discards_messages");
+  const isUndecided = messages === undefined && kindToChoose(preview.consequences) !== undefined;
   const { verb, effect } = wordsFor(props.change, props);
   const left = Math.max(0, total - countOf(preview.skipped));
   const label = `${verb} ${left < total ? `${number(left)} of ` : ""}${plural(total, "job")}`;

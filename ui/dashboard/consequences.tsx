@@ -20,7 +20,7 @@ const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
     "The retry skips these jobs. Check their messages: one could be a late payment.",
   ],
   repeats_undone: ["Undone steps run again in", "For example, a charge that was refunded is made again."],
-  risks_messages: ["Messages may be lost in", "They followed a caught failure. To keep them, retry from that step."],
+  risks_messages: ["Messages may be lost in", "They followed a caught failure. Do they still count?"],
   restarts_children: ["Children run again for", "They do not get the messages that they had received."],
   discards_messages: ["Waits run again in", "Do the messages that they had received, such as approvals, still count?"],
 };
@@ -31,6 +31,11 @@ const CHOICES = [
 ] as const;
 
 const LINKS_MAX = 3;
+
+/** The notice that asks what becomes of messages, if the retry needs that choice. */
+export function kindToChoose(list: readonly Consequence[]): string | undefined {
+  return ["discards_messages", "risks_messages"].find((wanted) => list.some(({ kind }) => kind === wanted));
+}
 
 /** `list` can have a kind more than once, from several pages. */
 export function Consequences({
@@ -57,7 +62,7 @@ export function Consequences({
             {count > jobs.length && `and ${number(count - jobs.length)} more`}
           </p>
           <p>{text}</p>
-          {kind === "discards_messages" && (
+          {kind === kindToChoose(list) && (
             <div role="radiogroup" aria-label="Received messages">
               {CHOICES.map(([value, label]) => (
                 <label key={value} class="choice">

@@ -42,6 +42,10 @@ export const feditScenarios: readonly ScenarioDraft[] = [
         ['{"redelivered":1}\nyes', '{"redelivered":2,"index":2}'],
         "the waits",
       );
+      await t.jobs.claim(t.queue, 30_000);
+      await t.act("SSAVE", [id, "2", "3", "m:1", ""]);
+      for (const write of ["4", "5"]) await t.act("SSAVE", [id, "2", write, "m:1", "+7\0go\0yes"]);
+      same(await journalOf(t, id, "redelivers", "m:1", "buffered"), ["1", "+7\0go\0yes", "2"], "a run's redelivery");
     },
   },
   {
@@ -73,7 +77,7 @@ export const feditScenarios: readonly ScenarioDraft[] = [
       await world.land({ id: parent, children: [{ id: child }] });
       await world.die(child, "boom");
       const [cancelled, failed, { id: plain }] = [await withStep(t), await withStep(t), await t.active()];
-      for (const id of [cancelled, plain]) await t.jobs.cancel(t.queue, id, "enough");
+      for (const id of [cancelled, plain]) await t.act("CANCEL", [id, "enough"]);
       for (const id of [cancelled, failed, plain]) {
         await t.jobs.retry(t.queue, id, 1, { delayMs: 1, maxAttempts: 1, error: "e" });
       }

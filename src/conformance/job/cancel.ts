@@ -109,11 +109,11 @@ export const cancelScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "cancel_over",
-    contract: "Cancelling a finished or unknown job changes nothing.",
+    contract: "Without `withdraw`, cancelling a finished or unknown job changes nothing.",
     async run(t) {
       const id = await t.dead();
       const before = await t.snapshot();
-      same(await t.jobs.cancel(t.queue, id, "enough"), "gone", "a dead job");
+      same(await t.act("CANCEL", [id, "enough"]), -1, "a dead job");
       same(await t.jobs.cancel(t.queue, t.id(), "enough"), "gone", "an unknown ID");
       same(await t.snapshot(), before, "keys after the call");
     },

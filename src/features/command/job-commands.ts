@@ -413,10 +413,10 @@ export class Jobs extends OperatorCommands {
     return decodeExtendmReply(await this.engine.act("EXTENDM", [active, base], args));
   }
 
-  /** Removes a waiting job, or marks an active one so that its worker stops it. */
+  /** Removes a waiting job, or marks an active one so that its worker stops it. Bulk retries then skip it. */
   async cancel(queue: string, id: string, reason: string): Promise<"marked" | "removed" | "gone"> {
     const { active, base, row } = this.#rowKeys(queue, id);
-    const reply = await this.engine.act("CANCEL", [row, active, base], [id, bytesOf(reason)]);
+    const reply = await this.engine.act("CANCEL", [row, active, base], [id, bytesOf(reason), "withdraw"]);
     const outcome = decodeCancelReply(reply);
     // Only a call with `force` has this outcome.
     if (outcome === "dead") throw unexpected(reply);

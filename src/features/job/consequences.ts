@@ -13,7 +13,7 @@ const TEXTS = {
     `The retry discards messages that ${jobs} had received. To choose, set the messages option to redeliver or discard.`,
   risks_messages: (jobs: string) =>
     `The retry may discard messages that ${jobs} received after a caught failure. ` +
-    "Only a retry from the failed step can redeliver those.",
+    "To choose, set the messages option to redeliver or discard.",
   restarts_children: (jobs: string) =>
     `The retry runs children of ${jobs} again, without any messages that those children had received.`,
   skips_unread: (jobs: string) =>

@@ -82,6 +82,7 @@ export function readOnlyStepHost(
       return true;
     },
     cancelChildren: async () => false,
+    abandonChildren: async () => {},
     readChildError: async () => undefined,
     hasFailedCleanUp: async () => false,
     save: drop,

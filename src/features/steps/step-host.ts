@@ -81,6 +81,8 @@ export interface StepHost {
    * whether any of them or their descendants has yet to end.
    */
   cancelChildren(child: StepChild | undefined, reason: string): Promise<boolean>;
+  /** Keeps bulk retries from the children that have not completed, even after the job is deleted. */
+  abandonChildren(): Promise<void>;
   /** The last error of a child without steps that a deadline has cancelled, if it had one. */
   readChildError(child: StepChild): Promise<string | undefined>;
   hasFailedCleanUp(child: StepChild): Promise<boolean>;

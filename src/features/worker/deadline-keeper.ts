@@ -13,8 +13,7 @@ import { readEach } from "../command/job-place.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { decodeOverdueReply } from "../command/reply/job/overdue.generated.ts";
 import { type Keep, keepDeadArguments } from "../command/retention-policy.ts";
-import { DEADLINE_REASON } from "../job/job-deadline.ts";
-import { cancelChildren } from "../steps/operator/cancel-workflow.ts";
+import { cancelChildrenOfOverdue } from "../steps/operator/cancel-workflow.ts";
 import type { Attempt } from "./attempt.ts";
 
 /** Maximum IDs per command. */
@@ -109,7 +108,7 @@ export class DeadlineKeeper extends PeriodicService {
     this.#expect(nextInMs);
     if (nextInMs === 0 && ids.length === 0) this.#options.onDeaths();
     // A running child can hold the lane or the slot that its parent needs to clean up.
-    const stopChildren = (id: string) => cancelChildren(engine, { id, queueName: keys.queue }, DEADLINE_REASON, false);
+    const stopChildren = (id: string) => cancelChildrenOfOverdue(engine, { id, queueName: keys.queue });
     readEach(cancelled, stopChildren).catch(onError);
     return cancelled;
   }

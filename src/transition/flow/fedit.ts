@@ -160,6 +160,15 @@ function forgetFailedChild(s: Server, base: Bytes, values: Bytes[]): number {
   return 1;
 }
 
+/** Values: a parent, then its children. Marks those whose first parent it is, and returns 1. @cold */
+function markAbandoned(s: Server, base: Bytes, values: Bytes[]): number {
+  for (const id of values) {
+    const row = jobKey(base, id);
+    if (readField(s, row, "parent") === values[0]) replaceField(s, row, "abandoned", "1");
+  }
+  return 1;
+}
+
 function applyStep(s: Server, change: Change, name: Bytes, values: Bytes[]): TransitionReply {
   const base = change.base;
   if (name === "done") return deliverResults(s, base, values, change.isQueueOpen);
@@ -170,6 +179,7 @@ function applyStep(s: Server, change: Change, name: Bytes, values: Bytes[]): Tra
     noteClaimable(change);
     return [retryWithMessages(s, base, values)];
   }
+  if (name === "abandon") return markAbandoned(s, base, values);
   if (name === "link") return linkJob(s, base, values);
   if (name === "forget") return forgetFailedChild(s, base, values);
   if (name === "resume") return resumeJob(s, change, values[0]);

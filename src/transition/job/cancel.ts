@@ -21,7 +21,10 @@ import { CANCEL_ARG, CANCEL_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { CANCEL_DEAD, CANCEL_GONE, CANCEL_MARKED, CANCEL_REMOVED } from "../spec-names.generated.ts";
 import { emitJobEvent, findAudience } from "../store/events/events.ts";
+import { hasChildList } from "../store/flows/children.ts";
+import { indexWithdrawn } from "../store/flows/withdrawn-index.ts";
 import { readField, readFields } from "../store/jobs/job.ts";
+import { indexJobDeadline } from "../store/jobs/job-deadlines.ts";
 import { leaveToSweep } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
 import { endHold } from "../store/lanes/lane-hold.ts";
@@ -35,15 +38,40 @@ const STATE = 0;
 const LANE = 1;
 const DEDUP = 2;
 const STEPS = 3;
+const PARENT = 4;
 
 function isCancellable(state: Bytes): boolean {
-  return state === "active" || state === "pending" || state === "scheduled" || state === "awaiting_children";
+  return (
+    state === "dead" ||
+    state === "active" ||
+    state === "pending" ||
+    state === "scheduled" ||
+    state === "awaiting_children"
+  );
 }
 
 /** The error for the parents that require a removed job, or an empty string to release them. */
 function parentFailure(parents: Bytes, reason: Bytes): Bytes {
   if (parents !== "fail" && parents !== "fail_withdraw") return "";
   return reason === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${reason}`;
+}
+
+/** A removed job may have blocked its lane. */
+function wakeForLane(s: Server, base: Bytes, lane: Bytes | false, open: boolean): void {
+  const change = beginSilentChange(base, open);
+  if (lane !== false) noteClaimable(change);
+  endChange(s, change);
+}
+
+/** In shared mode, other implementations would not know the index of such jobs. */
+function hasRelatives(s: Server, row: Bytes, fields: (Bytes | false)[]): boolean {
+  return !s.shared() && (fields[PARENT] !== false || hasChildList(s, row));
+}
+
+/** A dead workflow has no next run to stop its children, so `OVERDUE` hands it to a worker. */
+function leaveChildrenToWorker(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
+  if (fields[STATE] === "dead" && hasStarted(fields[STEPS]) && hasChildList(s, jobKey(base, id)))
+    indexJobDeadline(s, base, id, s.now());
 }
 
 /** Fails an active or pending job at once. Its undos, if it has any, are left for a retry of its clean-up. @cold */
@@ -73,14 +101,18 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const base = keys[CANCEL_KEY.base];
   const id = args[CANCEL_ARG.id];
   const reason = args[CANCEL_ARG.reason];
-  const fields = readFields(s, row, ["state", "group", "dedup", "steps"]);
+  const fields = readFields(s, row, ["state", "group", "dedup", "steps", "parent"]);
   const state = fields[STATE];
   const parents = args.length > CANCEL_ARG.parents ? args[CANCEL_ARG.parents] : "";
   const mode = args.length > CANCEL_ARG.force ? args[CANCEL_ARG.force] : "";
-  const withdraws = parents === "withdraw" || parents === "fail_withdraw";
-  if (state === false || (state !== "dead" && !isCancellable(state))) return CANCEL_GONE;
+  const withdraws = parents.indexOf("withdraw") >= 0;
+  if (state === false || !isCancellable(state)) return CANCEL_GONE;
+  const isIndexed = withdraws && hasRelatives(s, row, fields);
   if (state === "dead" || (mode === "spare" && isEnding(s, row))) {
-    if (withdraws) withdraw(s, row, reason);
+    if (!withdraws) return CANCEL_GONE;
+    withdraw(s, row, reason);
+    if (isIndexed) indexWithdrawn(s, base, id);
+    if (parents === "withdraw") leaveChildrenToWorker(s, base, id, fields);
     return CANCEL_GONE;
   }
   if (findAudience(s, base) > 0)
@@ -88,13 +120,13 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const open = state !== "active" && isOpen(s, base);
   if (state !== "active" && !hasStarted(fields[STEPS])) {
     discard(s, base, id, fields[LANE], fields[DEDUP], parentFailure(parents, reason));
-    const change = beginSilentChange(base, open);
-    if (fields[LANE] !== false) noteClaimable(change);
-    endChange(s, change);
+    if (isIndexed) indexWithdrawn(s, base, id);
+    wakeForLane(s, base, fields[LANE], open);
     return CANCEL_REMOVED;
   }
   const isResumed = markCancelled(s, base, id, state, reason, open);
   if (withdraws) withdraw(s, row, reason);
+  if (isIndexed) indexWithdrawn(s, base, id);
   if (!isResumed || mode !== "force") return CANCEL_MARKED;
   killAtOnce(s, base, id, reason);
   return CANCEL_DEAD;

@@ -19,7 +19,7 @@ import { OVERDUE_ARG, OVERDUE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { emitJobEvent, findAudience } from "../store/events/events.ts";
 import { DEADLINE_REASON } from "../store/finished/counters.ts";
-import { readFields, wholeOr, writeFields } from "../store/jobs/job.ts";
+import { hasField, readFields, wholeOr, writeFields } from "../store/jobs/job.ts";
 import {
   findDueJobDeadlines,
   indexJobDeadline,
@@ -87,6 +87,10 @@ function review(s: Server, base: Bytes, id: Bytes, mayEnd: boolean, args: Bytes[
   const state = job[STATE];
   const at = wholeOr(s, job[DEADLINE_AT], -1);
   const isOver = state === false || state === "dead" || state === "completed";
+  if (state === "dead" && hasStarted(job[STEPS]) && hasField(s, row, "withdrawn")) {
+    if (mayEnd) unindexJobDeadline(s, base, id);
+    return mayEnd ? CANCELLED : IN_TIME;
+  }
   if (isOver || at < 0 || job[CANCEL] !== false || job[CLEAN_UP] === CLEANING_UP) {
     unindexJobDeadline(s, base, id);
     return isOver || job[CANCEL] === false ? DROPPED : CANCELLED;
@@ -117,8 +121,8 @@ function dropStale(s: Server, base: Bytes, args: Bytes[]): boolean {
 
 /**
  * Keys: base, deadlines. Arguments: dead_n, dead_ms, then the IDs to check; without any, the due jobs. Returns those of
- * them that are cancelled and unfinished, and the ms until the next call has work: 0 for now, -1 for never.
- * It is also 0 after a death, for which the caller should sweep.
+ * them that are cancelled and may have children to stop, and the ms until the next call has work: 0 for now, -1 for
+ * never. It is also 0 after a death, for which the caller should sweep.
  */
 export function overdue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkOverdue(s, keys, args);

@@ -16,13 +16,15 @@ import { countNotice, publishNotice } from "../store/events/watchers.ts";
 import { notifyWaiters } from "../store/finished/results.ts";
 import { noteInOptions, orEmpty, readFields, wholeOr, writeField, writeFields } from "../store/jobs/job.ts";
 import { hasOtherOwner, isCurrent } from "../store/states/acknowledgement.ts";
-import { advanceAsk, TAKEN } from "../store/steps/asks.ts";
+import { advanceAsk, reopenAsk, TAKEN } from "../store/steps/asks.ts";
 import {
   createJournal,
   deleteFromJournal,
   hasStarted,
+  keyOfNumber,
   markBlocked,
   PASSIVE_SIGN,
+  putMessage,
   readJournalFields,
   STARTED,
   writeJournal,
@@ -66,12 +68,17 @@ function restsOnLostData(s: Server, row: Bytes, args: Bytes[], stop: number, ahe
   return false;
 }
 
-/** Records which asks the changes take, and stores their replies. @cold */
-function advanceAsks(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
+/** Buffers the messages that the changes return, records which asks they take, and stores the replies. @cold */
+function applyToMessages(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
   for (let at = SSAVE_ARG.rest; at < stop; at += 2) {
     const field = args[at];
     const isReply = field.slice(0, 2) === "a:";
-    if (isReply || field.slice(0, 2) === "m:") {
+    if (field.slice(0, 2) === "m:" && args[at + SSAVE_CHANGE.value] !== "") {
+      const number = s.num(field.slice(2));
+      deleteFromJournal(s, row, field);
+      putMessage(s, row, number, args[at + SSAVE_CHANGE.value]);
+      reopenAsk(s, base, keyOfNumber(s, row, number), args[SSAVE_ARG.id]);
+    } else if (isReply || field.slice(0, 2) === "m:") {
       const value = isReply ? args[at + SSAVE_CHANGE.value] : `${TAKEN}${args[SSAVE_ARG.id]}`;
       const name = advanceAsk(s, base, row, wholeOr(s, field.slice(2), -1), value);
       if (isReply && name !== "") notifyWaiters(s, base, name);
@@ -134,9 +141,9 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (ahead > 0) {
     forgiveCrashes(s, row, fields[STALLED]);
     if (!hasStarted(fields[STEPS])) writeFields(s, row, ["steps", STARTED, "suspended", "1"]);
+    if (buffered !== false) applyToMessages(s, keys[SSAVE_KEY.base], row, args, stop);
     if (buffered !== false)
       reopenKeys(s, keys[SSAVE_KEY.base], args[SSAVE_ARG.id], args, SSAVE_ARG.rest, stop, counters[RETRY] !== false);
-    if (buffered !== false) advanceAsks(s, keys[SSAVE_KEY.base], row, args, stop);
     applyChanges(s, keys[SSAVE_KEY.base], row, args, stop);
     const notices = fields[WATCH];
     if (notices !== false) announceSteps(s, keys, args, stop, notices);

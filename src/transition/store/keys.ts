@@ -69,6 +69,11 @@ export function cancelledIndexKey(base: Bytes): Bytes {
   return `${base}gindex:cancelled`;
 }
 
+/** Cancelled parents and children. The name is chosen like that of the retry index. */
+export function withdrawnIndexKey(base: Bytes): Bytes {
+  return `${base}gindex:withdrawn`;
+}
+
 /** Jobs by tag. The name is chosen like that of the retry index. */
 export function tagIndexKey(base: Bytes): Bytes {
   return `${base}gindex:tags`;

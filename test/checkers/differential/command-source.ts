@@ -648,6 +648,7 @@ export class CommandSource {
       ["link", id, this.#id(), other, this.#one(QUEUES), this.#one(POLICIES)],
       ["await", id + this.#one(QUEUES), ...this.#someIds()],
       ["resume", id],
+      ["abandon", id, ...this.#someIds()],
       ["retry", this.#one(["bulk", "bulk_wait", "bulk_run"]), ...this.#someIds()],
       ["redeliver", this.#one(["leaf", "bulk", "blocked"]), id, "1", "", "s:a", "5", "go"],
       ["unused", String(this.#whole(1, 3))],

@@ -88,6 +88,7 @@ const COMMON_NAMES = [
   "places",
   "checks",
   "retries",
+  "withdrawn",
   "history",
   "tags",
 ];

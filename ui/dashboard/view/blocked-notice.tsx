@@ -36,8 +36,8 @@ export function BlockedNotice({ queue, expected, called, message, since, retryAt
         </details>
       )}
       <p>
-        It goes on by itself once you deploy matching code or roll back. Blocked <Time at={since} />, next try{" "}
-        <Time at={retryAt} />.
+        It goes on by itself once you deploy matching code. A rollback can free it too, but may block the jobs that have
+        run on the new code. Blocked <Time at={since} />, next try <Time at={retryAt} />.
       </p>
     </Notice>
   );

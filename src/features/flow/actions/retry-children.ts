@@ -4,31 +4,56 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { flushFinished } from "../add/finished-children.ts";
+import { Flows } from "../commands/flow-commands.ts";
 import { readChildrenIn } from "../read/child-pages.ts";
 import { type Child, placeOf, rereadChildren } from "../read/flow-children.ts";
 import { CancelledTree } from "./cancelled-tree.ts";
-import { RetrySender, retryJob } from "./flow-retry.ts";
+import { RetrySender, retryJob, retryWithDescendants } from "./flow-retry.ts";
 import { discardJobs } from "./job-actions.ts";
+
+/** The cancellations of children that their parent's retry has not overridden. */
+export interface Cancellations {
+  readonly isBulk: boolean;
+  /** Returns a cancelled job among these or below them. */
+  find(jobs: readonly JobPlace[]): Promise<JobPlace | undefined>;
+}
+
+export type ReadCancellations = (engine: Engine, parent: JobPlace) => Promise<Cancellations>;
 
 /**
  * Retries those that the parent still counts as unfinished. One that has died since must report that instead. Returns
- * whether it has removed one, which the parent must add again.
+ * whether it has removed one, which the parent must add again. A child that stays cancelled fails instead.
  */
 export async function retryDeadChildren(
   engine: Engine,
   parent: JobPlace,
   children: readonly Child[],
+  readCancellations: ReadCancellations,
 ): Promise<boolean> {
   const open = children.filter(({ state }) => state === "open");
   const states = await flushFinished(engine, new Jobs(engine), open.map(placeOf), "dead");
-  const ids = open.filter((child) => states.get(placeOf(child).id) === "dead").map(({ id }) => id);
+  const ids = open
+    .filter((child) => ["dead", "absent"].includes(states.get(placeOf(child).id) ?? ""))
+    .map(({ id }) => id);
+  if (ids.length === 0) return false;
+  const cancellations = await readCancellations(engine, parent);
   const removed = await readEach(
     (await rereadChildren(engine, parent, ids)).filter(({ state }) => state === "open"),
     async (child) => {
       const job = placeOf(child);
+      const failIfCancelled = async (): Promise<boolean> => {
+        const cancelled = await cancellations.find([job]);
+        if (cancelled === undefined) return false;
+        const error = `job ${cancelled.id} was cancelled`;
+        await new Flows(engine).fail(parent.queueName, { parent: parent.id, child: child.id, policy: "fp", error });
+        return true;
+      };
+      if ((await failIfCancelled()) || states.get(job.id) !== "dead") return false;
       if (child.key !== undefined && (await hasLostChildren(engine, parent, job)))
         return (await discardJobs(engine, job.queueName, "dead", [job.id], false)) > 0;
-      await retryJob(new RetrySender(engine), job, { state: "dead", skipFailedChildren: false });
+      const sender = new RetrySender(engine);
+      if (!cancellations.isBulk) await retryJob(sender, job, { state: "dead", skipFailedChildren: false });
+      else if ((await retryWithDescendants(sender, [job], "none", "bulk_")).outcome !== "ok") await failIfCancelled();
       return false;
     },
   );

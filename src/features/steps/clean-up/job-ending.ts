@@ -22,10 +22,10 @@ import type { Ending } from "../execution/running-step.ts";
 import { type Change, counterOf, hasUndos, publicName } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { hasStale } from "../journal/stale-steps.ts";
-import { mayReopenCaught, NEXT_RETRY, reopenCaught } from "../operator/retry-changes.ts";
+import { mayHaveRolledBack, mayReopenCaught, NEXT_RETRY, reopenCaught } from "../operator/retry-changes.ts";
 import type { RunParts } from "../replay/run-parts.ts";
 import { failureText, finalStepError, findError, interruptedFailure, isInterruption } from "../step-errors.ts";
-import { block, unblock } from "../versions/blocking.ts";
+import { block, blocksOnFailure, unblock } from "../versions/blocking.ts";
 import { isBehind, isWithheld, mayCatchUp, mismatchOf } from "../versions/mismatch.ts";
 import { MISSED_PLACE, problemMarks } from "./clean-up-problems.ts";
 import { BRANCHES_MS, enterPhase, isQuiet, replayLimitMs, restartTimeout, runAgain } from "./run-phases.ts";
@@ -77,7 +77,7 @@ export async function endBehind(run: RunParts, ending: Ending | undefined): Prom
   state.phase = "stopped";
   const failure = ending !== undefined && "error" in ending ? ending : undefined;
   const isRejected = isUnrecoverable(failure?.error);
-  if (failure !== undefined && !isFinal(failure.error) && !opened.isLastAttempt) return failure;
+  if (failure !== undefined && !isFinal(failure.error) && !blocksOnFailure(opened)) return failure;
   if (cancel.reason === undefined) return await (isRejected ? dieOf(run, failure?.error) : block(run, ending));
   // The job is cancelled and does not match. If the replay has declared all its undos, they run now (rule V7). A job of
   // version 0 is blocked instead: it may refund in a `catch` block that this code does not reach, and would die without
@@ -183,7 +183,9 @@ function escapeMarks({ ledger, state }: RunParts, escaped: string): Change[] {
 }
 
 async function dieOf(run: RunParts, error: unknown): Promise<Ending> {
-  return hasUndos(run.ledger.journal) ? await beginCleanUp(run, error, errorBytes(error)) : { error };
+  if (hasUndos(run.ledger.journal)) return await beginCleanUp(run, error, errorBytes(error));
+  if (mayHaveRolledBack(run.ledger.journal)) await run.tasks.during(run.host.abandonChildren());
+  return { error };
 }
 
 /** `notes` are further lines of `lastError`. After a deadline, it also has the error of a step that was retrying. */
@@ -213,6 +215,7 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   await enterPhase(run, "undoing");
   await unblock(run);
   await run.stopOwnChildren();
+  await tasks.during(host.abandonChildren());
   const errors = await run.undos.runAll(replayError);
   const problems = [
     ...(fields.has(FIELD.cleanUpProblem) ? [textOf(fields.get(FIELD.cleanUpProblem) ?? "")] : []),

@@ -276,9 +276,12 @@ export class StepTasks {
   /** Stores a step's new state, and queues it for delivery if that is an outcome. */
   async record(call: StepCall, entry: StepEntry, ...others: Change[]): Promise<void> {
     const { ledger, waiting } = this.#owner;
+    if (entry.kind === "rollback" && entry.state === "completed") this.spawn(this.#owner.host.abandonChildren());
     const outcomes = Number(entry.state !== "waiting");
     this.storing += outcomes;
-    await this.save([...ledger.update(call, entry, waiting.now), ...others]);
+    const changes = ledger.update(call, entry, waiting.now);
+    await this.save([...changes, ...others]);
+    waiting.addReturned(changes);
     this.storing -= outcomes;
     this.extendTimeout();
     if (entry.state === "waiting") return;

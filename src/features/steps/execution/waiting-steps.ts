@@ -9,7 +9,14 @@ import type { Clock } from "../../../core/engine/ports.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
 import { KnownNames } from "../../job/job-rules.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
-import { counterOf, type Journal, type Message, type StepEntry } from "../journal/journal.ts";
+import {
+  type Change,
+  counterOf,
+  type Journal,
+  type Message,
+  parseMessage,
+  type StepEntry,
+} from "../journal/journal.ts";
 import { FIELD, PREFIX } from "../journal/journal-fields.ts";
 import type { CancelPlace, PollRequest, Signals, Suspension } from "../journal/step-commands.ts";
 import { awaitsRetry } from "../journal/step-retry.ts";
@@ -189,6 +196,12 @@ export class WaitingSteps {
     this.#inbox.removeStubs(replacedStubs);
     for (const message of messages) this.#inbox.add(message);
     this.#seen = Math.max(this.#seen, messages.at(-1)?.number ?? 0);
+  }
+
+  /** Takes the messages that these stored changes have returned to the mailbox. A poll reads only newer ones. */
+  addReturned(changes: readonly Change[]): void {
+    for (const [field, value] of changes)
+      if (field.startsWith(PREFIX.message)) this.#inbox.add(parseMessage(field, value));
   }
 
   /** Lets the waits of `context.children` end on this snapshot, although children are pending. */

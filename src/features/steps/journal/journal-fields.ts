@@ -103,6 +103,10 @@ export const FIELD = {
 
   // A retry in progress.
 
+  /** The time up to which the latest retry overrides the cancellations of children. It is 0 for a bulk retry. */
+  overrides: "overrides",
+  /** Flag: the latest retry also redelivers the messages of the waits that a run discards for it later. */
+  redelivers: "redelivers",
   /** The first and last `order` of the steps that followed a reopened failure. See `stale-steps.ts`. */
   stale: "w:stale",
   /** The `order` of the latest failure that the handler caught, and that the retry has left in place. */

@@ -274,7 +274,7 @@ export function parseEntry(name: string, value: Bytes): StepEntry {
   }
 }
 
-function parseMessage(field: Bytes, value: Bytes): Message {
+export function parseMessage(field: Bytes, value: Bytes): Message {
   const nameAt = value.indexOf("\0") + 1;
   const dataAt = value.indexOf("\0", nameAt) + 1;
   return {

@@ -6,8 +6,9 @@
  * that it has not called by then are stale, and are discarded.
  */
 
+import { bytesOf } from "../../../protocol/bytes.ts";
 import { type Change, type Journal, lastOrderOf, type StepEntry } from "./journal.ts";
-import { FIELD } from "./journal-fields.ts";
+import { FIELD, PREFIX } from "./journal-fields.ts";
 
 /** The mark for the steps that were called after outcome `order`. */
 export function staleMark(journal: Journal, order: number): Change {
@@ -35,6 +36,22 @@ export function isStale(journal: Journal, entry: StepEntry): boolean {
   // An inner race that was cancelled with its branch has no `startedAfter`, but can have losers of its own.
   const calledAfter = (owner?.kind === "race" ? owner.startedAfter : undefined) ?? owner?.after;
   return calledAfter !== undefined && calledAfter >= first && (entry.order ?? entry.after) <= last;
+}
+
+/** When a wait's message arrived. Earlier releases did not store that. It was by the wait's end and its timeout. */
+export function arrivalOf({ sentAt, finishedAt = 0, dueAt = finishedAt }: StepEntry): number {
+  return Math.floor(sentAt ?? Math.min(finishedAt, dueAt));
+}
+
+/** A wait's message in the mailbox's format. The `+` keeps it from starting a successor. */
+export function storedMessageOf(wait: StepEntry): string {
+  return `+${arrivalOf(wait)}\0${bytesOf(wait.message ?? "")}\0${wait.result ?? ""}`;
+}
+
+/** The change that returns a discarded step's message to the mailbox, if it has one and the retry asked for that. */
+export function returnedMessage({ fields }: Journal, entry: StepEntry | undefined): Change[] {
+  if (entry?.messageNumber === undefined || !fields.has(FIELD.redelivers)) return [];
+  return [[`${PREFIX.message}${entry.messageNumber}`, storedMessageOf(entry)]];
 }
 
 function rangeOf({ fields }: Journal): number[] {

@@ -5,10 +5,10 @@
 import type { Engine, Reply } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { assertValidId } from "../../../protocol/id.ts";
-import { stepsKey } from "../../../transition/store/keys.ts";
+import { sentKey, stepsKey } from "../../../transition/store/keys.ts";
 import { actOrRejection } from "../../command/command-call.ts";
 import { bytesReply, listOf } from "../../command/command-reply.ts";
-import type { JobPlace } from "../../command/job-place.ts";
+import { type JobPlace, readEach } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeSparkReply } from "../../command/reply/steps/spark.generated.ts";
 import { decodeSpollReply, type SpollItems } from "../../command/reply/steps/spoll.generated.ts";
@@ -257,6 +257,24 @@ export class StepCommands {
   async countUnread(): Promise<number> {
     const [count] = await this.readFields([FIELD.buffered]);
     return Number(count ?? 0);
+  }
+
+  /** Whether it has buffered anything but read-only asks, which are the passive messages with the key of an ask. */
+  async hasUnreadRequest(): Promise<boolean> {
+    const [count = "0", passive] = await this.readFields([FIELD.buffered, FIELD.passive]);
+    if (count === "0" || passive === undefined) return count !== "0";
+    const numbers = (await this.listFields()).flatMap((field) =>
+      field.startsWith(PREFIX.message) ? field.slice(2) : [],
+    );
+    const areReads = await readEach(numbers, async (number) => {
+      const [key] = listOf(await this.#engine.command(["ZRANGEBYSCORE", sentKey(this.#row), number, number]));
+      return (
+        typeof key === "string" &&
+        key.startsWith("%ak:") &&
+        (await this.readFields([PREFIX.message + number]))[0]?.[0] === "+"
+      );
+    });
+    return areReads.includes(false);
   }
 
   async #addTimes(children: Map<string, ChildOutcome>): Promise<void> {

@@ -5,7 +5,12 @@
  * back. Retrying its child would ship the parcel, and the order's own retry would then ship another.
  */
 
-import type { JobPlace } from "../../command/job-place.ts";
+import { isOutage } from "../../../core/engine/connection-errors.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
+import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
+import { batchesByQueue, editFlow } from "../../flow/commands/flow-steps.ts";
+import { readChildrenIn } from "../../flow/read/child-pages.ts";
+import { placeOf } from "../../flow/read/flow-children.ts";
 import { hasUndos, type Journal, type StepEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { applyRetry } from "./retry-changes.ts";
@@ -34,4 +39,20 @@ export function abandonedCalls(journal: Journal, isCompleted: boolean): JobPlace
       ? { id: child.substituteId ?? child.id, queueName: child.queueName }
       : [],
   );
+}
+
+/** Marks the descendants that have not completed, so that bulk retries still skip them once their parents are gone. */
+export async function abandonChildren(engine: Engine, job: JobPlace, seen: Set<string> = new Set()): Promise<void> {
+  if (seen.has(keyOf(job))) return;
+  seen.add(keyOf(job));
+  try {
+    const children = await readChildrenIn(engine, job, "open", "failed", "ignored", "forgotten");
+    for (const [queue, batch] of batchesByQueue(children.map(placeOf))) {
+      await editFlow(engine, queue, ["abandon", job.id, ...batch.map(({ id }) => id)]);
+    }
+    await readEach(children, (child) => abandonChildren(engine, placeOf(child), seen));
+  } catch (error) {
+    // A refund must not depend on a mark that an older server, or the ACL of the child's queue, does not allow.
+    if (isOutage(error)) throw error;
+  }
 }

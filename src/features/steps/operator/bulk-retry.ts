@@ -8,7 +8,6 @@ import type { Skipping } from "../../flow/actions/retry-plan.ts";
 import { JOBS_PER_CALL } from "../../flow/commands/flow-steps.ts";
 import type { Consequences } from "../../job/consequences.ts";
 import { checkedFlowRetry, type RetryFlowOptions } from "../../job/job-arguments.ts";
-import { FIELD } from "../journal/journal-fields.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { type RetriedQueue, warnOfHeld } from "../messages/held-retries.ts";
 import { MessageOrder } from "../messages/message-order.ts";
@@ -62,8 +61,9 @@ export class BulkRetry {
 
   /** Counts the jobs that would not be skipped, and changes nothing. */
   async preview(ids: readonly string[]): Promise<number> {
-    const retried = await this.#withoutSkipped(ids, true);
-    await this.#sender.preview(retried.map((id) => ({ id, queueName: this.#source.queue })));
+    const jobs = (await this.#withoutSkipped(ids, true)).map((id) => ({ id, queueName: this.#source.queue }));
+    const retried = (await readEach(jobs, async (job) => ((await this.#sender.hasRoom(job)) ? [job] : []))).flat();
+    await this.#sender.preview(retried);
     return retried.length;
   }
 
@@ -114,8 +114,8 @@ export class BulkRetry {
     await readEach(skips, async (skip) => {
       this.#onSkip?.(skip);
       const job = { id: skip.id, queueName };
-      const [unread] = await new StepCommands(this.#source.engine, job).readFields([FIELD.buffered]);
-      if (Number(unread) > 0 || skip.reason === "mailbox_full") this.#consequences.add("skips_unread", job);
+      const unread = await new StepCommands(this.#source.engine, job).hasUnreadRequest();
+      if (unread || skip.reason === "mailbox_full") this.#consequences.add("skips_unread", job);
     });
   }
 }

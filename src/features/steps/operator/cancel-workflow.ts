@@ -15,10 +15,11 @@ import { hasWaitingParent, readLinks } from "../../flow/read/flow-parents.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
 import { isStepChild } from "../../flow/read/step-child.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
-import { isDeadlineReason } from "../../job/job-deadline.ts";
+import { DEADLINE_REASON, isDeadlineReason } from "../../job/job-deadline.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
+import { abandonChildren } from "./abandoned-calls.ts";
 
 /** Like {@link cancelJob}. Leaves the children to the job's next run if they cannot be reached now. */
 export async function cancelWorkflow(
@@ -34,6 +35,7 @@ export async function cancelWorkflow(
   if (wasDead) await cancelChildrenOfDead(engine, job, reason);
   if (outcome === "marked" || outcome === "dead")
     await cancelChildren(engine, job, reason, manner.mode === "force").catch(() => {});
+  if (outcome === "dead") await abandonChildren(engine, job).catch(() => {});
   return outcome;
 }
 
@@ -117,8 +119,15 @@ function hasStarted(steps: string | undefined): boolean {
   return steps !== undefined && steps !== "messages";
 }
 
+/** For a job that `OVERDUE` has returned: it has missed its deadline, or another client has cancelled it while dead. */
+export async function cancelChildrenOfOverdue(engine: Engine, job: JobPlace): Promise<void> {
+  const [state, withdrawn] = await readFields(engine, job, "state", "withdrawn");
+  if (state === "dead" && withdrawn !== undefined) await cancelChildrenOfDead(engine, job, textOf(withdrawn));
+  else await cancelChildren(engine, job, DEADLINE_REASON, false);
+}
+
 /** Cancels the children of a cancelled job with steps, except those that must finish. */
-export async function cancelChildren(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
+async function cancelChildren(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
   const tree = new CancelledTree(engine, job);
   await readEach(await childrenToCancel(engine, job, ["open"], force), (child) => cancelChild(tree, child, reason));
 }

@@ -10,13 +10,11 @@ import { editFlow } from "../../flow/commands/flow-steps.ts";
 import type { Consequences } from "../../job/consequences.ts";
 import type { RetriedMessages } from "../../job/job-arguments.ts";
 import { entryField, FROM_CLEAN_UP } from "../journal/journal.ts";
+import { arrivalOf } from "../journal/stale-steps.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { invalidStep } from "../step-errors.ts";
 import { type RetryEffects, readRetryEffects } from "./retry-effects.ts";
 import { requiredChildren } from "./retry-skips.ts";
-
-/** What a mailbox holds. The server would reject a much longer list as malformed. */
-const MESSAGES_MAX = 1000;
 
 /** The retries of one call. */
 export class OperatorRetry extends RetrySender {
@@ -93,23 +91,32 @@ export class OperatorRetry extends RetrySender {
     }
   }
 
+  /** Whether a job's messages leave room for its retry. If not, it reports the job as that retry would. */
+  async hasRoom(job: JobPlace): Promise<boolean> {
+    const effects = this.#messages === "redeliver" ? await readRetryEffects(this.engine, job) : undefined;
+    if (!this.#redelivers(effects) || effects.fits) return true;
+    await this.#onFull(job);
+    return false;
+  }
+
   #redelivers(effects: RetryEffects | undefined): effects is RetryEffects {
-    return this.#messages === "redeliver" && effects !== undefined && effects.waits.length > 0;
+    return (
+      this.#messages === "redeliver" && effects !== undefined && effects.waits.length + effects.undecided.length > 0
+    );
   }
 
   async #redeliver(
     job: JobPlace,
     mode: RetryMode | "blocked",
-    { token, from, waits }: RetryEffects,
+    { token, from, waits, fits }: RetryEffects,
   ): Promise<StepOutcome> {
-    const values = waits.flatMap(([name, { message = "", sentAt, finishedAt = 0, dueAt = finishedAt }]) => [
+    const values = waits.flatMap(([name, wait]) => [
       entryField(name),
-      // Earlier releases did not store the arrival. It was no later than the wait's end, and within its timeout.
-      String(Math.floor(sentAt ?? Math.min(finishedAt, dueAt))),
-      bytesOf(message),
+      String(arrivalOf(wait)),
+      bytesOf(wait.message ?? ""),
     ]);
     const send = () => editFlow(this.engine, job.queueName, ["redeliver", mode, job.id, token, from, ...values]);
-    const [outcome = "gone"] = waits.length > MESSAGES_MAX ? (["full"] as const) : decodeFeditRetry(await send());
+    const [outcome = "gone"] = fits ? decodeFeditRetry(await send()) : (["full"] as const);
     if (outcome === "full") await this.#onFull(job);
     return outcome;
   }
@@ -132,9 +139,14 @@ export class OperatorRetry extends RetrySender {
     for (const [each, { repeatsUndone }] of [[job, effects] as const, ...children])
       if (repeatsUndone) this.#consequences.add("repeats_undone", each);
     if (this.#messages === undefined && effects.waits.length > 0) this.#consequences.add("discards_messages", job);
-    if (this.#messages !== "discard" && effects.risksMessages) this.#consequences.add("risks_messages", job);
+    // A run returns a message by its number, which the first releases did not store.
+    const risksMessages = effects.undecided.some(
+      (wait) => this.#messages === undefined || wait.messageNumber === undefined,
+    );
+    if (this.#messages !== "discard" && risksMessages) this.#consequences.add("risks_messages", job);
     const restartsChild =
-      effects.redoesCall || children.some(([, child]) => child.redoesCall || child.waits.length > 0);
+      effects.redoesCall ||
+      children.some(([, child]) => child.redoesCall || child.waits.length + child.undecided.length > 0);
     if (this.#messages !== "discard" && restartsChild) this.#consequences.add("restarts_children", job);
   }
 }

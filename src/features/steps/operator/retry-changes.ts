@@ -21,7 +21,7 @@ import {
   type StepEntry,
 } from "../journal/journal.ts";
 import { FIELD, type JournalField } from "../journal/journal-fields.ts";
-import { staleMark } from "../journal/stale-steps.ts";
+import { returnedMessage, staleMark } from "../journal/stale-steps.ts";
 import { newKey, raisedEpoch } from "../journal/step-epochs.ts";
 import {
   discarded,
@@ -126,15 +126,12 @@ export function reopenCaught(journal: Journal, cause: number): Change[][] | unde
   const kept = [...journal.entries].filter(([name, { kind }]) => kind !== "undo" && !updates.has(name));
   const lastKept = kept.reduce((last, [, { order = 0 }]) => Math.max(last, order), 0);
   const lastCaught = String(Math.min(counterOf(journal, FIELD.caught), lastKept) || "");
-  return apply(
-    journal,
-    updates,
-    [
-      [FIELD.reopen, ""],
-      [FIELD.caught, lastCaught],
-    ],
-    first,
-  );
+  const returned = [...updates.keys()].flatMap((name) => returnedMessage(journal, journal.entries.get(name)));
+  const marks: Change[] = [
+    [FIELD.reopen, ""],
+    [FIELD.caught, lastCaught],
+  ];
+  return [...returned.map((change) => [change]), ...apply(journal, updates, marks, first)];
 }
 
 /** A failure and those beside it, with their lowest `order`. Only failures from before the retry count. */

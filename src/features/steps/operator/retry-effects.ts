@@ -6,9 +6,13 @@ import { type JobPlace, readFields } from "../../command/job-place.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
 import { counterOf, type Journal, type StepEntry, type StepState } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import { isStale } from "../journal/stale-steps.ts";
+import { isStale, storedMessageOf } from "../journal/stale-steps.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
 import { isUndone, type Named } from "./retry-updates.ts";
+
+/** What a mailbox holds. */
+const MESSAGES_MAX = 1000;
+const MESSAGE_BYTES_MAX = 2 ** 24;
 
 /** What the retry of one workflow does. */
 export interface RetryEffects {
@@ -18,8 +22,10 @@ export interface RetryEffects {
   readonly repeatsUndone: boolean;
   /** The discarded waits that hold a message, in the order in which they ended. */
   readonly waits: readonly Named[];
-  /** Whether a wait with a message follows a caught failure. Only the job's next run can tell whether it stays. */
-  readonly risksMessages: boolean;
+  /** The waits with a message that follow a caught failure. Only the job's next run can tell whether they stay. */
+  readonly undecided: readonly StepEntry[];
+  /** Whether the mailbox has room for the messages of both kinds of wait. */
+  readonly fits: boolean;
   /** A wait that stays, although an earlier retry has already returned its message to the mailbox. */
   readonly doubledWait: string | undefined;
   /** Whether a call gets a new child. */
@@ -49,14 +55,24 @@ export async function readRetryEffects(
   const undone = before.filter(([name]) => isUndone(journal, name));
   applyOperatorChanges(journal);
   const holding = before.filter(([, { message, redelivered }]) => message !== undefined && redelivered === undefined);
-  const caughtAt = counterOf(journal, FIELD.caught) || Number.POSITIVE_INFINITY;
+  const caughtAt = fields.has(FIELD.caught)
+    ? (before.find(([name]) => entries.get(name)?.state === "failed")?.[1].order ?? 0)
+    : Number.POSITIVE_INFINITY;
   const isAtRisk = (entry: StepEntry) => isStale(journal, entry) || entry.after >= caughtAt;
+  const waits = holding.filter(([name]) => entries.get(name)?.message === undefined);
+  const undecided = [...entries.values()].filter((entry) => entry.message !== undefined && isAtRisk(entry));
+  const returned = [...waits.map(([, entry]) => entry), ...undecided];
+  const bytes = returned.reduce(
+    (sum, wait) => sum + storedMessageOf(wait).length,
+    counterOf(journal, FIELD.bufferedBytes),
+  );
   return {
     token,
     from,
     repeatsUndone: undone.some(([name]) => !entries.has(name)),
-    waits: holding.filter(([name]) => entries.get(name)?.message === undefined),
-    risksMessages: [...entries.values()].some((entry) => entry.message !== undefined && isAtRisk(entry)),
+    waits,
+    undecided,
+    fits: counterOf(journal, FIELD.buffered) + returned.length <= MESSAGES_MAX && bytes <= MESSAGE_BYTES_MAX,
     doubledWait: before.find(([name]) => entries.get(name)?.redelivered !== undefined)?.[0],
     redoesCall: before.some(([name, { child }]) => child !== undefined && !entries.has(name)),
     calls: childrenIn(journal, "waiting"),

@@ -6,14 +6,18 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { isValidId } from "../../../protocol/id.ts";
+import { withdrawnIndexKey } from "../../../transition/store/keys.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import type { Cancellations } from "../../flow/actions/retry-children.ts";
 import { isRequired } from "../../flow/actions/retry-plan.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { openChildren, placeOf } from "../../flow/read/flow-children.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
+import type { Journal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import { readOwnChildren } from "../journal/step-commands.ts";
+import { readOwnChildren, StepCommands } from "../journal/step-commands.ts";
 import { abandonedCalls } from "./abandoned-calls.ts";
 import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
 import { childrenIn } from "./retry-effects.ts";
@@ -57,6 +61,8 @@ interface Facts {
   readonly reason?: RetrySkipReason | undefined;
   readonly cleanUp?: CleanUpState | undefined;
   readonly parent?: JobPlace | undefined;
+  /** Its parent has given up on it. While that parent exists, its own state says more. */
+  readonly isAbandoned?: boolean;
   /** The next job with its `jobId`. */
   readonly successor?: string | undefined;
   /** A user has cancelled it, but it is not dead yet. */
@@ -91,27 +97,44 @@ export class RetrySkips {
   async #below(job: JobPlace, isParent: boolean, seen: Set<string>): Promise<Obstacle | undefined> {
     if (seen.has(keyOf(job))) return undefined;
     seen.add(keyOf(job));
-    const { state, reason, calls = [], replaced = [] } = await this.#read(job);
+    const { state, reason, cleanUp, calls = [], replaced = [] } = await this.#read(job);
     if (reason !== undefined) return { reason, job };
     if (state !== "dead" && state !== "awaiting_children") return undefined;
-    const cancelled = (await this.#later(job)) ?? (await this.#cancelledAmong(replaced, new Set()));
-    if (cancelled !== undefined) return cancelled;
+    const later = await this.#later(job);
+    if (later !== undefined) return later;
     const children = isParent ? [...calls, ...(await requiredChildren(this.#engine, job))] : calls;
-    return (await readEach(children, (child) => this.#below(child, true, seen))).find((found) => found !== undefined);
+    const found = (await readEach(children, (child) => this.#below(child, true, seen))).find(
+      (each) => each !== undefined,
+    );
+    // A retry adds the missing child of a call again, and after a clean-up any missing child.
+    return found ?? (await this.cancelledAmong([...replaced, ...(cleanUp === undefined ? calls : children)]));
   }
 
   /**
-   * Finds a user's cancellation on these dead jobs or below them. A refunded order gets a new shipment job when it is
-   * retried, so the old job's other obstacles do not matter. The new one must not do what was cancelled, though.
+   * Finds a user's cancellation, later than the time `after`, of these dead or deleted jobs or below them. A refunded
+   * order gets a new shipment job when it is retried, so the old job's other obstacles do not matter. The new one must
+   * not do what was cancelled, though.
    */
-  async #cancelledAmong(jobs: readonly JobPlace[], seen: Set<string>): Promise<Obstacle | undefined> {
+  async cancelledAmong(
+    jobs: readonly JobPlace[],
+    after = 0,
+    seen: Set<string> = new Set(),
+  ): Promise<Obstacle | undefined> {
     const unseen = jobs.filter((job) => !seen.has(keyOf(job)) && seen.add(keyOf(job)));
     const found = await readEach(unseen, async (job): Promise<Obstacle | undefined> => {
       const [state, withdrawn] = await readFields(this.#engine, job, "state", "withdrawn");
-      if (state !== "dead") return undefined;
-      if (withdrawn !== undefined) return { reason: "cancelled", job };
+      if (state !== "dead" && state !== undefined) return undefined;
+      const isMarked = withdrawn !== undefined;
+      if (isMarked && after === 0) return { reason: "cancelled", job };
+      if ((isMarked || state === undefined) && (await cancelledAt(this.#engine, job)) > after)
+        return { reason: "cancelled", job };
+      if (state === undefined) return undefined;
       const { calls = [], replaced = [] } = await this.#read(job);
-      return await this.#cancelledAmong([...calls, ...replaced, ...(await requiredChildren(this.#engine, job))], seen);
+      return await this.cancelledAmong(
+        [...calls, ...replaced, ...(await requiredChildren(this.#engine, job))],
+        after,
+        seen,
+      );
     });
     return found.find((each) => each !== undefined);
   }
@@ -119,18 +142,21 @@ export class RetrySkips {
   /** A child's work must not happen once its parent has given back what came before it. */
   async #above(job: JobPlace): Promise<Obstacle | undefined> {
     const seen = new Set([keyOf(job)]);
-    let { parent } = await this.#read(job);
+    let { parent, isAbandoned } = await this.#read(job);
     while (parent !== undefined && !seen.has(keyOf(parent))) {
       seen.add(keyOf(parent));
       const facts = await this.#read(parent);
-      if (facts.isWithdrawn === true) return { reason: "cancelled", job: parent };
+      const isGone = facts.state === undefined;
+      if (facts.isWithdrawn === true || (isGone && (await cancelledAt(this.#engine, parent)) > 0))
+        return { reason: "cancelled", job: parent };
+      if (isGone && isAbandoned === true) return { reason: "rolled_back", job: parent };
       const hasReacted = facts.cleanUp !== undefined || facts.caught?.some((child) => seen.has(keyOf(child)));
       const reason = facts.reason ?? (hasReacted === true ? "rolled_back" : undefined);
       if (reason !== undefined) return { reason, job: parent };
       if (facts.state !== "dead") return undefined;
       const later = await this.#later(parent);
       if (later !== undefined) return later;
-      ({ parent } = facts);
+      ({ parent, isAbandoned } = facts);
     }
     return undefined;
   }
@@ -177,7 +203,7 @@ async function unwantedChildren(engine: Engine, job: JobPlace, state: string | u
 const FIELDS = ["state", "steps", "cancel", "clean_up", "parent", "parent_queue", "withdrawn", "successor"];
 
 async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
-  const fields = await readFields(engine, job, ...FIELDS);
+  const [abandoned, ...fields] = await readFields(engine, job, "abandoned", ...FIELDS);
   const [state, steps = "messages", cancel, cleanUpField, parentId = "", parentQueue = "", withdrawn, successor] =
     fields;
   const cleanUp = cleanUpOf(state, cleanUpField);
@@ -189,24 +215,44 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   if (withdrawn !== undefined || (cancel !== undefined && steps !== "messages")) return { state, reason: "cancelled" };
   const parent = isValidId(parentId) ? { id: parentId, queueName: textOf(parentQueue) || job.queueName } : undefined;
   const journal = steps === "messages" ? undefined : await readIntactJournal(engine, job);
-  if (journal === undefined) return { state, parent, successor };
+  const facts = { state, parent, successor, isAbandoned: abandoned !== undefined };
+  if (journal === undefined) return facts;
   if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
   if (journal.fields.has(FIELD.rejected)) return { state, reason: "rejected" };
   if (mayHaveRolledBack(journal)) return { state, reason: "rolled_back" };
-  const before = new Map(journal.entries);
-  // Tries the retry on this copy of the journal.
-  journal.fields.set(FIELD.retry, "dead");
+  return { ...facts, cleanUp, ...childrenAfterRetry(journal) };
+}
+
+/** Tries a retry on a copy of a dead job's journal. */
+export function childrenAfterRetry(stored: Journal): Record<"calls" | "replaced" | "caught", JobPlace[]> {
+  const journal = {
+    ...stored,
+    entries: new Map(stored.entries),
+    fields: new Map(stored.fields).set(FIELD.retry, "dead"),
+  };
+  const before = new Map([...stored.entries].filter(([, { state }]) => state !== "completed"));
   applyRetry(journal);
   return {
-    state,
-    cleanUp,
-    parent,
-    successor,
     calls: childrenIn(journal, "waiting"),
     replaced: supersededChildren(before, journal.entries).map(({ id, substituteId, queueName }) => ({
       id: substituteId ?? id,
       queueName,
     })),
     caught: childrenIn(journal, "failed"),
+  };
+}
+
+/** When a user cancelled a parent or child, or 0 if its queue does not remember that. */
+async function cancelledAt(engine: Engine, { id, queueName }: JobPlace): Promise<number> {
+  return Number(await engine.command(["ZSCORE", withdrawnIndexKey(new QueueKeys(queueName).base), id]));
+}
+
+/** Reads which cancellations of its children a workflow's latest retry has left in force. */
+export async function readCancellations(engine: Engine, job: JobPlace): Promise<Cancellations> {
+  // Earlier releases store no time, and their retries override every cancellation.
+  const [after = "Infinity"] = await new StepCommands(engine, job).readFields([FIELD.overrides]);
+  return {
+    isBulk: after === "0",
+    find: async (jobs) => (await new RetrySkips(engine).cancelledAmong(jobs, Number(after)))?.job,
   };
 }

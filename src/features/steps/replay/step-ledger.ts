@@ -17,7 +17,7 @@ import {
   type StepState,
 } from "../journal/journal.ts";
 import { FIELD, type JournalField } from "../journal/journal-fields.ts";
-import { dropsStale, isStale } from "../journal/stale-steps.ts";
+import { dropsStale, isStale, returnedMessage } from "../journal/stale-steps.ts";
 import { epochFor, newKey, wasJustDiscarded } from "../journal/step-epochs.ts";
 import { mayReopenCaught } from "../operator/retry-changes.ts";
 import { invalidStep, resultTooLarge, withFailure } from "../step-errors.ts";
@@ -202,6 +202,7 @@ export class StepLedger {
       this.#count -= 1;
       this.#bytes -= sizeOf(entryChange(name, entry));
       changes.push(entryChange(name, undefined), this.mark(...newKey(name, counterOf(this.journal, FIELD.epoch))));
+      changes.push(...returnedMessage(this.journal, entry));
     }
     return [this.mark(FIELD.stale, ""), ...changes];
   }

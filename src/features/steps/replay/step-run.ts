@@ -29,7 +29,7 @@ import type { OpenedJournal, RunSlot, StepHost } from "../step-host.ts";
 import type { StepRequest } from "../step-request.ts";
 import { ALL_CHILDREN } from "../step-request.ts";
 import { UnversionedGuesses } from "../unversioned/unversioned-guesses.ts";
-import { block } from "../versions/blocking.ts";
+import { block, blocksOnFailure } from "../versions/blocking.ts";
 import type { KnownMismatches } from "../versions/known-mismatches.ts";
 import { isBehind } from "../versions/mismatch.ts";
 import { WorkflowVersion } from "../versions/workflow-version.ts";
@@ -426,7 +426,7 @@ export class StepRun {
    */
   async #blockIfReplayFailed(stop: Ending): Promise<Ending> {
     const parts = this.#parts;
-    if (parts?.state.phase !== "forward" || !parts.opened.isLastAttempt || !("error" in stop)) return stop;
+    if (parts?.state.phase !== "forward" || !blocksOnFailure(parts.opened) || !("error" in stop)) return stop;
     const hasFailed = isEchoMQError(stop.error, "job_timeout") ? isBehind(parts.state) : this.#hasUnreadableResult;
     if (!hasFailed || this.#version.mode === "unversioned") return stop;
     return await block(parts, stop).catch((error: unknown) => ({ error }));

@@ -7,6 +7,7 @@ import type { Ending } from "../execution/running-step.ts";
 import { type Change, counterOf, type Journal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { RunParts } from "../replay/run-parts.ts";
+import type { OpenedJournal } from "../step-host.ts";
 import { mismatchOf } from "./mismatch.ts";
 
 /**
@@ -24,6 +25,11 @@ export async function block(run: RunParts, handlerEnding: Ending | undefined): P
   const hasReturned = handlerEnding !== undefined && "value" in handlerEnding;
   const isBlocked = await run.host.block(mismatchOf(run, handlerEnding), isCancelled, hasReturned);
   return { error: isBlocked ? new ParkedError() : new RequeueError() };
+}
+
+/** Whether a replay that fails blocks its job. One that a failure has blocked already uses no attempt (rule V4). */
+export function blocksOnFailure({ isLastAttempt, journal }: OpenedJournal): boolean {
+  return isLastAttempt || blockedOf("active", journal.fields.get(FIELD.blocked))?.reason === "error";
 }
 
 /** Records that a blocked job goes on. Returns the write, if one is needed. */

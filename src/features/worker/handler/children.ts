@@ -204,9 +204,11 @@ export class AttemptChildren implements ChildAccess {
     return this.#attempt.workflow?.retriesOwnChildren === true;
   }
 
-  #retryDead(children: readonly Child[]): Promise<boolean> {
+  async #retryDead(children: readonly Child[]): Promise<boolean> {
     const engine = withinLease(this.#source.engine, leaseEndOf(this.#attempt));
-    return retryDeadChildren(engine, { id: this.#attempt.id, queueName: this.#source.queue }, children);
+    const { id, workflow } = this.#attempt;
+    const job = { id, queueName: this.#source.queue };
+    return workflow !== undefined && (await retryDeadChildren(engine, job, children, workflow.readCancellations));
   }
 
   async wait(options: WaitOptions = {}): Promise<void> {

@@ -24,7 +24,8 @@ import { warnOfDistantStep } from "../../job/timestamp-warning.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
 import { validated } from "../../payload/schema.ts";
 import type { AttemptFailure } from "../../retry/attempt-failure.ts";
-import { type Change, counterOf, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
+import { UnrecoverableError } from "../../retry/control-error.ts";
+import { type Change, counterOf, type Journal, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
 import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts";
 import { RunningNote } from "../../steps/journal/running-note.ts";
 import type {
@@ -35,6 +36,7 @@ import type {
   Suspension,
 } from "../../steps/journal/step-commands.ts";
 import { applyOperatorChanges } from "../../steps/operator/operator-changes.ts";
+import { hasFailedCleanUp } from "../../steps/operator/retry-changes.ts";
 import { supersededChildren } from "../../steps/operator/superseded-children.ts";
 import type { Outgoing } from "../../steps/outgoing/outgoing.ts";
 import type { DateWaitPort, Death, OpenedJournal, StepHost } from "../../steps/step-host.ts";
@@ -205,6 +207,10 @@ export class AttemptSteps implements StepHost {
       stopping: [],
     });
     const { changes, retryAt } = blockedMarks(journal, mismatch, now);
+    // The job gets its attempts back, or a single error after a long outage would undo it (rule V14).
+    const { attempts = this.#source.settings.attempts } = this.#attempt.run.overrides;
+    if (this.#attempt.failureNumber >= attempts && mismatch.reason !== "version" && journal.fields.has(FIELD.startedOn))
+      changes.push([FIELD.advancedBy, String(this.#attempt.claimed.token)]);
     await this.save(isCancelled ? [...changes, [FIELD.cancelSeen, "1"]] : changes);
     this.#source.warnings.blocked(this.#attempt.claimed, mismatch, isCancelled);
     await this.#source.lines.declineOffer(this.#attempt);
@@ -290,6 +296,10 @@ export class AttemptSteps implements StepHost {
     return this.#children.cancel(child, reason);
   }
 
+  abandonChildren(): Promise<void> {
+    return this.#children.abandon();
+  }
+
   readChildError(child: StepChild): Promise<string | undefined> {
     return this.#children.readError(child);
   }
@@ -312,10 +322,25 @@ export class AttemptSteps implements StepHost {
     this.#source.extendTimeout(this.#attempt, ms);
   }
 
+  /**
+   * Suppose that a refunded order is retried, and its dead shipment is cancelled before this run. Applying the retry
+   * would charge again and add a new shipment. The job dies with its journal unchanged instead, as if it were skipped.
+   */
+  async #dieIfChildCancelled(journal: Journal): Promise<void> {
+    if (!journal.fields.has(FIELD.dying) || journal.fields.has(FIELD.from) || hasFailedCleanUp(journal)) return;
+    const cancelled = await this.#children.findCancelled(journal);
+    if (cancelled === undefined) return;
+    const text = `The retry was stopped, because it would redo the cancelled job ${cancelled.id}`;
+    await this.die({ text, cleanUp: "done" });
+    throw new UnrecoverableError(text);
+  }
+
   /** Reads the journal, and stores what an operator has asked of it. */
   async #readJournal(): Promise<StoredJournal> {
     const stored = await this.#journal.read(() => this.noteUse());
     const { journal } = stored;
+    if (journal.fields.get(FIELD.retry) === "dead" && stored.cancel === undefined)
+      await this.#dieIfChildCancelled(journal);
     const isOverride = journal.fields.has(FIELD.from) && !journal.fields.has(FIELD.retry);
     const before = isOverride || journal.fields.has(FIELD.retry) ? new Map(journal.entries) : undefined;
     const groups = applyOperatorChanges(journal);

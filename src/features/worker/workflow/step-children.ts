@@ -4,7 +4,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { isServerFull } from "../../../core/support/server-trouble.ts";
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import { readEach, readFields } from "../../command/job-place.ts";
+import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { CancelledTree } from "../../flow/actions/cancelled-tree.ts";
 import { retryDeadChildren } from "../../flow/actions/retry-children.ts";
 import type { FlowJob } from "../../flow/add/flow-literal.ts";
@@ -18,10 +18,12 @@ import { stepChildKey } from "../../flow/read/step-child.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
 import { failIfNeverStored, failMissing } from "../../flow/relay/stranded-children.ts";
 import { cleanUpOf } from "../../job/clean-up-state.ts";
-import { entryChange, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
+import { entryChange, type Journal, type StepChild, type StepEntry } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { type PollRequest, readOwnChildren } from "../../steps/journal/step-commands.ts";
+import { abandonChildren } from "../../steps/operator/abandoned-calls.ts";
 import { cancelChild, continueCancel } from "../../steps/operator/cancel-workflow.ts";
+import { childrenAfterRetry, readCancellations, requiredChildren } from "../../steps/operator/retry-skips.ts";
 import { removeSuperseded } from "../../steps/operator/superseded-children.ts";
 import type { Attempt } from "../attempt.ts";
 import { expectChildren } from "../handler/expect-children.ts";
@@ -69,7 +71,7 @@ export class StepChildren {
       // This call is retried apart from the one above. If its reply is lost, the child may already have failed again.
       // Repeating the first call would then erase that new failure.
       await calls.retrying(this.#attempt, () =>
-        retryDeadChildren(this.#engine, { id, queueName: queue }, [openChild(dead)]),
+        retryDeadChildren(this.#engine, { id, queueName: queue }, [openChild(dead)], readCancellations),
       );
       this.#retriedCalls.add(name);
       await this.#journal.save([entryChange(name, { ...entry, failures: undefined })]);
@@ -119,6 +121,21 @@ export class StepChildren {
     const { key, substituteId } = child;
     const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key, substituteId };
     await expectChildren(this.#source, this.#attempt, [link]);
+  }
+
+  /** Finds a cancelled descendant whose work the journal's pending retry would do again. */
+  findCancelled(journal: Journal): Promise<JobPlace | undefined> {
+    const { engine, calls, queue: queueName } = this.#source;
+    const job = { id: this.#attempt.id, queueName };
+    const { calls: kept, replaced } = childrenAfterRetry(journal);
+    return calls.retrying(this.#attempt, async () =>
+      (await readCancellations(engine, job)).find([...kept, ...replaced, ...(await requiredChildren(engine, job))]),
+    );
+  }
+
+  abandon(): Promise<void> {
+    const job = { id: this.#attempt.id, queueName: this.#source.queue };
+    return this.#source.calls.retrying(this.#attempt, () => abandonChildren(this.#engine, job));
   }
 
   /** Removes the finished children of the calls that a retry discards. */

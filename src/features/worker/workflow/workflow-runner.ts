@@ -12,6 +12,7 @@ import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
 import { StepRun } from "../../steps/replay/step-run.ts";
 import type { RunSlot, StepHost } from "../../steps/step-host.ts";
+import { blocksOnFailure } from "../../steps/versions/blocking.ts";
 import { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
 import { KnownMismatches } from "../../steps/versions/known-mismatches.ts";
 import { errorMismatch, STARTED_AS_WORKFLOW } from "../../steps/versions/mismatch.ts";
@@ -102,9 +103,10 @@ export class WorkflowRunner implements Workflows {
   takeUnusableData(attempt: Attempt, error: unknown, isInvalid: boolean): boolean {
     if (!isVersioned(attempt.claimed.opts)) return false;
     void this.#block(attempt, async (host) => {
-      const { isLastAttempt, cancel, journal } = await host.open();
+      const opened = await host.open();
+      const { cancel, journal } = opened;
       // A successor has its predecessor's options, but has not run yet.
-      if (hasUsedSteps(journal) && (isInvalid || isLastAttempt)) {
+      if (hasUsedSteps(journal) && (isInvalid || blocksOnFailure(opened))) {
         const { reason, message } = errorMismatch(error, "its handler");
         // Undos are declared by the handler, and on raw data they could refund another amount than was charged.
         const isEnding = cancel !== undefined || journal.fields.has(FIELD.dying);

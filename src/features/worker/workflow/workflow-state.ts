@@ -3,6 +3,7 @@
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { RunningNote } from "../../steps/journal/running-note.ts";
+import { readCancellations } from "../../steps/operator/retry-skips.ts";
 import { finalStepError, findError } from "../../steps/step-errors.ts";
 import type { Attempt } from "../attempt.ts";
 import type { AttemptWorkflow, WorkflowDeath } from "./attempt-workflow.ts";
@@ -19,6 +20,7 @@ class WorkflowState implements AttemptWorkflow {
   death: WorkflowDeath | undefined;
   saveCrash: (() => Promise<void>) | undefined;
   retriesOwnChildren = false;
+  readonly readCancellations: typeof readCancellations = readCancellations;
   mayHaveUnread = false;
   /** Whether the job is cleaning up before it dies. */
   isDying = false;

@@ -134,6 +134,7 @@ function remoteStepHost(run: number, forward: Forward): StepHost {
     sendOut: async (key, outgoing) => await remote("sendOut")(key, await portableOutgoing(outgoing)),
     addChild: async (name, entry, job) => await remote("addChild")(name, entry, await portableJob(job)),
     cancelChildren: remote("cancelChildren"),
+    abandonChildren: remote("abandonChildren"),
     readChildError: remote("readChildError"),
     hasFailedCleanUp: remote("hasFailedCleanUp"),
     die: remote("die"),

@@ -42,14 +42,15 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
 
 /** The released server leaves no lasting mark of a cancellation. Only calls without a time limit ask for one. */
 function withoutWithdrawal(args: readonly Bytes[]): readonly Bytes[] | undefined {
+  if (args[CANCEL_ARG.parents] === "withdraw") return args.slice(0, CANCEL_ARG.parents);
   if (args[CANCEL_ARG.parents] !== "fail_withdraw") return args;
   return args[CANCEL_ARG.force] === "spare" ? undefined : args.with(CANCEL_ARG.parents, "fail");
 }
 
-/** Nor does it check that mark, or redeliver messages. A retry is the only step of its call. */
+/** Nor does it check that mark, redeliver messages or abandon children. Each is the only step of its call. */
 function withReleasedRetry(args: readonly Bytes[]): readonly Bytes[] | undefined {
   const [step, count = "", mode = "", ...ids] = args;
-  if (step === "redeliver") return undefined;
+  if (step === "redeliver" || step === "abandon") return undefined;
   return step === "retry" && mode.startsWith("bulk_") ? [step, count, mode.slice("bulk_".length), ...ids] : args;
 }
 

@@ -6,7 +6,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { unindexWithdrawn } from "../../store/flows/withdrawn-index.ts";
 import { clearField, hasField, readField, replaceField } from "../../store/jobs/job.ts";
+import { jobKey } from "../../store/keys.ts";
 import { markJournal, readJournalFields } from "../../store/steps/journal.ts";
 import { DECLARED, FROM_CLEAN_UP, isUnclean } from "../steps/clean-up.ts";
 
@@ -25,7 +27,8 @@ export function withdraw(s: Server, row: Bytes, reason: Bytes): void {
 }
 
 /** Clears the mark for a retry, unless that repeats only the clean-up. Call it before `noteRetry`. @cold */
-export function overrideWithdrawal(s: Server, row: Bytes, hasSteps: boolean): void {
+export function overrideWithdrawal(s: Server, base: Bytes, id: Bytes, hasSteps: boolean): void {
+  const row = jobKey(base, id);
   if (hasSteps) {
     const from = readJournalFields(s, row, ["from"])[0];
     const hasFailedCleanUp = readField(s, row, "state") === "dead" && isUnclean(s, row);
@@ -33,4 +36,5 @@ export function overrideWithdrawal(s: Server, row: Bytes, hasSteps: boolean): vo
     markJournal(s, row, "w:withdrawn", "1");
   }
   clearField(s, row, "withdrawn");
+  unindexWithdrawn(s, base, id);
 }

@@ -79,7 +79,7 @@ function areWaits(s: Server, values: Bytes[], from: number): boolean {
     if (i + 2 >= stop || values[i].slice(0, 2) !== "s:") return false;
     if (!s.int(values[i + 1], 0, NUMBER_MAX) || !s.name(values[i + 2])) return false;
   }
-  return stop > from;
+  return stop >= from;
 }
 
 function isEditStep(s: Server, name: Bytes, values: Bytes[]): boolean {
@@ -89,6 +89,7 @@ function isEditStep(s: Server, name: Bytes, values: Bytes[]): boolean {
   if (name === "unused") return count === 1 && s.int(first, 1, LANES_MAX);
   if (name === "resume") return count === 1 && s.branded(first);
   if (name === "await") return s.branded(first.slice(0, 14)) && areIds(s, values, 1, 1);
+  if (name === "abandon") return areIds(s, values, 0, 1);
   if (name === "retry") return isRetryMode(first) && areIds(s, values, 1, 1);
   if (name === "redeliver")
     return (isRetryMode(first) || first === "blocked") && areWaits(s, values, 4) && s.branded(values[1]);

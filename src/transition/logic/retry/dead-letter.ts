@@ -17,7 +17,8 @@ import type { RetentionPolicy } from "../finish/retention.ts";
  * A job whose clean-up has failed is always kept, because it is the only record of what is left to undo.
  */
 export function deadKeepMs(policy: RetentionPolicy, cleanUp: Bytes | false): number {
-  return policy.deadCount === 0 && (cleanUp === false || cleanUp === "done") ? policy.deletion : policy.deadMs;
+  if (cleanUp !== false && cleanUp !== "done") return 0;
+  return policy.deadCount === 0 ? policy.deletion : policy.deadMs;
 }
 
 /**

@@ -105,5 +105,6 @@ export function retryWithMessages(s: Server, base: Bytes, values: Bytes[]): numb
   }
   const stop = values.length;
   for (let at = WAITS; at < stop; at += 3) returnMessage(s, base, values, at);
+  writeJournal(s, row, ["redelivers", "1"]);
   return RETRIED;
 }

@@ -10,11 +10,11 @@ import type { Server } from "../../server.ts";
 import { removeFromFinished, typeCheckFinished } from "../../store/finished/finished.ts";
 import { deleteOutcome } from "../../store/finished/results.ts";
 import { CHILD_OPEN, markFailures } from "../../store/flows/child-index.ts";
-import { clearAllChildFailures, openChildCount } from "../../store/flows/children.ts";
+import { clearAllChildFailures, hasChildList, openChildCount } from "../../store/flows/children.ts";
 import { clearFields, hasField, writeField } from "../../store/jobs/job.ts";
 import { unindexTtl } from "../../store/jobs/ttl.ts";
 import { jobKey } from "../../store/keys.ts";
-import { hasStarted } from "../../store/steps/journal.ts";
+import { hasStarted, markJournal } from "../../store/steps/journal.ts";
 import { followJob, reclaimExclusivity } from "../deduplication/follower.ts";
 import { reclaimAlias } from "../steps/alias-holder.ts";
 import {
@@ -44,6 +44,12 @@ function isSkipped(s: Server, row: Bytes, mode: Bytes, fields: (Bytes | false)[]
   return mode === "bulk" && hasStarted(fields[FINISHED_STEPS]) && hasField(s, row, "cancel");
 }
 
+/** A workflow retries its children later, and must then know which of their cancellations this retry overrides. */
+function noteOverride(s: Server, row: Bytes, mode: Bytes, fields: (Bytes | false)[]): void {
+  if (hasStarted(fields[FINISHED_STEPS]) && hasChildList(s, row))
+    markJournal(s, row, "overrides", mode.slice(0, 4) === "bulk" ? 0 : s.now());
+}
+
 /**
  * Retries one job. Modes: `leaf` leaves a job with unfinished children alone, `wait` makes it wait for them, `run`
  * queues it at once, and `completed` reruns a retained job. `bulk`, `bulk_wait` and `bulk_run` are the first three for
@@ -63,6 +69,7 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
   if ((mode === "leaf" || mode === "bulk") && hasOpen) return HAS_CHILDREN;
   typeCheckFinished(s, base, from);
   resetFinished(s, base, id, fields);
+  noteOverride(s, row, mode, fields);
   if (from === "completed") removeFromFinished(s, base, "completed", id);
   let first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
   if (first === "" && fields[FINISHED_STEPS] !== false) first = reclaimAlias(s, base, id);

@@ -171,11 +171,11 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   if (lane !== false && isExclusive(fields[FINISHED_OPTS])) restoreExclusive(s, base, id, lane);
   leaveFinished(s, base, id, "dead");
   clearField(s, row, "suspended");
-  if (fields[FINISHED_WITHDRAWN] !== false) overrideWithdrawal(s, row, hasStarted(fields[FINISHED_STEPS]));
+  if (fields[FINISHED_WITHDRAWN] !== false) overrideWithdrawal(s, base, id, hasStarted(fields[FINISHED_STEPS]));
   if (hasStarted(fields[FINISHED_STEPS]))
     noteRetry(s, row, fields[FINISHED_STATE] === "completed" ? "completed" : "dead");
   preserveLastError(s, row, "");
-  clearFields(s, row, ["last_error", "stalled", "cancel", "owner", "finished_at", "kept"]);
+  clearFields(s, row, ["last_error", "stalled", "cancel", "owner", "finished_at", "kept", "abandoned"]);
   if (attempts !== false) writeFields(s, row, ["deferred", attempts, "ready_at", s.now()]);
   if (attempts !== false && clearField(s, row, "started_at")) writeField(s, row, "retried_after", attempts);
   if (attempts === "0") clearField(s, row, "deferred");

@@ -7,6 +7,7 @@ import { NUMBER_MAX } from "../../bound.ts";
 import { SSAVE_CHANGE } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { RESULT_BYTES_MAX } from "../../store/finished/results.ts";
+import { PASSIVE_SIGN } from "../../store/steps/journal.ts";
 
 /** Maximum changes per call. */
 const CHANGES_MAX = 1000;
@@ -29,7 +30,7 @@ function isChange(s: Server, field: Bytes, value: Bytes): boolean {
     return value === "declared" || value === "running" || value === "done" || value === "failed";
   if (prefix === "a:") return s.int(field.slice(2), 1, NUMBER_MAX) && isReply(s, value);
   if (field === "cancel") return value !== "";
-  if (value !== "") return false;
+  if (value !== "") return prefix === "m:" && s.int(field.slice(2), 1, NUMBER_MAX) && s.char(value, 0) === PASSIVE_SIGN;
   const isMark = field === "retry" || field === "from" || field === "due" || field === "busy";
   return isMark || prefix === "m:" || prefix === "c:" || field === "was_cancelled" || field === "unread";
 }

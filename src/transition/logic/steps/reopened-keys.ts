@@ -118,7 +118,9 @@ export function reopenKeys(
     if (field.slice(0, 2) === "s:" && (isRetry || changes[at + 1] === "")) {
       const number = takenBy(s, orEmpty(readJournalFields(s, row, [field])[0]));
       const key = number > 0 && number !== takenBy(s, changes[at + 1]) ? keyOfNumber(s, row, number) : "";
-      if (key !== "") rememberMessageKey(s, row, key, REOPENED_KEY);
+      // A message that is back in the mailbox keeps its key.
+      if (key !== "" && readJournalFields(s, row, [`m:${s.text(number)}`])[0] === false)
+        rememberMessageKey(s, row, key, REOPENED_KEY);
     }
   }
   if (endsRetry) deliverRepeats(s, base, id);

@@ -60,6 +60,7 @@ export type JobField =
   | "suspended"
   | "steps"
   | "withdrawn"
+  | "abandoned"
   | "kept"
   | "clean_up"
   | "blocked"

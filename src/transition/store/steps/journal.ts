@@ -153,6 +153,8 @@ export function readJournalMarks(s: Server, row: Bytes): Bytes[] {
     "from",
     "due",
     "w:backoff",
+    "w:withdrawn",
+    "redelivers",
     "repeats",
     "running",
   ];
@@ -376,7 +378,7 @@ export function endBackoffs(s: Server, row: Bytes): void {
 export function noteRetry(s: Server, row: Bytes, state: Bytes): void {
   const reason = readField(s, row, "cancel");
   const cleanUp = readField(s, row, "clean_up");
-  s.call("HDEL", stepsKey(row), "cancel_at", "cancel_seen");
+  s.call("HDEL", stepsKey(row), "cancel_at", "cancel_seen", "redelivers", "overrides");
   s.call("HSET", stepsKey(row), "retry", state);
   if (reason !== false) s.call("HSET", stepsKey(row), "was_cancelled", reason === "" ? "no reason was given" : reason);
   writeFields(s, row, ["steps", STARTED, "suspended", "1"]);

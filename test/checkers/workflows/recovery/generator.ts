@@ -19,6 +19,10 @@ export interface Order {
   readonly ship: "run" | "call" | "children";
   /** Its handler throws once outside any step, well after the last outage. */
   readonly stumbles: boolean;
+  /** If its shipment fails, it rolls back and completes. */
+  readonly givesUp: boolean;
+  /** The operator cancels its dead shipment between a bulk retry and the end of the pause, or deletes the order. */
+  readonly fate: "shipment cancelled" | "removed" | undefined;
 }
 
 /** An approval can be repeated, as a webhook is. */
@@ -68,6 +72,9 @@ export function generateProgram(seed: number, isVirtual: boolean): Program {
     ship: oneOf("run", "call", "children"),
     // A crash or a slow machine can outlast its last sleep. It then never suspends, and keeps its failures (V14).
     stumbles: chance() && isVirtual && !hasCrashes,
+    // A rollback that fails needs a single retry, which is not part of the recipe.
+    givesUp: chance(0.3) && !outages.some(({ down }) => down.includes("payments") || down.includes("database")),
+    fate: oneOf("shipment cancelled", "removed", undefined),
   }));
   const actions = orders.flatMap(({ id: order }): Action[] => {
     const sometime = (deed: Deed, phase: Phase = oneOf("dead", ...PHASES)): Action => {

@@ -10,6 +10,7 @@ export type Fact =
   | "approved"
   | "shipment stopped"
   | "cancelled"
+  | "given up"
   | "listed"
   | "stumbled"
   | "note";

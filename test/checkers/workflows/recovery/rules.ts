@@ -29,10 +29,16 @@ const RULES = {
       ({ order, runFrom }) => order !== id || runFrom === undefined || count("cancelled", runFrom) === 0,
     ),
 
+  cancelledOrdersAreNotShipped: ({ count }) => count("cancelled") === 0 || count("shipped") === 0,
+
   /** Refunding everyone would keep all the other rules. A retry discards only the waits after an undone step. */
   approvalsCount({ program, order, count }) {
     const isKept = program.messages === "redeliver" || order.approval === "before the charge";
-    return !isKept || count("approved") === 0 || count("shipped") + count("cancelled") + count("listed") > 0;
+    return (
+      !isKept ||
+      count("approved") === 0 ||
+      count("shipped") + count("given up") + count("cancelled") + count("listed") > 0
+    );
   },
 
   /** So would listing everyone. */

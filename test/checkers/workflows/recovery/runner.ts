@@ -64,7 +64,7 @@ class Runner {
     const actions = this.#program.actions.filter((action) => action.outage === at && action.phase === phase);
     await Promise.all([
       ...actions.map((action) => this.#sleep(action.afterUnits).then(() => this.#act(action))),
-      this.#sleep(0).then(() => (phase === "recovering" ? this.#recover() : undefined)),
+      this.#sleep(0).then(() => (phase === "recovering" ? this.#recover(outage.pauses) : undefined)),
       this.#sleep(PHASE_UNITS[phase]),
     ]);
   }
@@ -109,10 +109,12 @@ class Runner {
   }
 
   /** The recipe. Returns how many jobs it has retried, and those that it leaves to the operator. */
-  async #recover(): Promise<{ retried: number; left: Api.RetrySkip[] }> {
+  async #recover(isPaused = false): Promise<{ retried: number; left: Api.RetrySkip[] }> {
     const queue = this.#queue;
     const { messages, repeatsCleanUps, retriesFirst: name } = this.#program;
     const skipped: Api.RetrySkip[] = [];
+    await this.#removeOrders();
+    const shipments = isPaused ? await this.#shipmentsToCancel() : [];
     await queue.promoteJobs({ retrying: true });
     await queue.promoteJobs({ blocked: true });
     const options = this.#hasOptions ? { messages } : {};
@@ -124,8 +126,39 @@ class Runner {
       this.#ledger.record("", "note", `clean-up ${await queue.retry(id, { cleanUp: true })}`);
       retried += 1;
     }
+    for (const { id, data } of shipments) {
+      await queue.cancel(id, "operator");
+      this.#ledger.record((data as Order).id, "cancelled", "its shipment");
+    }
     await queue.resume();
     return { retried, left: skipped.filter(({ reason }) => reason !== "cancelled") };
+  }
+
+  /** The orders with this fate. One that `send` has added is left out, because a repeat would restart it. */
+  async #jobsWith(fate: Order["fate"]) {
+    const orders = this.#program.orders.filter((order) => order.fate === fate && order.start === "add");
+    return (await Promise.all(orders.map(({ id }) => this.#queue.getJob(id)))).filter((job) => job !== undefined);
+  }
+
+  /** Deletes refunded and cancelled orders without their children, as retention would. */
+  async #removeOrders(): Promise<void> {
+    for (const { id, data, state, cleanUp, deathReason } of await this.#jobsWith("removed")) {
+      if (state !== "dead" || (cleanUp === undefined ? deathReason !== "cancelled" : cleanUp !== "done")) continue;
+      await this.#queue.remove(id);
+      this.#ledger.record((data as Order).id, "given up", `removed as ${deathReason}`);
+    }
+    // History keeps the completed ones.
+    for (const { id, data } of await this.#queue.getJobs("completed"))
+      if ((data as Order).givesUp && (data as Order).start === "add") await this.#queue.remove(id);
+  }
+
+  /** The carrier does not hear of these cancellations, so only the queue can stop the parcels. */
+  async #shipmentsToCancel() {
+    const orders = (await this.#jobsWith("shipment cancelled")).filter(({ state }) => state === "dead");
+    const ids = orders.map(({ data }) => (data as Order).id);
+    return (await this.#queue.getJobs("dead")).filter(
+      ({ name, data }) => name === "ship" && ids.includes((data as Order).id),
+    );
   }
 
   /** Repeats the recipe until it finds nothing to do, and gives up on the orders that still wait for an approval. */

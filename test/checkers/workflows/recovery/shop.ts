@@ -50,7 +50,14 @@ export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number) 
         if (order.approval === "after the charge" && !(await isApproved())) return await step.rollback("expired");
         await step.sleep("pack", 2 * unitMs);
         if (order.ship === "run") await step.run("ship", ({ key }) => outside().ship(id, key));
-        else if (order.ship === "call") await step.call("ship", shop.job("ship", order));
+        else if (order.ship === "call" && order.givesUp) {
+          try {
+            await step.call("ship", shop.job("ship", order));
+          } catch {
+            await step.rollback("no parcel");
+            return outside().record(id, "given up");
+          }
+        } else if (order.ship === "call") await step.call("ship", shop.job("ship", order));
         else await children.run({ parcel: shop.job("ship", order) });
         await step.run("invoice", ({ key }) => outside().invoice(id, key), { attempts: 1000, backoff: 20 * unitMs });
         await step.sleep("deliver", 3 * unitMs);

@@ -66,10 +66,18 @@ class Comparison {
     const outcomes = (["reply", "messages", "atMaxmemory"] as const).filter(
       (part) => !isDeepStrictEqual(was[part], is[part]),
     );
+    const lastSeen = new Map(this.#before);
     const stored = await this.#differences([...written]);
     const changed = stored.filter((key) => !isNewData(key));
     const hasSameMessages = isDeepStrictEqual(was.messages.toSorted(), is.messages.toSorted());
-    const difference: Difference = { ...operation, outcomes, hasSameMessages, stored: changed };
+    const difference: Difference = {
+      ...operation,
+      outcomes,
+      hasSameMessages,
+      stored: changed,
+      reply: is.reply,
+      lastSeen,
+    };
     const isEqual = outcomes.length + difference.stored.length === 0;
     if (isEqual || Object.values(CHANGED_RULES).some((accepts) => accepts(difference))) {
       for (const { name } of stored) await copyKey(released, current, BASE + name);

@@ -8,6 +8,8 @@
 import type { Reply } from "../../../../src/core/engine/engine.ts";
 import { turnRuns } from "../../../../src/protocol/turn-runs.ts";
 import type { Operation } from "../../../../src/storage/valkey/call/pending-call.ts";
+import { SSTART_ARG } from "../../../../src/transition/positions.generated.ts";
+import { BASE } from "./program.ts";
 
 type Entries = Readonly<Record<string, Reply>>;
 
@@ -27,7 +29,15 @@ export interface Difference extends Operation {
   readonly outcomes: readonly string[];
   /** Whether the messages differ at most in their order. */
   readonly hasSameMessages: boolean;
+  /** The current transition's. */
+  readonly reply: unknown;
+  /** The release's data before the call, by key. */
+  readonly lastSeen: ReadonlyMap<string, Entries>;
   readonly stored: readonly KeyDifference[];
+}
+
+function isUnclean(lastSeen: Difference["lastSeen"], id: string): boolean {
+  return (lastSeen.get(`${BASE}job:${id}`)?.["clean_up"] ?? "done") !== "done";
 }
 
 /** A call may differ in any way if one of these accepts it. */
@@ -49,12 +59,42 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     command === "CANCEL" && args.some((word) => word === "withdraw" || word === "fail_withdraw"),
   "A retry can redeliver messages, and check a parent for that mark": ({ command, args }) =>
     command === "FEDIT" && args.some((word) => ["redeliver", "bulk_wait", "bulk_run"].includes(word)),
+  "A parent can abandon its children": ({ command, args }) => command === "FEDIT" && args.includes("abandon"),
+  "A cancelled workflow takes the repeat of a discarded message for a duplicate": ({
+    command,
+    args,
+    lastSeen,
+    outcomes,
+    reply,
+  }) =>
+    command === "SSTART" &&
+    outcomes.includes("reply") &&
+    reply === "duplicate" &&
+    [...lastSeen].some(
+      ([key, entries]) =>
+        key.endsWith(":sent") &&
+        Number(entries[args[SSTART_ARG.key] ?? ""]) === 0 &&
+        "cancel" in (lastSeen.get(key.slice(0, -":sent".length)) ?? {}),
+    ),
+  "A failed clean-up has no age limit": ({ stored, outcomes, lastSeen }) =>
+    outcomes.length === 0 &&
+    stored.every(
+      ({ name, changed, current }) =>
+        name === "expiry" && changed.every((id) => !(id in current) && isUnclean(lastSeen, id)),
+    ),
+  "A failed clean-up outlasts an age limit that it already has": ({ command, stored, lastSeen }) =>
+    ["SWEEP", "MAINTAIN"].includes(command) &&
+    stored.some(
+      ({ name, changed, current }) => name === "dead" && changed.some((id) => id in current && isUnclean(lastSeen, id)),
+    ),
   "A job can be resumed without a count of calls": ({ command, args }) => command === "SRESUME" && args.length === 2,
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
   // One entry per kind of data, below a comment that names it.
+  // The cancellations that a retry overrides.
+  { key: /:steps$/, field: /^overrides$/ },
   // The index of cancelled jobs.
   { key: /^gindex:cancelled$/, field: /^/ },
 ];

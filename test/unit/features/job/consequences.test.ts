@@ -69,7 +69,7 @@ it.each([
   ["the step's", undefined],
   ["its own", undefined],
   ["its own", "ship"],
-])("warns of a message after a caught failure, unless fromStep returns it (%s error, %s)", async (whose, fromStep) => {
+])("redelivers a message that followed a caught failure (%s error, %s)", async (whose, fromStep) => {
   const { queue, world, run, down, warnings, finished } = outageWorld((call) => ({
     async review(_, { step }) {
       const failure = await step.run("ship", call("ship")).catch((error: unknown) => error);
@@ -83,9 +83,7 @@ it.each([
   down.clear();
   await queue.retry(id, { messages: "redeliver", fromStep });
   await world.clock.advance(10);
-  expect([await queue.getState(id), warnings]).toEqual(
-    fromStep === undefined ? ["scheduled", lines(`may discard messages that 1 job (${id})`)] : ["completed", []],
-  );
+  expect([await queue.getState(id), warnings]).toEqual(["completed", []]);
 });
 
 it("obliterate names the jobs with pending undos or a failed refund", async () => {
@@ -96,4 +94,32 @@ it("obliterate names the jobs with pending undos or a failed refund", async () =
   const dead = await finished({ id: await run() }, "dead");
   await queue.obliterate({ force: true });
   expect(warnings).toEqual(lines(`deletes 2 jobs (${waiting.id}, ${dead.id})`));
+});
+
+it("an age in removeOnFail spares a job until its refund is made", async () => {
+  const { queue, world, run, down, finished } = outageWorld();
+  down.add("refund");
+  const { id } = await finished({ id: await run("order", { removeOnFail: { age: "1m" } }) }, "dead");
+  expect(await world.connection.command(["ZCARD", "emq:{q}:expiry"])).toBe(0);
+  // Earlier releases have listed such jobs.
+  await world.connection.command(["ZADD", "emq:{q}:expiry", "1", id]);
+  await world.clock.advance("5m");
+  down.clear();
+  expect(await queue.retry(id, { cleanUp: true })).toBe("ok");
+  await world.clock.advance("5m");
+  expect(await queue.getJob(id)).toBeUndefined();
+});
+
+it.each([
+  [true, 0],
+  [false, 1],
+])("an unread ask with readOnly: %s causes %i warnings when its job is skipped", async (readOnly, count) => {
+  const { queue, world, run, recover, warnings } = outageWorld(() => ({ idle: (_, { step }) => step.wait("go") }));
+  const id = await run("idle");
+  const asked = queue.ask(id, "status", 1, { readOnly, timeout: 10 }).catch(() => {});
+  await world.clock.advance("5s");
+  await asked;
+  await queue.cancel(id);
+  await world.clock.advance(10);
+  expect([await recover(), warnings.length]).toEqual([[0, "cancelled"], count]);
 });

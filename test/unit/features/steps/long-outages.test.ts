@@ -59,3 +59,12 @@ it("another attempt of a step does not", async () => {
 it("an unversioned workflow keeps its count", async () => {
   expect(await attemptsOf(sleep, [1, 2], false)).toEqual([1, 2, 3, 3]);
 });
+
+it("a job that was blocked on its last attempt has them all again, and its tries use none", async () => {
+  let errors = 2;
+  const stumble = async (context: Context) => {
+    await sleep(context);
+    if (errors-- > 0) throw new Error("ECONNRESET");
+  };
+  expect(await attemptsOf(stumble, [2, 3, 4, 5, 6])).toEqual([1, 1, 2, 3, 1, 1, 1, 2, 3]);
+});

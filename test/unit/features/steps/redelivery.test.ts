@@ -124,3 +124,61 @@ it("rejects any other choice", async () => {
   await expect(queue.retry(await run(), options)).rejects.toMatchObject({ code: "invalid_option" });
   await expect(queue.retryJobs({}, options)).rejects.toMatchObject({ code: "invalid_option" });
 });
+
+it.each([
+  [998, 1, []],
+  [999, 0, ["mailbox_full"]],
+])("with %i kept messages, dryRun predicts %i retries", async (kept, count, reasons) => {
+  const { queue, run, recover } = outageWorld();
+  const id = await run();
+  await Promise.all(Array.from({ length: kept }, () => queue.send(id, "note", 1, { ifDead: "keep" })));
+  const skips: string[] = [];
+  const options = { dryRun: true, messages: "redeliver" } as const;
+  expect(await queue.retryJobs({}, { ...options, onSkip: ({ reason }) => skips.push(reason) })).toBe(count);
+  expect([skips, await recover()]).toEqual([reasons, [count, ...reasons]]);
+});
+
+/** A job that has taken a signature after its shipment failed, and has then died. */
+async function reviewed(rollsBack: boolean, resultBytes = 0) {
+  const shop = outageWorld((call) => ({
+    async review(_, { step }) {
+      await step.run("scan", () => "x".repeat(resultBytes));
+      if (rollsBack) await step.run("charge", call("charge"), { undo: call("refund") });
+      const failure = await step.run("ship", call("ship")).catch((error: unknown) => error);
+      const first = await step.wait("first", { for: "sign" });
+      if (failure instanceof Error && rollsBack) await step.rollback("no");
+      if (failure instanceof Error) throw new Error("not shipped");
+      await step.sleep("pause", "1s");
+      return [first.data, (await step.wait("second", { for: "sign" })).data];
+    },
+  }));
+  const id = await shop.run("review");
+  await shop.queue.send(id, "sign", "ada", { key: "ada" });
+  await shop.finished({ id }, "dead");
+  return { ...shop, id };
+}
+
+it.each([
+  [false, 0],
+  [false, 300_000],
+  [true, 0],
+])("a message after a caught failure keeps its place and key (rollback: %s, %i bytes)", async (rollsBack, bytes) => {
+  const { queue, world, id, down, finished } = await reviewed(rollsBack, bytes);
+  await queue.send(id, "sign", "bob", { ifDead: "keep" });
+  down.clear();
+  await queue.retry(id, { messages: "redeliver" });
+  await world.clock.advance(100);
+  expect(await queue.send(id, "sign", "ada", { key: "ada" })).toBe("duplicate");
+  expect(await (await finished({ id })).result()).toEqual(["ada", "bob"]);
+});
+
+it("a later retry without the option discards that message, and warns", async () => {
+  const { queue, world, id, down, finished, warnings } = await reviewed(false);
+  await queue.retry(id, { messages: "redeliver" });
+  await finished({ id }, "dead");
+  down.clear();
+  await queue.retry(id);
+  await world.clock.advance(100);
+  expect(await queue.send(id, "sign", "ada", { key: "ada" })).toBe("sent");
+  expect(warnings).toEqual([expect.stringContaining("may discard messages")]);
+});
