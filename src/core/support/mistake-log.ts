@@ -8,6 +8,7 @@ import { invalidOption } from "./option-check.ts";
 export const WARNING_CODES = [
   "unversioned_workflow",
   "unawaited_step",
+  "unawaited_abort",
   "step_inside_permit",
   "undeclared_message",
   "invalid_message",
@@ -26,6 +27,7 @@ export const WARNING_CODES = [
  *
  * - `unversioned_workflow`: a step starts, and the handler has not called `step.version`.
  * - `unawaited_step`: a handler returns, and nothing has awaited one of its steps or `step.version`.
+ * - `unawaited_abort`: a handler goes on after its `onSuspend` listeners have ended, which resumes its job.
  * - `step_inside_permit`: a step starts inside a `Limiter`'s concurrency permit, which is not held across steps.
  * - `undeclared_message`: a step waits for a message that the queue's definition does not declare, or for a pattern.
  * - `invalid_message`: a wait takes a message that fails its schema.

@@ -65,8 +65,11 @@ export interface StepHost {
   noteDateWait(atMs: number): void;
   /** Releases the job with an empty journal. Returns false, and keeps it, if it was cancelled. */
   restart(data: unknown): Promise<boolean>;
-  /** Resumes the job, because its handler went on after a suspension at `calls` steps. Retains no job data. */
-  readonly resume: (calls: number) => Promise<void>;
+  /**
+   * Resumes the job, because its handler went on after a suspension at `calls` steps. `mayBeAborted` adds a warning
+   * that an `onSuspend` listener may be the cause. Retains no job data.
+   */
+  readonly resume: (calls: number, mayBeAborted?: boolean) => Promise<void>;
   encode(value: unknown): Promise<Bytes>;
   /** `queue` is the queue of the child that returned the result, if any. */
   decode(bytes: Bytes, queue: string | undefined): Promise<unknown>;

@@ -18,7 +18,7 @@ export class SandboxSteps {
     { run, method, args }: Pick<Call, "run" | "method" | "args">,
     hosted: HostedRun | undefined,
   ): Promise<unknown> | undefined {
-    if (method === "resume") return this.#resumers.get(run)?.(args[0] as number);
+    if (method === "resume") return this.#resumers.get(run)?.(args[0] as number, args[1] === true);
     if (hosted === undefined) return undefined;
     const host = this.#hostOf(run, hosted);
     if (method === "backoffMs") return host.backoffMs(args[0] as number, unpackError(args[1] as PackedError));

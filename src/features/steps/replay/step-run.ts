@@ -22,7 +22,7 @@ import { type Ending, RunningStep } from "../execution/running-step.ts";
 import { needsUndoMark } from "../execution/step-tasks.ts";
 import type { BeginStep } from "../execution/step-trace.ts";
 import { WaitingSteps } from "../execution/waiting-steps.ts";
-import { hasUsedSteps, internalName, publicName, type StepEntry } from "../journal/journal.ts";
+import { counterOf, hasUsedSteps, internalName, publicName, type StepEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { invalidStep, isInterruption } from "../step-errors.ts";
 import type { OpenedJournal, RunSlot, StepHost } from "../step-host.ts";
@@ -624,7 +624,12 @@ export class StepRun {
   #noteActivity(): void {
     this.#driver?.noteActivity();
     this.#noteChange();
-    if (this.#suspendedAt !== undefined) this.#source.host.resume(this.#suspendedAt).catch(() => {});
+    if (this.#suspendedAt === undefined) return;
+    // A late step is normal the first time. If it happens again at the same place, this run has waited for it in vain,
+    // so it is the suspension that sets it off.
+    const isRepeat = this.journal !== undefined && this.#suspendedAt <= counterOf(this.journal, FIELD.busy);
+    const mayBeAborted = this.#isReleasing && (this.#handlerEnding !== undefined || isRepeat);
+    this.#source.host.resume(this.#suspendedAt, mayBeAborted).catch(() => {});
     this.#suspendedAt = undefined;
   }
 

@@ -3,7 +3,6 @@
  * attempt-journal.ts and step-children.ts.
  */
 
-import type { Logger } from "../../../core/engine/ports.ts";
 import { isSharedMode } from "../../../core/engine/shared-mode.ts";
 import { BACKOFF_MS_DEFAULT } from "../../../core/support/defaults.ts";
 import { within } from "../../../core/support/with-deadline.ts";
@@ -68,7 +67,7 @@ export class AttemptSteps implements StepHost {
     this.#attempt = attempt;
     this.#journal = new AttemptJournal(source, attempt);
     this.#children = new StepChildren(source, attempt, this.#journal);
-    this.resume = resumerOf(this.#journal.commands, attempt.claimed, source.settings.logger);
+    this.resume = resumerOf(this.#journal.commands, attempt.claimed, source);
   }
 
   async open(): Promise<OpenedJournal> {
@@ -362,10 +361,16 @@ export class AttemptSteps implements StepHost {
   }
 }
 
-function resumerOf(commands: StepCommands, { id, token }: TurnJob, logger: Logger): StepHost["resume"] {
-  return (calls) =>
-    commands.resume(token, calls).catch((error: unknown) => {
+const UNAWAITED_ABORT =
+  "went on after its onSuspend listeners had ended, so it is resumed and holds a worker slot while it waits. " +
+  "If a listener aborts work, return that work's promise from the listener, and let the handler throw its error.";
+
+function resumerOf(commands: StepCommands, { id, name, token }: TurnJob, source: StepsSource): StepHost["resume"] {
+  return (calls, mayBeAborted = false) => {
+    if (mayBeAborted) source.mistakes.warnOfJob({ id, name }, "unawaited_abort", UNAWAITED_ABORT);
+    return commands.resume(token, calls).catch((error: unknown) => {
       const problem = "was suspended while its handler was busy outside a step, and could not be resumed";
-      logger.error(`job ${id} ${problem}. It continues when one of its waits ends.`, { error });
+      source.settings.logger.error(`job ${id} ${problem}. It continues when one of its waits ends.`, { error });
     });
+  };
 }

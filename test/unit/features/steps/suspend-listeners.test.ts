@@ -82,6 +82,37 @@ describe.each(["alone", "in middleware", "in a limiter"])("a handler %s", (place
   });
 });
 
+it.each([
+  ["rejects", "5s", 1],
+  ["returns", "5s", 1],
+  ["calls a step", "5s", 0],
+  ["calls a step", "2m", 1],
+  ["is awaited by its listener", "2m", 0],
+  ["is silenced", "2m", 0],
+] as const)("an aborted handler that cleans up and %s has within %s warned %d times", async (end, time, count) => {
+  const world = openWorld();
+  const handlers = trials.handlers({
+    async trial(_job, { step }) {
+      const work: Promise<void> = new Promise<void>((resolve, reject) => {
+        step.onSuspend(() => {
+          reject(new Error("aborted"));
+          return end === "is awaited by its listener" ? work : undefined;
+        });
+        step.sleep("trial", "1h").then(resolve, reject);
+      }).catch(async (error: unknown) => {
+        await new Promise<void>((resolve) => world.clock.after(100, resolve));
+        throw error;
+      });
+      await (end === "returns" || end === "calls a step" ? work.catch(() => {}) : work);
+      if (end === "calls a step") await step.run("report", () => {});
+    },
+  });
+  world.worker(trials, handlers, { concurrency: 2, silenceWarnings: end === "is silenced" ? ["unawaited_abort"] : [] });
+  await world.queue(trials).addBulk([1, 2].map((data) => ({ name: "trial", data })));
+  await world.clock.advance(time);
+  expect(world.logger.lines.filter(({ fields }) => fields["code"] === "unawaited_abort")).toHaveLength(count);
+});
+
 it("a suspend listener and the schemas of children run in the handler's async context", async () => {
   const world = openWorld();
   const tenant = new AsyncLocalStorage<string>();
