@@ -20,6 +20,10 @@ const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
     "The retry skips these jobs. Check their messages: one could be a late payment.",
   ],
   repeats_undone: ["Undone steps run again in", "For example, a charge that was refunded is made again."],
+  keeps_reversed: [
+    "Earlier results are kept in",
+    "Further steps ran after a failure. If they reversed a step, as a refund does, retry from that step.",
+  ],
   risks_messages: ["Messages may be lost in", "They followed a caught failure. Do they still count?"],
   restarts_children: ["Children run again for", "They do not get the messages that they had received."],
   discards_messages: ["Waits run again in", "Do the messages that they had received, such as approvals, still count?"],

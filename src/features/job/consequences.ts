@@ -9,6 +9,9 @@ const IDS_MAX = 5;
 
 const TEXTS = {
   repeats_undone: (jobs: string) => `The retry repeats steps that were undone in ${jobs}.`,
+  keeps_reversed: (jobs: string) =>
+    `The retry keeps the earlier results of ${jobs} that ran further steps after a failure. ` +
+    "If those steps reversed any, as a refund does, pass fromStep to redo them.",
   discards_messages: (jobs: string) =>
     `The retry discards messages that ${jobs} had received. To choose, set the messages option to redeliver or discard.`,
   risks_messages: (jobs: string) =>

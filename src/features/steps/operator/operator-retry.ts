@@ -136,8 +136,10 @@ export class OperatorRetry extends RetrySender {
     if (effects === undefined || effects.from === FROM_CLEAN_UP) return;
     this.#requeued.add(keyOf(job));
     const children = called.filter(([child]) => !this.#requeued.has(keyOf(child)));
-    for (const [each, { repeatsUndone }] of [[job, effects] as const, ...children])
+    for (const [each, { repeatsUndone, keepsReversed }] of [[job, effects] as const, ...children]) {
       if (repeatsUndone) this.#consequences.add("repeats_undone", each);
+      if (keepsReversed) this.#consequences.add("keeps_reversed", each);
+    }
     if (this.#messages === undefined && effects.waits.length > 0) this.#consequences.add("discards_messages", job);
     // A run returns a message by its number, which the first releases did not store.
     const risksMessages = effects.undecided.some(

@@ -8,6 +8,7 @@ import { counterOf, type Journal, type StepEntry, type StepState } from "../jour
 import { FIELD } from "../journal/journal-fields.ts";
 import { isStale, storedMessageOf } from "../journal/stale-steps.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
+import { mayHaveRolledBack } from "./retry-changes.ts";
 import { isUndone, type Named } from "./retry-updates.ts";
 
 /** What a mailbox holds. */
@@ -20,6 +21,8 @@ export interface RetryEffects {
   readonly token: Bytes;
   readonly from: Bytes;
   readonly repeatsUndone: boolean;
+  /** Whether it keeps work from before a caught failure, although the handler went on to work that may reverse it. */
+  readonly keepsReversed: boolean;
   /** The discarded waits that hold a message, in the order in which they ended. */
   readonly waits: readonly Named[];
   /** The waits with a message that follow a caught failure. Only the job's next run can tell whether they stay. */
@@ -53,6 +56,12 @@ export async function readRetryEffects(
   const from = fields.get(FIELD.from) ?? "";
   const before = [...entries].sort(([, a], [, b]) => (a.order ?? 0) - (b.order ?? 0));
   const undone = before.filter(([name]) => isUndone(journal, name));
+  const failedAt = before.find(([, entry]) => entry.state === "failed")?.[1].order ?? 0;
+  const work = before.filter(
+    ([, { kind, state }]) => state === "completed" && ["run", "call", "children"].includes(kind),
+  );
+  const hasReacted =
+    state === "dead" && from === "" && mayHaveRolledBack(journal) && work.some(([, { after }]) => after >= failedAt);
   applyOperatorChanges(journal);
   const holding = before.filter(([, { message, redelivered }]) => message !== undefined && redelivered === undefined);
   const caughtAt = fields.has(FIELD.caught)
@@ -70,6 +79,7 @@ export async function readRetryEffects(
     token,
     from,
     repeatsUndone: undone.some(([name]) => !entries.has(name)),
+    keepsReversed: hasReacted && work.some(([name, { after }]) => after < failedAt && entries.has(name)),
     waits,
     undecided,
     fits: counterOf(journal, FIELD.buffered) + returned.length <= MESSAGES_MAX && bytes <= MESSAGE_BYTES_MAX,

@@ -8,7 +8,7 @@ import { whyNoChromium } from "../find-chromium.ts";
 import { controls, expectAccessible, serve, useBrowser } from "./site.ts";
 
 /** A shop whose carrier is down, and that cannot refund Eve. The ledger has each customer's effects. */
-function openShop() {
+function openShop(handler?: Handler) {
   const lease = connect(`memory:${crypto.randomUUID()}`);
   const connection = lease.engine;
   const ledger: Record<string, string[]> = {};
@@ -24,7 +24,7 @@ function openShop() {
     await step.run("ship", call("ship", true));
   };
   const queue = new Queue("orders", { connection });
-  const worker = new Worker("orders", order, { connection, attempts: 1, removeOnComplete: false }).on(
+  const worker = new Worker("orders", handler ?? order, { connection, attempts: 1, removeOnComplete: false }).on(
     "failed",
     () => {},
   );
@@ -110,5 +110,21 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     const refunded = ["charge", "refund"];
     const shipped = [...refunded, "charge", "ship"];
     expect(ledger).toEqual({ ada: shipped, bob: shipped, cy: shipped, di: refunded, eve: refunded, fay: refunded });
+  });
+
+  it("shows why a parent waits for its children", async () => {
+    const { queue, dashboard } = openShop(async ({ name }, { step }) => {
+      if (name === "ship") throw new Error("Could not ship: HTTP 503");
+      const parcel = { queueName: "orders", name: "ship", opts: { attempts: 5, backoff: "1h" } } as const;
+      await Promise.all(["a", "b", "c"].map((part) => step.call(`ship-${part}`, parcel)));
+    });
+    const { id } = await queue.add("order", "ada");
+    await expect.poll(() => queue.getRetryingCount(), { timeout: 30_000 }).toBe(3);
+    const page = await newPage();
+    await page.goto(`${await serve(dashboard.node)}/#/job?queue=orders&id=${id}`);
+    const reason = page.getByText(/3 .*failing/).first();
+    expect(await reason.textContent()).toContain("HTTP 503");
+    const folder = process.env["ECHOMQ_SCREENSHOTS"];
+    if (folder !== undefined) await page.screenshot({ path: `${folder}/failing-children.png`, fullPage: true });
   });
 });

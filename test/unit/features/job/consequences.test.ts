@@ -123,3 +123,20 @@ it.each([
   await world.clock.advance(10);
   expect([await recover(), warnings.length]).toEqual([[0, "cancelled"], count]);
 });
+
+it.each([
+  [undefined, 1],
+  ["charge", 0],
+])("after a refund in a catch block, a retry from %s gives %i warnings", async (fromStep, count) => {
+  const { queue, run, warnings } = outageWorld((call) => ({
+    async manual(_, { step }) {
+      await step.run("charge", call("charge"));
+      await step.run("ship", call("ship")).catch(async (error: unknown) => {
+        await step.run("refund", call("refund"));
+        throw error;
+      });
+    },
+  }));
+  await queue.retry(await run("manual"), { fromStep });
+  expect(warnings).toEqual(Array(count).fill(expect.stringContaining("pass fromStep")));
+});
