@@ -93,12 +93,7 @@ export function withDefinition<Options extends object>(
     const message = `The definition of the queue ${quote(definition.name)} decides ${option}. Set it in defineQueue.`;
     throw new EchoMQError("invalid_option", message, { details: { option } });
   }
-  const defaults: { defaultSendOptions?: object } = definition.defaults[role] ?? {};
-  const own: typeof defaults = Object.fromEntries(given);
-  // A longer `keyTtl` must not cost a dead workflow its messages. An empty object turns both defaults off.
-  if (Object.keys(own.defaultSendOptions ?? {}).length > 0)
-    own.defaultSendOptions = { ...defaults.defaultSendOptions, ...own.defaultSendOptions };
-  return { ...defaults, ...definition[role], ...own } as Options;
+  return { ...definition.defaults[role], ...definition[role], ...Object.fromEntries(given) } as Options;
 }
 
 /**

@@ -7,8 +7,8 @@ import { openWorld } from "./defined-world.ts";
 const orders = defineQueue("orders", { workflows: { order: { messages: { paid: typed<number>() } } } });
 
 it.each<[NonNullable<QueueOptions["defaultSendOptions"]>, string]>([
-  [{ keyTtl: "7d" }, "kept"],
-  [{ keyTtl: "7d", ifDead: undefined }, "finished"],
+  [{ keyTtl: "7d", ifDead: "keep" }, "kept"],
+  [{ keyTtl: "7d" }, "finished"],
   [{}, "finished"],
 ])("with %o, a send to a dead workflow returns %s", async (defaultSendOptions, outcome) => {
   const world = openWorld();
