@@ -98,3 +98,20 @@ it("expires on time while a reminder hangs", async () => {
   await untilDay(14, 600_000);
   expect(mailsTo("ada")).toEqual([...REMINDERS, "14: Expired"]);
 });
+
+it.each([
+  { what: "a reminder", crashDay: 1 },
+  { what: "a reminder's retry", crashDay: 7 },
+])("does not remind a guest who accepted while $what waited for a worker", async ({ crashDay }) => {
+  const { provider, startWorker, crash, accept, untilDay, mailsTo } = await invite(["ada", "bob"]);
+  provider.isDown = true;
+  await untilDay(crashDay, 60_000);
+  crash();
+  provider.isDown = false;
+  await untilDay(7.125);
+  await accept("bob");
+  await untilDay(7.25);
+  await startWorker();
+  await untilDay(8);
+  expect([mailsTo("ada"), mailsTo("bob")]).toEqual([["7: Days left: 7"], ["7: Welcome"]]);
+});
