@@ -95,4 +95,31 @@ describe("the Trigger.dev task", () => {
     await world.waitForState(id, "dead", { within: "8d" });
     expect([count, (await world.queue("offers").getJob(id))?.deathReason]).toEqual([calls, deathReason]);
   });
+
+  it("withdraws a contract that was sent less than three days before the deadline", async () => {
+    const { world, launch } = pageWorld<Port>(trigger!.code, ["start"]);
+    const refusals = [Object.assign(new Error("Busy"), { status: 429, retryAfterMs: 5 * 86_400_000 })];
+    const withdrawn: string[] = [];
+    const { start } = await launch(() => ({
+      async sendContract(deal: string) {
+        const refusal = refusals.pop();
+        if (refusal !== undefined) throw refusal;
+        return deal;
+      },
+      withdrawIfUnsigned: async (contract: string) => void withdrawn.push(contract),
+    }));
+    await start("acme", "deal");
+    await world.clock.advance("9d");
+    expect(withdrawn).toEqual(["deal"]);
+  });
+});
+
+it.each([
+  { name: "album", block: inngest },
+  { name: "deal", block: trigger },
+])("keeps the jobs of two tenants that use the same $name ID", async ({ block }) => {
+  const { launch } = pageWorld<Port>(block!.code, ["start"]);
+  const { start } = await launch(() => ({ listPhotos: async () => [], sendContract: async () => "contract" }));
+  await start("acme", "1");
+  expect((await start("globex", "1")).outcome).toBe("added");
 });
