@@ -115,7 +115,7 @@ export interface MoveLimit {
 function stuckText({ id, queue }: HeldJob, patienceMs: number): string {
   return (
     `the handler of job ${id} of queue ${quote(queue)} is still running, and nothing has happened for ${patienceMs} ms; ` +
-    "virtual time is stopped. If it waits for time, call clock.advance; if it waits for the test, unblock it " +
-    "first; if its work takes longer, raise the patience option"
+    "virtual time is stopped. If it waits for time or a Limiter, call clock.advance; if it waits for the test, " +
+    "unblock it first; if its work takes longer, raise the patience option"
   );
 }
