@@ -62,7 +62,7 @@ function isLaidOut(keys: Bytes[], args: Bytes[], jobs: number[]): boolean {
   const stop = jobs.length;
   if (keys.length !== FLOW_KEY.more + stop) return false;
   for (let i = 0; i < stop; i += 1)
-    if (keys[FLOW_KEY.more + i] !== jobKey(keys[FLOW_KEY.base], args[jobs[i] + 1])) return false;
+    if (keys[FLOW_KEY.more + i] !== jobKey(keys[FLOW_KEY.base], args[jobs[i] + FLOW_JOB.id])) return false;
   return true;
 }
 
@@ -72,7 +72,8 @@ function judgeChildren(s: Server, keys: Bytes[], args: Bytes[], jobs: number[]):
   const stop = jobs.length;
   for (let i = 0; i < stop; i += 1) rows[i] = keys[FLOW_KEY.more + i];
   if (countJobs(s, rows) === 0) return "";
-  for (let i = 0; i < stop; i += 1) if (jobExists(s, rows[i])) return `EMQSTATE child exists ${args[jobs[i] + 1]}`;
+  for (let i = 0; i < stop; i += 1)
+    if (jobExists(s, rows[i])) return `EMQSTATE child exists ${args[jobs[i] + FLOW_JOB.id]}`;
   return "";
 }
 

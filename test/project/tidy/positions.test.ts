@@ -10,7 +10,7 @@ const READERS = /^src\/(?:transition\/[^.]+|storage\/valkey\/call\/(?:legacy-cal
 const BARE_POSITION = /\b(?:args|keys)(?:\[\d|, \d|\.slice\((?:\w+, )?[1-9]|\.length [<>=!]+ [1-9])/;
 
 /** A number as an offset from the start of a group. */
-const BARE_OFFSET = /\bargs\[\w+ \+ \d+\]/;
+const BARE_OFFSET = /\bargs\[[\w.]+(?:\[\w+\])? \+ \d+\]/;
 
 /** A line that only gives an argument a name. */
 const BINDING = /^\s*(?:const|let) \w+ = (?:s\.num\()?args\[[^\]]+\]\)?;$/;

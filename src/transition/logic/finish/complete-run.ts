@@ -251,7 +251,13 @@ function keepResults(s: Server, base: Bytes, run: Completing, positions: number[
   const stop = positions.length;
   for (let i = 0; i < stop; i += 1) {
     const id = run.ids[i];
-    leaveOutcome(s, base, id, doneOutcome(run.hasResults ? run.args[positions[i] + 2] : false), expiresAt);
+    leaveOutcome(
+      s,
+      base,
+      id,
+      doneOutcome(run.hasResults ? run.args[positions[i] + TURN_COMPLETE.result] : false),
+      expiresAt,
+    );
     const finder = aliases === false ? "" : resultAliasKey(base, aliasIn(aliases, run.rows[i]));
     if (finder !== "") linkOutcome(s, finder, id, expiresAt);
   }
@@ -270,7 +276,12 @@ function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Complet
   let retained = 0;
   if (details !== false && policy.doneCount > 0) {
     for (let i = 0; i < count; i += 1) {
-      retainCompleted(s, run.rows[i], details.workers[i], run.hasResults ? run.args[details.positions[i] + 2] : false);
+      retainCompleted(
+        s,
+        run.rows[i],
+        details.workers[i],
+        run.hasResults ? run.args[details.positions[i] + TURN_COMPLETE.result] : false,
+      );
     }
     retained = addToCompleted(s, base, run.ids, s.now(), policy.doneMs);
   } else deleteRows(s, run.rows, true);
