@@ -1,6 +1,6 @@
 /** Opens a queue for the ordinary workloads. EchoMQ and BullMQ run this same code. */
 
-import { definedQueue, ownerOf, zodSchemas } from "../defined-job.mjs";
+import { definedQueue, EXPIRING_RESULTS, ownerOf, pruneTags, zodSchemas } from "../defined-job.mjs";
 import { JOB_NAME } from "../rows.mjs";
 
 /** A limit that is never reached. */
@@ -16,7 +16,8 @@ export function trafficOf(library, connection) {
   return async (name, { isKept, isLimited, isDefined, tenants = 0, lanes }) => {
     const backoff = { type: "exponential", delay: 1000 };
     const defaultJobOptions = { attempts: 3, backoff, removeOnComplete: isKept ? 200 : true };
-    const definition = isDefined && "defineQueue" in library && definedQueue(library, name, await zodSchemas());
+    const definition =
+      isDefined && "defineQueue" in library && definedQueue(library, name, await zodSchemas(), EXPIRING_RESULTS);
     const queue = definition
       ? new Queue(definition, { connection })
       : new Queue(name, { connection, defaultJobOptions });
@@ -40,6 +41,7 @@ export function trafficOf(library, connection) {
         open.push(worker);
         return worker.waitUntilReady();
       },
+      pruneTags: definition ? () => pruneTags(library, connection, name) : undefined,
       close: () => Promise.all(open.map((one) => one.close())),
     };
   };

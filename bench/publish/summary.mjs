@@ -68,6 +68,7 @@ export function summary() {
     "Server CPU per job that arrives alone": singleJob("serverUs", "bee-queue, server CPU"),
     "Alone, with a schema, lane, tag and result": fromRow("ordinary-single-defined", "serverUs", "µs"),
     "Node.js CPU per job that arrives alone": singleJob("clientUs", "bee-queue, client CPU"),
+    "Node.js CPU, with a schema, lane, tag and result": fromRow("ordinary-single-defined", "clientUs", "µs"),
     "Time from an add to the job's start": latency("add to start"),
     "Time from an add to its result": latency("addAndWait"),
     "Memory per waiting job of 40 bytes": fromRow("memory", "40 B", "bytes"),

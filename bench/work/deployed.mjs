@@ -30,6 +30,7 @@ export async function deployed(driver, task) {
     await add(queue, count);
     added += count;
     while ((await sumOf("completed")) < added) await pause(POLL_MS);
+    await queue.pruneTags?.();
   };
 
   await run(addBacklog, Math.min(5 * jobs, WARM_UP_JOBS));

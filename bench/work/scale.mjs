@@ -63,6 +63,8 @@ export async function memoryWithRetries(driver, task) {
     "defined, with lane, tag and result": definedQueue(library, "owned"),
   };
   for (const [figure, definition] of Object.entries(definitions)) {
+    // The server's table of keys doubles as it grows, so the jobs of an earlier figure would raise this one.
+    await ask(task.url, "FLUSHALL", "SYNC");
     const queue = new library.Queue(definition, { connection });
     figures[figure] = await weigh({ addMany: (items) => queue.addBulk(items) });
     await queue.close();
