@@ -56,6 +56,7 @@ function headlineOf(job: Job): string {
   if (job.cleanUp === "failed") return "This workflow may have left work behind";
   if (job.cleanUp === "running") return "This workflow is cleaning up";
   if (job.isRetrying) return job.stepError ? "A step has failed and waits for a retry" : "This job waits for a retry";
+  if (job.hasFailingChildren) return "This job waits for children that are failing";
   if (waitsForPermit(job)) return "This job waits for a permit";
   if (job.waitsForMessage) return "This workflow waits for a message";
   return isSuspended(job) ? "This workflow is suspended" : (HEADLINES[job.state] ?? "Why this job is not running");

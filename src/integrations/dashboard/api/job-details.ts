@@ -117,6 +117,7 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) =
     isWorkflow: journal !== undefined && journal !== "messages",
     cleanUp: head?.cleanUp,
     blocked: head?.blocked && redactor.mismatch(head.blocked),
+    hasFailingChildren: explanation.reasons.some((reason) => "failing" in reason && reason.failing !== undefined),
     waitsForMessage: explanation.reasons.some(
       (reason) => reason.kind === "steps" && reason.waiting.some(({ kind }) => kind === "wait"),
     ),

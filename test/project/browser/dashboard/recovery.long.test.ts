@@ -122,6 +122,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await expect.poll(() => queue.getRetryingCount(), { timeout: 30_000 }).toBe(3);
     const page = await newPage();
     await page.goto(`${await serve(dashboard.node)}/#/job?queue=orders&id=${id}`);
+    await controls(page).see("This job waits for children that are failing");
     const reason = page.getByText(/3 .*failing/).first();
     expect(await reason.textContent()).toContain("HTTP 503");
     const folder = process.env["ECHOMQ_SCREENSHOTS"];
