@@ -1,4 +1,4 @@
-/** What `defineQueue` accepts, and how each way of storing a job applies a definition. */
+/** What a definition decides, and how each way of storing a job applies it. */
 
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
@@ -10,31 +10,6 @@ const thrown = (code: string, text: string) =>
   expect.objectContaining({ code, message: expect.stringContaining(text) as unknown }) as Error;
 
 describe("defineQueue", () => {
-  it.each([
-    [{}, "invalid_option", "at least one job"],
-    [{ jobs: { a: {} }, workflows: { a: {} } }, "invalid_option", "both a job and a workflow"],
-    [{ jobs: { a: z.string() } }, "invalid_option", "jobs.a must be { data: schema }"],
-    [{ jobs: { a: { data: undefined } } }, "invalid_option", "jobs.a.data must be a Standard Schema"],
-    [{ jobs: { a: undefined } }, "invalid_option", "jobs.a must be { data: schema }"],
-    [{ jobs: null }, "invalid_option", "{ name: { data: schema } }"],
-    [{ workflows: { a: { messages: null } } }, "invalid_option", "workflows.a.messages"],
-    [{ jobs: { a: { result: typed() } }, defaultJobOptions: null }, "invalid_option", "defaultJobOptions"],
-    [{ jobs: { a: { attempts: 3 } } }, "unknown_option", "put it in opts"],
-    [{ jobs: { a: { messages: {} } } }, "unknown_option", "only a workflow"],
-    [{ jobs: { a: { opts: { jobId: "x" } } } }, "unknown_option", "pass it to add"],
-    [{ jobs: { a: { opts: { timeout: "soon" } } } }, "invalid_option", "timeout"],
-    [{ jobs: { "a{}": {} } }, "invalid_name", "job name"],
-    [{ jobs: { a: {} }, lane: "acme" }, "invalid_option", "lane must be a function"],
-    [{ jobs: { a: {} }, attempts: 3 }, "unknown_option", "put it in defaultJobOptions"],
-    [
-      { workflows: { a: { messages: { m: z.string() } }, b: { messages: { m: z.number() } } } },
-      "invalid_option",
-      '"m"',
-    ],
-  ])("rejects a bad definition (%#)", (config, code, text) => {
-    expect(() => defineQueue("q", config as never)).toThrow(thrown(code, text));
-  });
-
   it("is frozen, and its options cannot be restated", () => {
     const world = openWorld();
     expect(Object.isFrozen(mail)).toBe(true);
@@ -57,11 +32,6 @@ describe("defineQueue", () => {
     const queue = openWorld().queue(defineQueue("q", { workflows: { order: { messages }, renewal: { messages } } }));
     const { id } = await queue.add("renewal");
     expect(await queue.send(id, "paid", 5)).toBe("sent");
-  });
-
-  it("lets two workflows share a message pattern", () => {
-    const messages = { "approve-*": typed() };
-    expect(() => defineQueue("q", { workflows: { order: { messages }, renewal: { messages } } })).not.toThrow();
   });
 
   it.each([

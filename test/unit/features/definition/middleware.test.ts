@@ -181,6 +181,17 @@ describe("around a workflow", () => {
     expect([await world.queue(billing).addAndWait("trial", {}), trace]).toEqual([7, ["run in", "run returned"]]);
   });
 
+  it("can replace a workflow's error with one that ends its attempts", async () => {
+    const world = openWorld();
+    const convert: Middleware = (_job, _context, next) =>
+      next().catch(() => Promise.reject(new UnrecoverableError("gone")));
+    world.worker(billing, billing.handlers({ trial: () => Promise.reject(new Error("404")) }, { use: [convert] }));
+    const queue = world.queue(billing);
+    const { id } = await queue.add("trial");
+    await world.drain();
+    expect(await queue.getJob(id)).toMatchObject({ state: "dead", error: { message: "gone" } });
+  });
+
   it("one that gives up on a running handler ends the job with its error, after the undos", async () => {
     const world = openWorld();
     let refunds = 0;
