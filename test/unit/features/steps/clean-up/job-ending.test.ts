@@ -15,6 +15,21 @@ describe("a handler that returns", () => {
     expect([(await order.after("2s")).state, order.done]).toEqual(["completed", ["audit"]]);
   });
 
+  it.each([
+    ["with a version", versioned],
+    ["without a version", (code: Code) => code],
+  ])("%s does not wait for the fallback of a branch that has lost", async (_, wrap) => {
+    const order = await startOrder(
+      wrap(({ step, pause }) =>
+        Promise.race([
+          step.run("air", failing("full"), ONCE).catch(() => step.run("sea", () => pause(3000))),
+          step.run("road", () => pause(100)),
+        ]),
+      ),
+    );
+    expect((await order.after("1s")).state).toBe("completed");
+  });
+
   it("after a cancellation waits for the clean-up of a parallel branch", async () => {
     const order = await startOrder(({ step, effect }) =>
       Promise.race([
@@ -38,7 +53,7 @@ describe("a handler that returns", () => {
 it("a job is retried if it throws the cancellation of another job", async () => {
   const error = new EchoMQError("cancelled", "The export was cancelled");
   const order = await startOrder(({ charge }) => charge().then(() => Promise.reject(error)));
-  expect([(await order.after(10)).state, order.done]).toEqual(["scheduled", []]);
+  expect([(await order.after(10)).state, order.done, order.errors]).toEqual(["scheduled", [], [error]]);
 });
 
 describe("a cancelled job whose replay throws keeps its attempts", () => {
@@ -134,6 +149,20 @@ describe("a retry of a job that threw its own error after a fallback (rule C14)"
     expect(courier).toHaveBeenCalledOnce();
   });
 
+  it("reopens nothing if the job is cancelled before it runs", async () => {
+    const { queue, id, after, cancel } = await startOrder(
+      ({ step }) =>
+        step.run("courier", failing("no driver")).catch(() => step.run("post", () => {}).then(failing("bug"))),
+      ONCE,
+    );
+    await queue.pause();
+    await queue.retry(id);
+    await cancel();
+    await queue.resume();
+    expect((await after("1s")).deathReason).toBe("cancelled");
+    expect(await queue.getSteps(id)).toMatchObject([{ state: "failed" }, { state: "completed" }]);
+  });
+
   it("reopens the failure that led to the error, although another branch failed later", async () => {
     const courier = vi.fn().mockRejectedValueOnce(new Error("no driver"));
     const order = await startOrder(
@@ -172,4 +201,72 @@ it("a retry repeats the failed step of a catch block, and only the next reopens 
     await order.queue.retry(order.id);
     expect([(await order.after("1s")).state, refund.mock.calls.length]).toEqual([state, 2]);
   }
+});
+
+it("a bulk retry takes a job that died at a step, although it had used a fallback before", async () => {
+  const order = await startOrder(async ({ step }) => {
+    await step.run("card", failing("declined")).catch(() => step.run("invoice", () => {}));
+    await step.run("ship", failing("down"));
+  }, ONCE);
+  expect(await order.queue.retryJobs({}, { dryRun: true })).toBe(1);
+});
+
+it("a plain retry repeats a failed refund that the catch block swallowed, and keeps the cancellation", async () => {
+  const refund = vi.fn().mockRejectedValueOnce(new Error("declined"));
+  const order = await startOrder(
+    ({ step }) => step.wait("paid").catch(() => step.run("refund", refund).catch(() => {})),
+    ONCE,
+  );
+  await order.cancel();
+  await order.after("1s");
+  await order.queue.retry(order.id);
+  expect(await order.after("1s")).toMatchObject({ state: "dead", lastError: "withdrawn" });
+  expect(refund).toHaveBeenCalledTimes(2);
+});
+
+it("a wait for children that a deploy has put in place of the first step throws the cancellation", async () => {
+  const order = await startOrder(({ step }) => step.wait("packed"));
+  order.deploy(({ step, context, effect }) =>
+    context.children.run({ pack: { queueName: "c", name: "pack" } }).catch(() => step.run("refund", effect("refund"))),
+  );
+  await order.cancel();
+  expect([(await order.after("1m")).state, order.done]).toEqual(["dead", ["refund"]]);
+});
+
+it("a parallel catch block can wait for a limiter before each of its steps", async () => {
+  const order = await startOrder(({ step, context, effect }) =>
+    Promise.all([
+      step.wait("paid"),
+      step.wait("packed").catch(async () => {
+        for (const name of ["unpack", "restock", "mail"]) {
+          await limiter.run(context, () => {});
+          await step.run(name, effect(name));
+        }
+      }),
+    ]),
+  );
+  await using limiter = new Limiter("api", { connection: order.world.connection, rate: { max: 1, duration: 500 } });
+  await order.cancel();
+  expect([(await order.after("5s")).state, order.done]).toEqual(["dead", ["unpack", "restock", "mail"]]);
+});
+
+it("a replay that hangs after a stored step gets no more than the job's timeout", async () => {
+  const order = await startOrder(awaitPayment, { timeout: "2s", backoff: "1h" });
+  order.deploy((tools) => tools.charge().then(() => tools.pause(2500)));
+  await order.queue.send(order.id, "paid");
+  await order.after("3s");
+  expect(order.errors).toMatchObject([{ code: "job_timeout" }]);
+});
+
+it.each<[string, number, (error: Error) => unknown]>([
+  ["its own error", 0, failing("bug")],
+  ["a step's failure", 1, (error) => Promise.reject(error)],
+])("a job without undos that dies of %s needs %i more journal writes", async (_, writes, fail) => {
+  const order = await startOrder(
+    ({ step, pause }) => step.run("ship", failing("down")).catch((error: Error) => pause(100).then(() => fail(error))),
+    ONCE,
+  );
+  const act = vi.spyOn(order.world.connection, "act");
+  expect((await order.after("1s")).state).toBe("dead");
+  expect(act.mock.calls.filter(([command]) => command === "SSAVE")).toHaveLength(writes);
 });

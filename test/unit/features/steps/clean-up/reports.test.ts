@@ -74,8 +74,11 @@ describe("a cancelled job", () => {
       tools.step.wait("paid").catch(() => cleanUp(tools));
   const failedRefund = ({ step }: Tools) => step.run("refund", failing("declined"), ONCE);
 
-  it("has an error of its catch block in lastError, but no failed clean-up", async () => {
-    const { job } = await cancelled(onCancel(failing("bug")));
+  it.each([
+    ["without a version", onCancel(failing("bug"))],
+    ["with a version", versioned(onCancel(failing("bug")))],
+  ])("%s has an error of its catch block in lastError, but no failed clean-up", async (_, code) => {
+    const { job } = await cancelled(code);
     expect(job.lastError).toMatch(/^withdrawn\nThe handler then threw Error: bug/);
     expect(job.cleanUp).toBeUndefined();
   });
@@ -89,6 +92,7 @@ describe("a cancelled job", () => {
       "declined",
     ],
     ["repeats a step's name", ({ step }) => Promise.all([1, 2].map(() => step.sleep("rest", 1))), "called twice"],
+    ["calls step.has without a version", ({ step }) => step.has("paid"), "step.version"],
     ["nests steps", ({ step }) => step.run("outer", () => step.sleep("inner", 1)), "cannot be nested"],
   ])("has a failed clean-up if its catch block %s", async (_, cleanUp, text) => {
     const { job, errors } = await cancelled(onCancel(cleanUp));
@@ -113,6 +117,14 @@ describe("a cancelled job", () => {
     ],
   ])("has no failed clean-up if it %s", async (_, code) => {
     expect((await cancelled(code)).job).toMatchObject({ lastError: "withdrawn", cleanUp: undefined });
+  });
+
+  it("keeps its first reason if it is cancelled again during its clean-up", async () => {
+    const order = await startOrder(onCancel(({ step }) => step.sleep("settle", "1m")));
+    await order.cancel();
+    await order.after("1s");
+    await order.queue.cancel(order.id, "duplicate");
+    expect((await order.after("2m")).lastError).toBe("withdrawn");
   });
 
   it("leaves the error of a step that was retrying out of lastError", async () => {
@@ -141,6 +153,7 @@ describe("a cancelled job", () => {
       versioned(awaitPayment),
       versioned(({ charge }) => charge()),
     );
+    expect(job.lastError).toMatch(/^Clean-up failed: The handler did not reach the step/);
     expect(job.lastError).toContain('The handler returned before it called step.wait("paid")');
   });
 

@@ -32,6 +32,62 @@ it("undos keep the order in which their steps ran after a deploy has swapped the
   expect(order.done).toEqual(["hotel", "flight"]);
 });
 
+it("a step that was retried is undone in the order of its last attempt", async () => {
+  const flight = vi.fn().mockRejectedValueOnce(new Error("busy"));
+  const order = await startOrder(async ({ step, effect }) => {
+    await Promise.all([
+      step.run("flight", flight, { undo: effect("flight"), backoff: "1s" }),
+      step.run("hotel", () => {}, { undo: effect("hotel") }),
+    ]);
+    throw new UnrecoverableError();
+  });
+  await order.after("2s");
+  expect(order.done).toEqual(["flight", "hotel"]);
+});
+
+it("a race undoes its loser's shielded step, and nothing of its winner or from before it", async () => {
+  const order = await startOrder(async ({ step, charge, effect }) => {
+    const book = (own: Step, name: string) => own.run(name, () => {}, { undo: effect(name) });
+    await charge();
+    await step.race("carrier", {
+      air: (own) => book(own, "air").then(() => own.sleep("confirmed", "1s")),
+      sea: (own) => own.shield((inner) => book(inner, "sea")).then(() => own.wait("never")),
+    });
+  });
+  expect([(await order.after("2s")).state, order.done]).toEqual(["completed", ["sea"]]);
+});
+
+describe("a completed call", () => {
+  const booking =
+    (undo?: () => void): Code =>
+    ({ step }) =>
+      step.call("book", CHILD, { undo }).then(() => step.wait("paid"));
+
+  it("fails the clean-up if a deploy has removed its undo", async () => {
+    const order = await startOrder(booking(() => {}));
+    order.world.worker("c", () => {});
+    await order.after(10);
+    order.deploy(booking());
+    await order.cancel();
+    expect((await order.after("1s")).lastError).toMatch(/^Clean-up failed: .*"book" was not undone/);
+  });
+
+  it("is undone cleanly although its child has got past a failed clean-up further down", async () => {
+    const order = await startOrder(booking(() => {}));
+    order.world.worker(
+      "c",
+      {
+        book: (_job, { step }) => step.call("seat", { queueName: "c", name: "seat" }).catch(() => "no seat"),
+        seat: (_job, { step }) => step.run("hold", failing("full"), { undo: failing("down"), attempts: 1 }),
+      },
+      { removeOnComplete: false },
+    );
+    await order.after(10);
+    await order.cancel();
+    expect((await order.after("1s")).cleanUp).toBe("done");
+  });
+});
+
 it("an undo has the attempts and the backoff of its step", async () => {
   const undo = vi.fn(failing("down"));
   const order = await startOrder(async ({ step }) => {
@@ -61,6 +117,21 @@ describe("a rollback", () => {
       await step.run("voucher", voucher, { undo: effect("void"), backoff: "10s" });
     });
     expect([(await order.after("20s")).state, order.done]).toEqual(["completed", ["refund"]]);
+  });
+
+  it("in each of two parallel catch blocks lets the second go on after the first has thrown", async () => {
+    const order = await startOrder(async ({ step, charge, pause, effect }) => {
+      const book = (name: string, ms: number) =>
+        step.run(name, failing("full"), { attempts: 1 }).catch(async (error: unknown) => {
+          await step.rollback(`${name} failed`);
+          await step.run(`${name} report`, () => pause(ms));
+          await step.run(`${name} mail`, effect(`${name} mail`));
+          throw error;
+        });
+      await charge();
+      await Promise.all([book("flight", 10), book("hotel", 100)]);
+    });
+    expect([(await order.after("1s")).state, order.done]).toEqual(["dead", ["refund", "flight mail", "hotel mail"]]);
   });
 
   const rejectedAfter =
