@@ -142,7 +142,7 @@ export class LeaseKeeper extends PeriodicService {
       else if (this.#isAtWork(attempt)) this.#options.onLost(attempt, "this worker no longer owns the job");
     }
     const cancelled = new Set(reply.cancelled);
-    if (cancelled.size > 0) await this.#cancel(attempts.filter((attempt) => cancelled.has(attempt.id)));
+    await this.#cancel(attempts.filter((attempt) => cancelled.has(attempt.id)));
   }
 
   async #cancel(attempts: readonly Attempt[]): Promise<void> {

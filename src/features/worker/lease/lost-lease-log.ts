@@ -41,7 +41,7 @@ export class LostLeaseLog {
   /** Flushes the summary and stops the timer. */
   stop(): void {
     this.#timer?.cancel();
-    if (this.#count > 0) this.#sumUp();
+    this.#sumUp();
   }
 
   #sumUp(): void {

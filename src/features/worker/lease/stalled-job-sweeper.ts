@@ -144,7 +144,7 @@ export class StalledJobSweeper extends PeriodicService {
     // The defaults are for the items that only a call without retention arguments lacks.
     const { recovered, dead, droppedLeases = 0, retainedChecked = 0, ttlChecked = 0, expired = [] } = reply;
     const { quietMs, upkeep, deaths } = reply;
-    if (horizonMs > 0 && quietMs !== undefined) pace.quietFor(quietMs);
+    if (quietMs !== undefined) pace.quietFor(quietMs);
     onReplied(sentAt, reply.hasWakeSignal === true);
     if (reply.hasFlowSignals) this.#options.onSignals();
     if (upkeep === "waiting" || upkeep === "both") this.#options.onWaiting();
@@ -175,6 +175,6 @@ export class StalledJobSweeper extends PeriodicService {
     if (dropped > 0) {
       logger.warn(`queue ${keys.queue}: deleted expired leases of missing jobs`, { leases: dropped });
     }
-    if (dead.length > 0) onDead(dead);
+    onDead(dead);
   }
 }
