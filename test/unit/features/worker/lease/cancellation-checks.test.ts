@@ -146,3 +146,25 @@ describe("a running handler", () => {
     expect([seen, events]).toEqual([["started", "cancelled"], ["completed"]]);
   });
 });
+
+test("a resumed workflow that is cancelled before it reaches its first step still cleans up", async () => {
+  const { world, queue, start, events } = watchedWorker();
+  const { id } = await queue.add("order", {});
+  const first = start((_job, { step }) => step.wait("approve"));
+  await world.advance(10);
+  await first.close();
+  await queue.send(id, "approve");
+  start(async (_job, context) => {
+    await world.pause(100);
+    try {
+      await context.step.wait("approve");
+      await context.step.wait("ship");
+    } finally {
+      await context.step.run("release", () => void events.push("released"));
+    }
+  });
+  await world.advance(50);
+  await queue.cancel(id, "Out of stock");
+  await world.advance(500);
+  expect([events, (await queue.getJob(id))?.lastError]).toEqual([["released", "dead"], "Out of stock"]);
+});

@@ -25,8 +25,7 @@ function setup(hook: PoisonHook) {
 
 test("at most 1000 jobs wait for the hook, and the others are counted in a warning", async () => {
   const { world, worker, crash, logger } = setup(hang);
-  await crash(1000);
-  await crash(3);
+  for (const count of [1000, 1, 2]) await crash(count);
   await Promise.all([worker.close({ timeout: 0 }), world.advance(1100)]);
   expect(logger.messages("warn")).toEqual([
     expect.stringContaining("onPoison is too slow and was skipped for 2 dead jobs"),
@@ -78,4 +77,13 @@ test("the hook gets all the crashes of a workflow, although its clean-up counts 
   worker.resume();
   await world.advance(1000);
   expect(onPoison.mock.calls).toMatchObject([[{ id, cleanUp: "done" }, { crashes: 2 }]]);
+});
+
+test("a sweep that finds no job after the close does not warn of skipped jobs", async () => {
+  const { world, engine, worker, logger } = setup(() => {});
+  await world.advance(10);
+  engine.latencyMs = 2000;
+  await world.advance(1000);
+  await Promise.all([worker.close({ timeout: 0 }), world.advance(5000)]);
+  expect(logger.messages("warn").join()).not.toContain("onPoison");
 });

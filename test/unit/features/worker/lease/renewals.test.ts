@@ -101,14 +101,19 @@ describe("a lease", () => {
   });
 });
 
-test("a renewal without a reply does not keep the process alive after the close", async () => {
-  const { world, start, fail } = setup();
-  fail("EXTENDM", "never");
+test.each([
+  ["a reply", 0],
+  ["no reply", 1000],
+])("a renewal that gets %s leaves no timer after the close", async (reply, closeMs) => {
+  const { world, engine, start, fail } = setup();
+  if (reply === "no reply") fail("EXTENDM", "never");
   await world.add();
-  const worker = start();
+  const worker = start(() => world.pause(3200));
   await world.advance(3500);
-  await Promise.all([worker.close({ timeout: 0 }), world.advance(1100)]);
-  expect(await world.ports.clock.runUntilIdle({ limitMs: 5000 })).toBe(0);
+  await Promise.all([worker.close({ timeout: 0 }), world.advance(closeMs + 100)]);
+  // The store has a timer of its own, which expires statistics.
+  await engine.store.close();
+  expect(world.ports.clock.timerCount).toBe(0);
 });
 
 describe("a job that its own worker claims again", () => {

@@ -94,6 +94,24 @@ describe("an idle worker", () => {
     expect([engine.commands, logger.lines]).toEqual([[], []]);
   });
 
+  test("does not sweep while the server is unreachable", async () => {
+    const { world, engine, start, sweeps } = setup();
+    start();
+    await world.advance(1000);
+    engine.goDown();
+    await world.advance(5000);
+    expect(sweeps()).toEqual([0]);
+  });
+
+  test("alternates sweeps and claims although replies take time", async () => {
+    const { world, engine, start } = setup();
+    engine.latencyMs = 40;
+    start();
+    await world.advance(8000);
+    expect(engine.acts.slice(-4).map(({ command }) => command)).toEqual(["SWEEP", "TURN", "SWEEP", "TURN"]);
+    expect(engine.acts.slice(-4).map(({ at }, _index, [first]) => at - first!.at)).toEqual([0, 1000, 2000, 3000]);
+  });
+
   test("still polls every heartbeat while a sweep gets no reply", async () => {
     const { world, start, fail, sentAt } = setup();
     fail("SWEEP", "never");
@@ -160,14 +178,14 @@ describe("a sweep", () => {
     expect(sentAt("TPRUNE")).toHaveLength(1);
   });
 
-  test("finds a scheduler whose announcement was lost", async () => {
+  test("finds a scheduler whose announcement was lost in time for its first run", async () => {
     const { world, engine, queue, start, events } = setup();
     engine.losesMessages = true;
     start(() => {});
     await world.advance(100);
     await queue.upsertJobScheduler("report", { pattern: "*/3 * * * * *" });
-    await world.advance(6000);
-    expect(events).toEqual(["completed", "completed"]);
+    await world.advance(2950);
+    expect(events).toEqual(["completed"]);
   });
 
   test.each([
