@@ -215,7 +215,11 @@ async function finishCleanUp(run: RunParts, error: unknown, text: Bytes, replayE
   await enterPhase(run, "undoing");
   await unblock(run);
   await run.stopOwnChildren();
-  await tasks.during(host.abandonChildren());
+  // Each attempt of an undo comes through here. Only the first needs to read the children, which can be thousands.
+  const hasBegun = [...entries.values()].some(
+    ({ kind, state, lostTo }) => kind === "undo" && state === "waiting" && lostTo === undefined,
+  );
+  if (!hasBegun) await tasks.during(host.abandonChildren());
   const errors = await run.undos.runAll(replayError);
   const problems = [
     ...(fields.has(FIELD.cleanUpProblem) ? [textOf(fields.get(FIELD.cleanUpProblem) ?? "")] : []),

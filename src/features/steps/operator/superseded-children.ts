@@ -2,15 +2,20 @@
  * Removes the finished children of the calls that a retry discards, because each call is about to add a new one.
  *
  * A dead child could otherwise be retried beside its successor, and one with a `jobId` would take that successor's
- * place.
+ * place. The same holds for the children of a dead child, which its successor adds again.
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { readEach, readFields } from "../../command/job-place.ts";
+import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { discardJobs } from "../../flow/actions/job-actions.ts";
+import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { hasWaitingParent } from "../../flow/read/flow-parents.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
+import { readIntactJournal } from "../journal/intact-journal.ts";
 import type { StepChild, StepEntry } from "../journal/journal.ts";
+import { isUndone } from "./retry-updates.ts";
+
+type Superseded = Omit<StepChild, "key">;
 
 /** The children that only `before` has. */
 export function supersededChildren(
@@ -21,13 +26,24 @@ export function supersededChildren(
 }
 
 /** Keeps a child whose clean-up has failed, that another job waits for, or that existed before its call. */
-export async function removeSuperseded(engine: Engine, children: readonly StepChild[]): Promise<void> {
+export async function removeSuperseded(engine: Engine, children: readonly Superseded[]): Promise<void> {
   await readEach(children, async (recorded) => {
     if (!(await isOwnChild(engine, recorded))) return;
     const child = { id: recorded.substituteId ?? recorded.id, queueName: recorded.queueName };
     const [state, alias, cleanUp = "done"] = await readFields(engine, child, "state", "alias", "clean_up");
     const isInTheWay = state === "dead" ? cleanUp === "done" : state === "completed" && alias !== undefined;
     if (!isInTheWay || (await hasWaitingParent(engine, child))) return;
+    // Its children go first, so that a run which crashes here can still find them.
+    if (state === "dead") await removeSuperseded(engine, await childrenToRedo(engine, child));
     await discardJobs(engine, child.queueName, state === "dead" ? state : "completed", [child.id], false);
   });
+}
+
+/** A dead job's children that have not completed, or whose call was undone. The work of the others still counts. */
+async function childrenToRedo(engine: Engine, job: JobPlace): Promise<Superseded[]> {
+  const journal = await readIntactJournal(engine, job);
+  const undone =
+    journal && [...journal.entries].flatMap(([name, { child }]) => (child && isUndone(journal, name) ? child : []));
+  const unfinished = await readChildrenIn(engine, job, "open", "failed", "ignored", "forgotten");
+  return [...unfinished, ...(undone ?? [])];
 }

@@ -138,11 +138,44 @@ it("the low-level cancel marks a dead workflow, and a worker stops its children"
   expect([done, await recover()]).toEqual([[], [0, "cancelled"]]);
 });
 
-it("a second bulk retry leaves the grandchild of a call that the first has redone", async () => {
+it("a second bulk retry does not run the grandchild of a call that the first has redone", async () => {
   const { recover, done } = await setup(PARTS.nested);
   await recover();
-  expect([await recover(), done]).toEqual([
-    [0, "rolled_back"],
-    ["charge", "refund", "charge", "ship"],
-  ]);
+  expect([await recover(), done]).toEqual([[0], ["charge", "refund", "charge", "ship"]]);
+});
+
+it.each(["call", "children"] as const)("a redone call replaces a dead grandchild with a jobId (%s)", async (part) => {
+  const kept = (name: string) => ({ queueName: "q", name, opts: { jobId: name } });
+  const { run, recover, done } = outageWorld((call) => ({
+    async parent(_, context) {
+      await context.step.run("charge", call("charge"), { undo: call("refund") });
+      await PARTS.nested(context);
+    },
+    async fulfil(_, context) {
+      await context.step.call("mail", kept("mail"));
+      await context.step.call("reserve", kept("reserve"), { undo: call("release") });
+      await PARTS[part](context);
+    },
+    mail: call("mail"),
+    reserve: call("reserve"),
+  }));
+  await run("parent");
+  expect(done.splice(0)).toEqual(["charge", "mail", "reserve", "release", "refund"]);
+  await recover();
+  expect(done).toEqual(["charge", "reserve", "ship"]);
+});
+
+it("a clean-up marks its children once, however often its refund is tried", async () => {
+  const { queue, world, run, down, finished } = outageWorld((call) => ({
+    async parent(_, context) {
+      await context.step.run("charge", call("charge"), { undo: call("refund"), undoAttempts: 3, backoff: "1m" });
+      await PARTS.call(context);
+    },
+  }));
+  down.add("refund");
+  const id = await run("parent");
+  const row = `emq:{q}:job:${(await queue.getJob("shipment"))?.id}`;
+  expect(await world.connection.command(["HDEL", row, "abandoned"])).toBe(1);
+  await finished({ id }, "dead");
+  expect(await world.connection.command(["HEXISTS", row, "abandoned"])).toBe(0);
 });
