@@ -63,7 +63,7 @@ function wakeForLane(s: Server, base: Bytes, lane: Bytes | false, open: boolean)
   endChange(s, change);
 }
 
-/** In shared mode, other implementations would not know the index of such jobs. */
+/** Whether a job has a parent or children. Always false in shared mode, which has no index of their cancellations. */
 function hasRelatives(s: Server, row: Bytes, fields: (Bytes | false)[]): boolean {
   return !s.shared() && (fields[PARENT] !== false || hasChildList(s, row));
 }

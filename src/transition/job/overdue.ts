@@ -87,6 +87,7 @@ function review(s: Server, base: Bytes, id: Bytes, mayEnd: boolean, args: Bytes[
   const state = job[STATE];
   const at = wholeOr(s, job[DEADLINE_AT], -1);
   const isOver = state === false || state === "dead" || state === "completed";
+  // `CANCEL` lists a dead workflow as due so that a worker stops its children. Its entry stays until it is returned.
   if (state === "dead" && hasStarted(job[STEPS]) && hasField(s, row, "withdrawn")) {
     if (mayEnd) unindexJobDeadline(s, base, id);
     return mayEnd ? CANCELLED : IN_TIME;

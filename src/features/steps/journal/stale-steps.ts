@@ -38,7 +38,7 @@ export function isStale(journal: Journal, entry: StepEntry): boolean {
   return calledAfter !== undefined && calledAfter >= first && (entry.order ?? entry.after) <= last;
 }
 
-/** When a wait's message arrived. Earlier releases did not store that. It was by the wait's end and its timeout. */
+/** When a wait's message arrived. Earlier releases did not store that, so theirs get the latest possible time. */
 export function arrivalOf({ sentAt, finishedAt = 0, dueAt = finishedAt }: StepEntry): number {
   return Math.floor(sentAt ?? Math.min(finishedAt, dueAt));
 }

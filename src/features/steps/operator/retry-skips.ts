@@ -61,7 +61,7 @@ interface Facts {
   readonly reason?: RetrySkipReason | undefined;
   readonly cleanUp?: CleanUpState | undefined;
   readonly parent?: JobPlace | undefined;
-  /** Its parent has given up on it. While that parent exists, its own state says more. */
+  /** Its parent has given up on it. This counts only once the parent is gone, because a retry can revive that. */
   readonly isAbandoned?: boolean;
   /** The next job with its `jobId`. */
   readonly successor?: string | undefined;
@@ -223,7 +223,7 @@ async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
   return { ...facts, cleanUp, ...childrenAfterRetry(journal) };
 }
 
-/** Tries a retry on a copy of a dead job's journal. */
+/** Predicts which children of its calls a dead job's retry waits for again, replaces, or leaves as caught failures. */
 export function childrenAfterRetry(stored: Journal): Record<"calls" | "replaced" | "caught", JobPlace[]> {
   const journal = {
     ...stored,

@@ -27,7 +27,10 @@ export async function block(run: RunParts, handlerEnding: Ending | undefined): P
   return { error: isBlocked ? new ParkedError() : new RequeueError() };
 }
 
-/** Whether a replay that fails blocks its job. One that a failure has blocked already uses no attempt (rule V4). */
+/**
+ * Whether a replay that throws blocks its job instead of using an attempt (rule V4). A job gets its attempts back when
+ * an error blocks it, so its later tries must block it too, or the same outage would use them up again.
+ */
 export function blocksOnFailure({ isLastAttempt, journal }: OpenedJournal): boolean {
   return isLastAttempt || blockedOf("active", journal.fields.get(FIELD.blocked))?.reason === "error";
 }

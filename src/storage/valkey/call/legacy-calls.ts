@@ -47,7 +47,7 @@ function withoutWithdrawal(args: readonly Bytes[]): readonly Bytes[] | undefined
   return args[CANCEL_ARG.force] === "spare" ? undefined : args.with(CANCEL_ARG.parents, "fail");
 }
 
-/** Nor does it check that mark, redeliver messages or abandon children. Each is the only step of its call. */
+/** The released server cannot check that mark, redeliver or abandon. Each of these is the only step of its `FEDIT`. */
 function withReleasedRetry(args: readonly Bytes[]): readonly Bytes[] | undefined {
   const [step, count = "", mode = "", ...ids] = args;
   if (step === "redeliver" || step === "abandon") return undefined;
