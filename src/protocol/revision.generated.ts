@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "5e061ba8c85b335b";
+export const REVISION: string = "cf0e2bf838fc5ab7";

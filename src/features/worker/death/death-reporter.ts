@@ -14,7 +14,9 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { withoutRejectedValues } from "../../../protocol/mismatch-text.ts";
 import { printable } from "../../../protocol/printable.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { expiryKey } from "../../../transition/store/keys.ts";
 import { readFields } from "../../command/job-place.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
 import type { SweepDeath } from "../../command/reply/job/sweep.generated.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { aliasText } from "../../deduplication/dedup-name.ts";
@@ -73,6 +75,8 @@ export class DeathReporter {
   /** Reports an attempt whose job is dead. With `isHeard`, a `failed` listener has got it, so it needs no log line. */
   reportAttempt(attempt: Attempt, cause: DeathCause, isHeard: boolean): void {
     const { id, name, lane, opts, bytes } = attempt.claimed;
+    if (attempt.workflow !== undefined)
+      this.#track(this.#warnOfLostUndos(id, isEchoMQError(cause.error, "clean_up_failed")));
     this.#options.onAttemptDied();
     if (!this.#options.reporter.events.isHandled("dead")) {
       if (!isHeard && !endsAsRequested(attempt, cause)) this.#log(attempt.claimed, errorText(cause.error));
@@ -90,11 +94,34 @@ export class DeathReporter {
       error: new EchoMQError("job_failed", textOf(error), { details: { id } }),
       hasFailedCleanUp: cleanUpOf("dead", cleanUp || undefined) === "failed",
     };
+    if (death.hasFailedCleanUp) this.#track(this.#warnOfLostUndos(id, true));
     if (!this.#options.reporter.events.isHandled("dead")) {
       if (needsWarning(death)) this.#log(subject, describe(reason, textOf(error)));
       return;
     }
     this.#track(this.#emit(subject, death));
+  }
+
+  /**
+   * Warns if an age in `removeOnFail` deletes a job whose clean-up has failed. Each job gets a line, even with listeners,
+   * because that line outlasts the only record of what is owed. `hasFailed` is used if the job is gone already.
+   */
+  async #warnOfLostUndos(id: string, hasFailed: boolean): Promise<void> {
+    const { engine, queue: queueName, reporter } = this.#options;
+    const reading = Promise.all([
+      engine.command(["ZSCORE", expiryKey(new QueueKeys(queueName).base), id]),
+      readFields(engine, { id, queueName }, "state", "clean_up"),
+    ]);
+    const read = await this.#inTime(() => reading, undefined);
+    if (read === undefined) return;
+    const [at, [state, cleanUp]] = read;
+    const isLost = state === undefined ? hasFailed : at !== null && cleanUpOf(state, cleanUp) === "failed";
+    if (!isLost) return;
+    const fate =
+      state === undefined
+        ? "It has been deleted, so undo its steps by hand."
+        : `The age in removeOnFail deletes it at ${new Date(Number(at)).toJSON()}. Retry its clean-up before then.`;
+    reporter.logger.warn(`${reporter.subject}: job ${id} has a failed clean-up. ${fate}`, { id });
   }
 
   /** The server can know more than the attempt: of a late cancellation, or of the child that began a clean-up. */

@@ -14,11 +14,10 @@ import type { RetentionPolicy } from "../finish/retention.ts";
 
 /**
  * Returns how a policy retains a dead job, in the form that `toDead` takes. `cleanUp` is the job's field of that name.
- * A job whose clean-up has failed is always kept, because it is the only record of what is left to undo.
+ * Only an age deletes a job whose clean-up has failed, because it is the only record of what is left to undo.
  */
 export function deadKeepMs(policy: RetentionPolicy, cleanUp: Bytes | false): number {
-  if (cleanUp !== false && cleanUp !== "done") return 0;
-  return policy.deadCount === 0 ? policy.deletion : policy.deadMs;
+  return policy.deadCount === 0 && (cleanUp === false || cleanUp === "done") ? policy.deletion : policy.deadMs;
 }
 
 /**

@@ -115,7 +115,7 @@ export function dropOldest(s: Server, base: Bytes, set: Bytes, leavers: Leavers)
 /** The due entries of `expiry` in order, and what to delete for each. */
 export interface Expired {
   readonly ids: Bytes[];
-  /** By `over:<id>`: whether the job has finished, and owes no undo. */
+  /** By `over:<id>`: whether the job has finished. */
   readonly over: Record<string, boolean>;
   /** By `over:<id>`: the last token to save; 0 for none. */
   readonly tokens: Record<string, number>;
@@ -126,7 +126,6 @@ export interface Expired {
 /** Positions in the fields that {@link findExpired} reads. */
 const STATE = 0;
 const ATTEMPTS = 1;
-const CLEAN_UP = 2;
 
 /** Finds at most `limit` entries that are due, before the first write. */
 export function findExpired(s: Server, base: Bytes, limit: number): Expired {
@@ -142,9 +141,8 @@ export function findExpired(s: Server, base: Bytes, limit: number): Expired {
     typeCheckTokens(s, base);
   }
   for (const id of ids) {
-    const fields = readFields(s, jobKey(base, id), ["state", "attempts", "clean_up"]);
-    const isClean = fields[CLEAN_UP] === false || fields[CLEAN_UP] === "done";
-    over[`over:${id}`] = fields[STATE] === "completed" || (fields[STATE] === "dead" && isClean);
+    const fields = readFields(s, jobKey(base, id), ["state", "attempts"]);
+    over[`over:${id}`] = fields[STATE] === "completed" || fields[STATE] === "dead";
     tokens[`over:${id}`] = fields[STATE] === "dead" ? lastToken(s, base, fields[ATTEMPTS]) : 0;
     aliases[`over:${id}`] = aliasesOf(s, base, [id]);
   }
@@ -153,7 +151,7 @@ export function findExpired(s: Server, base: Bytes, limit: number): Expired {
 
 /**
  * Deletes up to `limit` of the jobs that {@link findExpired} found, and returns how many. For an unfinished or missing
- * job, or a failed clean-up, only the entry is dropped.
+ * job, only the entry is dropped.
  */
 export function dropExpired(s: Server, base: Bytes, expired: Expired, limit: number): number {
   const ids: Bytes[] = [];

@@ -9,7 +9,6 @@ import type { Reply } from "../../../../src/core/engine/engine.ts";
 import { turnRuns } from "../../../../src/protocol/turn-runs.ts";
 import type { Operation } from "../../../../src/storage/valkey/call/pending-call.ts";
 import { SSTART_ARG } from "../../../../src/transition/positions.generated.ts";
-import { BASE } from "./program.ts";
 
 type Entries = Readonly<Record<string, Reply>>;
 
@@ -34,10 +33,6 @@ export interface Difference extends Operation {
   /** The release's data before the call, by key. */
   readonly lastSeen: ReadonlyMap<string, Entries>;
   readonly stored: readonly KeyDifference[];
-}
-
-function isUnclean(lastSeen: Difference["lastSeen"], id: string): boolean {
-  return (lastSeen.get(`${BASE}job:${id}`)?.["clean_up"] ?? "done") !== "done";
 }
 
 /** A call may differ in any way if one of these accepts it. */
@@ -75,17 +70,6 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
         key.endsWith(":sent") &&
         Number(entries[args[SSTART_ARG.key] ?? ""]) === 0 &&
         "cancel" in (lastSeen.get(key.slice(0, -":sent".length)) ?? {}),
-    ),
-  "A failed clean-up has no age limit": ({ stored, outcomes, lastSeen }) =>
-    outcomes.length === 0 &&
-    stored.every(
-      ({ name, changed, current }) =>
-        name === "expiry" && changed.every((id) => !(id in current) && isUnclean(lastSeen, id)),
-    ),
-  "A failed clean-up outlasts an age limit that it already has": ({ command, stored, lastSeen }) =>
-    ["SWEEP", "MAINTAIN"].includes(command) &&
-    stored.some(
-      ({ name, changed, current }) => name === "dead" && changed.some((id) => id in current && isUnclean(lastSeen, id)),
     ),
   "A job can be resumed without a count of calls": ({ command, args }) => command === "SRESUME" && args.length === 2,
 };

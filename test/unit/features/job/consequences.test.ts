@@ -96,20 +96,6 @@ it("obliterate names the jobs with pending undos or a failed refund", async () =
   expect(warnings).toEqual(lines(`deletes 2 jobs (${waiting.id}, ${dead.id})`));
 });
 
-it("an age in removeOnFail spares a job until its refund is made", async () => {
-  const { queue, world, run, down, finished } = outageWorld();
-  down.add("refund");
-  const { id } = await finished({ id: await run("order", { removeOnFail: { age: "1m" } }) }, "dead");
-  expect(await world.connection.command(["ZCARD", "emq:{q}:expiry"])).toBe(0);
-  // Earlier releases have listed such jobs.
-  await world.connection.command(["ZADD", "emq:{q}:expiry", "1", id]);
-  await world.clock.advance("5m");
-  down.clear();
-  expect(await queue.retry(id, { cleanUp: true })).toBe("ok");
-  await world.clock.advance("5m");
-  expect(await queue.getJob(id)).toBeUndefined();
-});
-
 it.each([
   [true, 0],
   [false, 1],
