@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "cf0e2bf838fc5ab7";
+export const REVISION: string = "d40a5104854c9f81";

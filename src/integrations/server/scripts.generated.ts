@@ -20,7 +20,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["a0b273e9234e95b02ab116a6524dd1468597cd16", "ACK"],
   ["5698a85c933b65ef0d9768f37b4742c1967c1ef1", "ADMIT"],
   ["40839140dbab9a9b6951b679143d116c593aac47", "BCLAIM"],
-  ["2e11df4b1ef52a65f1a92ec739e755dc76570e50", "CANCEL"],
+  ["ce1b75a40b2bbe3f82b4c572083273c700b59f26", "CANCEL"],
   ["dfc16d4c7534ff7d366d7a255179d171149f42d5", "CLAIM"],
   ["32181b123a628605f2f9dbc3ae2ec24e71ffcd29", "COMPLETE"],
   ["cf382dbd89071578a03d0c0b61fafef02e40b41a", "CYCLE"],

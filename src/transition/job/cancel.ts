@@ -39,6 +39,8 @@ const LANE = 1;
 const DEDUP = 2;
 const STEPS = 3;
 const PARENT = 4;
+const ATTEMPTS = 5;
+const READY_AT = 6;
 
 function isCancellable(state: Bytes): boolean {
   return (
@@ -65,7 +67,9 @@ function wakeForLane(s: Server, base: Bytes, lane: Bytes | false, open: boolean)
 
 /** Whether a job has a parent or children. Always false in shared mode, which has no index of their cancellations. */
 function hasRelatives(s: Server, row: Bytes, fields: (Bytes | false)[]): boolean {
-  return !s.shared() && (fields[PARENT] !== false || hasChildList(s, row));
+  // A job that has been pending since its add has neither added children nor waited for any.
+  const isNew = fields[STATE] === "pending" && fields[ATTEMPTS] === "0" && fields[READY_AT] === false;
+  return !s.shared() && (fields[PARENT] !== false || (!isNew && hasChildList(s, row)));
 }
 
 /** A dead workflow has no next run to stop its children, so `OVERDUE` hands it to a worker. */
@@ -101,7 +105,7 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const base = keys[CANCEL_KEY.base];
   const id = args[CANCEL_ARG.id];
   const reason = args[CANCEL_ARG.reason];
-  const fields = readFields(s, row, ["state", "group", "dedup", "steps", "parent"]);
+  const fields = readFields(s, row, ["state", "group", "dedup", "steps", "parent", "attempts", "ready_at"]);
   const state = fields[STATE];
   const parents = args.length > CANCEL_ARG.parents ? args[CANCEL_ARG.parents] : "";
   const mode = args.length > CANCEL_ARG.force ? args[CANCEL_ARG.force] : "";

@@ -103,8 +103,8 @@ export class DeathReporter {
   }
 
   /**
-   * Warns if an age in `removeOnFail` deletes a job whose clean-up has failed. Each job gets a line, even with listeners,
-   * because that line outlasts the only record of what is owed. `hasFailed` is used if the job is gone already.
+   * Warns if an age in `removeOnFail` deletes a job whose clean-up has failed. Each job gets a line, even with
+   * listeners, because that line outlasts the only record of what is owed. `hasFailed` is used if the job is gone.
    */
   async #warnOfLostUndos(id: string, hasFailed: boolean): Promise<void> {
     const { engine, queue: queueName, reporter } = this.#options;

@@ -1,7 +1,7 @@
 /** A cancellation holds between a workflow and its children, also once one of them has been retried or deleted. */
 
 import { describe, expect, it } from "vitest";
-import type { Context } from "../../../../src/index.ts";
+import { type Context, FlowProducer } from "../../../../src/index.ts";
 import { Jobs } from "../../../../src/low-level.ts";
 import { outageWorld } from "./outage-world.ts";
 
@@ -178,4 +178,16 @@ it("a clean-up marks its children once, however often its refund is tried", asyn
   expect(await world.connection.command(["HDEL", row, "abandoned"])).toBe(1);
   await finished({ id }, "dead");
   expect(await world.connection.command(["HEXISTS", row, "abandoned"])).toBe(0);
+});
+
+it("skips the dead child of a flow's parent that was cancelled while pending", async () => {
+  const { world, recover } = outageWorld();
+  const children = [{ ...SHIPMENT, opts: { onFailure: "ignore" as const } }];
+  const flows = new FlowProducer({ connection: world.connection });
+  const { job } = await flows.add({ queueName: "idle", name: "report", children });
+  await flows.close();
+  await world.clock.advance("5m");
+  const idle = world.queue("idle");
+  expect([await idle.getState(job.id), await idle.cancel(job.id)]).toEqual(["pending", "removed"]);
+  expect(await recover()).toEqual([0, "cancelled"]);
 });
