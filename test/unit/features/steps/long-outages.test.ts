@@ -68,3 +68,12 @@ it("a job that was blocked on its last attempt has them all again, and its tries
   };
   expect(await attemptsOf(stumble, [2, 3, 4, 5, 6])).toEqual([1, 1, 2, 3, 1, 1, 1, 2, 3]);
 });
+
+it("a job that only meets older code on its last attempt keeps its count", async () => {
+  const versions = [2, 1];
+  const deploying = async (context: Context) => {
+    await context.step.version(versions.shift() ?? 2);
+    await sleep(context);
+  };
+  expect(await attemptsOf(deploying, [2, 3], false)).toEqual([1, 1, 2, 3, 3]);
+});
