@@ -178,6 +178,14 @@ describe("a sweep", () => {
     expect(sentAt("TPRUNE")).toHaveLength(1);
   });
 
+  test("makes the worker end a delayed job whose deadline has passed", async () => {
+    const { world, queue, start } = setup();
+    const { id } = await queue.add("late", {}, { delay: 10, deadline: 100 });
+    await start().pause();
+    await world.advance(1000);
+    expect(await queue.getJob(id)).toMatchObject({ state: "dead", deathReason: "deadline" });
+  });
+
   test("finds a scheduler whose announcement was lost in time for its first run", async () => {
     const { world, engine, queue, start, events } = setup();
     engine.losesMessages = true;

@@ -67,6 +67,29 @@ test.each([
   expect(events).toEqual(expected);
 });
 
+test("a workflow that is cancelled after its last step dies with the reason, although it returns", async () => {
+  const { world, queue, start } = watchedWorker();
+  const { id } = await queue.add("order", {});
+  start((_job, { step }) => step.run("charge", () => {}).then(() => world.pause(100)));
+  await world.advance(50);
+  await queue.cancel(id, "Out of stock");
+  await world.advance(100);
+  expect(await queue.getJob(id)).toMatchObject({ state: "dead", lastError: "Out of stock" });
+});
+
+test("listeners get a cancellation instead of the error that it causes", async () => {
+  const { world, queue, start } = watchedWorker();
+  const { id } = await queue.add("slow", {});
+  const errors: unknown[] = [];
+  start(() => world.pause(100).then(failing("The socket was closed"))).on("failed", (_job, error) =>
+    errors.push(error),
+  );
+  await world.advance(50);
+  await queue.cancel(id);
+  await world.advance(100);
+  expect(errors).toMatchObject([{ code: "cancelled" }]);
+});
+
 describe("output that is still being stored", () => {
   test.each([
     ["returns", "completed"],

@@ -51,6 +51,15 @@ describe("a job that send has added", () => {
     expect([await queue.getJob("ada"), logger.lines]).toMatchObject([stored, []]);
   });
 
+  it.each([
+    ["its last attempt", new Error("No"), ["scheduled", "dead", "scheduled", "dead"]],
+    ["a final error", new UnrecoverableError("No"), ["dead", "dead"]],
+  ])("is reported as dead after %s, and so is its successor", async (_cause, error, outcomes) => {
+    const { world, events } = await setup(() => Promise.reject(error), { messages: 2, opts: { attempts: 2 } });
+    await world.advance(3000);
+    expect(events).toEqual(outcomes);
+  });
+
   it("is named in the warning about its unread messages", async () => {
     const { world, queue, start, logger } = watchedWorker({ removeOnComplete: false });
     await queue.send("ada", "event", 1, { add: { name: "a", data: {} } });
