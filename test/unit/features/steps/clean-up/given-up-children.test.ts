@@ -1,4 +1,4 @@
-/** A dying workflow marks its dead children, so that no bulk retry ships an order that has been refunded and removed. */
+/** A dying workflow marks its dead children, so that no bulk retry ships an order that was refunded and removed. */
 
 import { expect, it, vi } from "vitest";
 import { UnrecoverableError } from "../../../../../src/index.ts";
