@@ -1,0 +1,237 @@
+/** One queue on the embedded engine, driven by protocol commands. It must be consistent when its test ends. */
+
+import { expect, onTestFinished } from "vitest";
+import { callKeys } from "../../../../src/conformance/call-keys.ts";
+import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
+import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
+import { VIRTUAL_EPOCH_MS } from "../../../../src/integrations/testing/virtual-clock.ts";
+import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
+import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
+
+/** Job IDs in ascending order. */
+export const A = "JOB0000000000A";
+export const B = "JOB0000000000B";
+export const C = "JOB0000000000C";
+export const D = "JOB0000000000D";
+export const PARENT = "JOB0000000000P";
+
+export const START = VIRTUAL_EPOCH_MS;
+export const LEASE_MS = 30_000;
+export const NEVER = Number.MAX_SAFE_INTEGER;
+export const BASE = "emq:{q}:";
+
+/** The options of `ADMIT`, in the order of their letters. */
+const LETTERS = {
+  name: "n",
+  priority: "p",
+  lane: "g",
+  opts: "o",
+  dueAt: "a",
+  delay: "i",
+  dedup: "d",
+  mode: "m",
+  dedupMs: "t",
+  maxWait: "w",
+  alias: "j",
+  reusedAlias: "k",
+  laneLimit: "l",
+  ttl: "x",
+  cost: "c",
+  lifo: "f",
+  deadline: "e",
+  tags: "y",
+  waitMs: "r",
+  receipt: "q",
+  receiptMs: "u",
+};
+
+type Value = string | number;
+export type Options = Partial<Record<keyof typeof LETTERS | "data", Value>>;
+type Row = readonly [id: string, options?: Options];
+
+/** Encodes rows for `ADMIT`. Neighbours of one shape share a run, as they do in a bulk add. */
+function runsOf(rows: readonly Row[]): Value[] {
+  const runs: { shape: string; rows: Value[][] }[] = [];
+  for (const [id, options = {}] of rows) {
+    const names = (Object.keys(LETTERS) as (keyof typeof LETTERS)[]).filter((name) => name in options);
+    const shape = names.map((name) => LETTERS[name]).join("");
+    if (runs.at(-1)?.shape !== shape) runs.push({ shape, rows: [] });
+    runs.at(-1)!.rows.push([id, options.data ?? "data", ...names.map((name) => options[name]!)]);
+  }
+  return runs.flatMap((run) => [run.shape, run.rows.length, ...run.rows.flat()]);
+}
+
+export class RawQueue {
+  readonly #ports = createTestPorts();
+  readonly engine = new EmbeddedEngine({ ports: this.#ports });
+
+  constructor() {
+    onTestFinished(async () => {
+      const violations = await checkInvariants(this.engine, "q");
+      await this.engine.close();
+      expect(violations).toEqual([]);
+    });
+  }
+
+  act(verb: Verb, ...values: Value[]): Promise<unknown> {
+    const args = values.map(String);
+    const more = verb === "DRAIN" ? ["schedule"] : [];
+    return this.engine.act(verb, callKeys(verb, args, { base: BASE, more }), args);
+  }
+
+  /** Runs a basic command on one of the queue's keys. */
+  command(name: string, key: string, ...values: Value[]): Promise<unknown> {
+    return this.engine.command([name, BASE + key, ...values.map(String)]);
+  }
+
+  async advance(ms: number) {
+    await this.#ports.clock.advance(ms);
+  }
+
+  /** Returns the position and verdict of each row that was not simply added. */
+  addBulk(...rows: Row[]) {
+    return this.act("ADMIT", ...runsOf(rows));
+  }
+
+  async add(id: string, options: Options = {}) {
+    return ((await this.addBulk([id, options])) as unknown[])[1] ?? "added";
+  }
+
+  /** Sends acknowledgements, and claims up to `want` jobs. */
+  async turn(want: number, ...runs: Value[]) {
+    const reply = await this.act("TURN", "worker", LEASE_MS, want, ...runs, "p", 1, 0, 0);
+    const [verdicts, dueIn, , jobs] = reply as [Value[], number, number, string[]];
+    return { verdicts, dueIn, ids: jobs.filter((_, at) => at % 8 === 0) };
+  }
+
+  async claim(want = 9) {
+    return (await this.turn(want)).ids;
+  }
+
+  /** Adds a job and claims it. */
+  async start(id: string, options: Options = {}) {
+    await this.add(id, options);
+    expect(await this.claim(1)).toEqual([id]);
+  }
+
+  /** Starts a job and stores a step, with any further changes to its journal. */
+  async startWorkflow(id: string, options: Options = {}, ...changes: string[]) {
+    await this.start(id, options);
+    await this.act("SSAVE", id, 1, 1, "s:first", "{}", ...changes);
+  }
+
+  async addDead(id: string, options: Options = {}) {
+    await this.start(id, options);
+    await this.kill(id);
+  }
+
+  /** Adds `PARENT` with the required child `A`. */
+  async addFlow(lane?: string) {
+    await this.act("HOLD", 1, "", PARENT, "data", "", "", "", "c", A, "", "fp", "");
+    await this.act("CHILD", PARENT, "", "fp", ...(lane === undefined ? ["", A, "data"] : ["g", A, "data", lane]));
+  }
+
+  async complete(id: string, ...resultAndRetention: Value[]) {
+    return await this.act("COMPLETE", id, (await this.field(id, "attempts"))!, ...resultAndRetention);
+  }
+
+  async fail(id: string, backoffMs: number, attempts = 9) {
+    return await this.act("RETRY", id, (await this.field(id, "attempts"))!, backoffMs, attempts, "failure");
+  }
+
+  async kill(id: string, ...retention: Value[]) {
+    return await this.act("RETRY", id, (await this.field(id, "attempts"))!, 0, 0, "fatal", ...retention);
+  }
+
+  /** Retries finished jobs, and returns the outcome of each. */
+  async retry(mode: string, ...ids: string[]) {
+    return ((await this.act("FEDIT", "retry", ids.length + 1, mode, ...ids)) as unknown[])[0];
+  }
+
+  /** Returns the reports of deaths. */
+  async sweep({ crashLimit = 3, deadCount = 10_000, deadMs = 0, resultMs = 0 } = {}) {
+    const reply = await this.act(
+      "SWEEP",
+      crashLimit,
+      25,
+      deadCount,
+      deadMs,
+      resultMs,
+      0,
+      "upkeep",
+      "deadlines",
+      "deaths",
+    );
+    return (reply as string[][][]).at(-1)!;
+  }
+
+  /** Lets every lease expire, and sweeps. */
+  async crash(options?: Parameters<RawQueue["sweep"]>[0]) {
+    await this.advance(LEASE_MS);
+    return await this.sweep(options);
+  }
+
+  /** Completes all that can run now. Returns the jobs in order, grouped with those that ran beside them. */
+  async runAll() {
+    const rounds: string[][] = [];
+    for (let ids = await this.claim(); ids.length > 0; ids = await this.claim()) {
+      rounds.push(ids);
+      for (const id of ids) await this.complete(id);
+    }
+    return rounds;
+  }
+
+  async setDefaults({ concurrency = 0, ordered = 0, laneCap = 0, queueCap = 0 }) {
+    await this.act("GDEFAULTS", concurrency, ordered, 0, 1, "window", 0, laneCap, queueCap, "same");
+  }
+
+  field(id: string, name: string) {
+    return this.command("HGET", `job:${id}`, name) as Promise<string | null>;
+  }
+
+  fields(id: string, ...names: string[]) {
+    return this.command("HMGET", `job:${id}`, ...names);
+  }
+
+  states(...ids: string[]) {
+    return Promise.all(ids.map((id) => this.act("STATE", id)));
+  }
+
+  /** The jobs that hold these deduplication IDs or aliases. */
+  holders(...names: string[]) {
+    return Promise.all(names.map((name) => this.command("GET", `de:${name}`)));
+  }
+
+  /** A job's time in a sorted set, in ms from the start of the test. */
+  async timeIn(set: string, id: string) {
+    const score = await this.command("ZSCORE", set, id);
+    return score === null ? null : Number(score) - START;
+  }
+
+  /** Whether an action wakes an idle worker. */
+  async wakes(action: () => Promise<unknown>) {
+    await this.command("DEL", "wake");
+    await action();
+    return (await this.command("LLEN", "wake")) === 1;
+  }
+
+  /** What an action publishes on a channel. */
+  async published(channel: string, action: () => Promise<unknown>) {
+    const messages: string[] = [];
+    const subscription = await this.engine.subscribe(BASE + channel, (message) => messages.push(message));
+    await action();
+    await this.advance(0);
+    await subscription.close();
+    return messages;
+  }
+
+  async events(action: () => Promise<unknown>) {
+    await this.command("SET", "listeners", NEVER, "PX", 600_000);
+    return (await this.published("events", action)).map((text): unknown => JSON.parse(text));
+  }
+}
+
+/** Named alternatives, for `it.each`. */
+export function ways(actions: Record<string, (q: RawQueue) => Promise<unknown>>) {
+  return Object.entries(actions);
+}

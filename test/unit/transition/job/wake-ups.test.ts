@@ -1,0 +1,104 @@
+/** Which commands wake an idle worker, and what a worker learns about its leases. */
+
+import { expect, it } from "vitest";
+import { A, B, C, D, LEASE_MS, PARENT, RawQueue, START, ways } from "./raw-queue.ts";
+
+const readyAgain = ways({
+  "an add": (q) => q.add(D, { priority: 2 }),
+  "a bulk add": (q) => q.addBulk([D], [PARENT]),
+  "a bulk add to a lane": (q) => q.addBulk([D, { lane: "a" }], [PARENT, { lane: "a", lifo: 1 }]),
+  "a promotion": (q) => q.act("RELEASE", C),
+  "a revival": (q) => q.act("REVIVE", A),
+  "a requeue": (q) => q.turn(0, "b", 1, B, 1),
+  "a crash": (q) => q.crash(),
+});
+
+for (const isPaused of [false, true]) {
+  it.each(readyAgain)(isPaused ? "%s wakes no worker of a paused queue" : "%s wakes a worker", async (_, action) => {
+    const q = new RawQueue();
+    await q.addDead(A);
+    await q.start(B);
+    await q.add(C, { delay: 900_000 });
+    if (isPaused) await q.act("QPAUSE");
+    expect(await q.wakes(() => action(q))).toBe(!isPaused);
+  });
+}
+
+it.each(
+  Object.entries<(q: RawQueue, id: string, ms: number) => Promise<unknown>>({
+    "a failure": (q, id, ms) => q.turn(0, "f", 1, id, 1, ms, 9, "e"),
+    "a snooze": (q, id, ms) => q.act("DELAY", id, 1, "at", START + ms),
+    "a change of delay": (q, id, ms) => q.fail(id, 9000).then(() => q.act("RESCHEDULE", id, "in", ms)),
+  }),
+)("%s wakes a worker only if its job is due first", async (_, schedule) => {
+  const q = new RawQueue();
+  await q.start(A);
+  await q.start(B);
+  await q.add(C, { delay: 500 });
+  expect(await q.wakes(() => schedule(q, A, 501))).toEqual(false);
+  expect(await q.wakes(() => schedule(q, B, 499))).toEqual(true);
+});
+
+it("a released follower wakes a worker", async () => {
+  const q = new RawQueue();
+  await q.start(A, { dedup: "d" });
+  await q.add(B, { dedup: "d", mode: "follow" });
+  expect(await q.wakes(() => q.complete(A))).toEqual(true);
+});
+
+it("an add to a paused lane wakes no worker", async () => {
+  const q = new RawQueue();
+  await q.act("GPAUSE", "a");
+  expect(await q.wakes(() => q.add(A, { lane: "a" }))).toEqual(false);
+  expect(await q.wakes(() => q.add(B, { lane: "a", lifo: 1 }))).toEqual(false);
+  expect(await q.claim()).toEqual([]);
+});
+
+it.each(ways({ "the removal": (q) => q.act("REMOVE", A, ""), "the death": (q) => q.kill(A) }))(
+  "%s of a running job wakes a worker under a concurrency limit",
+  async (_, end) => {
+    const q = new RawQueue();
+    await q.act("LIMITS", 1, 0, 1, "window", 0, "both");
+    await q.start(A);
+    expect(await q.wakes(() => q.add(B))).toEqual(false);
+    expect(await q.wakes(() => end(q))).toEqual(true);
+  },
+);
+
+it("a sweep wakes a worker for a job that is due", async () => {
+  const q = new RawQueue();
+  await q.add(A, { delay: 50 });
+  await q.advance(49);
+  expect(await q.wakes(() => q.sweep())).toEqual(false);
+  await q.advance(1);
+  expect(await q.wakes(() => q.sweep())).toEqual(true);
+});
+
+it("a BullMQ worker that takes the last ready job leaves the next timer to another", async () => {
+  const q = new RawQueue();
+  await q.addBulk([A], [B, { delay: 900 }]);
+  expect(await q.wakes(() => q.act("CYCLE", START, "worker", LEASE_MS, 0, 0, 0, "take", "lock"))).toEqual(true);
+});
+
+it("a renewal reports a stalled job as lost, and a cancellation without a reason", async () => {
+  const q = new RawQueue();
+  await q.start(B);
+  await q.crash();
+  await q.start(A);
+  await q.act("CANCEL", A, "");
+  expect(await q.act("EXTENDM", 700, A, 1, B, 1)).toEqual([[B], [A]]);
+  expect(await q.act("EXTEND", A, 1, 700)).toEqual(2);
+});
+
+it("a worker that has lost a reply gets the job with its crashes and interruptions", async () => {
+  const q = new RawQueue();
+  await q.start(A, { name: "mail", lane: "a", opts: "{}" });
+  await q.crash();
+  for (const token of [2, 3]) {
+    await q.claim();
+    await q.act("GIVEBACK", A, token);
+  }
+  await q.claim();
+  expect(await q.act("OWNED", "worker", 700)).toEqual([A, 4, "data", "mail", "{}", "a", "1", "2"]);
+  expect(await q.timeIn("active", A)).toEqual(LEASE_MS + 700);
+});
