@@ -1,0 +1,369 @@
+/** How the step commands write, read, suspend, restart and charge a workflow (docs/protocol/steps.md). */
+
+import { expect, it } from "vitest";
+import { A, B, C, D, E, manyIds, NEVER, NOW, recordOf, useRawQueue } from "../raw-queue.ts";
+
+const q = useRawQueue();
+
+const read = async (...size: string[]) => recordOf(((await q.act("SREAD", A, ...size)) as unknown[])[3]);
+
+it("a write is stale if it comes from another worker or follows a lost write", async () => {
+  await q.started(A);
+  await expect(q.act("SSAVE", A, 1, 2, "s:b", "{}", "worker", "w2")).rejects.toThrow("EMQSTALE");
+  await expect(q.act("SSAVE", A, 1, 3, "w:index", 3)).rejects.toThrow("EMQSTALE");
+  expect(await q.act("SSAVE", A, 1, 2, "w:index", 2, "unread", "", "worker", "w1")).toEqual([NOW, null, 0]);
+});
+
+it.each([
+  ["epoch", "x"],
+  ["clean_up", "later"],
+  ["cancel", ""],
+  ["a:0", "c"],
+  ["a:1", "x"],
+  ["m:1", "5"],
+  ["retry", "dead"],
+  ["sent", ""],
+  ["s:", "{}"],
+])("SSAVE refuses to set %s to '%s'", async (field, value) => {
+  await expect(q.act("SSAVE", A, 1, 1, field, value)).rejects.toThrow("bad argument changes");
+});
+
+it.each([
+  ["a:1", "c"],
+  ["a:1", "l"],
+  ["due", ""],
+  ["busy", ""],
+  ["was_cancelled", ""],
+  ["c:", ""],
+  ["escaped", "1"],
+  ["dying", "boom"],
+])("SSAVE accepts %s with the value '%s'", async (field, value) => {
+  await q.active(A);
+  expect(await q.act("SSAVE", A, 1, 1, field, value)).toEqual([NOW, null]);
+});
+
+it("a new write turns crashes into interruptions, but a note or a repeated write does not", async () => {
+  await q.started(A);
+  await q.call("HSET", `job:${A}`, "stalled", 2, "deferred", 3);
+  await q.act("SNOTE", A, 1, "b");
+  await q.act("SSAVE", A, 1, 1, "s:a", "{}");
+  expect(await q.field(A, "stalled")).toBe("2");
+  await q.act("SSAVE", A, 1, 2, "s:b", "{}");
+  expect(await q.field(A, "stalled")).toBeNull();
+  expect(await q.field(A, "deferred")).toBe("5");
+});
+
+it("a job with only messages has no steps to note, suspend at or clean up", async () => {
+  await q.active(A);
+  await q.act("SSEND", A, "go", "", "");
+  expect(await q.act("SNOTE", A, 1, "b")).toBe(0);
+  await expect(q.act("SPARK", A, 1, 1, NEVER, 0, "")).rejects.toThrow("no steps");
+  await q.kill(A);
+  expect(await q.act("SREWIND", A, "dead", "", "clean_up")).toBe("no_step");
+  expect(await q.act("SREWIND", A, "dead", "")).toBe("ok");
+});
+
+it("a suspended job's token can neither note nor charge a step", async () => {
+  await q.started(A);
+  await q.act("SPARK", A, 1, 0, NEVER, 0, "");
+  expect(await q.act("SNOTE", A, 1, "b")).toBe(0);
+  expect(await q.act("SCHARGE", A, 1)).toBe(-1);
+});
+
+it("a blocked job cannot be rewound while it runs, nor once it is unblocked", async () => {
+  await q.started(A);
+  await q.act("SSAVE", A, 1, 2, "w:blocked", "changed");
+  expect(await q.members("blocked")).toEqual([A]);
+  expect(await q.act("SREWIND", A, "blocked", "a")).toBe("wrong_state");
+  await q.act("SSAVE", A, 1, 3, "w:blocked", "");
+  await q.act("SPARK", A, 1, 0, NEVER, 0, "");
+  expect(await q.members("blocked")).toEqual([]);
+  expect(await q.act("SREWIND", A, "blocked", "a")).toBe("wrong_state");
+});
+
+it("a reused ID does not see a journal that was left behind", async () => {
+  await q.active(A);
+  await q.call("HSET", `job:${A}:steps`, "s:old", "{}", "writes", 8);
+  await q.call("ZADD", `job:${A}:sent`, 1, "key");
+  expect(await read()).toEqual({});
+  await q.act("SSAVE", A, 1, 1, "s:a", "{}");
+  expect(await read()).toEqual({ writes: "1", "s:a": "{}" });
+  expect(await q.act("SSEND", A, "go", "", "key")).toBe("sent");
+});
+
+it("headers leave out results and message data, and count their bytes", async () => {
+  await q.active(A);
+  await q.act("SSAVE", A, 1, 1, "s:a", "{}\n12", "i:b", "{}\n3456", "dying", "two\nlines");
+  await q.act("SSEND", A, "go", "x\0y", "");
+  expect(await read("headers")).toMatchObject({
+    "s:a": "{}",
+    "i:b": "{}",
+    dying: "two\nlines",
+    "m:1": `${NOW}\0go\0`,
+    omitted: "11",
+  });
+});
+
+it.each([
+  [500, false],
+  [501, true],
+])("an unmarked journal with %i fields is large: %s", async (count, isLarge) => {
+  await q.active(A);
+  await q.act("SSAVE", A, 1, 1, ...Array.from({ length: count - 1 }, (_, index) => [`s:${index}`, "{}"]).flat());
+  expect("brief" in (await read("brief"))).toBe(isLarge);
+  expect(Object.keys(await read())).toHaveLength(count);
+});
+
+it("the brief read of a large journal has every mark that a run needs", async () => {
+  const names = [
+    "w:large w:index w:backoff w:withdrawn writes epoch cancelled cancel_at cancel_seen was_cancelled next_from",
+    "dying escaped sent buffered buffered_bytes version awaits busy retry from due redelivers repeats running",
+  ].flatMap((line) => line.split(" "));
+  const marks = names.flatMap((name, index) => [name, String(index)]);
+  await q.started(A);
+  await q.call("HSET", `job:${A}:steps`, ...marks);
+  expect(await read("brief")).toEqual({ ...recordOf(marks), brief: String(names.length + 1) });
+});
+
+it("a restart keeps what outlasts an epoch, and forgets failures, undos and children", async () => {
+  const lasting = {
+    "w:lowest": "2",
+    "w:workflow": "order",
+    "w:names": "n",
+    keys_in: E,
+    passive: "1",
+    sent: "6",
+    version: "9",
+  };
+  await q.started(A);
+  await q.act("EXPECT", A, 1, B, "", "fp", "", "");
+  await q.act("FFAIL", B, "boom", "fp", A);
+  await q.act("FFAIL", C, "boom", "id", A);
+  await q.act("FDELIVER", D, "7", A);
+  await q.call("HSET", `job:${A}:steps`, "epoch", 4, ...Object.entries(lasting).flat());
+  await q.call("HSET", `job:${A}`, "attempts", 5, "stalled", 1, "last_error", "boom", "clean_up", "declared");
+  await q.act("SRESET", A, 5);
+  expect(await read()).toEqual({ ...lasting, epoch: "5" });
+  expect(await q.hash(`job:${A}`)).toMatchObject({ state: "pending", deferred: "5", payload: "data" });
+  for (const name of ["stalled", "last_error", "clean_up"]) expect(await q.field(A, name)).toBeNull();
+  for (const key of ["children", "failed", "unsuccessful", "processed"])
+    expect(await q.call("EXISTS", `job:${A}:${key}`)).toBe(0);
+  expect(await q.call("GET", `job:${A}:dependencies`)).toBe("0");
+});
+
+it.each([
+  ["SPARK", 6, "declared", 5],
+  ["PARK", 6, "declared", 5],
+  ["SPARK", 5, "declared", 3],
+  ["SPARK", 6, "running", 3],
+])(
+  "%s in run 6, with progress in run %i and the clean-up %s, leaves %i runs uncounted",
+  async (verb, advanced, cleanUp, deferred) => {
+    await q.started(A);
+    await q.act("EXPECT", A, 1, B, "", "fp", "", "");
+    await q.act("SSAVE", A, 1, 2, "w:advanced", advanced, "clean_up", cleanUp);
+    await q.call("HSET", `job:${A}`, "attempts", 6, "stalled", 1, "deferred", 2);
+    await (verb === "PARK" ? q.act("PARK", A, 6, 0) : q.act("SPARK", A, 6, 0, NEVER, 0, ""));
+    expect(await q.field(A, "deferred")).toEqual(String(deferred));
+  },
+);
+
+it("a wait for children in a lane uses no attempt, and wakes a worker for the freed slot", async () => {
+  await q.act("GLIMIT", "acme", 1);
+  await q.started(A, "g", "acme");
+  await q.add(B, "g", "acme");
+  expect(await q.wakes(() => q.act("SPARK", A, 1, 0, NEVER, 1, ""))).toBe(true);
+  expect(await q.field(A, "deferred")).toBe("1");
+});
+
+it("a suspension is due with its first timer, and is indexed by its last retry", async () => {
+  await q.started(A);
+  expect(await q.wakes(() => q.act("SPARK", A, 1, 0, NOW + 300, 0, "", NOW + 800))).toBe(true);
+  expect(await q.score("schedule", A)).toBe(NOW + 300);
+  expect(await q.score("gindex:retries", A)).toBe(NOW + 800);
+});
+
+it.each(["cancelled", "cancel_seen"])("a cancelled job suspends only once its journal has %s", async (mark) => {
+  await q.started(A);
+  await q.act("CANCEL", A, "stop");
+  expect(await q.act("SPARK", A, 1, 0, NEVER, 0, "")).toBe(0);
+  await q.act("SSAVE", A, 1, 2, mark, 1);
+  expect(await q.act("SPARK", A, 1, 0, NEVER, 0, "")).toBe(1);
+});
+
+it.each([
+  ["s:b", "pending"],
+  ["cancel_seen", "awaiting_children"],
+])("a cancelled workflow that waits for children after writing %s is %s", async (field, state) => {
+  await q.started(A);
+  await q.act("EXPECT", A, 1, B, "", "fp", "", "");
+  await q.act("CANCEL", A, "stop");
+  await q.act("SSAVE", A, 1, 2, field, 1);
+  await q.act("PARK", A, 1, 0);
+  expect(await q.state(A)).toEqual(state);
+});
+
+it("the first cancellation keeps its place among the messages, until a retry", async () => {
+  await q.started(A);
+  await q.act("SSEND", A, "go", "", "");
+  await q.act("CANCEL", A, "");
+  await q.advance(5);
+  await q.act("SSEND", A, "go", "", "");
+  await q.act("CANCEL", A, "");
+  expect(await read()).toMatchObject({ cancel_at: `${NOW} 1` });
+  await q.act("SSAVE", A, 1, 2, "cancel_seen", 1);
+  await q.kill(A);
+  await q.edit("retry", "run", A);
+  expect(await read()).toMatchObject({ retry: "dead", was_cancelled: "no reason was given" });
+  for (const name of ["cancel_at", "cancel_seen"]) expect(await q.call("HGET", `job:${A}:steps`, name)).toBeNull();
+});
+
+it.each([
+  ["done", "done", null, "boom"],
+  ["failed", "failed", "declared", "boom"],
+  ["running", "failed", "declared", "Clean-up failed: boom"],
+])(
+  "a death with the clean-up %s is reported as %s, and a retry makes that %s",
+  async (stored, cleanUp, after, error) => {
+    await q.started(A);
+    await q.act("SSAVE", A, 1, 2, "clean_up", stored);
+    expect(await q.events(() => q.kill(A))).toContainEqual({ event: "dead", job: A, error, cleanUp });
+    await q.edit("retry", "run", A);
+    expect(await q.field(A, "clean_up")).toEqual(after);
+  },
+);
+
+it.each([
+  [1, 3, "scheduled"],
+  [1, 4, "dead"],
+  [5, 9, "scheduled"],
+  [5, 10, "dead"],
+])("during the clean-up of a job with %i attempts, failure %i leaves it %s", async (max, token, state) => {
+  await q.started(A);
+  await q.call("HSET", `job:${A}`, "attempts", token, "clean_up", "running");
+  await q.act("RETRY", A, token, 50, max, "boom");
+  expect(await q.state(A)).toEqual(state);
+});
+
+it("a job with undos that dies of an empty error still cleans up", async () => {
+  await q.started(A);
+  await q.act("SSAVE", A, 1, 2, "clean_up", "declared");
+  await q.act("RETRY", A, 1, 0, 1, "");
+  expect(await read()).toMatchObject({ dying: "unknown error" });
+});
+
+it.each([
+  [10, null],
+  [12, NOW + 120],
+  [501, NOW + 5000],
+])("with %i children left, a completion resumes the parent at %s, and a failure at once", async (left, due) => {
+  await q.started(A);
+  await q.act("EXPECT", A, 1, ...[B, C, ...manyIds(left - 1)].flatMap((id) => [id, "", "id", "", ""]));
+  await q.act("SPARK", A, 1, 0, NEVER, 1, "");
+  await q.act("FDELIVER", B, "7", A);
+  expect(await q.score("schedule", A)).toEqual(due);
+  await q.act("FFAIL", C, "boom", "id", A);
+  expect(await q.state(A)).toBe("pending");
+  expect(await q.act("SPOLL", A, 0, B, C, D)).toEqual([NOW, null, 2, [], [B, "done", "7", C, "failed", "boom"]]);
+});
+
+it("a large journal logs the children and messages of each version in 1000 slots", async () => {
+  await q.started(A);
+  await q.act(
+    "EXPECT",
+    A,
+    1,
+    ...[B, C, D, ...manyIds(33)].flatMap((id) => [id, "", "fp", "", id === B ? "step:b" : ""]),
+  );
+  await q.call("HSET", `job:${A}:steps`, "w:large", 1, "w:calls", 1, "version", 1004);
+  await q.edit("done", A, B, 1, C, 2);
+  await q.act("SSEND", A, "go", "", "");
+  await q.act("FFAIL", D, "boom", "fp", A);
+  expect(await read()).toMatchObject({
+    "v:5": `1005 ${NOW} ${B} ${C}`,
+    "v:6": `1006 ${NOW}`,
+    "v:7": `1007 ${NOW} ${D}`,
+    [`c:${B}`]: String(NOW),
+    "c:": String(NOW),
+  });
+});
+
+it.each([
+  [14, "active"],
+  [15, "pending"],
+  [16, "active"],
+])("after %i earlier waits, a message leaves a job %s beside a newer one", async (waits, state) => {
+  await q.started(A);
+  await q.call("HSET", `job:${A}`, "attempts", waits + 1, "deferred", waits);
+  await q.act("SPARK", A, waits + 1, 0, NEVER, 0, "go");
+  await q.add(B);
+  await q.advance(5);
+  await q.act("SSEND", A, "go", "", "");
+  await q.claim();
+  expect(await q.state(A)).toEqual(state);
+});
+
+it.each([
+  [6, 50, 7000],
+  [50, 8, 4000],
+  [8, 6, 7000],
+  [9, 9, 0],
+])(
+  "with a queue rate of %i and a lane rate of %i, the second retry of cost 3 waits %i ms",
+  async (ofQueue, ofLane, wait) => {
+    await q.act("LIMITS", 0, ofQueue, 7000, "window", 0, "both");
+    await q.act("GRATE", "acme", ofLane, 4000, "window", 0);
+    await q.started(A, "gc", "acme", 3);
+    expect(await q.act("SCHARGE", A, 1)).toBe(0);
+    expect(await q.act("SCHARGE", A, 1)).toEqual(wait);
+  },
+);
+
+it("under a default lane rate, the claim after a refusal pays for one retry", async () => {
+  await q.act("GDEFAULTS", 0, 0, 1, 4000, "window", 0, 0, 0, "same");
+  await q.started(A, "g", "acme");
+  expect(await q.act("SCHARGE", A, 1)).toBe(4000);
+  expect(await q.act("SCHARGE", A, 1)).toBe(4000);
+  await q.act("SPARK", A, 1, 0, NOW + 4000, 0, "");
+  await q.advance(4000);
+  await q.claim();
+  expect(await q.act("SCHARGE", A, 2)).toBe(0);
+  expect(await q.act("SCHARGE", A, 2)).toBe(4000);
+});
+
+it("watchers get numbered headers of the steps that a write stores", async () => {
+  await q.started(A);
+  await q.act("OWATCH", A, "", 0, 10);
+  await q.act("SSAVE", A, 1, 2, "s:b", "{}");
+  expect(
+    await q.published(`watch:${A}`, () =>
+      q.act("SSAVE", A, 1, 3, "s:a", "", "s:c", "{}\nsecret", "i:d", "{}", "w:index", 3),
+    ),
+  ).toEqual(["t 2 s:c\0{}\0i:d\0{}\0"]);
+});
+
+it.each([
+  ["", 600],
+  ["acme", 600],
+  ["other", 0],
+])("a step's retry waits for the back-off of '%s' for %i ms", async (lane, wait) => {
+  await q.started(A, "g", "acme");
+  await q.call("ZADD", "gbackoff", NOW + 600, lane);
+  expect(await q.act("SCHARGE", A, 1)).toEqual(wait);
+});
+
+it.each([
+  [3, 1, true],
+  [2, 1, false],
+  [3, 2, false],
+])(
+  "a claim that allows %i fields and takes %i jobs brings the journal and the cancellation: %s",
+  async (most, want, isIncluded) => {
+    await q.started(A);
+    await q.act("SPARK", A, 1, 0, NEVER, 0, "");
+    await q.act("CANCEL", A, "stop");
+    await q.add(B, "p", 9);
+    const reply = (await q.act("TURN", "w1", 900, want, "p", 1, 0, 0, "j", 1, most)) as unknown[];
+    expect(reply[7]).toEqual(isIncluded ? await q.act("SREAD", A) : undefined);
+  },
+);

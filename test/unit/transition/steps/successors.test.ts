@@ -1,0 +1,406 @@
+/** `SSTART` and `SFINISH` pass an alias and its unread messages from job to job (docs/protocol/steps.md). */
+
+import { expect, it } from "vitest";
+import { A, B, C, D, E, manyIds, NEVER, NOW, useRawQueue } from "../raw-queue.ts";
+
+const q = useRawQueue();
+
+/** Sends `data`, which is also its key, to the alias `cart`. A new job would get the ID `id`. */
+const start = (id: string, data: string) => q.act("SSTART", "go", data, data, "j", 1, id, "first", "cart");
+const complete = (id: string, next = "", token = 1) => q.act("SFINISH", id, token, next, 9, 0, 0);
+const die = (id: string, next = "", token = 1) => q.act("SFINISH", id, token, next, "", 0, 0, "boom", 0);
+const take = (id: string, number: number) =>
+  q.act("SSAVE", id, 1, number, `s:wait${number}`, `{"messageNumber":${number}}`, `m:${number}`, "");
+
+/** Starts a job that takes its first message. */
+async function running(id: string, data: string): Promise<void> {
+  await start(id, data);
+  await q.claim();
+  await take(id, 1);
+}
+
+/** Leaves A retried and holding the alias, and its successor B retried behind it. */
+async function retriedLine(): Promise<void> {
+  await running(A, "a");
+  await die(A);
+  await running(B, "b");
+  await die(B);
+  await q.edit("retry", "run", A, B);
+}
+
+it("a successor has every option and the first payload, and starts its own delay and deadline", async () => {
+  const opts = '{"delay":700}';
+  await q.act("SSTART", "go", "a", "", "npgojcey", 1, A, "first", "sync", 4, "acme", opts, "cart", 3, 9000, "red\0");
+  await q.claim();
+  await q.act("SRESET", A, 1, "second");
+  await q.claim();
+  await q.advance(50);
+  expect(await complete(A, B, 2)).toBe("passed_on");
+  expect(await q.hash(`job:${B}`)).toMatchObject({
+    payload: "first",
+    name: "sync",
+    priority: "4",
+    group: "acme",
+    opts,
+    alias: "cart",
+    cost: "3",
+    tags: "red\0",
+  });
+  expect(await q.score("schedule", B)).toBe(NOW + 750);
+  expect(await q.score("deadlines", B)).toBe(NOW + 9050);
+});
+
+it("a successor ignores a full backlog", async () => {
+  await start(A, "a");
+  await q.claim();
+  await q.add(C);
+  await q.act("GDEFAULTS", 0, 0, 0, 1, "window", 0, 0, 1, "same");
+  expect(await complete(A, B)).toBe("passed_on");
+  expect(await q.state(B)).toBe("pending");
+});
+
+it.each([
+  ["lane_full", 1, 0],
+  ["queue_full", 0, 1],
+])("a full backlog (%s) leaves the alias and the messages with the dead job", async (reply, laneCap, queueCap) => {
+  await start(A, "a");
+  await q.claim();
+  await die(A);
+  await q.act("GDEFAULTS", 0, 0, 0, 1, "window", 0, laneCap, queueCap, "same");
+  await q.act("GINDEX");
+  await q.add(C, "g", "acme");
+  expect(await q.act("SSTART", "go", "b", "key", "gdtj", 1, B, "first", "acme", "receipt", 500, "cart")).toEqual(reply);
+  expect(await q.call("GET", "de:cart")).toBe(A);
+  expect(await q.call("GET", "de:receipt")).toBeNull();
+  expect(await q.mailbox(A)).toEqual(["a"]);
+});
+
+it.each([
+  ["aj", [NOW + 5, "cart"], { state: "scheduled" }],
+  ["ij", [5, "cart"], { state: "scheduled" }],
+  ["jxf", ["cart", 70, 1], { expires: String(NOW + 70), lifo: "1" }],
+])("SSTART accepts a job with the letters %s", async (shape, values, fields) => {
+  expect(await q.act("SSTART", "go", "a", "", shape, 1, A, "first", ...values)).toBe("added");
+  expect(await q.hash(`job:${A}`)).toMatchObject(fields);
+});
+
+it.each([
+  ["no alias", ["n", 1, A, "", "x"]],
+  ["a deduplication ID", ["dj", 1, A, "", "x", "cart"]],
+  ["two jobs", ["j", 2, A, "", "x", B, "", "y"]],
+])("SSTART refuses a run with %s", async (_, run) => {
+  await expect(q.act("SSTART", "go", "", "", ...run)).rejects.toThrow("bad argument shape");
+});
+
+it("a successor never takes the ID of another job", async () => {
+  await start(A, "a");
+  await q.claim();
+  await q.add(B);
+  expect(await complete(A, B)).toBe("needs_id");
+  expect(await q.state(A)).toBe("active");
+});
+
+it("a failed attempt keeps its messages and waits for its backoff", async () => {
+  await running(A, "a");
+  await start(E, "b");
+  expect(await q.act("SFINISH", A, 1, B, "", 0, 0, "boom", 3, 450)).toBe("scheduled");
+  expect(await q.score("schedule", A)).toBe(NOW + 450);
+  expect(await q.mailbox(A)).toEqual(["b"]);
+  expect(await q.state(B)).toBeNull();
+});
+
+it("a job that is deleted when it dies still passes its messages on, and leaves no journal", async () => {
+  await running(A, "a");
+  await start(E, "b");
+  expect(await q.act("SFINISH", A, 1, B, 0, 0, 0, "boom", 0)).toBe("passed_on");
+  expect(await q.mailbox(B)).toEqual(["b"]);
+  expect(await q.journal(A)).toEqual({});
+  expect(await start(E, "a")).toBe("duplicate");
+});
+
+it.each([2, 230])(
+  "%i unread messages move in order, and the retained job keeps its steps and its own key",
+  async (count) => {
+    const data = Array.from({ length: count }, (_, index) => `m${index}`);
+    await running(A, "a");
+    for (const each of data) await start(E, each);
+    await complete(A, B);
+    expect(await q.mailbox(B)).toEqual(data);
+    expect(await q.journal(A)).toMatchObject({ buffered: "0", buffered_bytes: "0", "s:wait1": '{"messageNumber":1}' });
+    expect(await q.call("HGET", `job:${B}:steps`, "s:wait1")).toBeNull();
+    expect(await q.act("SSEND", A, "go", "a", "a")).toBe("duplicate");
+    expect(await start(E, "m1")).toBe("duplicate");
+  },
+);
+
+it.each([
+  ["boom", ["a", "b"]],
+  ["expired", ["b"]],
+])("a new job inherits from a job that died with the error %s: %j", async (error, data) => {
+  await start(A, "a");
+  await q.claim();
+  await q.act("RETRY", A, 1, 0, 0, error);
+  await start(B, "b");
+  expect(await q.mailbox(B)).toEqual(data);
+});
+
+it("a job that has inherited from a dead one knows its keys, and has no successor unless it reads", async () => {
+  await start(A, "a");
+  await q.claim();
+  await die(A);
+  await start(B, "b");
+  await q.claim();
+  expect(await start(E, "a")).toBe("duplicate");
+  expect(await complete(B, C)).toBe("unread");
+});
+
+it.each([
+  ["buffered", 1000],
+  ["buffered_bytes", 2 ** 24 - 5],
+])("a dead job keeps a mailbox that leaves no room for the new message (%s)", async (counter, value) => {
+  await start(A, "a");
+  await q.claim();
+  await die(A);
+  await q.call("HSET", `job:${A}:steps`, counter, value);
+  expect(await start(B, "b")).toBe("added");
+  expect(await q.mailbox(B)).toEqual(["b"]);
+  expect(await q.mailbox(A)).toEqual(["a"]);
+});
+
+it.each([
+  ["stop", ["c", "d"]],
+  ["deadline exceeded", ["b", "c", "d"]],
+])("after the cancellation '%s', the successor gets %j", async (reason, data) => {
+  await running(A, "a");
+  await start(E, "b");
+  await q.act("CANCEL", A, reason);
+  await start(E, "c");
+  await start(E, "d");
+  await die(A, B);
+  expect(await q.mailbox(B)).toEqual(data);
+  expect(await q.journal(B)).toMatchObject({
+    buffered: String(data.length),
+    buffered_bytes: String(data.length * `${NOW}\0go\0c`.length),
+  });
+});
+
+it("a second cancellation also stops the messages that followed the first", async () => {
+  await running(A, "a");
+  await q.act("CANCEL", A, "stop");
+  await start(E, "b");
+  await q.act("CANCEL", A, "stop");
+  expect(await die(A, B)).toBe("unread");
+});
+
+it.each(["any_passive", "keep_passive"])(
+  "a message sent with %s starts no successor, even after it was inherited",
+  async (mode) => {
+    await running(A, "a");
+    await start(E, "b");
+    await q.act("SSEND", A, "note", "p", "", mode);
+    await complete(A, B);
+    expect(await q.mailbox(B)).toEqual(["b", "p"]);
+    await q.claim();
+    await take(B, 2);
+    expect(await complete(B, C)).toBe("unread");
+  },
+);
+
+it("answering read-only asks is no progress, even across a restart", async () => {
+  await start(A, "a");
+  await q.claim();
+  await complete(A, B);
+  await q.claim();
+  for (const key of ["%ak:1", "%ak:2", "%ak:3"]) await q.act("SSEND", B, "status", "", key, "any_passive", key, 900);
+  await take(B, 3);
+  await q.act("SRESET", B, 1);
+  await q.claim();
+  expect(await complete(B, C, 2)).toBe("unread");
+});
+
+it("new messages go to the newest retried job, and repeats to neither", async () => {
+  await retriedLine();
+  expect(await start(E, "c")).toBe("sent");
+  expect(await start(E, "a")).toBe("duplicate");
+  expect(await start(E, "b")).toBe("duplicate");
+  expect(await q.mailbox(A)).toEqual([]);
+  expect(await q.mailbox(B)).toEqual(["c"]);
+});
+
+it.each([
+  ["only a message wait", ["c"], NEVER, 0, "go"],
+  ["a timer", [], NOW + 5, 0, "go"],
+  ["children", [], NEVER, 1, "go"],
+  ["no message wait", [], NEVER, 0, ""],
+])("a holder with %s has the mailbox %j after it tries to suspend", async (_, data, due, children, names) => {
+  await retriedLine();
+  await q.claim();
+  await start(E, "c");
+  expect(await q.act("SPARK", A, 2, 1, due, children, names)).toEqual(1 - data.length);
+  expect(await q.mailbox(A)).toEqual(data);
+});
+
+it("a holder that ends gives its messages to the retried job behind it, without doubling a passive one", async () => {
+  await retriedLine();
+  await q.claim();
+  for (const id of [A, B]) expect(await q.act("SSEND", id, "note", "p", "both", "any_passive")).toBe("sent");
+  await q.act("SSEND", A, "go", "c", "c");
+  expect(await complete(A, C, 2)).toBe("passed_on");
+  expect(await q.state(C)).toBeNull();
+  expect(await q.mailbox(B)).toEqual(["p", "c"]);
+  expect(await q.journal(B)).toMatchObject({ buffered: "2" });
+  expect(await q.act("SSEND", B, "go", "c", "c")).toBe("duplicate");
+});
+
+it("a retried job does not get a passive message again that it has taken", async () => {
+  await running(A, "a");
+  await q.act("SSEND", A, "note", "p", "both", "any_passive");
+  await take(A, 2);
+  await die(A);
+  await start(B, "b");
+  expect(await q.act("SSEND", B, "note", "p", "both", "any_passive")).toBe("sent");
+  await q.claim();
+  await q.kill(B);
+  await q.edit("retry", "run", A);
+  expect(await q.mailbox(A)).toEqual(["b"]);
+});
+
+it("a cancelled job in line passes on the messages that it gets from the holder", async () => {
+  await retriedLine();
+  await q.claim();
+  await q.act("CANCEL", B, "stop");
+  await q.act("SSEND", A, "go", "c", "");
+  await complete(A, C, 2);
+  await q.claim();
+  expect(await die(B, D, 2)).toBe("passed_on");
+  expect(await q.mailbox(D)).toEqual(["c"]);
+});
+
+it("a retried job leaves the messages of a successor that has begun, and returns the alias to the last one", async () => {
+  await running(A, "a");
+  await die(A);
+  await running(B, "b");
+  await die(B);
+  await start(C, "c");
+  await q.claim();
+  await die(C);
+  await q.edit("retry", "run", A);
+  expect(await q.call("GET", "de:cart")).toBe(A);
+  expect(await q.mailbox(A)).toEqual([]);
+  expect(await start(E, "c")).toBe("duplicate");
+  await q.claim();
+  await complete(A, "", 2);
+  expect(await q.call("GET", "de:cart")).toBe(C);
+});
+
+it("a retried job knows the keys of each earlier holder of its alias", async () => {
+  await running(A, "a");
+  await die(A);
+  await running(B, "b");
+  await die(B);
+  await running(C, "c");
+  await complete(C);
+  await q.edit("retry", "run", B);
+  await q.claim();
+  await complete(B, "", 2);
+  await q.edit("retry", "run", A);
+  expect(await start(E, "b")).toBe("duplicate");
+  expect(await start(E, "c")).toBe("duplicate");
+  expect(await start(E, "d")).toBe("sent");
+});
+
+it("a message by alias reaches the successor, and `-` is no receipt", async () => {
+  await start(A, "a");
+  await q.claim();
+  await complete(A, B);
+  await q.act("SSEND", A, "go", "b", "b", "any", "-", 500, "cart");
+  await q.act("SSEND", A, "go", "c", "c", "any", "-", 500, "cart");
+  expect(await q.mailbox(B)).toEqual(["a", "b", "c"]);
+});
+
+it("a receipt stops a repeat after its job is deleted, until it expires", async () => {
+  const send = (id: string) => q.act("SSTART", "go", "a", "key", "ndtj", 1, id, "", "sync", "receipt", 500, "cart");
+  await send(A);
+  await q.act("REMOVE", A, "");
+  await q.advance(499);
+  expect(await send(B)).toBe("duplicate");
+  await q.advance(2);
+  expect(await send(B)).toBe("added");
+});
+
+it.each(["SSEND", "SSTART"])("an ask that came with %s follows its message to the successor", async (verb) => {
+  await running(A, "a");
+  if (verb === "SSEND") await q.act("SSEND", A, "go", "", "%ak:1", "any", "%ak:1", 900);
+  else await q.act("SSTART", "go", "", "%ak:1", "dtj", 1, E, "", "%ak:1", 900, "cart");
+  await complete(A, B);
+  expect(await q.act("SASKED", "%ak:1", 0)).toEqual([B, ""]);
+});
+
+it("an ask that a cancelled job has kept is unread, although the successor knows its key", async () => {
+  await running(A, "a");
+  await q.act("SSEND", A, "go", "", "%ak:1", "any", "%ak:1", 900);
+  await q.act("CANCEL", A, "stop");
+  await start(E, "b");
+  await die(A, B);
+  expect(await q.act("SASKED", "%ak:1", 0)).toEqual(["", "kunread"]);
+});
+
+it.each([
+  ["keep_n", 0, []],
+  ["keep_n", 5, []],
+  ["keep_ms", 800, []],
+  ["keep_ms", 0, [A]],
+])("with the queue setting %s = %i, the history is %j", async (setting, value, history) => {
+  await q.call("HSET", "meta", setting, value);
+  await q.started(A);
+  await q.act("SFINISH", A, 1, "", "", 0, 0, "", 0, 0, 3);
+  expect(await q.members("gindex:history")).toEqual(history);
+});
+
+it("a history job has its own age limit, no empty result and no alias", async () => {
+  await q.started(A, "j", "cart");
+  expect(await q.act("SFINISH", A, 1, "", "", 0, 0, "", 0, 0, 3, 800)).toBe("completed");
+  expect(await q.score("expiry", A)).toBe(NOW + 800);
+  expect(await q.field(A, "result")).toBeNull();
+  expect(await q.call("GET", "de:cart")).toBeNull();
+});
+
+it("a key that a retry has reopened starts no new work once the job is cancelled", async () => {
+  await running(A, "a");
+  await q.act("SSAVE", A, 1, 2, "s:wait1", "");
+  await q.act("CANCEL", A, "stop");
+  expect(await start(E, "a")).toBe("duplicate");
+});
+
+it("a reopened key goes to its own job, not to the retried job behind it", async () => {
+  await retriedLine();
+  await q.claim();
+  await q.act("SSAVE", A, 2, 2, "s:wait1", "", "retry", "");
+  expect(await start(E, "a")).toBe("sent");
+  expect(await q.mailbox(A)).toEqual(["a"]);
+});
+
+it("an ask stays open in a retried job that waits for the alias", async () => {
+  await retriedLine();
+  await q.act("SSTART", "go", "", "%ak:1", "dtj", 1, E, "", "%ak:1", 900, "cart");
+  expect(await q.act("SASKED", "%ak:1", 0)).toEqual([A, ""]);
+});
+
+it("a retained job that has restarted keeps the keys of its earlier epoch", async () => {
+  await running(A, "a");
+  await q.act("SRESET", A, 1);
+  await q.claim();
+  for (const key of manyIds(20)) await start(E, key);
+  await complete(A, B, 2);
+  expect(await q.act("SSEND", A, "go", "", "a")).toBe("duplicate");
+});
+
+it("taking an inherited read-only ask is progress", async () => {
+  await running(A, "a");
+  await q.act("SSEND", A, "status", "", "%ak:1", "any_passive");
+  await start(E, "b");
+  await complete(A, B);
+  await q.claim();
+  await take(B, 2);
+  expect(await complete(B, C)).toBe("passed_on");
+});

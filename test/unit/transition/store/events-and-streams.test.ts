@@ -1,0 +1,113 @@
+/** The fields and bounds of events, and the IDs of stream records. */
+
+import { describe, expect, it } from "vitest";
+import { idFromParts } from "../../../../src/protocol/id.ts";
+import { A, B, C, NOW, recordOf, useRawQueue } from "../raw-queue.ts";
+
+const q = useRawQueue();
+
+const stored = async () =>
+  ((await q.call("XRANGE", "stream:events", "-", "+")) as [string, string[]][]).map(([, fields]) => recordOf(fields));
+
+describe.each([
+  ["with", "events_bytes"],
+  ["without", "keep_ms"],
+])("a queue %s an event stream", (_, setting) => {
+  it("announces each claimed job with its own name, alias and lane, and then that it is drained", async () => {
+    await q.call("HSET", "meta", setting, 65_536);
+    await q.add(A, "nj", "mail", "cart");
+    await q.add(B, "n", "sync");
+    await q.add(C, "ng", "mail", "acme");
+    const events = await q.events(() => q.act("TURN", "w1", 900, 3));
+    const active = { event: "active", worker: "w1" };
+    expect(new Set(events)).toEqual(
+      new Set([
+        { ...active, job: A, name: "mail", alias: "cart" },
+        { ...active, job: B, name: "sync" },
+        { ...active, job: C, name: "mail", lane: "acme" },
+        { event: "drained", job: "" },
+      ]),
+    );
+    expect(await stored()).toHaveLength(setting === "events_bytes" ? 4 : 0);
+  });
+
+  it.each([
+    [16_384, { result: "x".repeat(16_384) }],
+    [16_385, { resultBytes: "16385" }],
+  ])("announces a result of %i bytes whole, or else by its size", async (bytes, fields) => {
+    const event = { event: "completed", job: A, attempts: "1", alias: "cart", ...fields };
+    await q.call("HSET", "meta", setting, 65_536);
+    await q.active(A, "j", "cart");
+    expect(await q.events(() => q.act("TURN", "w1", 900, 1, "r", 1, A, 1, "x".repeat(bytes)))).toEqual([event]);
+    expect(await stored()).toMatchObject(setting === "events_bytes" ? [event] : []);
+  });
+});
+
+it("a prefetched job is announced with its alias when it starts", async () => {
+  await q.add(A);
+  await q.add(B, "nj", "mail", "cart");
+  await q.add(C);
+  expect(await q.events(() => q.act("TURN", "w1", 900, 1, "p", 1, 1, 0, "i", 1, 5))).toMatchObject([{ job: A }]);
+  expect(await q.events(() => q.act("TURN", "w1", 900, 0, "e", 1, B, 1))).toEqual([
+    { event: "active", job: B, name: "mail", worker: "w1", alias: "cart" },
+  ]);
+});
+
+it("an error is cut at 1024 bytes on the channel and in the stream", async () => {
+  const events = ["failed", "dead"].map((event) => ({ event, error: "x".repeat(1024), alias: "cart" }));
+  await q.call("HSET", "meta", "events_bytes", 65_536);
+  await q.active(A, "j", "cart");
+  expect(await q.events(() => q.act("RETRY", A, 1, 0, 1, "x".repeat(1025)))).toMatchObject(events);
+  expect(await stored()).toMatchObject(events);
+});
+
+it.each([
+  ["added", () => q.add(C)],
+  ["removed", () => q.act("REMOVE", B, "")],
+])("the event '%s' trims those that are too old", async (_, emit) => {
+  await q.call("HSET", "meta", "events_bytes", 65_536, "events_ms", 500);
+  await q.events(() => q.add(A));
+  await q.advance(1);
+  await q.add(B);
+  await q.advance(500);
+  await emit();
+  expect(await stored()).toMatchObject([{ job: B }, {}]);
+});
+
+it("progress carries the job's alias", async () => {
+  await q.active(A, "j", "cart");
+  expect(await q.events(() => q.act("PROGRESS", "40", A))).toEqual([
+    { event: "progress", job: A, progress: "40", alias: "cart" },
+  ]);
+});
+
+it("a drain tells a job's watchers that it is gone", async () => {
+  await q.add(A);
+  await q.act("OWATCH", A, "", 0, 10);
+  expect(await q.published(`watch:${A}`, () => q.act("DRAIN", 10, 0))).toEqual(["s 1 absent"]);
+});
+
+it("a watcher does not end another caller's wait for the result", async () => {
+  await q.active(A);
+  await q.act("RESULT", A, 500);
+  await q.act("OWATCH", A, "", 0, 10);
+  await q.act("COMPLETE", A, 1, "yes");
+  expect(await q.call("GET", `job:${A}:result`)).toBe("ryes");
+});
+
+it.each([
+  ["an older entry with a higher tail", `${NOW - 1}-9`, NOW, 7],
+  ["a lower tail", `${NOW}-3`, NOW, 7],
+  ["the same ID", `${NOW}-7`, NOW, 8],
+  ["a newer entry with a lower tail", `${NOW + 5}-2`, NOW + 5, 3],
+  ["the last tail", `${NOW}-4194303`, NOW + 1, 0],
+  ["a foreign tail", `${NOW}-99999999`, NOW + 1, 0],
+])("a record with the tail 7 that follows %s gets the next free ID", async (_, top, ms, sequence) => {
+  const record = [idFromParts("EVT", { ms: NOW, node: 0, sequence: 7 }), NOW, 7, 1, "kind", "paid"];
+  const ids = [sequence, sequence + 1].map((each) => idFromParts("EVT", { ms, node: 0, sequence: each }));
+  await q.call("XADD", "stream:log", top, "a", "b");
+  expect(await q.act("SAPPEND", "log", ...record, ...record)).toEqual(ids);
+  expect(await q.call("XRANGE", "stream:log", `${ms}-${sequence}`, "+")).toEqual(
+    ids.map((id, at) => [`${ms}-${sequence + at}`, ["id", id, "kind", "paid"]]),
+  );
+});
