@@ -548,7 +548,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * Returns jobs in the given states: `pending active scheduled awaiting_children dead completed`.
    *
    * The states are concatenated in order. `start` and `end` are inclusive indexes that span at most 1000 jobs. Each
-   * state is listed newest first, or in run order with `ascending`.
+   * state is listed newest first, or in run order with `ascending`. `pending` excludes jobs in lanes, which
+   * `searchJobs` finds.
    */
   async getJobs(
     states: ListedState | readonly ListedState[],
