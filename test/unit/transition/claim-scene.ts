@@ -5,39 +5,18 @@
  * `2` has no lane.
  */
 
-import { callKeys } from "../../../src/conformance/call-keys.ts";
 import { turnReply } from "../../../src/features/command/turn-call.ts";
 import { QueueCore } from "../../../src/features/queue/queue.ts";
 import type { LimitsChange } from "../../../src/features/rate-limit/limits.ts";
-import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
-import type { Verb } from "../../../src/protocol/verbs.generated.ts";
-import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
+import { LETTERS, RawQueue, type Value } from "./raw-queue.ts";
 
-export const BASE = "emq:{q}:";
 export const LEASE_MS = 60_000;
-export const NEVER = Number.MAX_SAFE_INTEGER;
 /** What a `singleton` job is added with. */
 export const EXCLUSIVE = { opts: '{"exclusive":1}', laneLimit: 1 };
 
-/** The letters of `ADMIT`, in their order. */
-const LETTERS = {
-  name: "n",
-  priority: "p",
-  lane: "g",
-  opts: "o",
-  delay: "i",
-  dedup: "d",
-  alias: "j",
-  laneLimit: "l",
-  ttl: "x",
-  cost: "c",
-  lifo: "f",
-  deadline: "e",
-};
 const ENDINGS = { complete: "c", fail: "f", delay: "d", requeue: "b", undo: "u", backOffLane: "g", backOffQueue: "l" };
 
-type Value = string | number;
 export type Added = Partial<Record<keyof typeof LETTERS | "payload", Value>>;
 
 /** Returns the labels `<lane>1` to `<lane><count>`. */
@@ -45,10 +24,7 @@ export function jobsOf(lane: string, count: number): string {
   return Array.from({ length: count }, (_, at) => `${lane}${at + 1}`).join(" ");
 }
 
-export class ClaimScene {
-  readonly #ports = createTestPorts();
-  readonly clock = this.#ports.clock;
-  readonly engine = new EmbeddedEngine({ ports: this.#ports });
+export class ClaimScene extends RawQueue {
   readonly queue = new QueueCore("q", { engine: this.engine, release: async () => {} });
   readonly #generateId = createIdGenerator({ node: 1, clock: () => this.clock.now() });
   readonly #ids = new Map<string, string>();
@@ -83,11 +59,6 @@ export class ClaimScene {
 
   state(label: string) {
     return this.queue.getState(this.id(label));
-  }
-
-  async act<Result = unknown>(verb: Verb, ...values: Value[]): Promise<Result> {
-    const args = values.map(String);
-    return (await this.engine.act(verb, callKeys(verb, args, { base: BASE }), args)) as Result;
   }
 
   /** Adds jobs in one call, and returns those that were not stored. */
@@ -141,13 +112,6 @@ export class ClaimScene {
   /** The lanes that wait for a turn. */
   async ring(): Promise<string> {
     return (await this.act<Value[]>("LANES", "", 1000)).slice(1).join(" ");
-  }
-
-  /** Whether an action would wake an idle worker. */
-  async wakes(action: () => Promise<unknown>): Promise<boolean> {
-    await this.engine.command(["DEL", `${BASE}wake`]);
-    await action();
-    return (await this.engine.command(["EXISTS", `${BASE}wake`])) === 1;
   }
 }
 

@@ -1,123 +1,99 @@
-/** Gives each test of a file an empty queue on the embedded engine, and calls protocol commands in their raw form. */
+/** The base of the transition tests' helpers: one queue on the embedded engine, driven by raw protocol commands. */
 
-import { afterEach, beforeEach } from "vitest";
+import { expect } from "vitest";
 import { callKeys } from "../../../src/conformance/call-keys.ts";
 import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { idFromParts } from "../../../src/protocol/id.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 
-export type Part = string | number;
+export type Value = string | number;
 
 export const BASE = "emq:{q}:";
 /** The server time at which each test starts. */
-export const NOW = createTestPorts().clock.now();
+export const START = createTestPorts().clock.now();
 export const NEVER = Number.MAX_SAFE_INTEGER;
 
-const jobId = (sequence: number) => idFromParts("JOB", { ms: NOW, node: 1, sequence });
-export const [A, B, C, D, E] = [jobId(1), jobId(2), jobId(3), jobId(4), jobId(5)] as const;
+const jobId = (sequence: number) => idFromParts("JOB", { ms: START, node: 1, sequence });
+/** Job IDs in ascending order. */
+export const [A, B, C, D, E, PARENT] = [jobId(1), jobId(2), jobId(3), jobId(4), jobId(5), jobId(6)] as const;
 
 /** Returns ascending IDs above the named ones. */
 export function manyIds(count: number): string[] {
   return Array.from({ length: count }, (_, index) => jobId(10 + index));
 }
 
-/** Turns alternating names and values into an object. */
-export function recordOf(reply: unknown): Record<string, string> {
-  const parts = reply as string[];
-  return Object.fromEntries(parts.flatMap((name, at) => (at % 2 === 0 ? [[name, parts[at + 1] ?? ""]] : [])));
-}
+/** The options of `ADMIT`, in the order of their letters. */
+export const LETTERS = {
+  name: "n",
+  priority: "p",
+  lane: "g",
+  opts: "o",
+  dueAt: "a",
+  delay: "i",
+  dedup: "d",
+  mode: "m",
+  dedupMs: "t",
+  maxWait: "w",
+  alias: "j",
+  reusedAlias: "k",
+  laneLimit: "l",
+  ttl: "x",
+  cost: "c",
+  lifo: "f",
+  deadline: "e",
+  tags: "y",
+  waitMs: "r",
+  receipt: "q",
+  receiptMs: "u",
+};
 
-class RawQueue {
-  ports!: ReturnType<typeof createTestPorts>;
+export class RawQueue {
+  clock!: ReturnType<typeof createTestPorts>["clock"];
   engine!: EmbeddedEngine;
 
-  async act(verb: Verb, ...parts: Part[]): Promise<unknown> {
-    const args = parts.map(String);
-    return await this.engine.act(verb, callKeys(verb, args, { base: BASE }), args);
+  constructor() {
+    this.reset();
+  }
+
+  /** Starts again with an empty engine at `START`. */
+  reset(): void {
+    const ports = createTestPorts();
+    this.clock = ports.clock;
+    this.engine = new EmbeddedEngine({ ports });
+  }
+
+  /** The optional keys that a command is sent with. */
+  protected moreKeys(_verb: Verb): string[] {
+    return [];
+  }
+
+  async act<Result = unknown>(verb: Verb, ...values: Value[]): Promise<Result> {
+    const args = values.map(String);
+    const keys = callKeys(verb, args, { base: BASE, more: this.moreKeys(verb) });
+    return (await this.engine.act(verb, keys, args)) as Result;
   }
 
   /** Runs a basic command on one of the queue's keys. */
-  async call(command: string, key: string, ...parts: Part[]): Promise<unknown> {
-    return await this.engine.command([command, BASE + key, ...parts.map(String)]);
+  command(name: string, key: string, ...values: Value[]): Promise<unknown> {
+    return this.engine.command([name, BASE + key, ...values.map(String)]);
   }
 
-  async hash(key: string): Promise<Record<string, string>> {
-    return recordOf(await this.call("HGETALL", key));
+  async advance(ms: number) {
+    await this.clock.advance(ms);
   }
 
-  async field(id: string, name: string): Promise<unknown> {
-    return await this.call("HGET", `job:${id}`, name);
-  }
-
-  async state(id: string): Promise<unknown> {
-    return await this.field(id, "state");
-  }
-
-  async score(key: string, member: string): Promise<number | null> {
-    const score = await this.call("ZSCORE", key, member);
-    return score === null ? null : Number(score);
-  }
-
-  async members(key: string): Promise<unknown> {
-    return await this.call("ZRANGE", key, 0, -1);
-  }
-
-  async list(key: string): Promise<unknown> {
-    return await this.call("LRANGE", key, 0, -1);
-  }
-
-  async advance(ms: number): Promise<void> {
-    await this.ports.clock.advance(ms);
-  }
-
-  /** Adds a job with the letters of `ADMIT` and their values. */
-  async add(id: string, shape = "", ...values: Part[]): Promise<unknown> {
-    return await this.act("ADMIT", shape, 1, id, "data", ...values);
-  }
-
-  /** Claims the next job as the worker `w1`. */
-  async claim(): Promise<void> {
-    await this.act("TURN", "w1", 60_000, 1);
-  }
-
-  /** Adds a job and claims it with token 1. */
-  async active(id: string, shape = "", ...values: Part[]): Promise<void> {
-    await this.add(id, shape, ...values);
-    await this.claim();
-  }
-
-  /** Like `active`, and stores the step `a` as write 1. */
-  async started(id: string, shape = "", ...values: Part[]): Promise<void> {
-    await this.active(id, shape, ...values);
-    await this.act("SSAVE", id, 1, 1, "s:a", "{}");
-  }
-
-  /** Fails an active job for good. */
-  async kill(id: string, token = 1): Promise<unknown> {
-    return await this.act("RETRY", id, token, 0, 0, "boom");
-  }
-
-  /** Runs one step of `FEDIT`, and returns its reply. */
-  async edit(name: string, ...values: Part[]): Promise<unknown> {
-    return ((await this.act("FEDIT", name, values.length, ...values)) as unknown[])[0];
-  }
-
-  async journal(id: string): Promise<Record<string, string>> {
-    return await this.hash(`job:${id}:steps`);
-  }
-
-  /** Returns the data of a job's buffered messages, in order. */
-  async mailbox(id: string): Promise<unknown[]> {
-    const reply = (await this.act("SPOLL", id, 0)) as unknown[];
-    return Object.values(recordOf(reply[3])).map((message) => message.split("\0")[2]);
+  field(id: string, name: string) {
+    return this.command("HGET", `job:${id}`, name) as Promise<string | null>;
   }
 
   /** Whether an action wakes a worker. */
   async wakes(action: () => Promise<unknown>): Promise<boolean> {
-    await this.call("DEL", "wake");
+    await this.command("DEL", "wake");
     await action();
-    return (await this.call("EXISTS", "wake")) === 1;
+    const tokens = await this.command("LLEN", "wake");
+    expect(tokens).toBeLessThanOrEqual(1);
+    return tokens === 1;
   }
 
   /** Returns what an action publishes on a channel. */
@@ -132,17 +108,7 @@ class RawQueue {
 
   /** Returns the events that an action sends to a listener that wants results. */
   async events(action: () => Promise<unknown>): Promise<unknown[]> {
-    await this.call("SET", "listeners", NEVER);
+    await this.command("SET", "listeners", NEVER, "PX", 600_000);
     return (await this.published("events", action)).map((text): unknown => JSON.parse(text));
   }
-}
-
-export function useRawQueue(): RawQueue {
-  const queue = new RawQueue();
-  beforeEach(() => {
-    queue.ports = createTestPorts();
-    queue.engine = new EmbeddedEngine({ ports: queue.ports });
-  });
-  afterEach(async () => await queue.engine.close());
-  return queue;
 }

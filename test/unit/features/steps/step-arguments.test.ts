@@ -2,7 +2,8 @@
 
 import { expect, it } from "vitest";
 import type { Step } from "../../../../src/index.ts";
-import { child, codeOf, tracedFlow } from "./traced-flow.ts";
+import { codeOf } from "../../../support/errors.ts";
+import { child, tracedFlow } from "./traced-flow.ts";
 
 const work = () => 1;
 const names = (count: number) => Array.from({ length: count }, (_, at) => `m${at}`);

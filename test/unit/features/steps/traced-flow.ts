@@ -1,6 +1,6 @@
 /** One workflow on virtual time, with a trace of its effects as `name@ms`. Times count from the job's start. */
 
-import type { Context, EchoMQError, Handler, JobOptions, WorkerJob, WorkerOptions } from "../../../../src/index.ts";
+import type { Context, Handler, JobOptions, WorkerJob, WorkerOptions } from "../../../../src/index.ts";
 import { stepWorld } from "./step-world.ts";
 
 export interface Tools extends Pick<Context, "step" | "children" | "signal"> {
@@ -27,12 +27,6 @@ export interface Setup {
 
 /** A job that returns its name after `delay`, or dies if it is called `bad`. It needs `serveChildren`. */
 export const child = (name: string, delay = 0) => ({ queueName: "c", name, opts: { delay, attempts: 1 } });
-
-export const codeOf = (error: unknown) => (error as EchoMQError).code;
-
-export const throwing = (value: unknown) => () => {
-  throw value;
-};
 
 export async function tracedFlow(first: Flow, setup: Setup = {}) {
   const trace: string[] = [];

@@ -1,24 +1,25 @@
 /** Job options, substitutes and links when flow jobs are added (docs/protocol/flows.md). */
 
 import { describe, expect, it } from "vitest";
-import { A, B, BASE, C, D, E, manyIds, NOW, type Part, useRawQueue } from "../raw-queue.ts";
+import { A, B, BASE, C, D, E, manyIds, START, type Value } from "../raw-queue.ts";
+import { useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
-const child = (id: string, shape = "", ...rest: Part[]) => q.act("CHILD", A, "far", "fp", shape, id, "data", ...rest);
-const step = (...values: Part[]) => ["child", values.length, ...values];
+const child = (id: string, shape = "", ...rest: Value[]) => q.act("CHILD", A, "far", "fp", shape, id, "data", ...rest);
+const step = (...values: Value[]) => ["child", values.length, ...values];
 
 /** Adds the parent A. Each child is its policy, shape, ID, payload and values. */
-async function flow(...children: Part[][]): Promise<unknown> {
+async function flow(...children: Value[][]): Promise<unknown> {
   const keys = [`job:${A}`, "pending", "", ...children.map((each) => `job:${each[2]}`)].map((key) => BASE + key);
   return await q.engine.act("FLOW", keys, ["", A, "", children.length, ...children.flat()].map(String));
 }
 
 describe.each([
-  ["FLOW", (shape: string, values: Part[]) => flow(...[B, C].map((id) => ["fp", shape, id, "", ...values]))],
+  ["FLOW", (shape: string, values: Value[]) => flow(...[B, C].map((id) => ["fp", shape, id, "", ...values]))],
   [
     "FADD",
-    (shape: string, values: Part[]) =>
+    (shape: string, values: Value[]) =>
       q.act("FADD", ...[B, C].flatMap((id) => step(A, "", "fp", shape, id, "", ...values))),
   ],
 ])("siblings that %s adds", (_, add) => {
@@ -26,14 +27,14 @@ describe.each([
     ["p", [4], "pending", 4],
     ["npo", ["sync", 4, "{}"], "pending", 4],
     ["pg", [4, "acme"], "g:acme:pending", 4],
-    ["a", [NOW + 70], "schedule", NOW + 70],
-    ["i", [70], "schedule", NOW + 70],
-    ["x", [300], "ttl", NOW + 300],
-    ["ix", [70, 300], "ttl", NOW + 370],
-    ["xc", [300, 2], "ttl", NOW + 300],
-    ["xf", [300, 1], "ttl", NOW + 300],
-    ["e", [900], "deadlines", NOW + 900],
-    ["ey", [900, "red\0"], "deadlines", NOW + 900],
+    ["a", [START + 70], "schedule", START + 70],
+    ["i", [70], "schedule", START + 70],
+    ["x", [300], "ttl", START + 300],
+    ["ix", [70, 300], "ttl", START + 370],
+    ["xc", [300, 2], "ttl", START + 300],
+    ["xf", [300, 1], "ttl", START + 300],
+    ["e", [900], "deadlines", START + 900],
+    ["ey", [900, "red\0"], "deadlines", START + 900],
   ])("with the letters %s and values %j are in %s", async (shape, values, key, score) => {
     expect(await q.wakes(() => add(shape, values))).toBe(true);
     expect(await q.score(key, B)).toEqual(score);
@@ -58,7 +59,7 @@ describe.each([
   it("keep both their place and their delay in an ordered lane", async () => {
     await q.act("GORDER", "acme", "on");
     await add("gi", ["acme", 70]);
-    expect(await q.hash(`job:${B}`)).toMatchObject({ state: "pending", due: String(NOW + 70) });
+    expect(await q.hash(`job:${B}`)).toMatchObject({ state: "pending", due: String(START + 70) });
     await q.claim();
     expect(await q.members("active")).toEqual([]);
     await q.advance(70);
@@ -125,8 +126,8 @@ it("a batch goes on after a step whose substitute would be its own parent", asyn
 
 it("a child's deduplication ID expires after its TTL, and its alias does not", async () => {
   await child(B, "dtj", "once", 400, "cart");
-  expect(await q.call("PTTL", "de:once")).toBe(400);
-  expect(await q.call("PTTL", "de:cart")).toBe(-1);
+  expect(await q.command("PTTL", "de:once")).toBe(400);
+  expect(await q.command("PTTL", "de:cart")).toBe(-1);
   expect(await child(C, "d", "once")).toEqual([2, B]);
 });
 
@@ -134,7 +135,7 @@ it("a child with only an alias announces it, and frees it when it is deleted", a
   expect(await q.events(() => child(B, "j", "cart"))).toMatchObject([{ alias: "cart" }]);
   await q.claim();
   await q.act("COMPLETE", B, 1);
-  expect(await q.call("GET", "de:cart")).toBeNull();
+  expect(await q.command("GET", "de:cart")).toBeNull();
 });
 
 it.each([
@@ -156,8 +157,8 @@ it.each([
   async (letter, receipt) => {
     await q.active(B, letter, "cart");
     await child(C, letter, "cart", "new", D, 600, "by-alias", "by-dedup");
-    expect(await q.call("GET", `de:${receipt}`)).toBe(B);
-    expect(await q.call("PTTL", `de:${receipt}`)).toBe(600);
+    expect(await q.command("GET", `de:${receipt}`)).toBe(B);
+    expect(await q.command("PTTL", `de:${receipt}`)).toBe(600);
     await q.act("COMPLETE", B, 1);
     expect(await q.list("flow:outbox")).toEqual([`far\0${A}\0${D}\0${D}`]);
   },
@@ -214,7 +215,7 @@ it.each([
 
 it("a job takes 1000 further parents and no more", async () => {
   await child(B);
-  await q.call("HSET", `job:${B}:parents`, ...manyIds(999).flatMap((id) => [id, "fp\0"]));
+  await q.command("HSET", `job:${B}:parents`, ...manyIds(999).flatMap((id) => [id, "fp\0"]));
   expect(await q.edit("link", B, B, C, "", "fp")).toBe(1);
   expect(await q.edit("link", B, B, D, "", "fp")).toBe(0);
   expect(await q.edit("link", B, B, C, "", "fp")).toBe(1);

@@ -1,22 +1,23 @@
 /** What a child's outcome does to its parent in each state (docs/protocol/flows.md). */
 
 import { expect, it } from "vitest";
-import { A, B, C, D, E, manyIds, NEVER, NOW, type Part, recordOf, useRawQueue } from "../raw-queue.ts";
+import { A, B, C, D, E, manyIds, NEVER, START, type Value } from "../raw-queue.ts";
+import { recordOf, useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
 const register = (policy: string, ...ids: string[]) =>
   q.act("EXPECT", A, 1, ...ids.flatMap((id) => [id, "", policy, "", ""]));
-const openCount = () => q.call("GET", `job:${A}:dependencies`);
+const openCount = () => q.command("GET", `job:${A}:dependencies`);
 /** Adds the parent A, which waits for B with the given policy and requires C. */
-const hold = (policy: string, shape = "", ...values: Part[]) =>
+const hold = (policy: string, shape = "", ...values: Value[]) =>
   q.act("HOLD", 2, shape, A, "", ...values, "", "", "", "c", B, "", policy, "", "c", C, "", "fp", "");
 
 it("a parent's delay starts when its children end, and applies only once", async () => {
   await hold("fp", "pgi", 4, "acme", 300);
   await q.advance(50);
   await q.edit("done", A, B, 1, C, 2);
-  expect(await q.score("schedule", A)).toBe(NOW + 350);
+  expect(await q.score("schedule", A)).toBe(START + 350);
   await q.advance(300);
   await q.claim();
   await register("fp", D);
@@ -112,7 +113,7 @@ it("a required child whose own error is 'removed' fails its parent", async () =>
 
 it("a parent that waits for a dead child's retry stops waiting only if the child is discarded", async () => {
   await hold("fp");
-  await q.call("HSET", `job:${A}:children`, B, "wt\0");
+  await q.command("HSET", `job:${A}:children`, B, "wt\0");
   expect(await q.act("FFAIL", B, "boom", "fp", A)).toBe(0);
   expect(await openCount()).toBe("2");
   await q.act("FFAIL", B, "a required child was removed", "fp", A);
@@ -123,7 +124,7 @@ it("a parent that its child fails tells waiting callers, and loses its TTL", asy
   await hold("fp", "x", 900);
   await q.act("RESULT", A, 500);
   expect(await q.published("results", () => q.act("FFAIL", B, "boom", "fp", A))).toEqual([A]);
-  expect(await q.call("GET", `job:${A}:result`)).toBe("kboom");
+  expect(await q.command("GET", `job:${A}:result`)).toBe("kboom");
   expect(await q.field(A, "expires")).toBeNull();
   expect(await q.field(A, "failed_child")).toBe(B);
 });
@@ -136,7 +137,7 @@ it("a parent that its child fails frees its ordered lane and its deduplication I
   await q.act("PARK", A, 1, 0, 9, 0, 0, "hold");
   expect(await q.edit("lane", "acme")).toBe(1);
   expect(await q.wakes(() => q.act("FFAIL", B, "boom", "fp", A))).toBe(true);
-  expect(await q.call("GET", "de:once")).toBeNull();
+  expect(await q.command("GET", "de:once")).toBeNull();
   await q.claim();
   expect(await q.state(D)).toBe("active");
 });
@@ -263,8 +264,8 @@ it("`resume` makes a suspended workflow check its calls, and leaves a delayed jo
   await q.add(B, "i", 700);
   expect(await q.edit("resume", B)).toBe(0);
   expect(await q.wakes(() => q.edit("resume", A))).toBe(true);
-  expect(await q.score("schedule", A)).toBe(NOW);
-  expect(await q.call("HGET", `job:${A}:steps`, "w:calls")).toBeNull();
+  expect(await q.score("schedule", A)).toBe(START);
+  expect(await q.command("HGET", `job:${A}:steps`, "w:calls")).toBeNull();
 });
 
 it.each([

@@ -6,7 +6,8 @@ import {
   ADMIT_BACKLOG_FULL,
   ADMIT_DEDUPLICATED,
 } from "../../../../src/transition/spec-names.generated.ts";
-import { A, B, C, D, type Options, RawQueue, START, ways } from "./raw-queue.ts";
+import { A, B, C, D, START } from "../raw-queue.ts";
+import { JobScene, type Options, ways } from "./job-scene.ts";
 
 it.each<[Options, string, string | number]>([
   [{ priority: 7 }, "priority", 7],
@@ -20,7 +21,7 @@ it.each<[Options, string, string | number]>([
   [{ opts: "{}", waitMs: 40 }, "wait", START + 40],
   [{ lane: "ordered", delay: 60 }, "due", START + 60],
 ])("every kind of add stores %j", async (options, field, value) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "ordered", "on");
   await q.add(A, options);
   await q.addBulk([B, options], [C, options]);
@@ -29,7 +30,7 @@ it.each<[Options, string, string | number]>([
 });
 
 it("a bulk add takes both names of each job, and completion frees them", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addBulk([A, { dedup: "d", alias: "x" }], [B, { dedup: "e", alias: "y" }]);
   expect(await q.holders("d", "x", "e", "y")).toEqual([A, A, B, B]);
   await q.claim();
@@ -41,7 +42,7 @@ it.each([
   [{ dedup: "d", alias: "y" }, [ADMIT_DEDUPLICATED, A]],
   [{ dedup: "e", alias: "x" }, [ADMIT_ALIAS_HELD, A, "pending"]],
 ])("one taken name is enough to drop an add with %j", async (options, verdict) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { dedup: "d", alias: "x" });
   expect(await q.add(B, { ...options, lane: "a" })).toEqual(verdict);
   expect(await q.addBulk([C, { dedup: "f", alias: "z" }], [B, options])).toEqual([1, verdict]);
@@ -50,7 +51,7 @@ it.each([
 it.each(ways({ "by itself": (q) => q.act("GORDER", "a", "on"), "by default": (q) => q.setDefaults({ ordered: 1 }) }))(
   "a lane that is ordered %s stays first in, first out in a LIFO queue",
   async (_, order) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.command("HSET", "meta", "order", "lifo");
     await order(q);
     await q.add(D, { lane: "a" });
@@ -61,14 +62,14 @@ it.each(ways({ "by itself": (q) => q.act("GORDER", "a", "on"), "by default": (q)
 );
 
 it("a bulk add to a FIFO queue respects each job's priority and `lifo`", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.command("HSET", "meta", "order", "fifo");
   await q.addBulk([A, { priority: 2000 }], [D, { priority: 3 }], [B, { priority: 3 }], [C, { priority: 3, lifo: 1 }]);
   expect(await q.claim()).toEqual([C, D, B, A]);
 });
 
 it("the queue's cap counts jobs that are ready, delayed or in lanes", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ queueCap: 3 });
   expect(await q.addBulk([A], [B, { delay: 5 }], [C, { lane: "a" }])).toEqual([]);
   expect(await q.add(D, { lane: "b", laneLimit: 1 })).toEqual([ADMIT_BACKLOG_FULL, "queue"]);
@@ -76,7 +77,7 @@ it("the queue's cap counts jobs that are ready, delayed or in lanes", async () =
 });
 
 it("a job that its lane rejects takes no room from the queue", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ queueCap: 2, laneCap: 1 });
   expect(await q.addBulk([A, { lane: "a" }], [B, { lane: "a" }], [C], [D])).toEqual([
     1,
@@ -87,7 +88,7 @@ it("a job that its lane rejects takes no room from the queue", async () => {
 });
 
 it.each([0, 1, 5])("a lane's own cap of 2 overrides a default of %i", async (laneCap) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ laneCap });
   await q.act("GCAP", "a", 2);
   expect(await q.addBulk([A, { lane: "a", delay: 5 }], [B, { lane: "a" }])).toEqual([]);
@@ -95,7 +96,7 @@ it.each([0, 1, 5])("a lane's own cap of 2 overrides a default of %i", async (lan
 });
 
 it("a deduplication lane has no default cap, and takes the limit of its first job", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ laneCap: 1 });
   await q.addBulk([A, { lane: "a", laneLimit: 2 }], [B, { lane: "a", laneLimit: 1 }]);
   await q.add(C, { lane: "a", laneLimit: 3 });
@@ -103,7 +104,7 @@ it("a deduplication lane has no default cap, and takes the limit of its first jo
 });
 
 it("a job's lane limit replaces a higher default that the lane already uses", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ concurrency: 3 });
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a", laneLimit: 1 });
@@ -111,14 +112,14 @@ it("a job's lane limit replaces a higher default that the lane already uses", as
 });
 
 it("an outbox relay is not subject to the cap", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ queueCap: 1 });
   await q.act("RELAY", "receipt", 0, 2, 5000, "", 2, A, "data", B, "data");
   expect(await q.claim()).toEqual([A, B]);
 });
 
 it("every kind of add emits the job's name, lane and alias", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   const row = (id: string) => [id, { name: "mail", lane: "a", alias: `x${id}` }] as const;
   const events = q.events(async () => {
     await q.addBulk(row(A));
@@ -129,7 +130,7 @@ it("every kind of add emits the job's name, lane and alias", async () => {
 });
 
 it("each dropped row of a bulk add emits its own reason", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { dedup: "d", alias: "x" });
   const event = { event: "deduplicated", job: A, alias: "x" };
   expect(await q.events(() => q.addBulk([A], [B, { dedup: "d" }], [C, { dedup: "e", alias: "x" }]))).toEqual([
@@ -147,13 +148,13 @@ it.each<[string, Options]>([
   ["tags", { tags: "t\0".repeat(11) }],
   ["dedup_ms", { dedup: "d", mode: "slide" }],
 ])("an invalid %s rejects the whole call", async (name, options) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await expect(q.addBulk([A], [B, options], [C, { priority: 1 }])).rejects.toThrow(`bad argument ${name}`);
   expect(await q.claim()).toEqual([]);
 });
 
 it("pruning drops a replaced job's old tag, even if the new one contains it", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { dedup: "d", tags: "user\0" });
   await q.add(B, { dedup: "d", mode: "replace", tags: "superuser\0users\0" });
   expect(await q.act("TPRUNE", 9)).toEqual([3, 1]);

@@ -1,7 +1,8 @@
 /** Acknowledgements with retention, kept results, output and a job's stored options. */
 
 import { expect, it } from "vitest";
-import { A, B, C, D, LEASE_MS, PARENT, RawQueue, ways } from "./raw-queue.ts";
+import { A, B, C, D, PARENT } from "../raw-queue.ts";
+import { JobScene, LEASE_MS, ways } from "./job-scene.ts";
 
 const completions = ways({
   COMPLETE: (q) => q.complete(A, "42", 1, 700, 300),
@@ -11,7 +12,7 @@ const completions = ways({
 const opts = '{"removeOnComplete":{"count":1,"age":700},"keepResult":300}';
 
 it.each(completions)("%s retains a job with its alias, result and worker until its age limit", async (_, complete) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.command("HSET", "meta", "keep_n", 0, "keep_ms", 11);
   await q.start(A, { opts, dedup: "d", alias: "%id:x" });
   expect(await q.events(() => complete(q))).toEqual([
@@ -30,7 +31,7 @@ it.each(completions)("%s retains a job with its alias, result and worker until i
 it.each(completions)(
   "%s evicts an older job with its alias, age limit and steps, but not its kept result",
   async (_, complete) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.startWorkflow(B, { alias: "x" });
     await q.complete(B, "old", 5, 900, 900);
     await q.advance(1);
@@ -44,7 +45,7 @@ it.each(completions)(
 );
 
 it.each(completions)("%s leaves an expired deduplication ID with its new holder", async (_, complete) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { dedup: "d", dedupMs: 5 });
   await q.advance(6);
   await q.add(B, { dedup: "d" });
@@ -53,7 +54,7 @@ it.each(completions)("%s leaves an expired deduplication ID with its new holder"
 });
 
 it.each(completions)("%s wakes a worker for the slot that it frees in the queue", async (_, complete) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("LIMITS", 1, 0, 1, "window", 0, "both");
   await q.start(A);
   await q.add(B);
@@ -61,7 +62,7 @@ it.each(completions)("%s wakes a worker for the slot that it frees in the queue"
 });
 
 it("a stale acknowledgement evicts no retained job", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.complete(A, "", 1);
   await q.act("COMPLETE", B, 1, "", 1);
@@ -70,7 +71,7 @@ it("a stale acknowledgement evicts no retained job", async () => {
 });
 
 it("each job of a run gets its own result, even after a stale one", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addBulk([A], [B], [C]);
   await q.claim();
   expect(await q.turn(0, "t", 1, 9, 0, 9, 0, 300, "r", 3, A, 1, "a", B, 7, "b", C, 1, "c")).toMatchObject({
@@ -87,14 +88,14 @@ it.each(
     "the next job of its lane": (q) => q.start(A, { lane: "a", laneLimit: 1 }).then(() => q.add(PARENT, { lane: "a" })),
   }),
 )("the call that completes a job claims %s", async (_, prepare) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await prepare(q);
   await q.act("RESULT", A, 900);
   expect(await q.turn(1, "c", 1, A, 1)).toMatchObject({ ids: [PARENT] });
 });
 
 it("the call that fails a job claims the next one of its lane, and returns the backoff", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GLIMIT", "a", 1);
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
@@ -102,7 +103,7 @@ it("the call that fails a job claims the next one of its lane, and returns the b
 });
 
 it("the call that completes a stalled job does not claim it again", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.add(B);
   await q.crash();
@@ -113,7 +114,7 @@ it.each([
   [70, 900],
   [900, 70],
 ])("with a delay of %i ms and a back-off of %i ms, a worker waits for the earlier", async (delay, backOff) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { lane: "a" });
   await q.add(B, { delay });
   expect(await q.turn(1, "g", 1, A, 1, backOff)).toMatchObject({ ids: [], dueIn: 70 });
@@ -123,7 +124,7 @@ it.each([
   [[900, 50], 70],
   [[50], 900],
 ])("a result stays for the longest of the waits %j and a `keepResult` of %i ms", async (waits, keepMs) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   for (const ms of waits) await q.act("RESULT", A, ms, "join");
   expect(await q.published("results", () => q.complete(A, "42", 0, 0, keepMs))).toEqual([
@@ -140,7 +141,7 @@ it.each([
   [{ type: "exponential", cap: 200 }, [200]],
   [{ type: "custom", delay: 70 }, [1000]],
 ])("the stored backoff %j gives the delays %j, whatever the crashes", async (backoff, delays) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, {
     opts: JSON.stringify({ note: '"},', nested: [{ attempts: 1 }], attempts: 4, backoff }, null, "\t"),
   });
@@ -155,7 +156,7 @@ it.each([
 
 it.each(["true", "1", "1.0"])("a jitter of %s shortens a delay twice as much as one of 0.5", async (full) => {
   const saved = async (jitter: string) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.start(A, { opts: `{"backoff":{"type":"fixed","delay":2500000,"jitter":${jitter}}}` });
     await q.act("NACK", A, 1, "e");
     return 2_500_000 - (await q.timeIn("schedule", A))!;
@@ -169,7 +170,7 @@ it.each([
   ["stop", "stop"],
   ["", "aborted"],
 ])("`NACK` of a job that was cancelled with the reason %j stores %j", async (reason, error) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.act("CANCEL", A, reason);
   expect(await q.act("NACK", A, 1, "aborted")).toEqual("dead");
@@ -188,7 +189,7 @@ it.each(
     },
   }),
 )("the history keeps a long error whole after %s", async (_, overwrite) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   const error = "long ".repeat(40);
   await q.start(A, { dedup: "d" });
   await q.act("RETRY", A, 1, 0, 9, error);
@@ -197,7 +198,7 @@ it.each(
 });
 
 it("a retry stops a dead job's output from expiring", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.act("OWRITE", "worker", 700, A, 1, "g", 1, "b1 part\0text");
   await q.kill(A);
@@ -209,7 +210,7 @@ it("a retry stops a dead job's output from expiring", async () => {
 });
 
 it("a job that reuses an ID does not show the earlier job's output", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.act("OWRITE", "worker", 700, A, 1, "g", 1, "b1 \0old");
   await q.complete(A);
@@ -226,7 +227,7 @@ it.each([
   ["another period", 3, [0, 3, 6000, "window", 0, "rate"]],
   ["no rate", 4, [0, 0, 5000, "window", 0, "rate"]],
 ])("after a back-off of the queue, setting %s lets %i jobs start", async (_, count, limits) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("LIMITS", 0, 2, 5000, "window", 0, "both");
   await q.start(A);
   await q.addBulk([B], [C], [D]);

@@ -1,9 +1,10 @@
 /** Cancellations, deadlines and crashes, together with lanes, names, clean-ups and retention. */
 
 import { expect, it } from "vitest";
-import { A, B, C, LEASE_MS, NEVER, RawQueue, ways } from "./raw-queue.ts";
+import { A, B, C, NEVER } from "../raw-queue.ts";
+import { JobScene, LEASE_MS, ways } from "./job-scene.ts";
 
-async function missDeadline(q: RawQueue, deadCount = 10_000, deadMs = 0) {
+async function missDeadline(q: JobScene, deadCount = 10_000, deadMs = 0) {
   await q.advance(40);
   return await q.act("OVERDUE", deadCount, deadMs);
 }
@@ -18,7 +19,7 @@ const deaths = ways({
 it.each(deaths)(
   "a job that dies of %s wakes a worker for its ordered lane, and keeps only its alias",
   async (_, die) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.act("GORDER", "a", "on");
     await q.start(A, { lane: "a", dedup: "d", alias: "x", deadline: 40 });
     await q.add(B, { lane: "a" });
@@ -29,7 +30,7 @@ it.each(deaths)(
 );
 
 it.each(deaths)("a job that dies of %s notifies its caller and starts its follower", async (_, die) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { dedup: "d", deadline: 40, waitMs: 90_000 });
   await q.add(B, { dedup: "d", mode: "follow" });
   expect(await q.published("results", () => die(q))).toEqual([A]);
@@ -39,7 +40,7 @@ it.each(deaths)("a job that dies of %s notifies its caller and starts its follow
 it.each(
   ways({ fatal: (q) => q.kill(A, 0, 0, 700), stalled: (q) => q.crash({ crashLimit: 1, deadCount: 0, resultMs: 700 }) }),
 )("a job that is deleted after %s frees its alias and leaves its error", async (error, die) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { alias: "x" });
   await die(q);
   expect(await q.holders("x")).toEqual([null]);
@@ -48,14 +49,14 @@ it.each(
 });
 
 it("a crash below the limit leaves a job's names and its caller alone", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { dedup: "d", waitMs: 90_000 });
   expect(await q.published("results", () => q.crash({ crashLimit: 2 }))).toEqual([]);
   expect(await q.holders("d")).toEqual([A]);
 });
 
 it("a late failure after a stall still blocks an ordered lane, and counts as one attempt", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
@@ -68,7 +69,7 @@ it("a late failure after a stall still blocks an ordered lane, and counts as one
 });
 
 it("a late failure of the last attempt is final, and records its worker", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.crash();
   expect(await q.fail(A, 0, 1)).toEqual("dead");
@@ -76,7 +77,7 @@ it("a late failure of the last attempt is final, and records its worker", async 
 });
 
 it("recovering one lane emits a stall for its jobs only", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { lane: "b" });
   await q.start(B, { lane: "a", alias: "x" });
   await q.advance(LEASE_MS);
@@ -86,7 +87,7 @@ it("recovering one lane emits a stall for its jobs only", async () => {
 });
 
 it("`MAINTAIN` applies the caller's crash limit", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.advance(LEASE_MS);
   await q.act("MAINTAIN", 1);
@@ -101,7 +102,7 @@ it.each(
     "a requeue": (q) => q.turn(0, "b", 2, A, 1, B, 1),
   }),
 )("a cancellation ends a plain job at %s, but a workflow runs again", async (_, interrupt) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.startWorkflow(B);
   for (const id of [A, B]) await q.act("CANCEL", id, "stop");
@@ -111,7 +112,7 @@ it.each(
 });
 
 it.each(deaths.slice(0, 2))("a workflow cleans up at the head of its ordered lane after %s", async (_, die) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.startWorkflow(A, { lane: "a", priority: 5 }, "clean_up", "declared");
   await q.add(B, { lane: "a" });
@@ -122,7 +123,7 @@ it.each(deaths.slice(0, 2))("a workflow cleans up at the head of its ordered lan
 });
 
 it("a forced cancellation reports the undos that it skips, and unblocks the lane", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.startWorkflow(A, { lane: "a" }, "clean_up", "declared");
   await q.add(B, { lane: "a" });
@@ -134,7 +135,7 @@ it("a forced cancellation reports the undos that it skips, and unblocks the lane
 });
 
 it("even a forced cancellation does not take a retried workflow past its predecessor", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, { dedup: "d" });
   await q.kill(A);
   await q.start(B, { dedup: "d" });
@@ -148,7 +149,7 @@ it.each([
   ["clean_up", "running", null],
   ["cancel", "first", "first"],
 ])("cancelling with `spare` leaves a workflow with %s %s the reason %s", async (field, value, reason) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, {}, field, value);
   await q.act("CANCEL", A, "second", "withdraw", "spare");
   expect(await q.fields(A, "cancel", "withdrawn")).toEqual([reason, "second"]);
@@ -158,14 +159,14 @@ it.each([
   ["clean_up", "running", null],
   ["cancel", "first", "first"],
 ])("a deadline leaves a workflow with %s %s alone", async (field, value, reason) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, { deadline: 40 }, field, value);
   expect(await missDeadline(q)).toEqual([reason === null ? [] : [A], -1]);
   expect(await q.field(A, "cancel")).toEqual(reason);
 });
 
 it("a deadline leaves a completed job alone, and the reply says when the next is due", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { deadline: 40 });
   await q.complete(A, "", 5);
   await q.add(B, { deadline: 41 });
@@ -174,7 +175,7 @@ it("a deadline leaves a completed job alone, and the reply says when the next is
 });
 
 it("a deadline emits a cancellation", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { deadline: 40, alias: "x" });
   expect(await q.events(() => missDeadline(q))).toEqual([
     { event: "cancelled", job: A, state: "active", reason: "deadline exceeded", alias: "x" },
@@ -182,7 +183,7 @@ it("a deadline emits a cancellation", async () => {
 });
 
 it("a deadline wakes a worker for a suspended workflow", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, { deadline: 40 });
   await q.act("SPARK", A, 1, 0, NEVER, 0, "go");
   expect(await q.wakes(() => missDeadline(q))).toEqual(true);
@@ -190,7 +191,7 @@ it("a deadline wakes a worker for a suspended workflow", async () => {
 });
 
 it("a job that misses its deadline is reported before `removeOnFail` deletes it, and its outcome stays", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   const opts = '{"removeOnFail":true,"keepResult":700}';
   await q.add(A, { name: "mail", lane: "a", alias: "x", deadline: 40, opts });
   expect(await missDeadline(q)).toEqual([[], 0]);
@@ -202,7 +203,7 @@ it.each([
   ["{}", 300],
   ['{"removeOnFail":{"age":700}}', 700],
 ])("a job with the options %s that misses its deadline is kept for %i ms", async (opts, ms) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { deadline: 40, opts });
   await missDeadline(q, 5, 300);
   expect(await q.timeIn("expiry", A)).toEqual(40 + ms);
@@ -211,7 +212,7 @@ it.each([
 it.each(["deadline exceeded", "its deadline has passed"])(
   "the error `%s` gets the last failure as its cause, once",
   async (reason) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.startWorkflow(A, {}, "clean_up", "declared");
     await q.fail(A, 0);
     await q.claim();
@@ -228,21 +229,21 @@ it.each([
   ["stop", "failed", ["1", "1"]],
   ["deadline exceeded", "done", [null, null]],
 ])("a death of `%s` with a clean-up that is %s has the counts %j", async (reason, cleanUp, counts) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, {}, "cancel", reason, "clean_up", cleanUp);
   await q.kill(A);
   expect(await q.command("HMGET", "metrics:failed", "cancelled", "failed_clean_ups")).toEqual(counts);
 });
 
 it("a crashed job's own age limit applies under default retention", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { opts: '{"removeOnFail":{"age":700}}' });
   await q.crash({ crashLimit: 1 });
   expect(await q.timeIn("expiry", A)).toEqual(LEASE_MS + 700);
 });
 
 it("a crash trims the dead jobs, except one whose clean-up has failed", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, {}, "clean_up", "failed");
   await q.kill(A, 0);
   await q.startWorkflow(B, { alias: "x" }, "clean_up", "done");
@@ -254,7 +255,7 @@ it("a crash trims the dead jobs, except one whose clean-up has failed", async ()
 });
 
 it("a count does not delete a job whose death has yet to be reported", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { deadline: 40 });
   await missDeadline(q);
   await q.start(B);
@@ -263,7 +264,7 @@ it("a count does not delete a job whose death has yet to be reported", async () 
 });
 
 it("a crashed job that its worker keeps for ever is marked for other workers", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.crash({ crashLimit: 1, deadCount: NEVER });
   expect(await q.field(A, "kept")).toEqual("1");

@@ -2,12 +2,13 @@
 
 import { expect, it } from "vitest";
 import { ADMIT_BACKLOG_FULL } from "../../../../src/transition/spec-names.generated.ts";
-import { A, B, C, NEVER, RawQueue, START, ways } from "./raw-queue.ts";
+import { A, B, C, NEVER, START } from "../raw-queue.ts";
+import { JobScene, ways } from "./job-scene.ts";
 
 const follower = { dedup: "d", mode: "follow" };
 
 it.each([200, 5000])("a new delay of %i ms moves the TTL of a job in an ordered lane", async (ms) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.add(A, { lane: "a", delay: 1000, ttl: 70 });
   await q.advance(30);
@@ -20,7 +21,7 @@ it.each([200, 5000])("a new delay of %i ms moves the TTL of a job in an ordered 
 });
 
 it.each([{}, { delay: 400 }])("a postponed follower with %j keeps its whole TTL", async (options) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, follower);
   await q.add(B, { ...follower, ...options, ttl: 70 });
   await q.act("RESCHEDULE", B, "at", START + 900, "keep");
@@ -35,7 +36,7 @@ it.each(
     "a change of delay": (q) => q.act("RESCHEDULE", B, "in", 0, "keep"),
   }),
 )("a delayed follower still waits for its predecessor after %s", async (_, hurry) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, follower);
   await q.add(B, { ...follower, delay: 400 });
   await hurry(q);
@@ -45,14 +46,14 @@ it.each(
 });
 
 it("a job that is delayed for ever is no follower, and can be promoted", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { dueAt: NEVER });
   await q.act("RELEASE", A, "keep");
   expect(await q.claim()).toEqual([A]);
 });
 
 it("a ready job has no delay to change", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A);
   await expect(q.act("RESCHEDULE", A, "in", 5, "keep")).rejects.toThrow("not scheduled");
 });
@@ -61,7 +62,7 @@ it.each([
   [300, 300],
   [900, 500],
 ])("a suspended workflow whose sleep is moved to %i ms resumes at %i ms", async (ms, resumesAt) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A);
   await q.act("SPARK", A, 1, 0, START + 500, 0, "");
   await q.act("RESCHEDULE", A, "in", ms, "keep");
@@ -70,7 +71,7 @@ it.each([
 });
 
 it("a workflow's backoff can be extended, which moves none of its sleeps", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A);
   await q.fail(A, 500);
   await q.act("RESCHEDULE", A, "in", 900, "keep");
@@ -79,7 +80,7 @@ it("a workflow's backoff can be extended, which moves none of its sleeps", async
 });
 
 it("ending the backoff of an earlier run does not cut a later delay short", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.fail(A, 0);
   await q.claim();
@@ -88,7 +89,7 @@ it("ending the backoff of an earlier run does not cut a later delay short", asyn
 });
 
 it("a promoted job keeps its lane and priority", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addBulk(
     [A, { lane: "a", priority: 7, delay: 50 }],
     [B, { lane: "a", priority: 3 }],
@@ -106,7 +107,7 @@ it.each(
     "its backoff": (q) => q.fail(A, 0).then(() => q.act("PROMOTE", 9)),
   }),
 )("a job stays first in its ordered lane if its priority changes after %s", async (_, interrupt) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
@@ -116,7 +117,7 @@ it.each(
 });
 
 it("a waiting job in an ordered lane goes to the back of its new priority", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.addBulk([A, { lane: "a" }], [B, { lane: "a", priority: 4 }], [C, { lane: "a", priority: 5 }]);
   await q.act("PRIORITY", A, 4);
@@ -124,7 +125,7 @@ it("a waiting job in an ordered lane goes to the back of its new priority", asyn
 });
 
 it("a change of priority also sets or clears `lifo` for a delayed job", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addBulk([A, { priority: 4 }], [B, { delay: 5 }], [C, { delay: 5, lifo: 1 }]);
   await q.act("PRIORITY", B, 4, "lifo");
   await q.act("PRIORITY", C, 4);
@@ -140,7 +141,7 @@ it.each(
     "a manual retry": (q) => q.kill(A).then(() => q.retry("leaf", A)),
   }),
 )("a job keeps its priority through %s", async (_, interrupt) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { lane: "a", priority: 7 });
   await q.addBulk([B, { lane: "a", priority: 3 }], [C, { lane: "a", priority: 9 }]);
   await interrupt(q);
@@ -154,7 +155,7 @@ it.each(
     "a back-off of the lane": (q) => q.turn(0, "g", 2, C, 1, 5, B, 1, 5),
   }),
 )("`lifo` jobs keep their order through %s", async (_, interrupt) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addBulk([A, { lane: "a" }], [B, { lane: "a", lifo: 1 }], [C, { lane: "a", lifo: 1 }]);
   expect(await q.claim(2)).toEqual([C, B]);
   await interrupt(q);
@@ -165,7 +166,7 @@ it.each(
 it.each(ways({ "a backoff": (q) => q.fail(B, 0), "a manual retry": (q) => q.kill(B).then(() => q.retry("leaf", B)) }))(
   "a `lifo` job does not jump the queue again after %s",
   async (_, rerun) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.add(A);
     await q.start(B, { lifo: 1 });
     await rerun(q);
@@ -177,7 +178,7 @@ it.each([
   [1, [A, B]],
   [2, [B, A]],
 ])("a job that has snoozed %i times runs in the order %j", async (snoozes, order) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { lane: "a", priority: 3 });
   for (let token = 1; token <= snoozes; token++) {
     await q.claim();
@@ -189,7 +190,7 @@ it.each([
 });
 
 it("`EDIT` unblocks an ordered lane when it moves a job out of its backoff", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
@@ -199,7 +200,7 @@ it("`EDIT` unblocks an ordered lane when it moves a job out of its backoff", asy
 });
 
 it("a promoted job no longer counts twice towards its lane's cap", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ laneCap: 2 });
   await q.add(A, { lane: "a", delay: 900 });
   await q.act("RESCHEDULE", A, "in", 700);

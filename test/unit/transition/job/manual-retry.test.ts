@@ -3,26 +3,27 @@
 import { expect, it } from "vitest";
 import { Queue } from "../../../../src/index.ts";
 import { ADMIT_DEDUPLICATED } from "../../../../src/transition/spec-names.generated.ts";
-import { A, B, C, D, LEASE_MS, NEVER, PARENT, RawQueue, START, ways } from "./raw-queue.ts";
+import { A, B, C, D, NEVER, PARENT, START } from "../raw-queue.ts";
+import { JobScene, LEASE_MS, ways } from "./job-scene.ts";
 
 const singleton = { lane: "a", laneLimit: 1, opts: '{"exclusive":1}' };
 
 /** Returns the limit of lane `a` after the next check for unused lanes. */
-async function limitAfterCheck(q: RawQueue) {
+async function limitAfterCheck(q: JobScene) {
   await q.advance(61_000);
   await q.act("FEDIT", "unused", 1, 9);
   return await q.command("HGET", "glimit", "a");
 }
 
 it("a retried job gets its released deduplication ID back", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addDead(A, { dedup: "d" });
   await q.retry("leaf", A);
   expect(await q.add(B, { dedup: "d" })).toEqual([ADMIT_DEDUPLICATED, A]);
 });
 
 it("a rerun of a completed job gets its deduplication ID back, and loses its result and age limit", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { dedup: "d" });
   await q.complete(A, "old", 5, 700, 900);
   expect(await q.retry("completed", A)).toEqual([1]);
@@ -40,7 +41,7 @@ it.each(
     separately: (q) => q.retry("leaf", A).then(() => q.retry("leaf", B)),
   }),
 )("jobs that are retried %s run one by one after the holder and its follower", async (_, retry) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   for (const id of [A, B]) await q.addDead(id, { dedup: "d" });
   await q.start(C, { dedup: "d" });
   await q.add(D, { dedup: "d", mode: "follow" });
@@ -52,7 +53,7 @@ it.each(
 });
 
 it("removing a job from a line of retries does not let the next one start early", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   for (const id of [A, B]) await q.addDead(id, { dedup: "d" });
   await q.start(C, { dedup: "d" });
   await q.retry("leaf", A, B);
@@ -64,7 +65,7 @@ it("removing a job from a line of retries does not let the next one start early"
 });
 
 it("a retried job waits for its own former follower", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { dedup: "d" });
   await q.add(B, { dedup: "d", mode: "follow" });
   await q.kill(A);
@@ -73,7 +74,7 @@ it("a retried job waits for its own former follower", async () => {
 });
 
 it("a job that expired before its first run also waits for the new holder", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { dedup: "d", ttl: 5 });
   await q.advance(6);
   await q.sweep();
@@ -83,7 +84,7 @@ it("a job that expired before its first run also waits for the new holder", asyn
 });
 
 it("a retry takes the ID from a throttled job that has finished", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addDead(A, { dedup: "d" });
   await q.start(B, { dedup: "d", mode: "throttle", dedupMs: 900 });
   await q.complete(B, "", 5);
@@ -92,7 +93,7 @@ it("a retry takes the ID from a throttled job that has finished", async () => {
 });
 
 it("a retry that waits for a throttled job starts when that finishes", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addDead(A, { dedup: "d" });
   await q.add(B, { dedup: "d", mode: "throttle", dedupMs: 900 });
   await q.retry("leaf", A);
@@ -100,7 +101,7 @@ it("a retry that waits for a throttled job starts when that finishes", async () 
 });
 
 it("a retry resets crashes, attempts, the cancellation and the deadline", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { deadline: 90_000 });
   await q.crash();
   await q.claim();
@@ -127,7 +128,7 @@ it.each([
   ["bulk_run", "dead"],
   ["run", "pending"],
 ])("the mode %s leaves a job that was cancelled after its death %s", async (mode, state) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addDead(A);
   await q.act("CANCEL", A, "", "fail_withdraw");
   await q.retry(mode, A);
@@ -135,7 +136,7 @@ it.each([
 });
 
 it("of the jobs that missed their deadline, a bulk retry skips only workflows", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, { deadline: 5 });
   await q.start(B, { deadline: 5 });
   await q.advance(5);
@@ -151,7 +152,7 @@ it.each([
   ["wait", "awaiting_children"],
   ["bulk_wait", "awaiting_children"],
 ])("the mode %s leaves the parent of a failed child %s", async (mode, state) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addFlow();
   await q.claim();
   await q.kill(A);
@@ -164,7 +165,7 @@ it.each([
   ["failed", "stop"],
   ["done", null],
 ])("a retry of a cancelled workflow whose clean-up is %s leaves the mark %s", async (cleanUp, mark) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, {}, "clean_up", cleanUp);
   await q.act("CANCEL", A, "stop", "withdraw");
   await q.kill(A);
@@ -173,7 +174,7 @@ it.each([
 });
 
 it("a retried singleton gets its lane's limit back until it has finished", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addDead(A, singleton);
   expect(await limitAfterCheck(q)).toEqual(null);
   await q.retry("leaf", A);
@@ -183,7 +184,7 @@ it("a retried singleton gets its lane's limit back until it has finished", async
 });
 
 it.each([1, 3])("a retried singleton leaves a limit of %i that a user has set", async (limit) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GLIMIT", "a", limit);
   await q.addDead(A, singleton);
   await q.retry("leaf", A);
@@ -200,7 +201,7 @@ it.each(
     "in a backoff": (q) => q.start(A, singleton).then(() => q.fail(A, 900_000)),
   }),
 )("a singleton's lane keeps its limit while the job is %s", async (_, add) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await add(q);
   expect(await limitAfterCheck(q)).toEqual("1");
   await q.act("REMOVE", A, "");
@@ -208,7 +209,7 @@ it.each(
 });
 
 it("a retried singleton's lane stays exempt from the default rate limit", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addDead(A, singleton);
   await q.addDead(B, singleton);
   await limitAfterCheck(q);
@@ -218,7 +219,7 @@ it("a retried singleton's lane stays exempt from the default rate limit", async 
 });
 
 it("redelivery to a blocked workflow refuses a job that is missing or not blocked", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A);
   await q.fail(A, 50);
   expect(await q.act("FEDIT", "redeliver", 7, "blocked", A, 1, "first", "s:first", 7, "go")).toEqual([[0]]);
@@ -231,7 +232,7 @@ it.each([
 ] as const)(
   "a retried job of the scheduler %s with the overlap rule %s is %s beside a newer one",
   async (name, overlap, state) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     const queue = new Queue("q", { connection: q.engine });
     await queue.upsertJobScheduler(name, { pattern: "0 0 1 6 *", overlap });
     const fire = async () => {
@@ -248,7 +249,7 @@ it.each([
 );
 
 it("a parent that is revived without its failed child runs, and one revived after it waits", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addFlow();
   await q.claim();
   await q.kill(A);

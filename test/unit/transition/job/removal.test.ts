@@ -1,7 +1,8 @@
 /** Every way to remove a job releases what it holds, and notifies those who wait for it. */
 
 import { expect, it } from "vitest";
-import { A, B, C, D, NEVER, PARENT, RawQueue, ways } from "./raw-queue.ts";
+import { A, B, C, D, NEVER, PARENT } from "../raw-queue.ts";
+import { JobScene, ways } from "./job-scene.ts";
 
 const removals = (state: string) =>
   ways({
@@ -17,7 +18,7 @@ const delayFor = (state: string) => (state === "scheduled" ? { delay: 50 } : {})
 it.each(waiting)(
   "$verb of a $state job emits an event, and frees its names, TTL and room",
   async ({ state, remove }) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.setDefaults({ laneCap: 1, queueCap: 1 });
     await q.add(A, { lane: "a", dedup: "d", alias: "x", ttl: 70, ...delayFor(state) });
     expect(await q.events(() => remove(q))).toEqual([{ event: "removed", job: A, state, alias: "x" }]);
@@ -30,7 +31,7 @@ it.each(waiting)(
 it.each(waiting)(
   "$verb of a $state job notifies its caller, deletes its output and spends its token",
   async ({ state, remove }) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.start(A, { waitMs: 900 });
     await q.act("OWRITE", "worker", 700, A, 1, "g", 1, "b1 \0text");
     await (state === "pending" ? q.act("GIVEBACK", A, 1) : q.fail(A, 50));
@@ -45,7 +46,7 @@ it.each([
   ...removals("scheduled"),
   ...ways({ CANCEL: (q) => q.act("CANCEL", A, ""), "DRAIN from an offset": (q) => q.act("DRAIN", 9, 0, "spare", 0) }),
 ])("%s of a job in a backoff wakes a worker for its ordered lane", async (_, remove) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
@@ -55,7 +56,7 @@ it.each([
 });
 
 it.each(removals("scheduled"))("%s of a suspended workflow unblocks its ordered lane", async (_, remove) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.startWorkflow(A, { lane: "a" });
   await q.add(B, { lane: "a" });
@@ -65,7 +66,7 @@ it.each(removals("scheduled"))("%s of a suspended workflow unblocks its ordered 
 });
 
 it("removing a delayed job frees no slot of its lane", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GLIMIT", "a", 1);
   await q.start(A, { lane: "a" });
   await q.addBulk([B, { lane: "a", delay: 5 }], [C, { lane: "a" }]);
@@ -83,14 +84,14 @@ it.each([
   ["CANCEL", [A, "", "fail"], "dead"],
   ["CANCEL", [A, "why", "fail_withdraw"], "dead"],
 ] as const)("%s %j of a required child leaves its parent %s", async (verb, args, state) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addFlow("a");
   await q.act(verb, ...args);
   expect(await q.states(A, PARENT)).toEqual(["absent", state]);
 });
 
 it("draining a required child in a backoff fails its parent", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addFlow();
   await q.claim();
   await q.fail(A, 50);
@@ -99,7 +100,7 @@ it("draining a required child in a backoff fails its parent", async () => {
 });
 
 it("cleaning spares a workflow only until it has finished", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   for (const id of [A, B, C]) await q.startWorkflow(id);
   await q.fail(A, 50);
   await q.kill(B);
@@ -112,7 +113,7 @@ it.each([
   ["spare", "scheduled"],
   ["fail", "absent"],
 ])("draining with `%s` keeps a suspended workflow, and one in a backoff is %s", async (mode, state) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A);
   await q.startWorkflow(B);
   await q.act("SPARK", A, 1, 0, NEVER, 0, "go");
@@ -122,7 +123,7 @@ it.each([
 });
 
 it("draining shares one budget among ready, delayed and lane jobs", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addBulk([A], [B, { delay: 5 }], [C, { lane: "a" }], [D, { lane: "a" }]);
   expect(await q.act("DRAIN", 3, 1)).toEqual(3);
   expect(await q.claim()).toEqual([D]);
@@ -135,7 +136,7 @@ const blocks = ways({
 });
 
 it.each(blocks)("draining reaches a lane that is %s", async (_, block) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ queueCap: 2 });
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
@@ -146,7 +147,7 @@ it.each(blocks)("draining reaches a lane that is %s", async (_, block) => {
 });
 
 it.each(blocks)("obliterating reaches a lane that is %s", async (_, block) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
   await block(q);
@@ -156,7 +157,7 @@ it.each(blocks)("obliterating reaches a lane that is %s", async (_, block) => {
 });
 
 it("obliterating an unfinished child signals its parent in another queue, but a dead one does not signal again", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("CHILD", PARENT, "other", "fp", "", A, "data");
   await q.claim();
   await q.kill(A);

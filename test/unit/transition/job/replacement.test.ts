@@ -7,14 +7,15 @@ import {
   ADMIT_DEDUPLICATED,
   ADMIT_REPLACED_WAITING,
 } from "../../../../src/transition/spec-names.generated.ts";
-import { A, B, C, D, NEVER, type Options, RawQueue, ways } from "./raw-queue.ts";
+import { A, B, C, D, NEVER } from "../raw-queue.ts";
+import { JobScene, type Options, ways } from "./job-scene.ts";
 
 const replace = { dedup: "d", mode: "replace" };
 const follow = { dedup: "d", mode: "follow" };
 const debounce = { dedup: "d", mode: "debounce" };
 
 it("a replacement drops every option of the job that it replaces", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, {
     ...replace,
     name: "old",
@@ -34,7 +35,7 @@ it("a replacement drops every option of the job that it replaces", async () => {
 });
 
 it("a replacement's TTL counts from its due time, and its deadline from its add", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, replace);
   await q.advance(7);
   await q.add(B, { ...replace, delay: 300, ttl: 50, deadline: 900, tags: "t\0" });
@@ -44,7 +45,7 @@ it("a replacement's TTL counts from its due time, and its deadline from its add"
 });
 
 it("a replaced job gets all its attempts, and a late worker cannot complete it", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, replace);
   await q.crash();
   await q.add(B, replace);
@@ -60,7 +61,7 @@ const places: Options[] = [{}, { lane: "a" }, { lane: "b" }, { lane: "a", delay:
 it.each(places.flatMap((from) => places.filter((to) => to !== from).map((to) => [from, to])))(
   "a job with %j that is replaced by one with %j runs once",
   async (from, to) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.add(A, { ...replace, ...from });
     await q.add(B, { ...replace, ...to });
     expect(await q.states(A)).toEqual(["delay" in to ? "scheduled" : "pending"]);
@@ -72,7 +73,7 @@ it.each(places.flatMap((from) => places.filter((to) => to !== from).map((to) => 
 it.each([{ lane: "b" }, { lane: "b", delay: 50 }])(
   "a delayed job that is replaced with %j frees its room under its old lane's cap",
   async (to) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.setDefaults({ laneCap: 1 });
     await q.add(A, { ...replace, lane: "a", delay: 50 });
     expect(await q.add(C, { lane: "a" })).toEqual([ADMIT_BACKLOG_FULL, "lane"]);
@@ -85,7 +86,7 @@ it.each([
   { lane: "a", rounds: [[A], [B]] },
   { lane: "b", rounds: [[A, B]] },
 ])("replacing the delayed head of an ordered lane with a job for lane $lane unblocks it", async ({ lane, rounds }) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.addBulk([A, { ...replace, lane: "a", delay: 50 }], [B, { lane: "a" }]);
   expect(await q.claim()).toEqual([]);
@@ -98,7 +99,7 @@ it.each([
   { options: { lifo: 1 }, order: [B, A, C] },
   { options: { priority: 2 }, order: [A, C, B] },
 ])("a job in an ordered lane that is replaced with $options runs as $order", async ({ options, order }) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "a", "on");
   await q.addBulk([A, { lane: "a" }], [B, { ...replace, lane: "a" }], [C, { lane: "a" }]);
   await q.add(D, { ...replace, lane: "a", ...options });
@@ -112,7 +113,7 @@ it.each(
       q.act("SSAVE", A, 1, 1, "s:a", "{}").then(() => q.act("SPARK", A, 1, 0, NEVER, 0, "go")),
   }),
 )("a job is not replaced %s", async (_, wait) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { ...replace, lane: "a" });
   await wait(q);
   expect(await q.add(B, replace)).toEqual([ADMIT_DEDUPLICATED, A]);
@@ -121,7 +122,7 @@ it.each(
 it.each(["replace", "follow", "latest", "debounce"])(
   "in the mode %s, the follower takes new data while the holder waits for a retry",
   async (mode) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.start(A, follow);
     await q.add(B, follow);
     await q.fail(A, 50);
@@ -131,7 +132,7 @@ it.each(["replace", "follow", "latest", "debounce"])(
 );
 
 it.each(["keep", "replace"])("the mode %s leaves the follower of a running job unchanged", async (mode) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, follow);
   await q.add(B, follow);
   expect(await q.add(C, { dedup: "d", mode })).toEqual([ADMIT_DEDUPLICATED, A]);
@@ -140,7 +141,7 @@ it.each(["keep", "replace"])("the mode %s leaves the follower of a running job u
 it.each(
   ways({ removed: (q) => q.act("REMOVE", B, ""), "given a time of its own": (q) => q.act("RESCHEDULE", B, "in", 900) }),
 )("an add creates a new follower after the last one was %s", async (_, detach) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, follow);
   await q.add(B, follow);
   await detach(q);
@@ -150,7 +151,7 @@ it.each(
 });
 
 it("a follower that is replaced without a delay loses its old one, and inherits the ID", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, follow);
   await q.add(B, { ...follow, delay: 900 });
   await q.add(C, follow);
@@ -160,7 +161,7 @@ it("a follower that is replaced without a delay loses its old one, and inherits 
 });
 
 it("a follower's own alias does not block its replacement", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, follow);
   const options = { ...follow, alias: "x" };
   expect(await q.addBulk([B, options], [C, options])).toEqual([1, [ADMIT_REPLACED_WAITING, B]]);
@@ -168,7 +169,7 @@ it("a follower's own alias does not block its replacement", async () => {
 });
 
 it("a follower gets a shared alias only when its predecessor finishes", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { ...follow, alias: "x" });
   await q.add(B, { ...follow, alias: "x" });
   expect(await q.holders("x")).toEqual([A]);
@@ -177,7 +178,7 @@ it("a follower gets a shared alias only when its predecessor finishes", async ()
 });
 
 it("a follower that changes a shared alias leaves it with its predecessor", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { ...follow, alias: "x" });
   await q.add(B, { ...follow, alias: "x" });
   await q.add(C, { ...follow, alias: "y" });
@@ -185,20 +186,20 @@ it("a follower that changes a shared alias leaves it with its predecessor", asyn
 });
 
 it("of several replacements in one call, only the last alias stays", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { ...replace, alias: "x" });
   await q.addBulk([B, { ...replace, alias: "y" }], [C, { ...replace, alias: "z" }]);
   expect(await q.holders("x", "y", "z")).toEqual([null, null, A]);
 });
 
 it("a replacement cannot take another job's alias", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addBulk([A, replace], [B, { alias: "x", delay: 5 }]);
   expect(await q.add(C, { ...replace, alias: "x" })).toEqual([ADMIT_ALIAS_HELD, B, "scheduled"]);
 });
 
 it("`maxWait` counts from the first add, and the TTL from the shortened delay", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   const options = { ...debounce, delay: 100, maxWait: 130, ttl: 9 };
   await q.add(A, options);
   await q.advance(80);
@@ -212,7 +213,7 @@ it.each([
   ["ordered", "plain"],
   ["ordered", "ordered"],
 ])("a new burst in lane %s waits for the running job in lane %s, also after a replacement", async (lane, running) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GORDER", "ordered", "on");
   await q.start(A, { ...debounce, lane: running });
   await q.add(B, { ...debounce, lane });
@@ -231,7 +232,7 @@ it.each([
   ["slide", 500],
   ["debounce", 500],
 ])("after a second add in the mode %s, the ID lasts %i ms", async (mode, ms) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { dedup: "d", mode, dedupMs: 100 });
   await q.advance(30);
   await q.add(B, { dedup: "d", mode, dedupMs: 500 });
@@ -239,7 +240,7 @@ it.each([
 });
 
 it.each(["throttle", "slide"])("the mode %s drops adds after its job has finished", async (mode) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   const options = { dedup: "d", mode, dedupMs: 100, alias: "x" };
   await q.add(A, options);
   await q.runAll();
@@ -250,7 +251,7 @@ it.each([
   ["dropped", "d", [ADMIT_DEDUPLICATED, B]],
   ["rejected", "other", [ADMIT_BACKLOG_FULL, "queue"]],
 ])("an add that is %s does not delete the dead job with its alias", async (_, dedup, verdict) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ queueCap: 1 });
   await q.addDead(A, { alias: "x" });
   await q.add(B, { dedup: "d" });
@@ -262,7 +263,7 @@ it.each([
   ["done", "absent"],
   ["failed", "dead"],
 ])("a dead job whose clean-up is %s is %s after it gives up its alias", async (cleanUp, state) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.startWorkflow(A, { alias: "x" }, "clean_up", cleanUp);
   await q.kill(A);
   await q.add(B, { reusedAlias: "x" });
@@ -272,7 +273,7 @@ it.each([
 });
 
 it.each([{}, { alias: "x" }])("a full queue still lets an add with %j replace a job", async (options) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.setDefaults({ queueCap: 1 });
   await q.add(A, replace);
   expect(await q.add(B, { ...replace, ...options })).toEqual([ADMIT_REPLACED_WAITING, A]);
@@ -281,7 +282,7 @@ it.each([{}, { alias: "x" }])("a full queue still lets an add with %j replace a 
 it.each([{ alias: "x" }, { dedup: "d" }, replace])(
   "a caller whose add with %j creates no job gets the result of the existing one",
   async (options) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.add(A, options);
     await q.addBulk([A], [C], [B, { ...options, waitMs: 700 }]);
     await q.claim();
@@ -292,7 +293,7 @@ it.each([{ alias: "x" }, { dedup: "d" }, replace])(
 );
 
 it("a repair releases a follower only once its predecessor is lost", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { ...follow, alias: "x" });
   await q.add(B, { ...follow, alias: "x", delay: 70 });
   expect(await q.act("REPAIR", "job", B, "", "keep")).toEqual(0);

@@ -1,7 +1,8 @@
 /** Which commands wake an idle worker, and what a worker learns about its leases. */
 
 import { expect, it } from "vitest";
-import { A, B, C, D, LEASE_MS, PARENT, RawQueue, START, ways } from "./raw-queue.ts";
+import { A, B, C, D, PARENT, START } from "../raw-queue.ts";
+import { JobScene, LEASE_MS, ways } from "./job-scene.ts";
 
 const readyAgain = ways({
   "an add": (q) => q.add(D, { priority: 2 }),
@@ -15,7 +16,7 @@ const readyAgain = ways({
 
 for (const isPaused of [false, true]) {
   it.each(readyAgain)(isPaused ? "%s wakes no worker of a paused queue" : "%s wakes a worker", async (_, action) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.addDead(A);
     await q.start(B);
     await q.add(C, { delay: 900_000 });
@@ -25,13 +26,13 @@ for (const isPaused of [false, true]) {
 }
 
 it.each(
-  Object.entries<(q: RawQueue, id: string, ms: number) => Promise<unknown>>({
+  Object.entries<(q: JobScene, id: string, ms: number) => Promise<unknown>>({
     "a failure": (q, id, ms) => q.turn(0, "f", 1, id, 1, ms, 9, "e"),
     "a snooze": (q, id, ms) => q.act("DELAY", id, 1, "at", START + ms),
     "a change of delay": (q, id, ms) => q.fail(id, 9000).then(() => q.act("RESCHEDULE", id, "in", ms)),
   }),
 )("%s wakes a worker only if its job is due first", async (_, schedule) => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A);
   await q.start(B);
   await q.add(C, { delay: 500 });
@@ -40,14 +41,14 @@ it.each(
 });
 
 it("a released follower wakes a worker", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { dedup: "d" });
   await q.add(B, { dedup: "d", mode: "follow" });
   expect(await q.wakes(() => q.complete(A))).toEqual(true);
 });
 
 it("an add to a paused lane wakes no worker", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.act("GPAUSE", "a");
   expect(await q.wakes(() => q.add(A, { lane: "a" }))).toEqual(false);
   expect(await q.wakes(() => q.add(B, { lane: "a", lifo: 1 }))).toEqual(false);
@@ -57,7 +58,7 @@ it("an add to a paused lane wakes no worker", async () => {
 it.each(ways({ "the removal": (q) => q.act("REMOVE", A, ""), "the death": (q) => q.kill(A) }))(
   "%s of a running job wakes a worker under a concurrency limit",
   async (_, end) => {
-    const q = new RawQueue();
+    const q = new JobScene();
     await q.act("LIMITS", 1, 0, 1, "window", 0, "both");
     await q.start(A);
     expect(await q.wakes(() => q.add(B))).toEqual(false);
@@ -66,7 +67,7 @@ it.each(ways({ "the removal": (q) => q.act("REMOVE", A, ""), "the death": (q) =>
 );
 
 it("a sweep wakes a worker for a job that is due", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.add(A, { delay: 50 });
   await q.advance(49);
   expect(await q.wakes(() => q.sweep())).toEqual(false);
@@ -75,13 +76,13 @@ it("a sweep wakes a worker for a job that is due", async () => {
 });
 
 it("a BullMQ worker that takes the last ready job leaves the next timer to another", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.addBulk([A], [B, { delay: 900 }]);
   expect(await q.wakes(() => q.act("CYCLE", START, "worker", LEASE_MS, 0, 0, 0, "take", "lock"))).toEqual(true);
 });
 
 it("a renewal reports a stalled job as lost, and a cancellation without a reason", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(B);
   await q.crash();
   await q.start(A);
@@ -91,7 +92,7 @@ it("a renewal reports a stalled job as lost, and a cancellation without a reason
 });
 
 it("a worker that has lost a reply gets the job with its crashes and interruptions", async () => {
-  const q = new RawQueue();
+  const q = new JobScene();
   await q.start(A, { name: "mail", lane: "a", opts: "{}" });
   await q.crash();
   for (const token of [2, 3]) {

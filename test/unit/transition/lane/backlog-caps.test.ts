@@ -1,7 +1,8 @@
 /** Which cap applies to a lane, and which jobs count towards it. */
 
 import { expect, it } from "vitest";
-import { BASE, claimScene, EXCLUSIVE, jobsOf } from "../claim-scene.ts";
+import { claimScene, EXCLUSIVE, jobsOf } from "../claim-scene.ts";
+import { BASE } from "../raw-queue.ts";
 
 it.each([
   [3, 2, 2, "a3 a4 a5"],

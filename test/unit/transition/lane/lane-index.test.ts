@@ -1,7 +1,8 @@
 /** The depths and ages from which many lanes are counted and ranked (docs/protocol/lanes.md). */
 
 import { expect, it } from "vitest";
-import { BASE, type ClaimScene, claimScene } from "../claim-scene.ts";
+import { type ClaimScene, claimScene } from "../claim-scene.ts";
+import { BASE } from "../raw-queue.ts";
 
 /** Completes the index, and returns its total. */
 async function build(q: ClaimScene, ...args: string[]): Promise<number> {

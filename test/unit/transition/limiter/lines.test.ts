@@ -1,7 +1,8 @@
 /** The order of the jobs that wait for a named limiter, and how they count meanwhile (docs/protocol/limiters.md). */
 
 import { expect, it } from "vitest";
-import { type Added, type ClaimScene, claimScene, NEVER } from "../claim-scene.ts";
+import { type Added, type ClaimScene, claimScene } from "../claim-scene.ts";
+import { NEVER } from "../raw-queue.ts";
 
 /** Puts claimed jobs in a line. */
 async function refuse(

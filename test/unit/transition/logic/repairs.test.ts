@@ -1,14 +1,15 @@
 /** `REPAIR` fixes damaged jobs, lanes and keys, and leaves unusual but valid ones alone. */
 
 import { expect, it } from "vitest";
-import { A, B, C, D, E, manyIds, NEVER, NOW, type Part, useRawQueue } from "../raw-queue.ts";
+import { A, B, C, D, E, manyIds, NEVER, START, type Value } from "../raw-queue.ts";
+import { useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
 const repair = (subject: string, name: string, ...more: string[]) =>
   q.act("REPAIR", subject, name, "", "keep", ...more);
 /** Writes the hash of job A, without listing it anywhere. */
-const write = (...fields: Part[]) => q.call("HSET", `job:${A}`, "payload", "data", "attempts", 1, ...fields);
+const write = (...fields: Value[]) => q.command("HSET", `job:${A}`, "payload", "data", "attempts", 1, ...fields);
 
 it.each([
   ["active", "active"],
@@ -18,8 +19,8 @@ it.each([
   ["awaiting", "awaiting_children"],
 ])("a job without a state in the set %s becomes %s, and keeps its score", async (key, state) => {
   await write("finished_at", 77);
-  await q.call("SET", `job:${A}:dependencies`, 1);
-  await q.call("ZADD", key, 77, A);
+  await q.command("SET", `job:${A}:dependencies`, 1);
+  await q.command("ZADD", key, 77, A);
   expect(await repair("job", A)).toBe(1);
   expect(await q.state(A)).toEqual(state);
   expect(await q.score(key, A)).toBe(77);
@@ -32,8 +33,8 @@ it.each([
   ["completed", 0, 77],
 ])("a %s job with the score %i ends up with %i, and keeps its age limit", async (state, before, after) => {
   await write("state", state, "finished_at", 77);
-  await q.call("ZADD", state, before, A);
-  await q.call("ZADD", "expiry", 99, A);
+  await q.command("ZADD", state, before, A);
+  await q.command("ZADD", "expiry", 99, A);
   await repair("job", A);
   expect(await q.score(state, A)).toEqual(after);
   expect(await q.members("expiry")).toEqual([A]);
@@ -45,7 +46,7 @@ it.each([
 ])("a waiting job of a lane leaves every other place, and returns with %j at score %i", async (fields, score) => {
   const strays = ["pending", "expiry", "g:other:pending"];
   await write("state", "pending", "group", "acme", ...fields);
-  for (const key of strays) await q.call("ZADD", key, 0, A);
+  for (const key of strays) await q.command("ZADD", key, 0, A);
   await q.act("REPAIR", "job", A, "other", "keep");
   for (const key of strays) expect(await q.members(key)).toEqual([]);
   expect(await q.score("g:acme:pending", A)).toEqual(score);
@@ -55,14 +56,14 @@ it.each([
 
 it("a job that has not begun loses the head of its lane", async () => {
   await q.add(A, "pg", 4, "acme");
-  await q.call("ZADD", "g:acme:pending", -1, A);
+  await q.command("ZADD", "g:acme:pending", -1, A);
   expect(await repair("job", A)).toBe(1);
   expect(await q.score("g:acme:pending", A)).toBe(4);
 });
 
 it("an active job leaves its lane's waiting set, and keeps its owner", async () => {
   await q.active(A, "g", "acme");
-  await q.call("ZADD", "g:acme:pending", 0, A);
+  await q.command("ZADD", "g:acme:pending", 0, A);
   expect(await repair("job", A)).toBe(1);
   expect(await q.members("g:acme:pending")).toEqual([]);
   expect(await q.field(A, "owner")).toBe("w1");
@@ -93,10 +94,10 @@ it("a waiting parent keeps its timeout, and counts only its open children", asyn
   await q.act("FDELIVER", B, 7, A);
   for (const id of [C, D]) await q.act("FFAIL", id, "boom", "id", A);
   expect(await repair("job", A)).toBe(0);
-  await q.call("SET", `job:${A}:dependencies`, 0);
+  await q.command("SET", `job:${A}:dependencies`, 0);
   expect(await repair("job", A)).toBe(1);
-  expect(await q.call("GET", `job:${A}:dependencies`)).toBe("1");
-  expect(await q.score("schedule", A)).toBe(NOW + 800);
+  expect(await q.command("GET", `job:${A}:dependencies`)).toBe("1");
+  expect(await q.score("schedule", A)).toBe(START + 800);
 });
 
 it.each([
@@ -133,23 +134,23 @@ it.each([
   ["active", 90, 90],
 ])("a %s job that expires at 70 and is listed at %i is then listed at %i", async (state, before, after) => {
   await write("state", state, "expires", 70);
-  await q.call("SET", `job:${A}:dependencies`, 1);
-  await q.call("ZADD", "ttl", before, A);
+  await q.command("SET", `job:${A}:dependencies`, 1);
+  await q.command("ZADD", "ttl", before, A);
   await repair("job", A);
   expect(await q.score("ttl", A)).toEqual(after);
 });
 
 it("a job gets its lost tag entries back", async () => {
   await q.add(A, "y", "red\0");
-  await q.call("DEL", "gindex:tags");
+  await q.command("DEL", "gindex:tags");
   expect(await repair("job", A)).toBe(1);
   expect(await q.members("gindex:tags")).toEqual([`red\0${A}`]);
 });
 
 it("destroying a job without a payload takes it out of both lanes", async () => {
   await q.add(A, "g", "acme");
-  await q.call("HDEL", `job:${A}`, "payload");
-  await q.call("ZADD", "g:other:pending", 0, A);
+  await q.command("HDEL", `job:${A}`, "payload");
+  await q.command("ZADD", "g:other:pending", 0, A);
   expect(await repair("job", A)).toBe(2);
   await q.act("REPAIR", "job", A, "other", "destroy");
   expect(await q.members("g:acme:pending")).toEqual([]);
@@ -162,40 +163,40 @@ it("a lane counts its own leases and scheduled holders only", async () => {
   await q.add(C, "gi", "acme", 50);
   await q.add(D, "gi", "acme", 50);
   await q.add(E, "gi", "other", 50);
-  for (const id of [A, C, E]) await q.call("HSET", `job:${id}`, "held", 1);
-  await q.call("ZADD", "active", 1, D);
+  for (const id of [A, C, E]) await q.command("HSET", `job:${id}`, "held", 1);
+  await q.command("ZADD", "active", 1, D);
   await repair("lane", "acme", A, C, D, E);
-  expect(await q.call("HGET", "gactive", "acme")).toBe("2");
+  expect(await q.command("HGET", "gactive", "acme")).toBe("2");
 });
 
 it("a lane keeps its count when there are too many leases to examine", async () => {
-  await q.call("ZADD", "active", ...manyIds(1001).flatMap((id) => [1, id]));
-  await q.call("HSET", "gactive", "acme", 3);
+  await q.command("ZADD", "active", ...manyIds(1001).flatMap((id) => [1, id]));
+  await q.command("HSET", "gactive", "acme", 3);
   expect(await repair("lane", "acme")).toBe(0);
-  expect(await q.call("HGET", "gactive", "acme")).toBe("3");
+  expect(await q.command("HGET", "gactive", "acme")).toBe("3");
 });
 
 it("a busy ordered lane gets its limit of 1 back, and stays off the ring", async () => {
   await q.act("GORDER", "acme", "on");
   await q.active(A, "g", "acme");
   await q.add(B, "g", "acme");
-  await q.call("HSET", "glimit", "acme", 5);
+  await q.command("HSET", "glimit", "acme", 5);
   await repair("lane", "acme");
-  expect(await q.call("HGET", "glimit", "acme")).toBe("1");
+  expect(await q.command("HGET", "glimit", "acme")).toBe("1");
   expect(await q.list("ring")).toEqual([]);
 });
 
 it.each([
   ["its own rate", [], () => q.act("GRATE", "acme", 1, 900, "window", 0)],
   ["a default rate", [], () => q.act("GDEFAULTS", 0, 0, 1, 900, "window", 0, 0, 0, "same")],
-  ["a back-off", [], () => q.call("ZADD", "gbackoff", NOW + 900, "acme")],
+  ["a back-off", [], () => q.command("ZADD", "gbackoff", START + 900, "acme")],
   ["a pause", [], () => q.act("GPAUSE", "acme")],
   ["only a concurrency limit", ["acme"], () => q.act("GLIMIT", "acme", 2)],
 ])("a lane in cooldown with %s leaves the ring at %j", async (_, ring, prepare) => {
   await prepare();
   await q.add(A, "g", "acme");
-  await q.call("DEL", "ring");
-  await q.call("ZADD", "rest", NOW + 900, "acme");
+  await q.command("DEL", "ring");
+  await q.command("ZADD", "rest", START + 900, "acme");
   await repair("lane", "acme");
   expect(await q.list("ring")).toEqual(ring);
 });
@@ -207,16 +208,16 @@ it.each([
   ["passed", "-3", 1],
   ["share", "x", 1],
 ])("a cursor with %s = %s is reset: %i", async (name, value, reply) => {
-  await q.call("HSET", "cursor", name, value);
+  await q.command("HSET", "cursor", name, value);
   expect(await repair("cursor", "")).toEqual(reply);
 });
 
 it.each(["concurrency", "max", "duration", "burst", "keep_n", "keep_ms"])(
   "the setting %s is deleted only if it is malformed, and only with `destroy`",
   async (name) => {
-    await q.call("HSET", "meta", name, 0);
+    await q.command("HSET", "meta", name, 0);
     expect(await q.act("REPAIR", "setting", name, "", "destroy")).toBe(0);
-    await q.call("HSET", "meta", name, "x");
+    await q.command("HSET", "meta", name, "x");
     expect(await repair("setting", name)).toBe(2);
     await q.act("REPAIR", "setting", name, "", "destroy");
     expect(await q.hash("meta")).toEqual({});
@@ -224,17 +225,17 @@ it.each(["concurrency", "max", "duration", "burst", "keep_n", "keep_ms"])(
 );
 
 it("a name that expires may outlast its job", async () => {
-  await q.call("SET", "de:once", A, "PX", 900);
+  await q.command("SET", "de:once", A, "PX", 900);
   expect(await repair("dedup", "once")).toBe(0);
 });
 
 it.each(["repeat", "cron"])(
   "a %s scheduler keeps a valid time, and is recomputed after an invalid one",
   async (kind) => {
-    await q.call("HSET", `${kind}:sync`, "template", "");
-    await q.call("ZADD", kind, NEVER, "sync");
+    await q.command("HSET", `${kind}:sync`, "template", "");
+    await q.command("ZADD", kind, NEVER, "sync");
     expect(await q.act("REPAIR", "repeat", "sync", kind, "keep")).toBe(0);
-    await q.call("ZADD", kind, 1.5, "sync");
+    await q.command("ZADD", kind, 1.5, "sync");
     expect(await q.act("REPAIR", "repeat", "sync", kind, "keep")).toBe(1);
     expect(await q.score(kind, "sync")).toBe(0);
   },
@@ -243,15 +244,15 @@ it.each(["repeat", "cron"])(
 it.each(["paused", "concurrency"])("a queue with the setting %s needs no wake-up signal", async (name) => {
   await q.active(A);
   await q.add(B);
-  await q.call("HSET", "meta", name, 1);
-  await q.call("DEL", "wake");
+  await q.command("HSET", "meta", name, 1);
+  await q.command("DEL", "wake");
   expect(await repair("wake", "")).toBe(0);
 });
 
 it("one examination counts the children of parents up to 1000 in all", async () => {
   for (const id of [A, B])
     await q.act("HOLD", 501, "", id, "", "", "", "", ...manyIds(501).flatMap((child) => ["c", child, "", "fp", ""]));
-  const [, , , jobs] = (await q.act("EXAMINE", "", "", 0, A, B)) as unknown[][][];
+  const [, , , jobs] = await q.act<unknown[][][]>("EXAMINE", "", "", 0, A, B);
   expect(jobs?.map((job) => job[5])).toEqual([
     ["501", 501, 501],
     ["501", -1, 501],

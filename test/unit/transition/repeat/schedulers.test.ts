@@ -1,12 +1,14 @@
 /** Updates, pauses and occurrences of a scheduler, combined with its options (spec/repeat). */
 
 import { expect, it } from "vitest";
-import { A, B, C, D, manyIds, NEVER, NOW, type Part, useRawQueue } from "../raw-queue.ts";
+import { A, B, C, D, manyIds, NEVER, START, type Value } from "../raw-queue.ts";
+import { useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
 /** Upserts the scheduler `sync`, which fires every second. */
-const upsert = (firstAt: number, ...pairs: Part[]) => q.act("REPEAT", "sync", "amend", 1000, "data", firstAt, ...pairs);
+const upsert = (firstAt: number, ...pairs: Value[]) =>
+  q.act("REPEAT", "sync", "amend", 1000, "data", firstAt, ...pairs);
 const next = () => q.score("repeat", "sync");
 const record = () => q.hash("repeat:sync");
 
@@ -28,29 +30,29 @@ it("an occurrence has every job option, and is due after its slot, jitter and de
     deadline_ms: "9000",
     tags: "red\0",
   };
-  await upsert(NOW - 10, ...Object.entries(options).flat());
-  expect(await q.act("FIRE", "sync", A, NOW - 10, "", 0, NOW - 10, 50)).toBe(1);
+  await upsert(START - 10, ...Object.entries(options).flat());
+  expect(await q.act("FIRE", "sync", A, START - 10, "", 0, START - 10, 50)).toBe(1);
   expect(await q.hash(`job:${A}`)).toMatchObject({
     name: "mail",
     priority: "4",
     group: "acme",
-    opts: `{"repeat":"sync","slot":${NOW - 10},"attempts":2}`,
+    opts: `{"repeat":"sync","slot":${START - 10},"attempts":2}`,
     cost: "3",
     lifo: "1",
     deadline_ms: "9000",
     tags: "red\0",
-    latest: String(NOW + 7000),
-    expires: String(NOW + 8340),
+    latest: String(START + 7000),
+    expires: String(START + 8340),
   });
-  expect(await q.score("schedule", A)).toBe(NOW + 340);
-  expect(await q.call("PTTL", "de:once")).toBe(6000);
-  expect(await q.call("HGET", "glimit", "acme")).toBe("5");
+  expect(await q.score("schedule", A)).toBe(START + 340);
+  expect(await q.command("PTTL", "de:once")).toBe(6000);
+  expect(await q.command("HGET", "glimit", "acme")).toBe("5");
 });
 
 it("empty options and a quoted name still give valid JSON", async () => {
-  await q.act("REPEAT", 'a"b', "create", 1000, "", NOW, "opts", "{}");
+  await q.act("REPEAT", 'a"b', "create", 1000, "", START, "opts", "{}");
   await q.act("FIRENOW", 'a"b', A);
-  expect(await q.field(A, "opts")).toEqual(JSON.stringify({ repeat: 'a"b', slot: NOW }));
+  expect(await q.field(A, "opts")).toEqual(JSON.stringify({ repeat: 'a"b', slot: START }));
 });
 
 it.each([
@@ -61,15 +63,15 @@ it.each([
   ["tags", "red\0"],
   ["policy", "p"],
   ["limit", 5],
-  ["until", NOW + 100],
+  ["until", START + 100],
 ])("adding and dropping only %s are both updates that keep the next occurrence", async (word, value) => {
-  await upsert(NOW + 100);
-  expect(await upsert(NOW + 700, word, value)).toBe(2);
-  expect(await upsert(NOW + 700, word, value)).toBe(0);
-  expect(await upsert(NOW + 700)).toBe(2);
-  expect(await q.call("HGET", "repeat:sync", word)).toBeNull();
-  expect(await next()).toBe(NOW + 100);
-  expect(await record()).toMatchObject({ rev: String(NOW + 2) });
+  await upsert(START + 100);
+  expect(await upsert(START + 700, word, value)).toBe(2);
+  expect(await upsert(START + 700, word, value)).toBe(0);
+  expect(await upsert(START + 700)).toBe(2);
+  expect(await q.command("HGET", "repeat:sync", word)).toBeNull();
+  expect(await next()).toBe(START + 100);
+  expect(await record()).toMatchObject({ rev: String(START + 2) });
 });
 
 it.each([
@@ -84,98 +86,98 @@ it.each([
   ["opts", "{"],
   ["overlap", "allow skip"],
 ])("a scheduler is refused with an invalid %s", async (word, value) => {
-  await expect(upsert(NOW, word, value)).rejects.toThrow("bad argument");
+  await expect(upsert(START, word, value)).rejects.toThrow("bad argument");
 });
 
 it.each([
-  ["keeps an occurrence that has just fallen due", NOW, "amend", [], NOW],
-  ["drops a future occurrence", NOW + 1, "amend", [], NOW + 700],
-  ["with a limit drops a due occurrence", NOW, "amend", ["limit", 1], NOW + 700],
-  ["drops a due occurrence with `replace`", NOW, "replace", [], NOW + 700],
-  ["drops a lost occurrence", 0, "amend", [], NOW + 700],
+  ["keeps an occurrence that has just fallen due", START, "amend", [], START],
+  ["drops a future occurrence", START + 1, "amend", [], START + 700],
+  ["with a limit drops a due occurrence", START, "amend", ["limit", 1], START + 700],
+  ["drops a due occurrence with `replace`", START, "replace", [], START + 700],
+  ["drops a lost occurrence", 0, "amend", [], START + 700],
 ])("a new rule %s", async (_, old, mode, pairs, expected) => {
   await upsert(old);
-  await q.act("REPEAT", "sync", mode, 1000, "data", NOW + 700, ...pairs, "rule", "new");
+  await q.act("REPEAT", "sync", mode, 1000, "data", START + 700, ...pairs, "rule", "new");
   expect(await next()).toEqual(expected);
 });
 
 it.each(["limit", "until"])("`replace` with a new %s moves the next occurrence", async (word) => {
-  await upsert(NOW + 100);
-  await q.act("REPEAT", "sync", "replace", 1000, "data", NOW + 700, word, NOW + 900);
-  expect(await next()).toBe(NOW + 700);
+  await upsert(START + 100);
+  await q.act("REPEAT", "sync", "replace", 1000, "data", START + 700, word, START + 900);
+  expect(await next()).toBe(START + 700);
 });
 
 it("a limit counts the occurrences so far, unless the rule changes", async () => {
-  await upsert(NOW);
-  await q.act("FIRE", "sync", A, NOW, "");
-  await upsert(NOW + 700, "limit", 1);
+  await upsert(START);
+  await q.act("FIRE", "sync", A, START, "");
+  await upsert(START + 700, "limit", 1);
   expect(await next()).toBe(NEVER);
-  await upsert(NOW + 700, "limit", 2);
-  expect(await next()).toBe(NOW + 700);
+  await upsert(START + 700, "limit", 2);
+  expect(await next()).toBe(START + 700);
   expect(await record()).toMatchObject({ fired: "1" });
-  await upsert(NOW + 800, "limit", 1, "rule", "new");
-  expect(await next()).toBe(NOW + 800);
-  expect(await q.call("HGET", "repeat:sync", "fired")).toBeNull();
+  await upsert(START + 800, "limit", 1, "rule", "new");
+  expect(await next()).toBe(START + 800);
+  expect(await q.command("HGET", "repeat:sync", "fired")).toBeNull();
 });
 
 it("an identical definition restores a scheduler that its set has lost", async () => {
-  await upsert(NOW);
-  await q.call("DEL", "repeat");
+  await upsert(START);
+  await q.command("DEL", "repeat");
   expect(await q.act("FIRENOW", "sync", A)).toBe(-1);
   expect(await q.act("RPAUSE", "sync", "on", 0, 0)).toBe(-1);
-  await upsert(NOW + 700);
-  expect(await next()).toBe(NOW + 700);
+  await upsert(START + 700);
+  expect(await next()).toBe(START + 700);
 });
 
 it.each([
-  ["name", NOW + 100, NOW + 100],
-  ["rule", NOW - 5, NOW + 700],
-  ["policy", NOW, NOW + 900],
+  ["name", START + 100, START + 100],
+  ["rule", START - 5, START + 700],
+  ["policy", START, START + 900],
 ])("a paused scheduler stays paused through a new %s, and resumes at the right time", async (word, old, expected) => {
   await upsert(old);
   await q.act("RPAUSE", "sync", "on", 0, 0);
   await q.act("RPAUSE", "sync", "on", 0, 0);
-  await upsert(NOW + 700, word, "new");
+  await upsert(START + 700, word, "new");
   expect(await next()).toBe(NEVER);
-  expect(await q.published("control", () => q.act("RPAUSE", "sync", "off", 0, NOW + 900))).toEqual(["r"]);
+  expect(await q.published("control", () => q.act("RPAUSE", "sync", "off", 0, START + 900))).toEqual(["r"]);
   expect(await next()).toEqual(expected);
-  expect(await q.call("HGET", "repeat:sync", "paused")).toBeNull();
+  expect(await q.command("HGET", "repeat:sync", "paused")).toBeNull();
 });
 
 it("an update forgets a pause that an earlier release has ended", async () => {
-  await upsert(NOW);
+  await upsert(START);
   await q.act("RPAUSE", "sync", "on", 0, 0);
-  await q.act("ADVANCE", "sync", NOW + 50);
-  await upsert(NOW + 700, "name", "mail");
-  expect(await next()).toBe(NOW + 50);
-  expect(await q.call("HGET", "repeat:sync", "paused")).toBeNull();
+  await q.act("ADVANCE", "sync", START + 50);
+  await upsert(START + 700, "name", "mail");
+  expect(await next()).toBe(START + 50);
+  expect(await q.command("HGET", "repeat:sync", "paused")).toBeNull();
 });
 
 it.each([
-  ["firing", (to: number) => q.act("FIRE", "sync", to === NOW + 500 ? A : B, NOW, to)],
-  ["skipping", (to: number) => q.act("SKIP", "sync", NOW, 0, to, 1, NOW, "hand")],
+  ["firing", (to: number) => q.act("FIRE", "sync", to === START + 500 ? A : B, START, to)],
+  ["skipping", (to: number) => q.act("SKIP", "sync", START, 0, to, 1, START, "hand")],
   ["resuming", (to: number) => Promise.all(["on", "off"].map((mode) => q.act("RPAUSE", "sync", mode, 0, to)))],
 ])("%s may reach the end date, but not pass it", async (_, move) => {
-  await upsert(NOW, "until", NOW + 500);
-  await move(NOW + 500);
-  expect(await next()).toBe(NOW + 500);
-  await q.act("ADVANCE", "sync", NOW);
-  await move(NOW + 501);
+  await upsert(START, "until", START + 500);
+  await move(START + 500);
+  expect(await next()).toBe(START + 500);
+  await q.act("ADVANCE", "sync", START);
+  await move(START + 501);
   expect(await next()).toBe(NEVER);
 });
 
 it("missed occurrences and one that overlaps are both counted and announced, and use up no limit", async () => {
-  await upsert(NOW - 3000, "limit", 1, "overlap", "skip");
+  await upsert(START - 3000, "limit", 1, "overlap", "skip");
   await q.act("FIRENOW", "sync", A);
-  await q.act("SKIP", "sync", NOW - 3000, 0, NOW - 2000, 4, NOW - 3000, "hand");
+  await q.act("SKIP", "sync", START - 3000, 0, START - 2000, 4, START - 3000, "hand");
   expect(
-    await q.events(() => q.act("FIRE", "sync", B, NOW - 2000, "", 0, NOW, 0, 2, NOW - 1000, "missed")),
+    await q.events(() => q.act("FIRE", "sync", B, START - 2000, "", 0, START, 0, 2, START - 1000, "missed")),
   ).toMatchObject([
-    { event: "skipped", repeat: "sync", count: "2", slot: String(NOW - 1000), why: "missed" },
-    { count: "1", slot: String(NOW), why: "overlap" },
+    { event: "skipped", repeat: "sync", count: "2", slot: String(START - 1000), why: "missed" },
+    { count: "1", slot: String(START), why: "overlap" },
   ]);
-  expect(await record()).toMatchObject({ skipped: "7", skip_slot: String(NOW), skip_why: "overlap", last: A });
-  expect(await next()).toBe(NOW + 1000);
+  expect(await record()).toMatchObject({ skipped: "7", skip_slot: String(START), skip_why: "overlap", last: A });
+  expect(await next()).toBe(START + 1000);
 });
 
 it("skips add up, and a placeholder is neither counted nor announced", async () => {
@@ -191,20 +193,20 @@ it("skips add up, and a placeholder is neither counted nor announced", async () 
 it("a full lane refuses a manual run, and skips an occurrence", async () => {
   await q.act("GCAP", "acme", 1);
   await q.add(B, "g", "acme");
-  await upsert(NOW, "group", "acme");
+  await upsert(START, "group", "acme");
   await expect(q.act("FIRENOW", "sync", A)).rejects.toThrow("no room in lane acme");
-  expect(await q.act("FIRE", "sync", A, NOW, "")).toBe(2);
+  expect(await q.act("FIRE", "sync", A, START, "")).toBe(2);
   expect(await record()).toMatchObject({ skip_why: "backlog" });
 });
 
 it("a deduplicated occurrence uses up no limit, and is not the last job", async () => {
   await q.add(B, "d", "once");
-  await upsert(NOW, "dedup", "once", "limit", 1);
+  await upsert(START, "dedup", "once", "limit", 1);
   expect(await q.act("FIRENOW", "sync", A)).toBe(3);
-  expect(await q.act("FIRE", "sync", A, NOW, "")).toBe(3);
-  expect(await next()).toBe(NOW + 1000);
+  expect(await q.act("FIRE", "sync", A, START, "")).toBe(3);
+  expect(await next()).toBe(START + 1000);
   expect(await record()).toMatchObject({ skip_why: "dedup" });
-  expect(await q.call("HGET", "repeat:sync", "last")).toBeNull();
+  expect(await q.command("HGET", "repeat:sync", "last")).toBeNull();
 });
 
 it.each([
@@ -212,10 +214,10 @@ it.each([
   ["allow", 1, null],
 ])("with the overlap %s, the 101st job in the lane returns %i", async (overlap, reply, limit) => {
   await q.act("ADMIT", "g", 99, ...manyIds(99).flatMap((id) => [id, "", "acme"]));
-  await upsert(NOW, "group", "acme", "overlap", overlap);
+  await upsert(START, "group", "acme", "overlap", overlap);
   expect(await q.act("FIRENOW", "sync", A)).toBe(1);
   expect(await q.act("FIRENOW", "sync", B)).toEqual(reply);
-  expect(await q.call("HGET", "glimit", "acme")).toEqual(limit);
+  expect(await q.command("HGET", "glimit", "acme")).toEqual(limit);
 });
 
 it.each([
@@ -223,34 +225,34 @@ it.each([
   ["other", "queue", null],
   ["acme", "allow", null],
 ])("an update to the lane %s with the overlap %s leaves the old lane's limit at %s", async (lane, overlap, limit) => {
-  await upsert(NOW, "group", "acme", "overlap", "queue");
+  await upsert(START, "group", "acme", "overlap", "queue");
   await q.act("FIRENOW", "sync", A);
   await q.act("REMOVE", A, "");
-  await upsert(NOW, "name", "mail", "group", lane, "overlap", overlap);
-  expect(await q.call("HGET", "glimit", "acme")).toEqual(limit);
-  expect(await q.call("SISMEMBER", "gordered", "acme")).toEqual(Number(limit));
+  await upsert(START, "name", "mail", "group", lane, "overlap", overlap);
+  expect(await q.command("HGET", "glimit", "acme")).toEqual(limit);
+  expect(await q.command("SISMEMBER", "gordered", "acme")).toEqual(Number(limit));
 });
 
 it("removing a scheduler keeps the order of a lane that it did not order", async () => {
   await q.act("GORDER", "acme", "on");
-  await upsert(NOW, "group", "acme", "overlap", "skip");
+  await upsert(START, "group", "acme", "overlap", "skip");
   await q.act("UNREPEAT", "sync");
-  expect(await q.call("SISMEMBER", "gordered", "acme")).toBe(1);
+  expect(await q.command("SISMEMBER", "gordered", "acme")).toBe(1);
 });
 
 it.each([
   ["repeat:sync", ["repeat:sync"]],
   ["acme", []],
 ])("the busy lane %s of a removed scheduler stays ordered, and workers later free %j", async (lane, freed) => {
-  await upsert(NOW, "group", lane, "overlap", "queue");
+  await upsert(START, "group", lane, "overlap", "queue");
   await q.act("FIRENOW", "sync", A);
   await q.act("UNREPEAT", "sync");
-  expect(await q.call("SISMEMBER", "gordered", lane)).toBe(1);
+  expect(await q.command("SISMEMBER", "gordered", lane)).toBe(1);
   expect(await q.members("gimplicit")).toEqual(freed);
 });
 
 it("`skip` still sees a running job after the retried jobs behind it are removed", async () => {
-  await upsert(NOW, "overlap", "skip");
+  await upsert(START, "overlap", "skip");
   await q.act("FIRENOW", "sync", A);
   await q.claim();
   await q.kill(A);
@@ -264,12 +266,12 @@ it("`skip` still sees a running job after the retried jobs behind it are removed
   await q.act("REMOVE", A, "");
   expect(await q.act("FIRENOW", "sync", D)).toBe(2);
   await q.act("COMPLETE", C, 1);
-  expect(await q.act("FIRE", "sync", D, NOW, "")).toBe(1);
-  expect(await q.call("HGET", "repeat:sync", "earlier")).toBeNull();
+  expect(await q.act("FIRE", "sync", D, START, "")).toBe(1);
+  expect(await q.command("HGET", "repeat:sync", "earlier")).toBeNull();
 });
 
 it("a scheduler's last job does not wait for itself when it is retried", async () => {
-  await upsert(NOW, "overlap", "skip");
+  await upsert(START, "overlap", "skip");
   await q.act("FIRENOW", "sync", A);
   await q.claim();
   await q.kill(A);
@@ -279,8 +281,8 @@ it("a scheduler's last job does not wait for itself when it is retried", async (
 });
 
 it("each set of due schedulers has its own offset, and the next time is the earlier of both", async () => {
-  await q.call("ZADD", "cron", 1, "c1", NOW, "c2", NOW + 30, "c3");
-  await q.call("ZADD", "repeat", 1, "r1", 2, "r2", 3, "r3", NOW + 80, "r4");
-  const [, nextAt, entries] = (await q.act("DUE", 1, 2, 5)) as [number, number, string[]];
-  expect([nextAt, entries.filter((_, at) => at % 10 === 1)]).toEqual([NOW + 30, ["c2", "r3"]]);
+  await q.command("ZADD", "cron", 1, "c1", START, "c2", START + 30, "c3");
+  await q.command("ZADD", "repeat", 1, "r1", 2, "r2", 3, "r3", START + 80, "r4");
+  const [, nextAt, entries] = await q.act<[number, number, string[]]>("DUE", 1, 2, 5);
+  expect([nextAt, entries.filter((_, at) => at % 10 === 1)]).toEqual([START + 30, ["c2", "r3"]]);
 });

@@ -1,17 +1,18 @@
 /** How the step commands write, read, suspend, restart and charge a workflow (docs/protocol/steps.md). */
 
 import { expect, it } from "vitest";
-import { A, B, C, D, E, manyIds, NEVER, NOW, recordOf, useRawQueue } from "../raw-queue.ts";
+import { A, B, C, D, E, manyIds, NEVER, START } from "../raw-queue.ts";
+import { recordOf, useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
-const read = async (...size: string[]) => recordOf(((await q.act("SREAD", A, ...size)) as unknown[])[3]);
+const read = async (...size: string[]) => recordOf((await q.act<unknown[]>("SREAD", A, ...size))[3]);
 
 it("a write is stale if it comes from another worker or follows a lost write", async () => {
   await q.started(A);
   await expect(q.act("SSAVE", A, 1, 2, "s:b", "{}", "worker", "w2")).rejects.toThrow("EMQSTALE");
   await expect(q.act("SSAVE", A, 1, 3, "w:index", 3)).rejects.toThrow("EMQSTALE");
-  expect(await q.act("SSAVE", A, 1, 2, "w:index", 2, "unread", "", "worker", "w1")).toEqual([NOW, null, 0]);
+  expect(await q.act("SSAVE", A, 1, 2, "w:index", 2, "unread", "", "worker", "w1")).toEqual([START, null, 0]);
 });
 
 it.each([
@@ -39,12 +40,12 @@ it.each([
   ["dying", "boom"],
 ])("SSAVE accepts %s with the value '%s'", async (field, value) => {
   await q.active(A);
-  expect(await q.act("SSAVE", A, 1, 1, field, value)).toEqual([NOW, null]);
+  expect(await q.act("SSAVE", A, 1, 1, field, value)).toEqual([START, null]);
 });
 
 it("a new write turns crashes into interruptions, but a note or a repeated write does not", async () => {
   await q.started(A);
-  await q.call("HSET", `job:${A}`, "stalled", 2, "deferred", 3);
+  await q.command("HSET", `job:${A}`, "stalled", 2, "deferred", 3);
   await q.act("SNOTE", A, 1, "b");
   await q.act("SSAVE", A, 1, 1, "s:a", "{}");
   expect(await q.field(A, "stalled")).toBe("2");
@@ -83,8 +84,8 @@ it("a blocked job cannot be rewound while it runs, nor once it is unblocked", as
 
 it("a reused ID does not see a journal that was left behind", async () => {
   await q.active(A);
-  await q.call("HSET", `job:${A}:steps`, "s:old", "{}", "writes", 8);
-  await q.call("ZADD", `job:${A}:sent`, 1, "key");
+  await q.command("HSET", `job:${A}:steps`, "s:old", "{}", "writes", 8);
+  await q.command("ZADD", `job:${A}:sent`, 1, "key");
   expect(await read()).toEqual({});
   await q.act("SSAVE", A, 1, 1, "s:a", "{}");
   expect(await read()).toEqual({ writes: "1", "s:a": "{}" });
@@ -99,7 +100,7 @@ it("headers leave out results and message data, and count their bytes", async ()
     "s:a": "{}",
     "i:b": "{}",
     dying: "two\nlines",
-    "m:1": `${NOW}\0go\0`,
+    "m:1": `${START}\0go\0`,
     omitted: "11",
   });
 });
@@ -121,7 +122,7 @@ it("the brief read of a large journal has every mark that a run needs", async ()
   ].flatMap((line) => line.split(" "));
   const marks = names.flatMap((name, index) => [name, String(index)]);
   await q.started(A);
-  await q.call("HSET", `job:${A}:steps`, ...marks);
+  await q.command("HSET", `job:${A}:steps`, ...marks);
   expect(await read("brief")).toEqual({ ...recordOf(marks), brief: String(names.length + 1) });
 });
 
@@ -140,15 +141,15 @@ it("a restart keeps what outlasts an epoch, and forgets failures, undos and chil
   await q.act("FFAIL", B, "boom", "fp", A);
   await q.act("FFAIL", C, "boom", "id", A);
   await q.act("FDELIVER", D, "7", A);
-  await q.call("HSET", `job:${A}:steps`, "epoch", 4, ...Object.entries(lasting).flat());
-  await q.call("HSET", `job:${A}`, "attempts", 5, "stalled", 1, "last_error", "boom", "clean_up", "declared");
+  await q.command("HSET", `job:${A}:steps`, "epoch", 4, ...Object.entries(lasting).flat());
+  await q.command("HSET", `job:${A}`, "attempts", 5, "stalled", 1, "last_error", "boom", "clean_up", "declared");
   await q.act("SRESET", A, 5);
   expect(await read()).toEqual({ ...lasting, epoch: "5" });
   expect(await q.hash(`job:${A}`)).toMatchObject({ state: "pending", deferred: "5", payload: "data" });
   for (const name of ["stalled", "last_error", "clean_up"]) expect(await q.field(A, name)).toBeNull();
   for (const key of ["children", "failed", "unsuccessful", "processed"])
-    expect(await q.call("EXISTS", `job:${A}:${key}`)).toBe(0);
-  expect(await q.call("GET", `job:${A}:dependencies`)).toBe("0");
+    expect(await q.command("EXISTS", `job:${A}:${key}`)).toBe(0);
+  expect(await q.command("GET", `job:${A}:dependencies`)).toBe("0");
 });
 
 it.each([
@@ -162,7 +163,7 @@ it.each([
     await q.started(A);
     await q.act("EXPECT", A, 1, B, "", "fp", "", "");
     await q.act("SSAVE", A, 1, 2, "w:advanced", advanced, "clean_up", cleanUp);
-    await q.call("HSET", `job:${A}`, "attempts", 6, "stalled", 1, "deferred", 2);
+    await q.command("HSET", `job:${A}`, "attempts", 6, "stalled", 1, "deferred", 2);
     await (verb === "PARK" ? q.act("PARK", A, 6, 0) : q.act("SPARK", A, 6, 0, NEVER, 0, ""));
     expect(await q.field(A, "deferred")).toEqual(String(deferred));
   },
@@ -178,9 +179,9 @@ it("a wait for children in a lane uses no attempt, and wakes a worker for the fr
 
 it("a suspension is due with its first timer, and is indexed by its last retry", async () => {
   await q.started(A);
-  expect(await q.wakes(() => q.act("SPARK", A, 1, 0, NOW + 300, 0, "", NOW + 800))).toBe(true);
-  expect(await q.score("schedule", A)).toBe(NOW + 300);
-  expect(await q.score("gindex:retries", A)).toBe(NOW + 800);
+  expect(await q.wakes(() => q.act("SPARK", A, 1, 0, START + 300, 0, "", START + 800))).toBe(true);
+  expect(await q.score("schedule", A)).toBe(START + 300);
+  expect(await q.score("gindex:retries", A)).toBe(START + 800);
 });
 
 it.each(["cancelled", "cancel_seen"])("a cancelled job suspends only once its journal has %s", async (mark) => {
@@ -210,12 +211,12 @@ it("the first cancellation keeps its place among the messages, until a retry", a
   await q.advance(5);
   await q.act("SSEND", A, "go", "", "");
   await q.act("CANCEL", A, "");
-  expect(await read()).toMatchObject({ cancel_at: `${NOW} 1` });
+  expect(await read()).toMatchObject({ cancel_at: `${START} 1` });
   await q.act("SSAVE", A, 1, 2, "cancel_seen", 1);
   await q.kill(A);
   await q.edit("retry", "run", A);
   expect(await read()).toMatchObject({ retry: "dead", was_cancelled: "no reason was given" });
-  for (const name of ["cancel_at", "cancel_seen"]) expect(await q.call("HGET", `job:${A}:steps`, name)).toBeNull();
+  for (const name of ["cancel_at", "cancel_seen"]) expect(await q.command("HGET", `job:${A}:steps`, name)).toBeNull();
 });
 
 it.each([
@@ -240,7 +241,7 @@ it.each([
   [5, 10, "dead"],
 ])("during the clean-up of a job with %i attempts, failure %i leaves it %s", async (max, token, state) => {
   await q.started(A);
-  await q.call("HSET", `job:${A}`, "attempts", token, "clean_up", "running");
+  await q.command("HSET", `job:${A}`, "attempts", token, "clean_up", "running");
   await q.act("RETRY", A, token, 50, max, "boom");
   expect(await q.state(A)).toEqual(state);
 });
@@ -254,8 +255,8 @@ it("a job with undos that dies of an empty error still cleans up", async () => {
 
 it.each([
   [10, null],
-  [12, NOW + 120],
-  [501, NOW + 5000],
+  [12, START + 120],
+  [501, START + 5000],
 ])("with %i children left, a completion resumes the parent at %s, and a failure at once", async (left, due) => {
   await q.started(A);
   await q.act("EXPECT", A, 1, ...[B, C, ...manyIds(left - 1)].flatMap((id) => [id, "", "id", "", ""]));
@@ -264,7 +265,7 @@ it.each([
   expect(await q.score("schedule", A)).toEqual(due);
   await q.act("FFAIL", C, "boom", "id", A);
   expect(await q.state(A)).toBe("pending");
-  expect(await q.act("SPOLL", A, 0, B, C, D)).toEqual([NOW, null, 2, [], [B, "done", "7", C, "failed", "boom"]]);
+  expect(await q.act("SPOLL", A, 0, B, C, D)).toEqual([START, null, 2, [], [B, "done", "7", C, "failed", "boom"]]);
 });
 
 it("a large journal logs the children and messages of each version in 1000 slots", async () => {
@@ -275,16 +276,16 @@ it("a large journal logs the children and messages of each version in 1000 slots
     1,
     ...[B, C, D, ...manyIds(33)].flatMap((id) => [id, "", "fp", "", id === B ? "step:b" : ""]),
   );
-  await q.call("HSET", `job:${A}:steps`, "w:large", 1, "w:calls", 1, "version", 1004);
+  await q.command("HSET", `job:${A}:steps`, "w:large", 1, "w:calls", 1, "version", 1004);
   await q.edit("done", A, B, 1, C, 2);
   await q.act("SSEND", A, "go", "", "");
   await q.act("FFAIL", D, "boom", "fp", A);
   expect(await read()).toMatchObject({
-    "v:5": `1005 ${NOW} ${B} ${C}`,
-    "v:6": `1006 ${NOW}`,
-    "v:7": `1007 ${NOW} ${D}`,
-    [`c:${B}`]: String(NOW),
-    "c:": String(NOW),
+    "v:5": `1005 ${START} ${B} ${C}`,
+    "v:6": `1006 ${START}`,
+    "v:7": `1007 ${START} ${D}`,
+    [`c:${B}`]: String(START),
+    "c:": String(START),
   });
 });
 
@@ -294,7 +295,7 @@ it.each([
   [16, "active"],
 ])("after %i earlier waits, a message leaves a job %s beside a newer one", async (waits, state) => {
   await q.started(A);
-  await q.call("HSET", `job:${A}`, "attempts", waits + 1, "deferred", waits);
+  await q.command("HSET", `job:${A}`, "attempts", waits + 1, "deferred", waits);
   await q.act("SPARK", A, waits + 1, 0, NEVER, 0, "go");
   await q.add(B);
   await q.advance(5);
@@ -324,7 +325,7 @@ it("under a default lane rate, the claim after a refusal pays for one retry", as
   await q.started(A, "g", "acme");
   expect(await q.act("SCHARGE", A, 1)).toBe(4000);
   expect(await q.act("SCHARGE", A, 1)).toBe(4000);
-  await q.act("SPARK", A, 1, 0, NOW + 4000, 0, "");
+  await q.act("SPARK", A, 1, 0, START + 4000, 0, "");
   await q.advance(4000);
   await q.claim();
   expect(await q.act("SCHARGE", A, 2)).toBe(0);
@@ -348,7 +349,7 @@ it.each([
   ["other", 0],
 ])("a step's retry waits for the back-off of '%s' for %i ms", async (lane, wait) => {
   await q.started(A, "g", "acme");
-  await q.call("ZADD", "gbackoff", NOW + 600, lane);
+  await q.command("ZADD", "gbackoff", START + 600, lane);
   expect(await q.act("SCHARGE", A, 1)).toEqual(wait);
 });
 
@@ -363,7 +364,7 @@ it.each([
     await q.act("SPARK", A, 1, 0, NEVER, 0, "");
     await q.act("CANCEL", A, "stop");
     await q.add(B, "p", 9);
-    const reply = (await q.act("TURN", "w1", 900, want, "p", 1, 0, 0, "j", 1, most)) as unknown[];
+    const reply = await q.act<unknown[]>("TURN", "w1", 900, want, "p", 1, 0, 0, "j", 1, most);
     expect(reply[7]).toEqual(isIncluded ? await q.act("SREAD", A) : undefined);
   },
 );

@@ -1,9 +1,10 @@
 /** What a job's mailbox accepts, when a message resumes the job, and how asks get their replies. */
 
 import { expect, it } from "vitest";
-import { A, B, NEVER, NOW, useRawQueue } from "../raw-queue.ts";
+import { A, B, NEVER, START } from "../raw-queue.ts";
+import { useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
 const ask = () => q.act("SSEND", A, "go", "a", "%ak:1", "any", "%ak:1", 900);
 const TOOK_FIRST = ["s:wait", '{"messageNumber":1}\n7', "m:1", ""];
@@ -15,7 +16,7 @@ it.each([
   ["read-only asks", 250, "any_passive", "%ak:"],
 ])("a mailbox takes %s up to number %i", async (_, most, mode, prefix) => {
   await q.started(A);
-  await q.call("HSET", `job:${A}:steps`, "buffered", most - 1);
+  await q.command("HSET", `job:${A}:steps`, "buffered", most - 1);
   expect(await q.act("SSEND", A, "go", "", `${prefix}1`, mode)).toBe("sent");
   await expect(q.act("SSEND", A, "go", "", `${prefix}2`, mode)).rejects.toThrow("EMQFULL");
 });
@@ -26,7 +27,7 @@ it.each([
   ["read-only asks", 2 ** 22 - 19, "any_passive", "%ak:"],
 ])("a mailbox limits the bytes of %s", async (_, bytes, mode, prefix) => {
   await q.started(A);
-  await q.call("HSET", `job:${A}:steps`, "buffered_bytes", bytes);
+  await q.command("HSET", `job:${A}:steps`, "buffered_bytes", bytes);
   expect(await q.act("SSEND", A, "go", "", `${prefix}1`, mode)).toBe("sent");
   await expect(q.act("SSEND", A, "go", "", `${prefix}2`, mode)).rejects.toThrow("EMQFULL");
 });
@@ -48,19 +49,19 @@ it.each([
   [5000, 1000],
 ])("an unawaited message makes a sleep of %i ms end after %i ms", async (ms, after) => {
   await q.started(A);
-  await q.act("SPARK", A, 1, 0, NOW + ms, 0, "");
+  await q.act("SPARK", A, 1, 0, START + ms, 0, "");
   expect(await q.wakes(() => q.act("SSEND", A, "go", "", "", "any"))).toEqual(after < ms);
-  expect(await q.score("schedule", A)).toBe(NOW + after);
+  expect(await q.score("schedule", A)).toBe(START + after);
 });
 
 it.each(["go", "other"])("the message %s does not shorten the backoff of a failed attempt", async (name) => {
   await q.started(A);
-  await q.act("SPARK", A, 1, 0, NOW, 0, "go");
+  await q.act("SPARK", A, 1, 0, START, 0, "go");
   await q.claim();
   await q.act("RETRY", A, 2, 7000, 5, "boom");
   await q.act("SSEND", A, name, "", "", "any");
   await q.act("SRESUME", A, 1);
-  expect(await q.score("schedule", A)).toBe(NOW + 7000);
+  expect(await q.score("schedule", A)).toBe(START + 7000);
 });
 
 it("messages do not start a flow's parent before its children", async () => {
@@ -95,7 +96,7 @@ it.each([
   await q.act("CANCEL", A, reason);
   await q.kill(A);
   expect(await q.act("SSEND", A, "go", "", "key", mode, "receipt", 500)).toEqual(reply);
-  expect(await q.call("GET", "de:receipt")).toEqual(reply === "kept" ? A : null);
+  expect(await q.command("GET", "de:receipt")).toEqual(reply === "kept" ? A : null);
 });
 
 it("a completed job keeps no message, nor does one that was cancelled after its death", async () => {
@@ -117,12 +118,12 @@ it("workers hear of a message only if its job is active", async () => {
 
 it("a job forgets only its oldest key after 10,000", async () => {
   await q.started(A);
-  await q.call(
+  await q.command(
     "ZADD",
     `job:${A}:sent`,
     ...Array.from({ length: 10_000 }, (_, index) => [index + 1, `k${index + 1}`]).flat(),
   );
-  await q.call("HSET", `job:${A}:steps`, "sent", 10_000);
+  await q.command("HSET", `job:${A}:steps`, "sent", 10_000);
   await q.act("SSEND", A, "go", "", "new");
   expect(await q.act("SSEND", A, "go", "", "new")).toBe("duplicate");
   expect(await q.act("SSEND", A, "go", "", "k2")).toBe("duplicate");
@@ -138,8 +139,8 @@ it("a waiting caller extends a receipt but never shortens it, and the first repl
   expect(await q.published("results", () => q.act("SSAVE", A, 1, 2, ...TOOK_FIRST, "a:1", "r7"))).toEqual(["%ak:1"]);
   await q.act("SSAVE", A, 1, 3, "a:1", "r8");
   expect(await q.act("SASKED", "%ak:1", 0)).toEqual(["", "r7"]);
-  expect(await q.call("PTTL", "de:%ak:1")).toBe(1970);
-  expect(await q.call("HGET", `job:${A}:steps`, "a:1")).toBeNull();
+  expect(await q.command("PTTL", "de:%ak:1")).toBe(1970);
+  expect(await q.command("HGET", `job:${A}:steps`, "a:1")).toBeNull();
 });
 
 it.each([
@@ -195,17 +196,17 @@ it.each([
   await ask();
   await q.kill(A);
   await q.edit("retry", "run", A);
-  await q.call("HSET", `job:${A}:steps`, counter, value);
+  await q.command("HSET", `job:${A}:steps`, counter, value);
   await expect(ask()).rejects.toThrow("EMQFULL");
 });
 
 it("a message that returns to the mailbox counts once, keeps its key and needs a new reply", async () => {
-  const message = `+${NOW}\0go\0a`;
+  const message = `+${START}\0go\0a`;
   await q.started(A);
   await ask();
   await q.act("SSAVE", A, 1, 2, ...TOOK_FIRST, "a:1", "r7");
   await q.act("SSAVE", A, 1, 3, "s:wait", "", "m:1", message);
-  expect(await q.act("SSAVE", A, 1, 4, "m:1", message, "unread", "")).toEqual([NOW, null, 1]);
+  expect(await q.act("SSAVE", A, 1, 4, "m:1", message, "unread", "")).toEqual([START, null, 1]);
   expect(await ask()).toBe("duplicate");
   expect(await q.act("SASKED", "%ak:1", 0)).toEqual([A, ""]);
   expect(await q.journal(A)).toMatchObject({ passive: "1", buffered_bytes: String(message.length) });
@@ -235,8 +236,8 @@ it.each(["any", "any_passive"])(
     const take = (at: number) => q.act("SSAVE", A, 1, 2, "w:took", `1\0${at}\0`, "m:1", "", "unread", "");
     await q.started(A);
     await q.act("SSEND", A, "go", "", "", mode);
-    await expect(take(NOW - 1)).rejects.toThrow("EMQSTALE");
-    expect(await take(NOW)).toEqual([NOW, null, 0]);
-    expect(await take(NOW)).toEqual([NOW, null, 0]);
+    await expect(take(START - 1)).rejects.toThrow("EMQSTALE");
+    expect(await take(START)).toEqual([START, null, 0]);
+    expect(await take(START)).toEqual([START, null, 0]);
   },
 );

@@ -1,9 +1,10 @@
 /** `SSTART` and `SFINISH` pass an alias and its unread messages from job to job (docs/protocol/steps.md). */
 
 import { expect, it } from "vitest";
-import { A, B, C, D, E, manyIds, NEVER, NOW, useRawQueue } from "../raw-queue.ts";
+import { A, B, C, D, E, manyIds, NEVER, START } from "../raw-queue.ts";
+import { useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
 /** Sends `data`, which is also its key, to the alias `cart`. A new job would get the ID `id`. */
 const start = (id: string, data: string) => q.act("SSTART", "go", data, data, "j", 1, id, "first", "cart");
@@ -46,8 +47,8 @@ it("a successor has every option and the first payload, and starts its own delay
     cost: "3",
     tags: "red\0",
   });
-  expect(await q.score("schedule", B)).toBe(NOW + 750);
-  expect(await q.score("deadlines", B)).toBe(NOW + 9050);
+  expect(await q.score("schedule", B)).toBe(START + 750);
+  expect(await q.score("deadlines", B)).toBe(START + 9050);
 });
 
 it("a successor ignores a full backlog", async () => {
@@ -70,15 +71,15 @@ it.each([
   await q.act("GINDEX");
   await q.add(C, "g", "acme");
   expect(await q.act("SSTART", "go", "b", "key", "gdtj", 1, B, "first", "acme", "receipt", 500, "cart")).toEqual(reply);
-  expect(await q.call("GET", "de:cart")).toBe(A);
-  expect(await q.call("GET", "de:receipt")).toBeNull();
+  expect(await q.command("GET", "de:cart")).toBe(A);
+  expect(await q.command("GET", "de:receipt")).toBeNull();
   expect(await q.mailbox(A)).toEqual(["a"]);
 });
 
 it.each([
-  ["aj", [NOW + 5, "cart"], { state: "scheduled" }],
+  ["aj", [START + 5, "cart"], { state: "scheduled" }],
   ["ij", [5, "cart"], { state: "scheduled" }],
-  ["jxf", ["cart", 70, 1], { expires: String(NOW + 70), lifo: "1" }],
+  ["jxf", ["cart", 70, 1], { expires: String(START + 70), lifo: "1" }],
 ])("SSTART accepts a job with the letters %s", async (shape, values, fields) => {
   expect(await q.act("SSTART", "go", "a", "", shape, 1, A, "first", ...values)).toBe("added");
   expect(await q.hash(`job:${A}`)).toMatchObject(fields);
@@ -104,7 +105,7 @@ it("a failed attempt keeps its messages and waits for its backoff", async () => 
   await running(A, "a");
   await start(E, "b");
   expect(await q.act("SFINISH", A, 1, B, "", 0, 0, "boom", 3, 450)).toBe("scheduled");
-  expect(await q.score("schedule", A)).toBe(NOW + 450);
+  expect(await q.score("schedule", A)).toBe(START + 450);
   expect(await q.mailbox(A)).toEqual(["b"]);
   expect(await q.state(B)).toBeNull();
 });
@@ -127,7 +128,7 @@ it.each([2, 230])(
     await complete(A, B);
     expect(await q.mailbox(B)).toEqual(data);
     expect(await q.journal(A)).toMatchObject({ buffered: "0", buffered_bytes: "0", "s:wait1": '{"messageNumber":1}' });
-    expect(await q.call("HGET", `job:${B}:steps`, "s:wait1")).toBeNull();
+    expect(await q.command("HGET", `job:${B}:steps`, "s:wait1")).toBeNull();
     expect(await q.act("SSEND", A, "go", "a", "a")).toBe("duplicate");
     expect(await start(E, "m1")).toBe("duplicate");
   },
@@ -161,7 +162,7 @@ it.each([
   await start(A, "a");
   await q.claim();
   await die(A);
-  await q.call("HSET", `job:${A}:steps`, counter, value);
+  await q.command("HSET", `job:${A}:steps`, counter, value);
   expect(await start(B, "b")).toBe("added");
   expect(await q.mailbox(B)).toEqual(["b"]);
   expect(await q.mailbox(A)).toEqual(["a"]);
@@ -180,7 +181,7 @@ it.each([
   expect(await q.mailbox(B)).toEqual(data);
   expect(await q.journal(B)).toMatchObject({
     buffered: String(data.length),
-    buffered_bytes: String(data.length * `${NOW}\0go\0c`.length),
+    buffered_bytes: String(data.length * `${START}\0go\0c`.length),
   });
 });
 
@@ -229,7 +230,7 @@ it("new messages go to the newest retried job, and repeats to neither", async ()
 
 it.each([
   ["only a message wait", ["c"], NEVER, 0, "go"],
-  ["a timer", [], NOW + 5, 0, "go"],
+  ["a timer", [], START + 5, 0, "go"],
   ["children", [], NEVER, 1, "go"],
   ["no message wait", [], NEVER, 0, ""],
 ])("a holder with %s has the mailbox %j after it tries to suspend", async (_, data, due, children, names) => {
@@ -285,12 +286,12 @@ it("a retried job leaves the messages of a successor that has begun, and returns
   await q.claim();
   await die(C);
   await q.edit("retry", "run", A);
-  expect(await q.call("GET", "de:cart")).toBe(A);
+  expect(await q.command("GET", "de:cart")).toBe(A);
   expect(await q.mailbox(A)).toEqual([]);
   expect(await start(E, "c")).toBe("duplicate");
   await q.claim();
   await complete(A, "", 2);
-  expect(await q.call("GET", "de:cart")).toBe(C);
+  expect(await q.command("GET", "de:cart")).toBe(C);
 });
 
 it("a retried job knows the keys of each earlier holder of its alias", async () => {
@@ -351,7 +352,7 @@ it.each([
   ["keep_ms", 800, []],
   ["keep_ms", 0, [A]],
 ])("with the queue setting %s = %i, the history is %j", async (setting, value, history) => {
-  await q.call("HSET", "meta", setting, value);
+  await q.command("HSET", "meta", setting, value);
   await q.started(A);
   await q.act("SFINISH", A, 1, "", "", 0, 0, "", 0, 0, 3);
   expect(await q.members("gindex:history")).toEqual(history);
@@ -360,9 +361,9 @@ it.each([
 it("a history job has its own age limit, no empty result and no alias", async () => {
   await q.started(A, "j", "cart");
   expect(await q.act("SFINISH", A, 1, "", "", 0, 0, "", 0, 0, 3, 800)).toBe("completed");
-  expect(await q.score("expiry", A)).toBe(NOW + 800);
+  expect(await q.score("expiry", A)).toBe(START + 800);
   expect(await q.field(A, "result")).toBeNull();
-  expect(await q.call("GET", "de:cart")).toBeNull();
+  expect(await q.command("GET", "de:cart")).toBeNull();
 });
 
 it("a key that a retry has reopened starts no new work once the job is cancelled", async () => {

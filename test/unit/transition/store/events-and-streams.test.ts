@@ -2,19 +2,22 @@
 
 import { describe, expect, it } from "vitest";
 import { idFromParts } from "../../../../src/protocol/id.ts";
-import { A, B, C, NOW, recordOf, useRawQueue } from "../raw-queue.ts";
+import { A, B, C, START } from "../raw-queue.ts";
+import { recordOf, useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
 const stored = async () =>
-  ((await q.call("XRANGE", "stream:events", "-", "+")) as [string, string[]][]).map(([, fields]) => recordOf(fields));
+  ((await q.command("XRANGE", "stream:events", "-", "+")) as [string, string[]][]).map(([, fields]) =>
+    recordOf(fields),
+  );
 
 describe.each([
   ["with", "events_bytes"],
   ["without", "keep_ms"],
 ])("a queue %s an event stream", (_, setting) => {
   it("announces each claimed job with its own name, alias and lane, and then that it is drained", async () => {
-    await q.call("HSET", "meta", setting, 65_536);
+    await q.command("HSET", "meta", setting, 65_536);
     await q.add(A, "nj", "mail", "cart");
     await q.add(B, "n", "sync");
     await q.add(C, "ng", "mail", "acme");
@@ -36,7 +39,7 @@ describe.each([
     [16_385, { resultBytes: "16385" }],
   ])("announces a result of %i bytes whole, or else by its size", async (bytes, fields) => {
     const event = { event: "completed", job: A, attempts: "1", alias: "cart", ...fields };
-    await q.call("HSET", "meta", setting, 65_536);
+    await q.command("HSET", "meta", setting, 65_536);
     await q.active(A, "j", "cart");
     expect(await q.events(() => q.act("TURN", "w1", 900, 1, "r", 1, A, 1, "x".repeat(bytes)))).toEqual([event]);
     expect(await stored()).toMatchObject(setting === "events_bytes" ? [event] : []);
@@ -55,7 +58,7 @@ it("a prefetched job is announced with its alias when it starts", async () => {
 
 it("an error is cut at 1024 bytes on the channel and in the stream", async () => {
   const events = ["failed", "dead"].map((event) => ({ event, error: "x".repeat(1024), alias: "cart" }));
-  await q.call("HSET", "meta", "events_bytes", 65_536);
+  await q.command("HSET", "meta", "events_bytes", 65_536);
   await q.active(A, "j", "cart");
   expect(await q.events(() => q.act("RETRY", A, 1, 0, 1, "x".repeat(1025)))).toMatchObject(events);
   expect(await stored()).toMatchObject(events);
@@ -65,7 +68,7 @@ it.each([
   ["added", () => q.add(C)],
   ["removed", () => q.act("REMOVE", B, "")],
 ])("the event '%s' trims those that are too old", async (_, emit) => {
-  await q.call("HSET", "meta", "events_bytes", 65_536, "events_ms", 500);
+  await q.command("HSET", "meta", "events_bytes", 65_536, "events_ms", 500);
   await q.events(() => q.add(A));
   await q.advance(1);
   await q.add(B);
@@ -92,22 +95,22 @@ it("a watcher does not end another caller's wait for the result", async () => {
   await q.act("RESULT", A, 500);
   await q.act("OWATCH", A, "", 0, 10);
   await q.act("COMPLETE", A, 1, "yes");
-  expect(await q.call("GET", `job:${A}:result`)).toBe("ryes");
+  expect(await q.command("GET", `job:${A}:result`)).toBe("ryes");
 });
 
 it.each([
-  ["an older entry with a higher tail", `${NOW - 1}-9`, NOW, 7],
-  ["a lower tail", `${NOW}-3`, NOW, 7],
-  ["the same ID", `${NOW}-7`, NOW, 8],
-  ["a newer entry with a lower tail", `${NOW + 5}-2`, NOW + 5, 3],
-  ["the last tail", `${NOW}-4194303`, NOW + 1, 0],
-  ["a foreign tail", `${NOW}-99999999`, NOW + 1, 0],
+  ["an older entry with a higher tail", `${START - 1}-9`, START, 7],
+  ["a lower tail", `${START}-3`, START, 7],
+  ["the same ID", `${START}-7`, START, 8],
+  ["a newer entry with a lower tail", `${START + 5}-2`, START + 5, 3],
+  ["the last tail", `${START}-4194303`, START + 1, 0],
+  ["a foreign tail", `${START}-99999999`, START + 1, 0],
 ])("a record with the tail 7 that follows %s gets the next free ID", async (_, top, ms, sequence) => {
-  const record = [idFromParts("EVT", { ms: NOW, node: 0, sequence: 7 }), NOW, 7, 1, "kind", "paid"];
+  const record = [idFromParts("EVT", { ms: START, node: 0, sequence: 7 }), START, 7, 1, "kind", "paid"];
   const ids = [sequence, sequence + 1].map((each) => idFromParts("EVT", { ms, node: 0, sequence: each }));
-  await q.call("XADD", "stream:log", top, "a", "b");
+  await q.command("XADD", "stream:log", top, "a", "b");
   expect(await q.act("SAPPEND", "log", ...record, ...record)).toEqual(ids);
-  expect(await q.call("XRANGE", "stream:log", `${ms}-${sequence}`, "+")).toEqual(
+  expect(await q.command("XRANGE", "stream:log", `${ms}-${sequence}`, "+")).toEqual(
     ids.map((id, at) => [`${ms}-${sequence + at}`, ["id", id, "kind", "paid"]]),
   );
 });

@@ -1,14 +1,15 @@
 /** The worker registry, and the timers that a sweep reports to an idle worker. */
 
 import { expect, it } from "vitest";
-import { A, B, manyIds, NOW, useRawQueue } from "../raw-queue.ts";
+import { A, B, manyIds, START } from "../raw-queue.ts";
+import { useStoreScene } from "../store-scene.ts";
 
-const q = useRawQueue();
+const q = useStoreScene();
 
 const register = (worker: string, names = "null") => q.act("TURN", worker, 900, 0, "w", 1, 2000, 5, names);
 
 async function sweep() {
-  const reply = (await q.act("SWEEP", 1, 10, 9, 0, 0, 5000, "upkeep", "deadlines", "deaths", "tags")) as unknown[];
+  const reply = await q.act<unknown[]>("SWEEP", 1, 10, 9, 0, 0, 5000, "upkeep", "deadlines", "deaths", "tags");
   return {
     signals: reply[7],
     schedulerMs: reply[8],
@@ -30,23 +31,23 @@ it.each([
   await q.act("WPAUSE", "w1", pause);
   await q.advance(ms);
   await register("w2");
-  expect(await q.call("HEXISTS", "workers", "w1")).toEqual(listed);
+  expect(await q.command("HEXISTS", "workers", "w1")).toEqual(listed);
 });
 
 it("the registry is pruned after the clock has been set back", async () => {
-  await q.call("HSET", "workers", "pruned", NOW + 60_000, "old", "{}");
+  await q.command("HSET", "workers", "pruned", START + 60_000, "old", "{}");
   await register("w1");
-  expect(await q.call("HEXISTS", "workers", "old")).toBe(0);
+  expect(await q.command("HEXISTS", "workers", "old")).toBe(0);
 });
 
 it("a full registry lists no new worker, but still renews its own", async () => {
-  await q.call("HSET", "workers", "pruned", NOW, ...manyIds(999).flatMap((id) => [id, "{}"]));
+  await q.command("HSET", "workers", "pruned", START, ...manyIds(999).flatMap((id) => [id, "{}"]));
   await register("w1");
   await register("w2");
   await q.advance(5);
   await register("w1");
-  expect(await q.call("HEXISTS", "workers", "w2")).toBe(0);
-  expect(await q.call("HGET", "workers", "w1")).toContain(`"askedAt":${NOW + 5}`);
+  expect(await q.command("HEXISTS", "workers", "w2")).toBe(0);
+  expect(await q.command("HGET", "workers", "w1")).toContain(`"askedAt":${START + 5}`);
   expect(await q.act("REPAIR", "workers", "", "", "keep")).toBe(0);
 });
 
@@ -73,8 +74,8 @@ it("an idle sweep reports every combination of timers", async () => {
   ] as const;
   for (let mask = 0; mask < 2 ** timers.length; mask++) {
     const present = new Map(timers.filter((_, bit) => (mask >> bit) & 1));
-    for (const [key] of timers) await q.call("DEL", key);
-    for (const [key, ms] of present) await q.call("ZADD", key, NOW + ms, A);
+    for (const [key] of timers) await q.command("DEL", key);
+    for (const [key, ms] of present) await q.command("ZADD", key, START + ms, A);
     expect(await sweep()).toMatchObject({
       schedulerMs: present.get("cron") ?? present.get("repeat") ?? -1,
       quietMs: present.get("expiry") ?? present.get("schedule") ?? 5000,
@@ -87,26 +88,26 @@ it.each(["active", "ttl", "expiry", "schedule", "rest", "gimplicit"])(
   "a sweep of a busy queue is next needed when `%s` is due",
   async (key) => {
     await q.active(A);
-    await q.call("ZADD", key, NOW + 400, B);
+    await q.command("ZADD", key, START + 400, B);
     expect(await sweep()).toMatchObject({ quietMs: 400, upkeep: 0 });
   },
 );
 
 it("a sweep reports each kind of upkeep apart from the others", async () => {
   await q.add(A, "y", "red\0");
-  await q.call("ZADD", "gimplicit", 1, "acme");
+  await q.command("ZADD", "gimplicit", 1, "acme");
   expect(await sweep()).toMatchObject({ tags: 1, deadlines: 0, signals: 0, upkeep: 2 });
   await q.act("HOLD", 1, "e", B, "", 900);
   expect(await sweep()).toMatchObject({ tags: 1, deadlines: 1, signals: 0, upkeep: 3 });
-  await q.call("RPUSH", "flow:outbox", "signal");
-  await q.call("DEL", "gindex:tags");
-  await q.call("DEL", "gimplicit");
+  await q.command("RPUSH", "flow:outbox", "signal");
+  await q.command("DEL", "gindex:tags");
+  await q.command("DEL", "gimplicit");
   expect(await sweep()).toMatchObject({ tags: 0, deadlines: 1, signals: 1, upkeep: 1 });
 });
 
 it("a sweep wakes a worker for a cooldown that has just ended, and reports an overdue scheduler as due now", async () => {
-  await q.call("ZADD", "rest", NOW, "acme");
-  await q.call("ZADD", "cron", NOW - 1, "sync");
+  await q.command("ZADD", "rest", START, "acme");
+  await q.command("ZADD", "cron", START - 1, "sync");
   expect(await q.wakes(sweep)).toBe(true);
   expect(await sweep()).toMatchObject({ schedulerMs: 0 });
 });

@@ -11,8 +11,9 @@ import {
   type Telemetry,
   UnrecoverableError,
 } from "../../../../../src/index.ts";
+import { codeOf, throwing } from "../../../../support/errors.ts";
 import { failing, untilAborted } from "../step-world.ts";
-import { child, codeOf, type Flow, type Setup, type Tools, throwing, tracedFlow } from "../traced-flow.ts";
+import { child, type Flow, type Setup, type Tools, tracedFlow } from "../traced-flow.ts";
 
 const doubling = { type: "exponential", delay: 30 } as const;
 const caught = (error: unknown) => error;

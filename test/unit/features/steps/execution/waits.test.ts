@@ -1,8 +1,9 @@
 /** When sleeps, waits and calls end, beside other steps and when the worker is late. */
 
 import { describe, expect, it } from "vitest";
+import { codeOf } from "../../../../support/errors.ts";
 import { failing, untilAborted } from "../step-world.ts";
-import { child, codeOf, type Flow, tracedFlow } from "../traced-flow.ts";
+import { child, type Flow, tracedFlow } from "../traced-flow.ts";
 
 it.each<[string, string, Flow]>([
   [

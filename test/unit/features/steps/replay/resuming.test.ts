@@ -2,8 +2,9 @@
 
 import { describe, expect, it } from "vitest";
 import { DelayedError, Limiter, type StepContext } from "../../../../../src/index.ts";
+import { codeOf, throwing } from "../../../../support/errors.ts";
 import { failing } from "../step-world.ts";
-import { child, codeOf, type Flow, type Tools, throwing, tracedFlow } from "../traced-flow.ts";
+import { child, type Flow, type Tools, tracedFlow } from "../traced-flow.ts";
 
 const failsOnce =
   ({ note }: Tools, name: string) =>

@@ -3,8 +3,9 @@
 import { describe, expect, it } from "vitest";
 import { placeholder } from "../../../../../src/features/steps/unversioned/placeholders.ts";
 import { KnownMismatches } from "../../../../../src/features/steps/versions/known-mismatches.ts";
+import { codeOf } from "../../../../support/errors.ts";
 import { failing } from "../step-world.ts";
-import { child, codeOf, type Flow, type Tools, tracedFlow } from "../traced-flow.ts";
+import { child, type Flow, type Tools, tracedFlow } from "../traced-flow.ts";
 
 const paid = ({ step }: Tools) => step.wait("paid");
 const inTurn =

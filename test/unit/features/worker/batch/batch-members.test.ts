@@ -11,7 +11,7 @@ import {
   type BatchWorkerOptions,
 } from "../../../../../src/features/worker/batch/batch-worker.ts";
 import { WorkerPool } from "../../../../../src/index.ts";
-import { codeOf, throwing } from "../handler/handler-parts.ts";
+import { codeOf, throwing } from "../../../../support/errors.ts";
 import { broken } from "../remote-engine.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";

@@ -6,7 +6,7 @@ import { QueueEventsCore } from "../../../../../src/features/event/queue-events.
 import { RateLimitError } from "../../../../../src/features/retry/control-error.ts";
 import type { WorkerJob } from "../../../../../src/features/worker/handler/worker-job.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
-import { throwing } from "../handler/handler-parts.ts";
+import { throwing } from "../../../../support/errors.ts";
 import { broken } from "../remote-engine.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";

@@ -6,7 +6,8 @@ import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import type { DeadJob, JobDeath } from "../../../../../src/features/worker/death/dead-job.ts";
 import type { Handler } from "../../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
-import { aborted, codecWith, schemaOf, throwing } from "../handler/handler-parts.ts";
+import { throwing } from "../../../../support/errors.ts";
+import { aborted, codecWith, schemaOf } from "../handler/handler-parts.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";
 

@@ -3,9 +3,10 @@
 import { expect, it, vi } from "vitest";
 import { OutputCommands } from "../../../../../src/features/output/output-commands.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
+import { codeOf } from "../../../../support/errors.ts";
 import { broken } from "../remote-engine.ts";
 import { watchedWorker } from "../watched-worker.ts";
-import { codecWith, codeOf } from "./handler-parts.ts";
+import { codecWith } from "./handler-parts.ts";
 
 const REFUSED = new EchoMQError("permission", "NOPERM");
 const outcomeOf = (write: Promise<void>) => write.then(() => "stored", codeOf);

@@ -27,11 +27,3 @@ export function codecWith(hooks: { encode?: (data: unknown) => unknown; decode?:
 export function aborted({ signal }: Context): Promise<never> {
   return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error)));
 }
-
-export function throwing(error: unknown = new Error("no")): () => never {
-  return () => {
-    throw error;
-  };
-}
-
-export const codeOf = (error: unknown) => (error as { code?: string } | undefined)?.code;

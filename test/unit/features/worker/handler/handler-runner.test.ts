@@ -7,10 +7,11 @@ import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import { snooze, UnrecoverableError } from "../../../../../src/features/retry/control-error.ts";
 import type { Handler } from "../../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
+import { throwing } from "../../../../support/errors.ts";
 import { broken } from "../remote-engine.ts";
 import { watchedWorker } from "../watched-worker.ts";
 import { type Added, QUEUE } from "../worker-world.ts";
-import { codecWith, schemaOf, throwing } from "./handler-parts.ts";
+import { codecWith, schemaOf } from "./handler-parts.ts";
 
 async function run(jobs: Added[], options: WorkerOptions, handler: Handler = () => {}) {
   const parts = watchedWorker();

@@ -6,9 +6,10 @@ import { LimiterCore } from "../../../../../src/features/limiter/limiter.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import type { Handler } from "../../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
+import { codeOf, throwing } from "../../../../support/errors.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";
-import { aborted, codecWith, codeOf, schemaOf, throwing } from "./handler-parts.ts";
+import { aborted, codecWith, schemaOf } from "./handler-parts.ts";
 
 function setup() {
   const parts = watchedWorker({ attempts: 1 });

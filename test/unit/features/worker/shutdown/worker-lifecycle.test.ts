@@ -5,7 +5,8 @@ import { FOLDER_RETRY_MS } from "../../../../../src/core/engine/fatal-error.ts";
 import { WorkerCore } from "../../../../../src/features/worker/worker.ts";
 import type { Handler } from "../../../../../src/features/worker/worker-events.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
-import { aborted, codeOf, throwing } from "../handler/handler-parts.ts";
+import { codeOf, throwing } from "../../../../support/errors.ts";
+import { aborted } from "../handler/handler-parts.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";
 

@@ -1,7 +1,8 @@
 /** What listeners learn of jobs that are prefetched, expired or drained from a lane. */
 
 import { expect, it } from "vitest";
-import { BASE, claimScene } from "../../claim-scene.ts";
+import { claimScene } from "../../claim-scene.ts";
+import { BASE } from "../../raw-queue.ts";
 
 const AHEAD = ["i", 1, 200, "p", 1, 9, 0];
 

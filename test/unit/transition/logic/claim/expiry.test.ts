@@ -1,7 +1,8 @@
 /** What claims and sweeps do with a job's TTL, and what an expired job leaves behind. */
 
 import { describe, expect, it } from "vitest";
-import { BASE, type ClaimScene, claimScene } from "../../claim-scene.ts";
+import { type ClaimScene, claimScene } from "../../claim-scene.ts";
+import { BASE } from "../../raw-queue.ts";
 
 /** Sweeps, and returns the label and reason of each reported death. */
 async function sweep(q: ClaimScene, deadCount = 100): Promise<string[]> {

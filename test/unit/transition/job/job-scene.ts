@@ -1,51 +1,12 @@
-/** One queue on the embedded engine, driven by protocol commands. It must be consistent when its test ends. */
+/** A raw queue that takes jobs through their life cycle. It must be consistent when its test ends. */
 
 import { expect, onTestFinished } from "vitest";
-import { callKeys } from "../../../../src/conformance/call-keys.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
-import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { VIRTUAL_EPOCH_MS } from "../../../../src/integrations/testing/virtual-clock.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
-import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
+import { A, LETTERS, PARENT, RawQueue, START, type Value } from "../raw-queue.ts";
 
-/** Job IDs in ascending order. */
-export const A = "JOB0000000000A";
-export const B = "JOB0000000000B";
-export const C = "JOB0000000000C";
-export const D = "JOB0000000000D";
-export const PARENT = "JOB0000000000P";
-
-export const START = VIRTUAL_EPOCH_MS;
 export const LEASE_MS = 30_000;
-export const NEVER = Number.MAX_SAFE_INTEGER;
-export const BASE = "emq:{q}:";
 
-/** The options of `ADMIT`, in the order of their letters. */
-const LETTERS = {
-  name: "n",
-  priority: "p",
-  lane: "g",
-  opts: "o",
-  dueAt: "a",
-  delay: "i",
-  dedup: "d",
-  mode: "m",
-  dedupMs: "t",
-  maxWait: "w",
-  alias: "j",
-  reusedAlias: "k",
-  laneLimit: "l",
-  ttl: "x",
-  cost: "c",
-  lifo: "f",
-  deadline: "e",
-  tags: "y",
-  waitMs: "r",
-  receipt: "q",
-  receiptMs: "u",
-};
-
-type Value = string | number;
 export type Options = Partial<Record<keyof typeof LETTERS | "data", Value>>;
 type Row = readonly [id: string, options?: Options];
 
@@ -61,11 +22,9 @@ function runsOf(rows: readonly Row[]): Value[] {
   return runs.flatMap((run) => [run.shape, run.rows.length, ...run.rows.flat()]);
 }
 
-export class RawQueue {
-  readonly #ports = createTestPorts();
-  readonly engine = new EmbeddedEngine({ ports: this.#ports });
-
+export class JobScene extends RawQueue {
   constructor() {
+    super();
     onTestFinished(async () => {
       const violations = await checkInvariants(this.engine, "q");
       await this.engine.close();
@@ -73,19 +32,8 @@ export class RawQueue {
     });
   }
 
-  act(verb: Verb, ...values: Value[]): Promise<unknown> {
-    const args = values.map(String);
-    const more = verb === "DRAIN" ? ["schedule"] : [];
-    return this.engine.act(verb, callKeys(verb, args, { base: BASE, more }), args);
-  }
-
-  /** Runs a basic command on one of the queue's keys. */
-  command(name: string, key: string, ...values: Value[]): Promise<unknown> {
-    return this.engine.command([name, BASE + key, ...values.map(String)]);
-  }
-
-  async advance(ms: number) {
-    await this.#ports.clock.advance(ms);
+  protected override moreKeys(verb: Verb): string[] {
+    return verb === "DRAIN" ? ["schedule"] : [];
   }
 
   /** Returns the position and verdict of each row that was not simply added. */
@@ -145,7 +93,7 @@ export class RawQueue {
 
   /** Retries finished jobs, and returns the outcome of each. */
   async retry(mode: string, ...ids: string[]) {
-    return ((await this.act("FEDIT", "retry", ids.length + 1, mode, ...ids)) as unknown[])[0];
+    return (await this.act<unknown[]>("FEDIT", "retry", ids.length + 1, mode, ...ids))[0];
   }
 
   /** Returns the reports of deaths. */
@@ -166,7 +114,7 @@ export class RawQueue {
   }
 
   /** Lets every lease expire, and sweeps. */
-  async crash(options?: Parameters<RawQueue["sweep"]>[0]) {
+  async crash(options?: Parameters<JobScene["sweep"]>[0]) {
     await this.advance(LEASE_MS);
     return await this.sweep(options);
   }
@@ -183,10 +131,6 @@ export class RawQueue {
 
   async setDefaults({ concurrency = 0, ordered = 0, laneCap = 0, queueCap = 0 }) {
     await this.act("GDEFAULTS", concurrency, ordered, 0, 1, "window", 0, laneCap, queueCap, "same");
-  }
-
-  field(id: string, name: string) {
-    return this.command("HGET", `job:${id}`, name) as Promise<string | null>;
   }
 
   fields(id: string, ...names: string[]) {
@@ -207,31 +151,9 @@ export class RawQueue {
     const score = await this.command("ZSCORE", set, id);
     return score === null ? null : Number(score) - START;
   }
-
-  /** Whether an action wakes an idle worker. */
-  async wakes(action: () => Promise<unknown>) {
-    await this.command("DEL", "wake");
-    await action();
-    return (await this.command("LLEN", "wake")) === 1;
-  }
-
-  /** What an action publishes on a channel. */
-  async published(channel: string, action: () => Promise<unknown>) {
-    const messages: string[] = [];
-    const subscription = await this.engine.subscribe(BASE + channel, (message) => messages.push(message));
-    await action();
-    await this.advance(0);
-    await subscription.close();
-    return messages;
-  }
-
-  async events(action: () => Promise<unknown>) {
-    await this.command("SET", "listeners", NEVER, "PX", 600_000);
-    return (await this.published("events", action)).map((text): unknown => JSON.parse(text));
-  }
 }
 
 /** Named alternatives, for `it.each`. */
-export function ways(actions: Record<string, (q: RawQueue) => Promise<unknown>>) {
+export function ways(actions: Record<string, (q: JobScene) => Promise<unknown>>) {
   return Object.entries(actions);
 }
