@@ -139,3 +139,9 @@ it("the option retries points to attempts", () => {
   const go: object = { retries: 3 };
   expect(() => defineQueue("q", { workflows: { go } })).toThrow("it is called attempts");
 });
+
+it("a schema may be a function, as in ArkType", async () => {
+  const queue = openWorld().queue(define(Object.assign(() => {}, { "~standard": z.number()["~standard"] })));
+  expect((await queue.add("go", 7)).data).toBe(7);
+  await expect(queue.add("go", "seven")).rejects.toMatchObject({ code: "invalid_payload" });
+});

@@ -429,3 +429,15 @@ it.each<[string, string, Flow]>([
   await t.cancel();
   expect([await t.traceAfter(300), (await t.stored()).state]).toEqual([trace, "dead"]);
 });
+
+it("a shield protects the steps of nested races from a cancellation", async () => {
+  const flow = await tracedFlow(async ({ step, act }) => {
+    const book = () => step.sleep("hold", 60).then(() => act("book"));
+    const inner = () => step.race("inner", { book, late: () => step.sleep("late", 200) });
+    await step.shield(() => step.race("outer", { inner, later: () => step.sleep("later", 300) }));
+    await act("ship");
+  });
+  await flow.pass(20);
+  await flow.cancel();
+  expect(await flow.traceAfter(1000)).toBe("book@60");
+});

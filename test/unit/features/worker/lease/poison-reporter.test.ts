@@ -33,6 +33,12 @@ test("at most 1000 jobs wait for the hook, and the others are counted in a warni
   ]);
 });
 
+test("the hook also gets a job that crashes after it has seen all earlier ones", async () => {
+  const { onPoison, crash } = setup(() => {});
+  const ids = [...(await crash(1)), ...(await crash(1))];
+  expect(onPoison.mock.calls.map(([{ id }]) => id)).toEqual(ids);
+});
+
 test("close waits until the hook has seen every job", async () => {
   const { world, worker, onPoison, crash, logger } = setup((): Promise<void> => world.pause(2000));
   await crash(3);
