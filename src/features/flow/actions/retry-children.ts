@@ -5,7 +5,7 @@ import { Jobs } from "../../command/job-commands.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { flushFinished } from "../add/finished-children.ts";
 import { Flows } from "../commands/flow-commands.ts";
-import { readChildrenIn } from "../read/child-pages.ts";
+import { readUncompletedChildren } from "../read/child-pages.ts";
 import { type Child, placeOf, rereadChildren } from "../read/flow-children.ts";
 import { CancelledTree } from "./cancelled-tree.ts";
 import { RetrySender, retryJob, retryWithDescendants } from "./flow-retry.ts";
@@ -64,6 +64,6 @@ export async function retryDeadChildren(
 async function hasLostChildren(engine: Engine, parent: JobPlace, job: JobPlace): Promise<boolean> {
   const [cancel, steps = "messages"] = await readFields(engine, job, "cancel", "steps");
   if (cancel === undefined || steps !== "messages") return false;
-  const unfinished = await readChildrenIn(engine, job, "open", "failed", "ignored", "forgotten");
+  const unfinished = await readUncompletedChildren(engine, job);
   return unfinished.length > 0 && (await new CancelledTree(engine, parent).read(job)) !== undefined;
 }

@@ -119,6 +119,11 @@ export async function readChildrenIn(engine: Engine, parent: JobPlace, ...states
   return (await readFirstChildren(engine, parent, limits)).children;
 }
 
+/** Reads every child that has not completed, whether or not the parent still waits for it. */
+export function readUncompletedChildren(engine: Engine, parent: JobPlace): Promise<Child[]> {
+  return readChildrenIn(engine, parent, "open", "failed", "ignored", "forgotten");
+}
+
 /** Reads the `most` oldest children, and the number of all children. */
 export async function readOldestChildren(
   engine: Engine,

@@ -6,7 +6,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { childrenKey, failedKey, processedKey, unsuccessfulKey } from "../../../transition/store/keys.ts";
 import { numberReply } from "../../command/command-reply.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { readChildrenIn } from "./child-pages.ts";
+import { readUncompletedChildren } from "./child-pages.ts";
 import { openChildren } from "./flow-children.ts";
 
 /** Child counts. They are not read atomically and may lag slightly. */
@@ -45,6 +45,6 @@ export async function isBatchDone(engine: Engine, queue: string, id: string): Pr
     engine.command(["HLEN", unsuccessfulKey(row)]).then(numberReply),
   ]);
   if (open === 0 && failures.every((count) => count === 0)) return true;
-  const others = await readChildrenIn(engine, { id, queueName: queue }, "open", "failed", "ignored", "forgotten");
+  const others = await readUncompletedChildren(engine, { id, queueName: queue });
   return others.every(({ key }) => key !== undefined);
 }

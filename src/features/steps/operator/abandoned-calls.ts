@@ -9,7 +9,7 @@ import { isOutage } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { batchesByQueue, editFlow } from "../../flow/commands/flow-steps.ts";
-import { readChildrenIn } from "../../flow/read/child-pages.ts";
+import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { hasUndos, type Journal, type StepEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
@@ -46,7 +46,7 @@ export async function abandonChildren(engine: Engine, job: JobPlace, seen: Set<s
   if (seen.has(keyOf(job))) return;
   seen.add(keyOf(job));
   try {
-    const children = await readChildrenIn(engine, job, "open", "failed", "ignored", "forgotten");
+    const children = await readUncompletedChildren(engine, job);
     for (const [queue, batch] of batchesByQueue(children.map(placeOf))) {
       await editFlow(engine, queue, ["abandon", job.id, ...batch.map(({ id }) => id)]);
     }

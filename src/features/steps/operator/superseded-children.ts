@@ -8,7 +8,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { discardJobs } from "../../flow/actions/job-actions.ts";
-import { readChildrenIn } from "../../flow/read/child-pages.ts";
+import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { hasWaitingParent } from "../../flow/read/flow-parents.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
@@ -44,6 +44,6 @@ async function childrenToRedo(engine: Engine, job: JobPlace): Promise<Superseded
   const journal = await readIntactJournal(engine, job);
   const undone =
     journal && [...journal.entries].flatMap(([name, { child }]) => (child && isUndone(journal, name) ? child : []));
-  const unfinished = await readChildrenIn(engine, job, "open", "failed", "ignored", "forgotten");
+  const unfinished = await readUncompletedChildren(engine, job);
   return [...unfinished, ...(undone ?? [])];
 }
