@@ -14,6 +14,7 @@ export const COMMITS = {
   "0.4.0": "1fbc6a556d8a3bb95ac56554b1e3cdc2fd4156a8",
   "0.5.0": "a1b5df072317c4461ae9176ebf5807797919ecce",
   "0.6.0": "50903b358e79a98b367308aecb0445ae2ead18b5",
+  "0.7.0": "5ff2c0a6a6e2ed66007063ee88acdfb0b5f6430b",
 };
 
 const root = fileURLToPath(new URL("../..", import.meta.url));

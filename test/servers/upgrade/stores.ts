@@ -10,6 +10,7 @@ import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-
 import { expectDefinitionsRun, writeDefinitions } from "./sample-definitions.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectRecordsUsable, writeRecords } from "./sample-records.ts";
+import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
 import { expectVersionsFinish, writeVersions } from "./sample-versions.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
@@ -22,6 +23,7 @@ const ADDITIONS = [
   { since: "0.4.0", write: writeOrders, expectUsable: expectOrdersFinish },
   { since: "0.5.0", write: writeVersions, expectUsable: expectVersionsFinish },
   { since: "0.6.0", write: writeDefinitions, expectUsable: expectDefinitionsRun },
+  { since: "0.7.0", write: writeRecovery, expectUsable: expectRecoveryContinues },
 ] as const;
 
 function additionsOf(release: Release) {
