@@ -28,9 +28,9 @@ export function cancelCommand(context: CommandContext): Command {
         { context, spec: CANCEL, options, queue },
         {
           id,
-          async change(core, engine) {
+          async change(core) {
             const outcome = await core.cancel(id, options.reason, { force: options.force });
-            if (outcome === "gone" && engine.outdatedServer === undefined && (await core.getState(id)) === "dead")
+            if (outcome === "gone" && (await core.getState(id)) === "dead")
               gone.text = "was dead already; bulk retries now skip it";
             return outcome;
           },

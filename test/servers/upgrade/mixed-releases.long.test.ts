@@ -19,6 +19,7 @@ import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resour
 import { expectReadable, expectRunnable, writeSample } from "./sample-data.ts";
 import { expectDefinitionsRun, writeDefinitions } from "./sample-definitions.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
+import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
 import { expectVersionsFinish, writeVersions } from "./sample-versions.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
@@ -169,10 +170,12 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     await expectVersionsFinish(second, url);
     await writeDefinitions(first, url);
     await expectDefinitionsRun(second, url);
+    await writeRecovery(first, url);
+    await expectRecoveryContinues(second, url);
   });
 
   it("new clients refuse the serve of an earlier release", async () => {
-    const { url } = await startServe(await releasedBuild("0.5.0"));
+    const { url } = await startServe(await releasedBuild("0.6.0"));
     const queue = closing(new current.api.Queue("mail", { connection: url }));
     await expect(queue.add("welcome", 1)).rejects.toMatchObject({ code: "unsuitable_server" });
   });

@@ -1,15 +1,15 @@
-/** A current client recovers from an outage beside the workers and the `echomq serve` of release 0.6.0. */
+/** A current client recovers from an outage beside the workers and the `echomq serve` of the latest release. */
 
 import { beforeAll, expect, it } from "vitest";
 import type { Handler } from "../../../src/index.ts";
-import { BUILD_MS_MAX, type Build, currentBuild, releasedBuild } from "./release.ts";
+import { BUILD_MS_MAX, type Build, currentBuild, LATEST_RELEASE, releasedBuild } from "./release.ts";
 import { closing, PATIENCE, startServe, startValkey } from "./resources.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 let old: Build;
 
 beforeAll(async () => {
-  old = await releasedBuild("0.6.0");
+  old = await releasedBuild(LATEST_RELEASE);
 }, BUILD_MS_MAX);
 
 /** An old worker has failed two approved orders. The second is then cancelled. */
@@ -39,8 +39,8 @@ it.each([1, 50_000])("an old worker gets a redelivered message of %i characters"
   expect([await queue.result("wanted"), await queue.getState("cancelled")]).toEqual([approval, "dead"]);
 });
 
-it("the old serve refuses a redelivery, and leaves the job dead", async () => {
+it("the old serve redelivers a message, and skips the cancelled job", async () => {
   const queue = await afterOutage((await startServe(old)).url, "yes");
-  await expect(queue.retry("wanted", { messages: "redeliver" })).rejects.toMatchObject({ code: "unsupported" });
-  expect(await queue.retry("wanted", { messages: "discard" })).toBe("ok");
+  expect(await queue.retryJobs({}, { messages: "redeliver" })).toBe(1);
+  expect([await queue.result("wanted"), await queue.getState("cancelled")]).toEqual(["yes", "dead"]);
 });

@@ -142,7 +142,7 @@ const CHANGES = [
  */
 export const changeJob = queueEndpoint(
   { id: TEXT, change: v.picklist(CHANGES), messages: MESSAGES },
-  async (queue, { id, change, messages }, { engine }) => {
+  async (queue, { id, change, messages }) => {
     if (change === "retry") assertApplied(await queue.retry(id, { messages }));
     else if (change === "rerun") assertApplied(await queue.retry(id, { state: "completed", messages }));
     else if (change === "retryFlow") assertApplied((await queue.retryFlow(id, { messages })).outcome);
@@ -153,7 +153,7 @@ export const changeJob = queueEndpoint(
     else if (change === "cancel" || change === "forceCancel") {
       const outcome = await queue.cancel(id, "Cancelled from the dashboard", { force: change === "forceCancel" });
       // A dead job is `gone`, but has got the mark.
-      if (engine.outdatedServer !== undefined || (await queue.getState(id)) !== "dead") assertApplied(outcome);
+      if ((await queue.getState(id)) !== "dead") assertApplied(outcome);
     } else assertApplied(await queue[change](id));
   },
 );

@@ -9,13 +9,12 @@
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
-import { CANCEL_ARG, SRESUME_ARG } from "../../../transition/positions.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
 export const RELEASED: { readonly version: OutdatedRelease; readonly revision: string } = {
-  version: "0.6.0",
-  revision: "e391bdb858822a24",
+  version: "0.7.0",
+  revision: "d40a5104854c9f81",
 };
 
 /** The revisions of the releases before it, whose servers are refused. Release 0.1.0 does not know `EMQ.REVISION`. */
@@ -24,6 +23,7 @@ export const UNSUPPORTED_REVISIONS: readonly unknown[] = [
   "062a20470df3ae48",
   "a19acc4e81b264aa",
   "75c8ad6c966869b2",
+  "e391bdb858822a24",
 ];
 
 /**
@@ -35,24 +35,7 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
-  CANCEL: withoutWithdrawal,
-  FEDIT: withReleasedRetry,
-  SRESUME: (args) => (args.length > SRESUME_ARG.calls ? args : [...args, "0"]),
 };
-
-/** The released server leaves no lasting mark of a cancellation. Only calls without a time limit ask for one. */
-function withoutWithdrawal(args: readonly Bytes[]): readonly Bytes[] | undefined {
-  if (args[CANCEL_ARG.parents] === "withdraw") return args.slice(0, CANCEL_ARG.parents);
-  if (args[CANCEL_ARG.parents] !== "fail_withdraw") return args;
-  return args[CANCEL_ARG.force] === "spare" ? undefined : args.with(CANCEL_ARG.parents, "fail");
-}
-
-/** The released server cannot check that mark, redeliver or abandon. Each of these is the only step of its `FEDIT`. */
-function withReleasedRetry(args: readonly Bytes[]): readonly Bytes[] | undefined {
-  const [step, count = "", mode = "", ...ids] = args;
-  if (step === "redeliver" || step === "abandon") return undefined;
-  return step === "retry" && mode.startsWith("bulk_") ? [step, count, mode.slice("bulk_".length), ...ids] : args;
-}
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
 export function downgrade(operation: Operation): Operation | undefined {

@@ -101,6 +101,7 @@ describe("choosing between native commands and Lua", () => {
     ["0.2.0", "off", { ...FIRST_SERVE, "EMQ.REVISION": "9ea59f2bf9b0d632" }],
     ["0.3.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "062a20470df3ae48" }],
     ["0.5.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "75c8ad6c966869b2" }],
+    ["0.6.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "e391bdb858822a24" }],
   ])("refuses serve %s in mode %s", async (_, mode, server) => {
     await expect(setup(mode).connect(server)).rejects.toMatchObject({ code: "unsuitable_server" });
   });
