@@ -78,7 +78,6 @@ export type { EventKeeping, EventsOption } from "./features/event/event-storage.
 export type { AnyQueueEvent, JobEvent, QueueEventMap, QueueEventName } from "./features/event/event-types.ts";
 export type { QueueEventListener, QueueEventsMap } from "./features/event/queue-events.ts";
 export type { FlowRemoval } from "./features/flow/actions/flow-removal.ts";
-export type { FlowRetry } from "./features/flow/actions/flow-retry.ts";
 export type { CancelOutcome } from "./features/flow/actions/job-actions.ts";
 export type {
   AnyQueues,
@@ -138,6 +137,8 @@ export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue-types.ts";
 export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";
 export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
+export type { FlowRetry } from "./features/recovery/retry/flow-retry.ts";
+export type { RetrySkip, RetrySkipReason } from "./features/recovery/retry/retry-skips.ts";
 export type { ReplayMismatch, ReplayReport } from "./features/replay-check/check-replay.ts";
 export type { QueueRetention, RetentionChange } from "./features/retention/queue-retention.ts";
 export type { AttemptFailure } from "./features/retry/attempt-failure.ts";
@@ -192,7 +193,6 @@ export type { JobToAdd } from "./features/steps/messages/send-and-add.ts";
 export type { MessageFor, MessageWith, SendArguments, SendOptions } from "./features/steps/messages/send-message.ts";
 export type { CurrentStep, RetryingStep } from "./features/steps/operator/current-steps.ts";
 export type { StepInfo } from "./features/steps/operator/read-steps.ts";
-export type { RetrySkip, RetrySkipReason } from "./features/steps/operator/retry-skips.ts";
 export type {
   RaceBranches,
   RaceResult,

@@ -1,6 +1,6 @@
 /** Collects the jobs that a bulk retry skips, and says why. */
 
-import type { RetrySkip, RetrySkipReason } from "../../features/steps/operator/retry-skips.ts";
+import type { RetrySkip, RetrySkipReason } from "../../features/recovery/retry/retry-skips.ts";
 import { jobCount, shellWord } from "../terminal/printable.ts";
 
 /** Jobs that are named for each reason. */

@@ -13,8 +13,8 @@ import { countRunnable } from "../../features/lane/runnable-count.ts";
 import { readTopLanes } from "../../features/lane/top-lanes.ts";
 import { readServerMemory, type ServerMemory } from "../../features/memory/server-memory.ts";
 import { type QueueLimiter, readQueueLimiters } from "../../features/permits/queue-limiters.ts";
+import { countBlockedJobs } from "../../features/recovery/retry/blocked-jobs.ts";
 import { countRetryingJobs } from "../../features/search/retrying-jobs.ts";
-import { countBlockedJobs } from "../../features/steps/operator/blocked-jobs.ts";
 
 /** The document for an autoscaler. */
 export interface QueueDemand {

@@ -10,8 +10,8 @@ import { QueueKeys } from "../../features/command/queue-keys.ts";
 import type { CountWord } from "../../features/command/state-names.ts";
 import { readServerMemory } from "../../features/memory/server-memory.ts";
 import { readQueueLimiters } from "../../features/permits/queue-limiters.ts";
+import { countBlockedJobs } from "../../features/recovery/retry/blocked-jobs.ts";
 import { countRetryingJobs } from "../../features/search/retrying-jobs.ts";
-import { countBlockedJobs } from "../../features/steps/operator/blocked-jobs.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { type PrometheusMetrics, prometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
 

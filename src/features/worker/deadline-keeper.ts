@@ -13,7 +13,7 @@ import { readEach } from "../command/job-place.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { decodeOverdueReply } from "../command/reply/job/overdue.generated.ts";
 import { type Keep, keepDeadArguments } from "../command/retention-policy.ts";
-import { cancelChildrenOfOverdue } from "../steps/operator/cancel-workflow.ts";
+import { cancelChildrenOfOverdue } from "../recovery/cancel/cancel-workflow.ts";
 import type { Attempt } from "./attempt.ts";
 
 /** Maximum IDs per command. */

@@ -34,6 +34,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["permits"],
     ["doctor", "event", "lane", "stream", "scheduler"],
     ["steps"],
+    ["recovery"],
     ["output"],
     ["admin"],
     ["search", "stats"],
@@ -42,6 +43,12 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
   ],
   runtime: [["platform"], ["telemetry"], ["sandbox"], ["connection"]],
   integrations: [["hosting"], ["ai", "bullmq", "codec", "dashboard", "http", "outbox", "server", "testing"]],
+};
+
+/** Parts of `recovery` that lower folders need. Each counts as a part of that folder, and imports nothing above it. */
+const RANKED_AS: Readonly<Record<string, string>> = {
+  "src/features/recovery/job-marks.ts": "command",
+  "src/features/recovery/journal/": "steps",
 };
 
 /** Everything else uses the interface in `engine/`, so that it runs on every engine. */
@@ -86,6 +93,8 @@ const groupOf = (folder: string) => Object.keys(GROUPS).find((name) => GROUPS[na
 
 /** The top-level folder of a path, or the next one inside a group. */
 function folderOf(path: string): string {
+  const part = Object.entries(RANKED_AS).find(([start]) => path.startsWith(start));
+  if (part !== undefined) return part[1];
   const [, top = "", next = ""] = path.split("/");
   return GROUPS[top]?.flat().includes(next) === true ? next : top;
 }
@@ -138,7 +147,7 @@ it("the worker's code for plain jobs knows workflows through one interface", () 
     const isAllowed = WORKFLOW_IMPORTS[path.replace("src/features/worker/", "")]?.includes(text) === true;
     return (
       PLAIN_JOB_PATH.test(path) &&
-      /\/(?:steps\/|workflow\/(?!(?:workflows|attempt-workflow)\.ts))/.test(text) &&
+      /\/(?:steps\/|recovery\/(?:journal|cancel)\/|workflow\/(?!(?:workflows|attempt-workflow)\.ts))/.test(text) &&
       !isAllowed
     );
   });

@@ -3,6 +3,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../command/job-place.ts";
+import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
 import {
   counterOf,
   type Journal,
@@ -16,7 +17,6 @@ import { FIELD } from "../journal/journal-fields.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { awaitsRetry } from "../journal/step-retry.ts";
-import { applyOperatorChanges } from "./operator-changes.ts";
 import { isSameStep, type RunningFunction, readRunning } from "./running-steps.ts";
 
 /** A step that a workflow is at. */

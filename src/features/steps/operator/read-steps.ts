@@ -5,6 +5,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { JobPlace } from "../../command/job-place.ts";
+import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
 import {
   type Journal,
   publicName,
@@ -15,7 +16,6 @@ import {
 } from "../journal/journal.ts";
 import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
-import { applyOperatorChanges } from "./operator-changes.ts";
 
 /** A stored step. A function without an undo appears once an attempt has ended. Times are Unix ms. */
 export interface StepInfo<Result = unknown> {

@@ -3,12 +3,12 @@
 import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
+import { readRedoneSteps } from "../../../features/recovery/retry/redone-steps.ts";
 import { entryField, parseEntry, type StepError } from "../../../features/steps/journal/journal.ts";
 import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
-import { readRedoneSteps } from "../../../features/steps/operator/redone-steps.ts";
 import { type LiveStep, readRunning, withRunning } from "../../../features/steps/operator/running-steps.ts";
 import type { JobError } from "../../../index.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from "vitest";
 import { QueueKeys } from "../../../../../src/features/command/queue-keys.ts";
+import { readRedoneSteps } from "../../../../../src/features/recovery/retry/redone-steps.ts";
 import { readEntries } from "../../../../../src/features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../../../src/features/steps/journal/step-commands.ts";
 import { readCalledJobs, readCurrentSteps } from "../../../../../src/features/steps/operator/current-steps.ts";
-import { readRedoneSteps } from "../../../../../src/features/steps/operator/redone-steps.ts";
 import { readRunning, withRunning } from "../../../../../src/features/steps/operator/running-steps.ts";
 import { countWorkflows } from "../../../../../src/features/steps/operator/suspended-jobs.ts";
 import { type Code, child, loggedWorld } from "../logged-world.ts";

@@ -11,14 +11,14 @@ import { bytesOf } from "../../../protocol/bytes.ts";
 import { assertValidId } from "../../../protocol/id.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { decodeFeditRetry, type FeditRetry } from "../../command/reply/flow/fedit.generated.ts";
+import { POLICY_WORDS } from "../../flow/commands/flow-commands.ts";
+import { batchesByQueue, editFlow, JOBS_PER_CALL } from "../../flow/commands/flow-steps.ts";
+import { readChildrenIn } from "../../flow/read/child-pages.ts";
+import { placeOf } from "../../flow/read/flow-children.ts";
+import { readParents, rowState } from "../../flow/read/flow-parents.ts";
+import { flushSignals } from "../../flow/relay/flow-delivery.ts";
+import { findStranded, resolveStranded } from "../../flow/relay/stranded-children.ts";
 import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
-import { POLICY_WORDS } from "../commands/flow-commands.ts";
-import { batchesByQueue, editFlow, JOBS_PER_CALL } from "../commands/flow-steps.ts";
-import { readChildrenIn } from "../read/child-pages.ts";
-import { placeOf } from "../read/flow-children.ts";
-import { readParents, rowState } from "../read/flow-parents.ts";
-import { flushSignals } from "../relay/flow-delivery.ts";
-import { findStranded, resolveStranded } from "../relay/stranded-children.ts";
 import { isRequired, type PlannedRetry, RetryPlan, type Skipping } from "./retry-plan.ts";
 
 /** The result of `retryFlow`. */

@@ -3,15 +3,15 @@
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertValidId } from "../../../protocol/id.ts";
 import { readEach } from "../../command/job-place.ts";
-import { retryWithDescendants } from "../../flow/actions/flow-retry.ts";
-import type { Skipping } from "../../flow/actions/retry-plan.ts";
 import { JOBS_PER_CALL } from "../../flow/commands/flow-steps.ts";
 import type { Consequences } from "../../job/consequences.ts";
 import { checkedFlowRetry, type RetryFlowOptions } from "../../job/job-arguments.ts";
-import { StepCommands } from "../journal/step-commands.ts";
-import { type RetriedQueue, warnOfHeld } from "../messages/held-retries.ts";
-import { MessageOrder } from "../messages/message-order.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { type RetriedQueue, warnOfHeld } from "../../steps/messages/held-retries.ts";
+import { MessageOrder } from "../../steps/messages/message-order.ts";
+import { retryWithDescendants } from "./flow-retry.ts";
 import { OperatorRetry } from "./operator-retry.ts";
+import type { Skipping } from "./retry-plan.ts";
 import { type RetrySkip, RetrySkips } from "./retry-skips.ts";
 
 /** Options that all bulk retries take. */

@@ -3,13 +3,13 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { type JobPlace, readFields } from "../../command/job-place.ts";
-import { readIntactJournal } from "../journal/intact-journal.ts";
-import { counterOf, type Journal, type StepEntry, type StepState } from "../journal/journal.ts";
-import { FIELD } from "../journal/journal-fields.ts";
-import { isStale, storedMessageOf } from "../journal/stale-steps.ts";
-import { applyOperatorChanges } from "./operator-changes.ts";
-import { mayHaveRolledBack } from "./retry-changes.ts";
-import { isUndone, type Named } from "./retry-updates.ts";
+import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
+import { counterOf, type Journal, type StepEntry, type StepState } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { isStale, storedMessageOf } from "../../steps/journal/stale-steps.ts";
+import { applyOperatorChanges } from "../journal/operator-changes.ts";
+import { mayHaveRolledBack } from "../journal/retry-changes.ts";
+import { isUndone, type Named } from "../journal/retry-updates.ts";
 
 /** What a mailbox holds. */
 const MESSAGES_MAX = 1000;

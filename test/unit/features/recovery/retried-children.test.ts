@@ -1,9 +1,9 @@
 /** Which children a workflow's retry or cancellation removes, stops or leaves alone (rule C17). */
 
 import { describe, expect, it } from "vitest";
-import type { JobOptions, RetrySkip } from "../../../../../src/index.ts";
-import { type Code, child, loggedWorld } from "../logged-world.ts";
-import { failing } from "../step-world.ts";
+import type { JobOptions, RetrySkip } from "../../../../src/index.ts";
+import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
+import { failing } from "../steps/step-world.ts";
 
 const waits: Code = (step) => step.wait("go");
 const calls =

@@ -4,9 +4,9 @@
  * The server only marks the request. The job's next run stores the result, and readers compute the same view.
  */
 
-import { type Change, counterOf, entryChange, type Journal, type StepEntry } from "../journal/journal.ts";
-import { FIELD, type JournalField } from "../journal/journal-fields.ts";
-import { awaitsRetry } from "../journal/step-retry.ts";
+import { type Change, counterOf, entryChange, type Journal, type StepEntry } from "../../steps/journal/journal.ts";
+import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts";
+import { awaitsRetry } from "../../steps/journal/step-retry.ts";
 import { applyOverride, applyRetry } from "./retry-changes.ts";
 
 /** Updates `journal`, and returns the changes to store in groups that must each be atomic. */

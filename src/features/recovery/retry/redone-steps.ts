@@ -3,12 +3,12 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import type { JobPlace } from "../../command/job-place.ts";
-import { publicName } from "../journal/journal.ts";
-import { FIELD } from "../journal/journal-fields.ts";
-import { readEntries } from "../journal/journal-reader.ts";
-import { StepCommands } from "../journal/step-commands.ts";
-import { invalidStep } from "../step-errors.ts";
-import { applyOperatorChanges } from "./operator-changes.ts";
+import { publicName } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { readEntries } from "../../steps/journal/journal-reader.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { invalidStep } from "../../steps/step-errors.ts";
+import { applyOperatorChanges } from "../journal/operator-changes.ts";
 
 /**
  * Applies the retry to a copy of the journal, as the job's next run would. Returns the steps that it discards or

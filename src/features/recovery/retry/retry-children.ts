@@ -3,13 +3,13 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
-import { flushFinished } from "../add/finished-children.ts";
-import { Flows } from "../commands/flow-commands.ts";
-import { readUncompletedChildren } from "../read/child-pages.ts";
-import { type Child, placeOf, rereadChildren } from "../read/flow-children.ts";
-import { CancelledTree } from "./cancelled-tree.ts";
+import { discardJobs } from "../../flow/actions/job-actions.ts";
+import { flushFinished } from "../../flow/add/finished-children.ts";
+import { Flows } from "../../flow/commands/flow-commands.ts";
+import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
+import { type Child, placeOf, rereadChildren } from "../../flow/read/flow-children.ts";
+import { CancelledTree } from "../cancel/cancelled-tree.ts";
 import { RetrySender, retryJob, retryWithDescendants } from "./flow-retry.ts";
-import { discardJobs } from "./job-actions.ts";
 
 /** The cancellations of children that their parent's retry has not overridden. */
 export interface Cancellations {

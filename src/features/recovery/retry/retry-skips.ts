@@ -9,18 +9,18 @@ import { isValidId } from "../../../protocol/id.ts";
 import { withdrawnIndexKey } from "../../../transition/store/keys.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import type { Cancellations } from "../../flow/actions/retry-children.ts";
-import { isRequired } from "../../flow/actions/retry-plan.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { openChildren, placeOf } from "../../flow/read/flow-children.ts";
 import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
-import { readIntactJournal } from "../journal/intact-journal.ts";
-import type { Journal } from "../journal/journal.ts";
-import { FIELD } from "../journal/journal-fields.ts";
-import { readOwnChildren, StepCommands } from "../journal/step-commands.ts";
+import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
+import type { Journal } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { readOwnChildren, StepCommands } from "../../steps/journal/step-commands.ts";
+import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "../journal/retry-changes.ts";
 import { abandonedCalls } from "./abandoned-calls.ts";
-import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "./retry-changes.ts";
+import type { Cancellations } from "./retry-children.ts";
 import { childrenIn } from "./retry-effects.ts";
+import { isRequired } from "./retry-plan.ts";
 import { supersededChildren } from "./superseded-children.ts";
 
 /**

@@ -6,17 +6,17 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { type JobPlace, readFields } from "../../command/job-place.ts";
-import { retryJob, retryWithoutChildren } from "../../flow/actions/flow-retry.ts";
 import { blockedOf } from "../../job/blocked-state.ts";
 import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
-import { FROM_CLEAN_UP, mayNeedUndo, owesUndo } from "../journal/journal.ts";
-import { FIELD } from "../journal/journal-fields.ts";
-import { readEntries } from "../journal/journal-reader.ts";
-import { StepCommands } from "../journal/step-commands.ts";
-import { invalidStep } from "../step-errors.ts";
+import { FROM_CLEAN_UP, mayNeedUndo, owesUndo } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { readEntries } from "../../steps/journal/journal-reader.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { invalidStep } from "../../steps/step-errors.ts";
+import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath } from "../journal/retry-updates.ts";
 import { tryBlockedJob } from "./blocked-jobs.ts";
+import { retryJob, retryWithoutChildren } from "./flow-retry.ts";
 import type { OperatorRetry } from "./operator-retry.ts";
-import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath } from "./retry-updates.ts";
 
 /**
  * @throws EchoMQError `invalid_step` if the job has no such step, `clean_up_failed` if an undo has failed and the

@@ -1,6 +1,6 @@
 /** The two things that a retry can do to a step, reopen it or discard it, and what follows for the steps around it. */
 
-import { internalName, type Journal, publicName, type StepEntry } from "../journal/journal.ts";
+import { internalName, type Journal, publicName, type StepEntry } from "../../steps/journal/journal.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -11,9 +11,9 @@ import { discardJobs } from "../../flow/actions/job-actions.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { hasWaitingParent } from "../../flow/read/flow-parents.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
-import { readIntactJournal } from "../journal/intact-journal.ts";
-import type { StepChild, StepEntry } from "../journal/journal.ts";
-import { isUndone } from "./retry-updates.ts";
+import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
+import type { StepChild, StepEntry } from "../../steps/journal/journal.ts";
+import { isUndone } from "../journal/retry-updates.ts";
 
 type Superseded = Omit<StepChild, "key">;
 

@@ -1,9 +1,9 @@
 /** Which steps a retry runs again, and with which attempts, keys and deadlines (rules S21, B3 and C13 to C16). */
 
 import { expect, it } from "vitest";
-import type { Step, StepContext } from "../../../../../src/index.ts";
-import { type Code, child, loggedWorld } from "../logged-world.ts";
-import { failing } from "../step-world.ts";
+import type { Step, StepContext } from "../../../../src/index.ts";
+import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
+import { failing } from "../steps/step-world.ts";
 
 it.each([
   [{}, [], 1],

@@ -11,8 +11,8 @@ import { childrenKey, stepsKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf, pairsOf } from "../../command/command-reply.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { childOf, placeOf } from "../read/flow-children.ts";
-import { isOwnChild } from "../read/own-child.ts";
+import { childOf, placeOf } from "../../flow/read/flow-children.ts";
+import { isOwnChild } from "../../flow/read/own-child.ts";
 
 /** What is recorded of one cancelled job. */
 export interface CancelledJob {

@@ -11,9 +11,9 @@ import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { batchesByQueue, editFlow } from "../../flow/commands/flow-steps.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
-import { hasUndos, type Journal, type StepEntry } from "../journal/journal.ts";
-import { FIELD } from "../journal/journal-fields.ts";
-import { applyRetry } from "./retry-changes.ts";
+import { hasUndos, type Journal, type StepEntry } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { applyRetry } from "../journal/retry-changes.ts";
 
 /** Returns those children. It applies a pending retry to `journal`. */
 export function abandonedCalls(journal: Journal, isCompleted: boolean): JobPlace[] {

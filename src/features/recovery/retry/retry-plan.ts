@@ -5,9 +5,9 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
-import { readChildrenIn } from "../read/child-pages.ts";
-import { type Child, openChildren, placeOf } from "../read/flow-children.ts";
-import { flushSignals } from "../relay/flow-delivery.ts";
+import { readChildrenIn } from "../../flow/read/child-pages.ts";
+import { type Child, openChildren, placeOf } from "../../flow/read/flow-children.ts";
+import { flushSignals } from "../../flow/relay/flow-delivery.ts";
 
 /** A dead job to retry. */
 export interface PlannedRetry extends JobPlace {

@@ -1,8 +1,8 @@
 /** A retry, and its dry run, warn of exactly what it repeats or loses. */
 
 import { expect, it } from "vitest";
-import { type Code, child, loggedWorld } from "../logged-world.ts";
-import { failing } from "../step-world.ts";
+import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
+import { failing } from "../steps/step-world.ts";
 
 const charge: Code = (step, work) => step.run("charge", work("charge"), { undo: work("refund") });
 const pay: Code = (step, work) => step.run("pay", work("pay"));

@@ -7,7 +7,6 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
-import { CancelledTree, readAddedChildren } from "../../flow/actions/cancelled-tree.ts";
 import { type CancelManner, type CancelOutcome, cancelJob } from "../../flow/actions/job-actions.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { type Child, placeOf } from "../../flow/read/flow-children.ts";
@@ -16,10 +15,11 @@ import { isOwnChild } from "../../flow/read/own-child.ts";
 import { isStepChild } from "../../flow/read/step-child.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
 import { DEADLINE_REASON, isDeadlineReason } from "../../job/job-deadline.ts";
-import { FIELD } from "../journal/journal-fields.ts";
-import { readEntries } from "../journal/journal-reader.ts";
-import { StepCommands } from "../journal/step-commands.ts";
-import { abandonChildren } from "./abandoned-calls.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { readEntries } from "../../steps/journal/journal-reader.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { abandonChildren } from "../retry/abandoned-calls.ts";
+import { CancelledTree, readAddedChildren } from "./cancelled-tree.ts";
 
 /** Like {@link cancelJob}. Leaves the children to the job's next run if they cannot be reached now. */
 export async function cancelWorkflow(

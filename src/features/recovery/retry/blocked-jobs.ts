@@ -11,7 +11,7 @@ import { type JobPlace, readEach, readFields } from "../../command/job-place.ts"
 import { QueueKeys } from "../../command/queue-keys.ts";
 import type { BlockedState } from "../../job/blocked-state.ts";
 import { blockedOf } from "../../job/blocked-state.ts";
-import { StepCommands } from "../journal/step-commands.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
 
 const PAGE_JOBS = 200;
 
