@@ -79,7 +79,8 @@ export async function listKeys({ api, testing }: Build, connection: string): Pro
   const lease = api.connect(connection);
   const lines: string[] = [];
   const tenants: string[] = [];
-  for (const queue of "bull files history limited mail orders secrets shop tenants versions workflows".split(" ")) {
+  const queues = "bookings bull files history limited mail orders secrets shop tenants versions workflows";
+  for (const queue of queues.split(" ")) {
     for (const { key, suffix, ...content } of await testing.dumpQueue(lease.engine, queue)) {
       // Exports leave out wake-up signals and the lane index, which is a cache.
       if (/^(?:wake$|gindex:)/.test(suffix) || (await lease.engine.command(["PTTL", key])) !== -1) continue;
