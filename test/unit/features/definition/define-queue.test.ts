@@ -37,10 +37,6 @@ describe("defineQueue", () => {
   it.each([
     [{ name: "count" }, () => mail.handlers({ send() {} } as never)],
     [{ name: "trail" }, () => billing.handlers({ trial() {}, trail() {} } as never)],
-    [
-      { option: "limits.lanes.ordered" },
-      () => defineQueue("q", { jobs: { a: {} }, limits: { lanes: { ordered: true } } }),
-    ],
   ])("has %j in the details of its error", (details, define) => {
     expect(define).toThrow(expect.objectContaining({ details }));
   });

@@ -41,17 +41,19 @@ it("stores what setLimits would, before the first claim", async () => {
   expect(seen).toMatchObject({ peak: 2, done: 6 });
 });
 
-it.each<LimitsChange>([ALL, { concurrency: null, fairness: "jobs", lanes: null, names: { gone: null } }])(
-  "neither writes nor warns after the deploy script: %#",
-  async (limits) => {
-    const { world, mail, queue, start } = setUp(limits);
-    await queue.setLimits(mail.limits);
-    const act = vi.spyOn(world.connection, "act");
-    await start().waitUntilReady();
-    expect(act.mock.calls.filter(([command]) => /^(?:LIMITS|GDEFAULTS|GRATE)$/.test(command))).toEqual([]);
-    expect(world.logger.messages("warn")).toEqual([]);
-  },
-);
+it.each<LimitsChange>([
+  ALL,
+  { concurrency: null, fairness: "jobs", lanes: null, names: { gone: null } },
+  { lanes: { ordered: true } },
+  { lanes: { ordered: false } },
+])("neither writes nor warns after the deploy script: %#", async (limits) => {
+  const { world, mail, queue, start } = setUp(limits);
+  await queue.setLimits(mail.limits);
+  const act = vi.spyOn(world.connection, "act");
+  await start().waitUntilReady();
+  expect(act.mock.calls.filter(([command]) => /^(?:LIMITS|GDEFAULTS|GRATE)$/.test(command))).toEqual([]);
+  expect(world.logger.messages("warn")).toEqual([]);
+});
 
 it("keeps stored limits that differ, adds the missing ones, and warns once", async () => {
   const { world, queue, start } = setUp({ ...ALL, maxWaiting: null });
@@ -89,6 +91,28 @@ it("keeps lanes ordered when a definition removes their limits", async () => {
   expect((await queue.limits()).lanes).toEqual({ ordered: true });
   await start().waitUntilReady();
   expect(world.logger.messages("warn")).toEqual([]);
+});
+
+it("runs a lane in the declared order, through a delay and a retry", async () => {
+  const { world, mail, queue } = setUp({ lanes: { ordered: true } });
+  const done: unknown[] = [];
+  const handler = ({ data, attempt }: { data: unknown; attempt: number }) => {
+    if (data === "second" && attempt === 1) throw new Error("The receiver is down");
+    done.push(data);
+  };
+  await world.worker(mail, handler, { concurrency: 3 }).waitUntilReady();
+  await queue.add("send", "first", { lane: "acme", delay: "1s" });
+  for (const data of ["second", "third"]) await queue.add("send", data, { lane: "acme" });
+  await world.clock.advance("1m");
+  expect(done).toEqual(["first", "second", "third"]);
+});
+
+it("keeps a stored order that the definition turns off, and warns", async () => {
+  const { world, queue, start } = setUp({ lanes: { ordered: false } });
+  await queue.setLimits({ lanes: { ordered: true } });
+  await start().waitUntilReady();
+  expect((await queue.limits()).lanes).toEqual({ ordered: true });
+  expect(world.logger.messages("warn")).toEqual([expect.stringContaining('"lanes.ordered" is true instead of unset')]);
 });
 
 it("warns when obliterate deletes declared limits", async () => {
@@ -151,7 +175,7 @@ it.each([
   [{ concurency: 1 }, "unknown_option"],
   [{ concurrency: 0 }, "invalid_limit"],
   [{ lanes: { rate: { max: 1 } } }, "invalid_rate"],
-  [{ lanes: { ordered: true } }, "invalid_option"],
+  [{ lanes: { ordered: "yes" } }, "invalid_option"],
   [{ names: { sned: rate } }, "invalid_name"],
   [{ names: { send: rate } }, "invalid_limit"],
 ])("defineQueue refuses the limits %j", (limits, code) => {
