@@ -29,6 +29,7 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { type Host, type Output, paint } from "../host.ts";
+import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } from "../input/definition-module.ts";
 import { parseJson } from "../input/json-document.ts";
 import { printable, shellWord } from "../terminal/printable.ts";
 
@@ -117,7 +118,7 @@ interface WhenOptions {
   readonly repeatedTime?: "first" | "last" | "both";
 }
 
-interface AddOptions extends ServerOptions, WhenOptions {
+interface AddOptions extends ServerOptions, WhenOptions, DefinitionsFlag {
   readonly name?: string;
   readonly times?: number;
   readonly jitter?: number;
@@ -205,11 +206,13 @@ function addCommand(context: CommandContext): Command {
     .option("--missed <policy>", "missed runs: skip, last (default), or how many recent runs to catch up")
     .option("--overlap <policy>", "if the previous job is unfinished: allow (default), skip or queue")
     .option("--immediately", "also run now if the scheduler is new or its schedule changes")
+    .addOption(definitionsOption())
     .action(async (queue: string, id: string, data: string | undefined, options: AddOptions) => {
       const { host } = context;
       const payload = data === undefined ? {} : parseJson(Buffer.from(data), "the data", "bad_json");
       const repeat = repeatOf(options);
-      const scheduler = await withQueue({ context, spec: ADD, options, queue }, async (core, engine) => {
+      const source = queueIn(await loadDefinitions(options, context), queue);
+      const scheduler = await withQueue({ context, spec: ADD, options, queue, source }, async (core, engine) => {
         await firstContact(engine);
         const name = options.name === undefined ? {} : { name: options.name };
         return await core.upsertJobScheduler(id, repeat, { ...name, data: payload });

@@ -32,7 +32,7 @@ class Terminals {
     // The test's own Valkey is already running, on a free port.
     if (command.startsWith("valkey-server ")) return;
     if (command.startsWith("export ECHOMQ_URL=")) this.#project.env["ECHOMQ_URL"] = server().url;
-    else if (command === "npx echomq dashboard") await this.#openDashboard();
+    else if (command.startsWith("npx echomq dashboard")) await this.#openDashboard(command.split(" ").slice(2));
     else if (command === "node worker.mjs") {
       if (this.#stopWorker !== undefined) expect(await this.#stopWorker()).toBe(0);
       this.#stopWorker = this.#start("worker.mjs");
@@ -47,8 +47,8 @@ class Terminals {
     this.#output = "";
   }
 
-  async #openDashboard(): Promise<void> {
-    const stop = this.#start(this.#project.bin("echomq"), "dashboard", "--port", "0");
+  async #openDashboard(args: string[]): Promise<void> {
+    const stop = this.#start(this.#project.bin("echomq"), ...args, "--port", "0");
     const address = () => /http:\/\/127\.0\.0\.1:\d+/.exec(this.#output)?.[0];
     await until(() => address() !== undefined || this.#output);
     const overview = async () => (await fetch(`${address()}/_api/overview?input={}`)).text();

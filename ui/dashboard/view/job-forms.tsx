@@ -6,6 +6,7 @@ import { type Messages, RetryForm } from "../consequences.tsx";
 import { Field, FormDialog } from "../dialog.tsx";
 import { go, href, type Params } from "../route.ts";
 import { RedoneSteps } from "./step-forms.tsx";
+import { UncheckedNotice } from "./unchecked-notice.tsx";
 
 const optionalNumber = (text: string | undefined) => (text === undefined ? undefined : Number(text));
 
@@ -34,11 +35,14 @@ export function AddJobForm({ queue }: { queue: string }) {
   }
   return (
     <FormDialog title={`Add a job to ${queue}`} submit="Add job" done="The job was added." run={run}>
+      <UncheckedNotice queue={queue}>
+        The job gets only the lane and options that you enter, and no tags.
+      </UncheckedNotice>
       <Field label="Name" name="name" required />
       <Field label="Custom ID" name="jobId" placeholder="Optional" />
       <PayloadField text="{}" />
       <Field label="Delay" name="delay" placeholder="For example 30s or 5m" />
-      <Field label="Lane" name="lane" placeholder="None" />
+      <Field label="Lane" name="lane" placeholder="Optional" />
       <Field label="Priority" name="priority" type="number" placeholder="0" />
       <Field label="Attempts" name="attempts" type="number" placeholder="The worker's default" />
     </FormDialog>
@@ -105,6 +109,7 @@ export function EditJobForm({
   const form = { title: "Edit the payload", done: "The payload was saved." };
   const fields = (
     <>
+      <UncheckedNotice queue={job.queue} />
       <PayloadField text={text} />
       {hasResults && <ResultsField {...job} chosen={chosen} setChosen={setChosen} />}
     </>

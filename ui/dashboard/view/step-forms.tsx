@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { type Input, perform, useRead } from "../api.ts";
 import { RetryForm } from "../consequences.tsx";
 import { Field, FormDialog } from "../dialog.tsx";
+import { UncheckedNotice } from "./unchecked-notice.tsx";
 
 /** `names` are the messages that the job waits for. */
 export function SendForm({ names, ...job }: { queue: string; id: string; names: readonly string[] }) {
@@ -23,6 +24,7 @@ export function SendForm({ names, ...job }: { queue: string; id: string; names: 
         })
       }
     >
+      <UncheckedNotice queue={job.queue} />
       <Field label="Name" name="name" initial={names.length === 1 ? names[0] : ""} list="message-names" required />
       <datalist id="message-names">
         {names.map((name) => (

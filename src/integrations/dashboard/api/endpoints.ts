@@ -1,6 +1,7 @@
 /** The API between the page and its server. It is not a public interface. */
 
 import { allJobs } from "./all-queues.ts";
+import { definition } from "./definition.ts";
 import { endpoint } from "./endpoint.ts";
 import { failures } from "./failures.ts";
 import { findJob } from "./find-job.ts";
@@ -25,6 +26,7 @@ const activity = endpoint({}, async ({ log }) => log.entries);
 export const READS = {
   overview,
   queue,
+  definition,
   stats,
   jobs,
   allJobs,

@@ -49,6 +49,7 @@ export async function tourDashboard(connection: string): Promise<void> {
     workers: [all, { rows: some({ id: worker }) }],
     overview: [all, { queues: some(...NAMES.map((name) => ({ name }))) }],
     queue: [{}, { counts: { pending: 1100, dead: 1, awaiting_children: 1 } }],
+    definition: [{}, { isDefined: false }],
     stats: [{ last: "1h" }, { stepMs: 60_000 }],
     jobs: [{ state: "pending" }, { jobs: some({ lane: "l0" }, { lane: "l1000" }) }],
     count: [{ payload: "1099" }, { count: 1 }],
