@@ -69,19 +69,29 @@ async function readIndexedTotal(engine: Engine, { base }: QueueKeys, part?: "age
   return Number(ready) === 1 && exists === 1 ? Number(total) : undefined;
 }
 
-/** Returns the next non-empty lanes in byte order, or `undefined` if the index has been deleted. */
-export async function indexedLanesAfter(
+/**
+ * Yields the non-empty lanes after `lane` in byte order, if the queue has many lanes. Returns whether that was all of
+ * them, which it is not if the queue has no index or loses it meanwhile.
+ */
+export async function* indexedLanes(
   engine: Engine,
-  { base }: QueueKeys,
+  keys: QueueKeys,
   lane: Bytes,
-  limit: number,
-): Promise<Bytes[] | undefined> {
-  const key = laneNamesKey(base);
-  const [names, size] = await Promise.all([
-    engine.command(["ZRANGE", key, `(${lane}`, "+", "BYLEX", "LIMIT", "0", String(limit)]),
-    engine.command(["ZCARD", key]),
-  ]);
-  return numberReply(size) === 0 ? undefined : listOf(names).map((name) => bytesReply(name));
+  limit = UNINDEXED_MAX,
+): AsyncGenerator<Bytes[], boolean> {
+  if (!(await hasManyLanes(engine, keys)) || (await refreshLaneIndex(engine, keys)) === undefined) return false;
+  const key = laneNamesKey(keys.base);
+  for (let after = lane; ; ) {
+    const [names, size] = await Promise.all([
+      engine.command(["ZRANGE", key, `(${after}`, "+", "BYLEX", "LIMIT", "0", String(limit)]),
+      engine.command(["ZCARD", key]),
+    ]);
+    if (numberReply(size) === 0) return false;
+    const page = listOf(names).map((name) => bytesReply(name));
+    yield page;
+    if (page.length < limit) return true;
+    after = page.at(-1) ?? after;
+  }
 }
 
 /** The members of `depths` that hold the index's own state. */

@@ -9,11 +9,13 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { laneLimitsKey, pausedLanesKey, ratesKey, restKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "./command-reply.ts";
+import { memberPages } from "./id-page.ts";
 import { namePages } from "./key-pages.ts";
+import { indexedLanes } from "./lane-index.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
-/** Entries of the ring, or cooldowns, per page. */
-const RING_PAGE = 1000;
+/** Entries of the ring per page. It exceeds the 1,024 of a full ring, which rotates and so must be read at once. */
+const RING_PAGE = 1100;
 
 /** Pages through the lanes with a rate limit. Each appears at least once. */
 export async function* ratedLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
@@ -22,34 +24,43 @@ export async function* ratedLanePages(engine: Engine, keys: QueueKeys): AsyncGen
   }
 }
 
-/** Yields distinct lane names in pages of up to about 1000. A lane that moves on the ring may be missed. */
-export async function* laneNamePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
-  const seen = new Set<Bytes>();
-  const fresh = (names: readonly Bytes[]): Bytes[] => {
-    const news = [...new Set(names)].filter((name) => !seen.has(name));
-    for (const name of news) seen.add(name);
-    return news;
-  };
-  for await (const names of rangePages(engine, "LRANGE", ringKey(keys.base))) yield fresh(names);
-  for await (const names of namePages(engine, pausedLanesKey(keys.base), "set")) yield fresh(names);
-  for await (const names of namePages(engine, laneLimitsKey(keys.base), "hash")) yield fresh(names);
-  for await (const names of ratedLanePages(engine, keys)) yield fresh(names);
-  // The empty name is the queue's own cooldown.
-  seen.add("");
-  for await (const names of rangePages(engine, "ZRANGE", restKey(keys.base))) yield fresh(names);
+/** Yields distinct lane names in pages of up to about 1000. A lane that workers serve meanwhile may be missed. */
+export function laneNamePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
+  return distinct(listedLanePages(engine, keys));
 }
 
-/** Like {@link laneNamePages}, for callers that empty lanes. That would shift others out of the pages not yet read. */
+/**
+ * Like {@link laneNamePages}, for callers that must reach every lane, and may empty them.
+ *
+ * Workers move a lane between the ring and `rest` as it reaches its limit or waits for room on the ring, so it can be
+ * in the other one at each read. Both are therefore also read in one batch, which the server runs back to back. That
+ * covers a thousand lanes, and the index has the names of a queue with more.
+ */
 export async function* laneNameSnapshot(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
-  const pages: Bytes[][] = [];
-  for await (const page of laneNamePages(engine, keys)) pages.push(page);
-  yield* pages;
+  const batch = await Promise.all([
+    engine.command(["LRANGE", ringKey(keys.base), "0", String(RING_PAGE - 1)]),
+    engine.command(["ZRANGE", restKey(keys.base), "0", String(RING_PAGE - 1)]),
+  ]);
+  const pages = batch.map((reply) => listOf(reply).map((name) => bytesReply(name)));
+  for await (const page of listedLanePages(engine, keys)) pages.push(page);
+  for await (const page of indexedLanes(engine, keys, "")) pages.push(page);
+  yield* distinct(pages);
 }
 
-async function* rangePages(engine: Engine, command: "LRANGE" | "ZRANGE", key: Bytes): AsyncGenerator<Bytes[]> {
-  for (let at = 0; ; at += RING_PAGE) {
-    const entries = listOf(await engine.command([command, key, String(at), String(at + RING_PAGE - 1)]));
+async function* listedLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
+  for (let at = 0, isFull = true; isFull; at += RING_PAGE) {
+    const entries = listOf(await engine.command(["LRANGE", ringKey(keys.base), `${at}`, `${at + RING_PAGE - 1}`]));
     yield entries.map((entry) => bytesReply(entry));
-    if (entries.length < RING_PAGE) return;
+    isFull = entries.length === RING_PAGE;
   }
+  yield* namePages(engine, pausedLanesKey(keys.base), "set");
+  yield* namePages(engine, laneLimitsKey(keys.base), "hash");
+  yield* ratedLanePages(engine, keys);
+  yield* memberPages(engine, restKey(keys.base));
+}
+
+async function* distinct(pages: AsyncIterable<Bytes[]> | Iterable<Bytes[]>): AsyncGenerator<Bytes[]> {
+  // The empty name is the queue's own cooldown.
+  const seen = new Set<Bytes>([""]);
+  for await (const names of pages) yield names.filter((name) => !seen.has(name) && seen.add(name));
 }

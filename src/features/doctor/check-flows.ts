@@ -9,6 +9,7 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { awaitingKey } from "../../transition/store/keys.ts";
+import { memberPages } from "../command/id-page.ts";
 import { readEach, readFields } from "../command/job-place.ts";
 import { heldLanesOf, readHolders, repairHolds } from "../flow/lanes/held-lanes.ts";
 import {
@@ -21,7 +22,6 @@ import { isLaneName } from "./check-job.ts";
 import type { JobEvidence } from "./evidence.ts";
 import type { FaultList } from "./fault-list.ts";
 import { type Inspector, isForeignType } from "./inspector.ts";
-import { memberPages } from "./pages.ts";
 
 /** How long a flow must make no progress, in ms. */
 export const FLOW_PAUSE_MS = 3000;

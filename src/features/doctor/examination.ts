@@ -20,6 +20,7 @@ import {
   wakeKey,
   workersKey,
 } from "../../transition/store/keys.ts";
+import { memberPages } from "../command/id-page.ts";
 import { FlowCheck } from "./check-flows.ts";
 import { isLaneName, judgeJob } from "./check-job.ts";
 import {
@@ -42,7 +43,7 @@ import { FaultList } from "./fault-list.ts";
 import type { Fault } from "./finding.ts";
 import { Inspector, isForeignType, type RepairMode } from "./inspector.ts";
 import { type KeyKind, keyKind, SINGLE_KEYS } from "./key-kind.ts";
-import { fieldPages, keyPages, listPages, memberPages, PAGE, setPages } from "./pages.ts";
+import { fieldPages, keyPages, listPages, PAGE, setPages } from "./pages.ts";
 
 /** Maximum lanes tracked as checked, leased or blocked. Beyond this, some are checked twice. */
 const LANES_KEPT_MAX = 20_000;

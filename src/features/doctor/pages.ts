@@ -1,7 +1,6 @@
 /**
  * Pages through collections under concurrent modification, requesting at most {@link PAGE} members per call. A scan
- * returns everything that exists throughout. Ranks can shift, so sorted-set iteration relocates the previous page's end
- * each time. Moved members may be missed or repeated, but iteration always terminates.
+ * returns everything that exists throughout.
  */
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
@@ -11,9 +10,6 @@ import { listOf, textIn } from "./evidence.ts";
 
 /** Members per page, matching the limit of one atomic operation. */
 export const PAGE = 1000;
-
-/** Maximum restarts of a sorted-set iteration after a whole page was deleted. */
-const RESTARTS_MAX = 10;
 
 /** Pages through keys that match `prefix` followed by the pattern `rest`. Keys may repeat. */
 export async function* keyPages(engine: Engine, prefix: Bytes, rest = "*"): AsyncGenerator<Bytes[]> {
@@ -41,30 +37,6 @@ export async function* listPages(engine: Engine, key: Bytes): AsyncGenerator<Byt
   for (let at = 0; at < length; at += PAGE) {
     yield texts(await engine.command(["LRANGE", key, String(at), String(at + PAGE - 1)]));
   }
-}
-
-/** Pages through a sorted set, lowest score first. */
-export async function* memberPages(engine: Engine, key: Bytes): AsyncGenerator<Bytes[]> {
-  const size = Number(await engine.command(["ZCARD", key]));
-  let pagesLeft = 2 * Math.ceil(size / PAGE) + RESTARTS_MAX;
-  let restartsLeft = RESTARTS_MAX;
-  for (let start = 0; pagesLeft > 0; pagesLeft--) {
-    const page = texts(await engine.command(["ZRANGE", key, String(start), String(start + PAGE - 1)]));
-    if (page.length > 0) yield page;
-    if (page.length < PAGE) return;
-    const next = await rankAfter(engine, key, page);
-    if (next !== undefined) start = next;
-    else if (restartsLeft-- > 0) start = 0;
-    else start += PAGE;
-  }
-}
-
-/** Returns the rank after a page's last surviving member, or `undefined` if all probed members are gone. */
-async function rankAfter(engine: Engine, key: Bytes, page: readonly Bytes[]): Promise<number | undefined> {
-  const probes = [1, 0.75, 0.5, 0.25, 0].map((share) => page[Math.floor((page.length - 1) * share)] ?? "");
-  const ranks = await Promise.all(probes.map((member) => engine.command(["ZRANK", key, member])));
-  const rank = ranks.find((found) => found !== null);
-  return rank === undefined || rank === null ? undefined : Number(rank) + 1;
 }
 
 async function* scanPages(engine: Engine, command: (cursor: Bytes) => readonly Bytes[]): AsyncGenerator<Bytes[]> {

@@ -3,7 +3,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { lineJobsKey, lineLanesKey, linesKey } from "../../transition/store/keys.ts";
-import { bytesReply, listOf } from "../command/command-reply.ts";
+import { memberPages } from "../command/id-page.ts";
 import { readEach } from "../command/job-place.ts";
 import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -45,15 +45,9 @@ export async function* unstartedPages({ engine, queue, lane }: LineDrain): Async
   }
 }
 
-/** Reads a sorted set from its end, so that no member is skipped when a worker takes those at its front. */
-async function* pagesOf(engine: Engine, key: Bytes): AsyncIterable<Bytes[]> {
-  const size = Number(await engine.command(["ZCARD", key]));
-  for (let read = 0; read < size; read += OPERATOR_BUDGET_DEFAULT) {
-    const range = [String(read), String(read + OPERATOR_BUDGET_DEFAULT - 1)];
-    const page = listOf(await engine.command(["ZRANGE", key, ...range, "REV"])).map(bytesReply);
-    if (page.length === 0) return;
-    yield page;
-  }
+/** Reads a sorted set from its end, because workers take the members at its front. */
+function pagesOf(engine: Engine, key: Bytes): AsyncIterable<Bytes[]> {
+  return memberPages(engine, key, { limit: OPERATOR_BUDGET_DEFAULT, ascending: false });
 }
 
 /** Reads all members before the first is used, because draining changes the set. */

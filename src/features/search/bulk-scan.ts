@@ -10,8 +10,9 @@ import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { jobKey, laneKey } from "../../transition/store/keys.ts";
 import { type HiddenJobs, hiddenJobPages } from "../admin/hidden-jobs.ts";
-import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { numberReply } from "../command/command-reply.ts";
 import { findId } from "../command/id-lookup.ts";
+import { memberPages } from "../command/id-page.ts";
 import { readEach, readFields } from "../command/job-place.ts";
 import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -25,9 +26,6 @@ import { tagPages } from "./tag-pages.ts";
 
 /** The most IDs in a snapshot, which is read in one command. */
 const SNAPSHOT_JOBS_MAX = 10_000;
-
-/** IDs per read of a whole set. */
-const SET_PAGE_JOBS = 1000;
 
 /** Ends the search for successors, because a busy tag may never stop getting them. */
 const SUCCESSOR_PASSES_MAX = 20;
@@ -50,7 +48,7 @@ export class BulkScan {
     this.#filter = filter;
   }
 
-  /** Yields in queue order at most as many jobs as the state has now, so it ends even if jobs keep arriving. */
+  /** Yields in queue order every job that stays in the state, and ends even if jobs keep arriving. */
   async *inState(state: ListedState): MatchPages {
     yield* this.#upTo(this.#start(state), await this.#sizeOf(state));
   }
@@ -117,9 +115,18 @@ export class BulkScan {
     return this.#among(hiddenJobPages(this.#source.engine, this.#keys, wanted), ["pending"]);
   }
 
+  /**
+   * Yields `most` jobs, the number that the scan's sets have at the start, and then only older ones that are left.
+   *
+   * A job that arrives meanwhile can sort before older ones, for example with a shorter delay. It then takes the place
+   * of one of them in that count.
+   */
   async *#upTo(scan: JobScan, most: number): MatchPages {
-    for (let left = most; scan.cursor !== undefined && left > 0; ) {
-      const page = this.#unseen(await scan.step(left));
+    if (most === 0) return;
+    const startedAt = this.#source.engine.ports.clock.now();
+    for (let left = most; scan.cursor !== undefined; ) {
+      if (left <= 0) scan.skipNewerThan(startedAt);
+      const page = this.#unseen(await scan.step(left > 0 ? left : scan.jobsPerStep));
       left -= page.length;
       yield page;
     }
@@ -155,23 +162,15 @@ export class BulkScan {
     const args = [bytesOf(this.#filter.lane ?? ""), String(SNAPSHOT_JOBS_MAX)];
     const ids = decodeLanejobsReply(await this.#source.engine.act("LANEJOBS", [active, base], args));
     yield* ids === "too_many" ? ifTooMany : [ids];
-    if (states.includes("dead")) yield* this.#idsIn(dead);
+    if (states.includes("dead")) yield* memberPages(this.#source.engine, dead);
   }
 
   /** Reads the sets of a snapshot one by one. Successors move fastest between two of them, so those are read twice. */
   async *#unfinishedIds(): AsyncGenerator<string[]> {
     const { active, awaiting, base, schedule } = this.#keys;
     const pending = laneKey(base, bytesOf(this.#filter.lane ?? ""));
-    for (const key of [pending, active, schedule, awaiting, pending, active]) yield* this.#idsIn(key);
-  }
-
-  /** Reads from the end, because the members that leave meanwhile would make a forward walk skip others. */
-  async *#idsIn(key: Bytes): AsyncGenerator<string[]> {
-    const { engine } = this.#source;
-    for (let end = numberReply(await engine.command(["ZCARD", key])); end > 0; end -= SET_PAGE_JOBS) {
-      const page = await engine.command(["ZRANGE", key, String(Math.max(0, end - SET_PAGE_JOBS)), String(end - 1)]);
-      yield listOf(page).map((id) => bytesReply(id));
-    }
+    for (const key of [pending, active, schedule, awaiting, pending, active])
+      yield* memberPages(this.#source.engine, key);
   }
 
   async #onlyId(): Promise<string | undefined> {

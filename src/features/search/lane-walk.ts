@@ -2,8 +2,8 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { hasManyLanes, indexedLanesAfter, refreshLaneIndex } from "../command/lane-index.ts";
-import { laneNamePages } from "../command/lane-names.ts";
+import { indexedLanes } from "../command/lane-index.ts";
+import { laneNameSnapshot } from "../command/lane-names.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 
 const PAGE_LANES = 100;
@@ -14,22 +14,18 @@ export type LaneWalk = (engine: Engine, keys: QueueKeys, lane: Bytes) => AsyncGe
 /** Reads all names first. For callers that visit every lane anyway. */
 export const walkAllLanes: LaneWalk = async function* (engine, keys, lane) {
   const lanes: Bytes[] = [];
-  for await (const names of laneNamePages(engine, keys)) lanes.push(...names.filter((name) => name > lane));
+  for await (const names of laneNameSnapshot(engine, keys)) lanes.push(...names.filter((name) => name > lane));
   yield* lanes.sort();
   return undefined;
 };
 
 /** Reads names from the lane index as they are needed, if the queue has many lanes. */
 export const walkLanesLazily: LaneWalk = async function* (engine, keys, lane) {
-  let after = lane;
-  if ((await hasManyLanes(engine, keys)) && (await refreshLaneIndex(engine, keys)) !== undefined) {
-    for (;;) {
-      const page = await indexedLanesAfter(engine, keys, after, PAGE_LANES);
-      if (page === undefined) break;
-      yield* page;
-      if (page.length < PAGE_LANES) return undefined;
-      after = page.at(-1) ?? after;
-    }
+  const pages = indexedLanes(engine, keys, lane, PAGE_LANES);
+  for (let after = lane; ; ) {
+    const { done, value } = await pages.next();
+    if (done === true) return value ? undefined : yield* walkAllLanes(engine, keys, after);
+    yield* value;
+    after = value.at(-1) ?? after;
   }
-  return yield* walkAllLanes(engine, keys, after);
 };

@@ -1,7 +1,8 @@
 /** Walks by page over collections that change under them: nothing that stays is missed, and every walk ends. */
 
 import { describe, expect, it } from "vitest";
-import { fieldPages, keyPages, listPages, memberPages, PAGE, setPages } from "../../../../src/features/doctor/pages.ts";
+import { memberPages } from "../../../../src/features/command/id-page.ts";
+import { fieldPages, keyPages, listPages, PAGE, setPages } from "../../../../src/features/doctor/pages.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
