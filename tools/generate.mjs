@@ -93,10 +93,10 @@ export async function generated(spec = readSpec()) {
     if (decoders !== undefined) files.set(`src/features/command/reply/${file}`, decoders);
   }
   for (const [path, text] of claimModules(await loadList(), spec)) files.set(path, text);
-  files.set("docs/reference/verbs.md", commandsPage(spec.commands));
+  files.set("docs/protocol/command-reference.md", commandsPage(spec.commands));
   files.set("docs/reference/errors.md", errorsPage(spec.errors));
-  files.set("docs/reference/keys.md", keysPage(spec.keys));
-  files.set("docs/reference/record.md", recordPage(spec.record));
+  files.set("docs/protocol/key-reference.md", keysPage(spec.keys));
+  files.set("docs/protocol/field-reference.md", recordPage(spec.record));
   return formatted(files);
 }
 

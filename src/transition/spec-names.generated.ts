@@ -3,7 +3,7 @@
  */
 
 // Reply codes, positions of reply items (`_ITEM_`), argument letters (`_LETTER_`) and their order (`_LETTERS`).
-// They are separate constants, which the Lua build and bundlers inline. docs/reference/verbs.md explains each.
+// They are separate constants, which the Lua build and bundlers inline. See docs/protocol/command-reference.md.
 
 export const CHILD_ADDED = 1;
 export const CHILD_DUPLICATE = 0;

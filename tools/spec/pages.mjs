@@ -13,7 +13,7 @@ function table(head, rows) {
 
 const code = (text) => `\`${text}\``;
 
-/** `docs/reference/verbs.md` */
+/** `docs/protocol/command-reference.md` */
 export function commandsPage(commands) {
   const planes = [...new Set(commands.map((command) => command.plane))];
   const sections = planes.map((plane) => {
@@ -24,8 +24,8 @@ export function commandsPage(commands) {
 # Commands
 
 The call form is \`EMQ.<COMMAND> <numkeys> <key>… <arg>…\`; on a plain server the same keys and arguments go to \`EVALSHA\`.
-Keys are listed by their [type](keys.md), which follows the prefix \`emq:{q}:\`. \`base\` is that prefix alone.
-See [the protocol](../protocol/README.md) for the order of validation.
+Keys are listed by their [type](key-reference.md), which follows the prefix \`emq:{q}:\`. \`base\` is that prefix alone.
+See [the protocol](README.md) for the order of validation.
 
 The names of reply items, codes and letters are not sent. Positions count from 0. \`jobs[].id\` is the item \`id\` of each
 record in the list \`jobs\`, and a flat list holds its records one after another, without a list for each.
@@ -58,7 +58,7 @@ function commandSection(command) {
     command.access === "read" ? "reads" : "writes",
     command.grows ? "rejected at maxmemory" : "",
     command.wakes ? "may wake workers" : "",
-    command.blocks ? "may [block](../protocol/calls.md#claims-that-block) with the native module" : "",
+    command.blocks ? "may [block](calls.md#claims-that-block) with the native module" : "",
     `cost ${command.cost}`,
     `since EchoMQ ${command.release}`,
   ];
@@ -105,7 +105,7 @@ ${table(["Prefix", "Code", "Meaning"], wire)}
 `;
 }
 
-/** `docs/reference/keys.md` */
+/** `docs/protocol/key-reference.md` */
 export function keysPage(keys) {
   const rows = (list, prefix) =>
     list.map((key) => [code(prefix + key.type), key.valkey, key.origin === "own" ? "4.0.0" : "3.0.0", key.doc]);
@@ -120,7 +120,7 @@ ${table(["Key", "Type", "Since", "Content"], [...rows(keys.types, keys.base), ..
 `;
 }
 
-/** `docs/reference/record.md` */
+/** `docs/protocol/field-reference.md` */
 export function recordPage(record) {
   const when = { birth: "on creation, always", admission: "on creation, if set", life: "later" };
   return `${NOTE}

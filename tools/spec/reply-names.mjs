@@ -8,7 +8,7 @@ export function namesModule(commands) {
   const groups = commands.map(constantsOf).filter((lines) => lines.length > 0);
   return `${HEADER}
 // Reply codes, positions of reply items (\`_ITEM_\`), argument letters (\`_LETTER_\`) and their order (\`_LETTERS\`).
-// They are separate constants, which the Lua build and bundlers inline. docs/reference/verbs.md explains each.
+// They are separate constants, which the Lua build and bundlers inline. See docs/protocol/command-reference.md.
 
 ${groups.map((lines) => lines.join("\n")).join("\n\n")}
 `;

@@ -11,8 +11,6 @@ const RELEASE_PAGE = "docs/reference/release-rules.md";
 
 it("no rule page names a release, except the one on releases", () => {
   const pages = trackedFiles().filter((path) => /^docs\/reference\/[^/]+\.md$/.test(path) && path !== RELEASE_PAGE);
-  // The generated protocol tables tell the authors of clients which release added each command.
-  const rulePages = pages.filter((page) => !readText(page).startsWith("<!-- Generated from spec/"));
-  expect(rulePages.flatMap((page) => hits(page, readText(page), RELEASE))).toEqual([]);
+  expect(pages.flatMap((page) => hits(page, readText(page), RELEASE))).toEqual([]);
   expect(readText(RELEASE_PAGE)).toMatch(RELEASE);
 });
