@@ -1,11 +1,12 @@
 /** Copies the repository's Markdown to `site/staged/`, once for VitePress and once as plain text for `llms.txt`. */
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { publishedPage } from "../scripts/release/published-page.mjs";
 import { contentsOf, root } from "./contents.mjs";
 
 const STAGED = join(root, "site/staged");
+const CHEAT_SHEET = "docs/start/cheat-sheet.md";
 
 const { version, description } = JSON.parse(read("package.json"));
 
@@ -37,7 +38,13 @@ function llmsText(contents, base) {
     const links = pagesIn(section).map(({ text, path }) => `- [${text}](${base}${path})\n`);
     return `## ${section.text}\n\n${links.join("")}`;
   });
-  return [`# EchoMQ\n\n> ${description}\n`, ...sections].join("\n");
+  return [`# EchoMQ\n\n> ${description}\n`, cheatSheet(base), ...sections].join("\n");
+}
+
+/** The cheat sheet as a section of `llms.txt`, whose links start at the site's root. */
+function cheatSheet(base) {
+  const linkFromRoot = (_, link) => `](${base}${posix.join(CHEAT_SHEET, "..", link)})`;
+  return `#${read(`site/staged/public/${CHEAT_SHEET}`)}`.replaceAll(/\]\(([^)]+)\)/g, linkFromRoot);
 }
 
 function pagesIn(entry) {

@@ -13,6 +13,30 @@ import { findChromium, whyNoChromium } from "./find-chromium.ts";
 const why = whyNoChromium();
 const manual = trackedFiles().filter((path) => /^docs\/(?!internals).*\.md$/.test(path));
 
+/** What users type, and the start of the address that has the answer. */
+const QUESTIONS = [
+  ["job stuck in waiting", "guide/troubleshooting.html#job-stuck-in-waiting"],
+  ["process jobs one at a time per user", "guide/troubleshooting.html#process-jobs-one-at-a-time"],
+  ["missing lock for job", "guide/troubleshooting.html#missing-lock"],
+  ["retry all failed jobs", "guide/troubleshooting.html#retry-all"],
+  ["clear all jobs in queue", "guide/troubleshooting.html#clear-all"],
+  ["how do I run a job every day at 9am", "guide/troubleshooting.html#how-do-i-run"],
+  ["max step output size", "guide/troubleshooting.html#max-payload"],
+  ["docker compose", "start/getting-started.html#start-valkey"],
+  ["job stalled more than allowable limit", "guide/troubleshooting.html#missing-lock"],
+  ["maxRetriesPerRequest must be null", "guide/troubleshooting.html#maxretriesperrequest"],
+  ["OOM command not allowed when used memory > 'maxmemory'", "guide/troubleshooting.html#oom"],
+  ["connect ECONNREFUSED 127.0.0.1:6379", "guide/troubleshooting.html#econnrefused"],
+  ["why does my job run twice", "guide/troubleshooting.html#job-runs-twice"],
+  ["script never exits", "guide/troubleshooting.html#process-does-not-exit"],
+  ["getJob returns undefined", "guide/troubleshooting.html#completed-job-not-found"],
+  ["rate limit per tenant", "guide/lanes.html"],
+  ["cancel a running job", "guide/cancellation.html"],
+  ["dead letter queue", "guide/retries-and-backoff.html#dead-jobs"],
+  ["wait for human approval", "guide/workflow-messages.html"],
+  ["saga compensation", "guide/undo.html"],
+] as const;
+
 describe.skipIf(why !== undefined)(withReason("the site", why), () => {
   let browser: Browser;
   let processGroup: number | undefined;
@@ -77,6 +101,22 @@ describe.skipIf(why !== undefined)(withReason("the site", why), () => {
     expect(await page.locator(`a.result[href*="${path}"]`).count()).toBeGreaterThan(0);
   });
 
+  it("has the answer to each ordinary question among the first three results", async () => {
+    const page = await open("");
+    await page.getByRole("button", { name: "Search" }).click();
+    const missed: string[] = [];
+    for (const [question, answer] of QUESTIONS) {
+      await page.getByRole("searchbox").fill("");
+      await page.locator("a.result").first().waitFor({ state: "detached" });
+      await page.getByRole("searchbox").fill(question);
+      await page.locator("a.result").first().waitFor();
+      const links = await page.evaluate<string[]>(`[...document.querySelectorAll("a.result")].map((a) => a.href)`);
+      const first = links.slice(0, 3).map((link) => link.replace(`${home}docs/`, ""));
+      if (!first.some((link) => link.startsWith(answer))) missed.push(`${question}: ${first.join(" ")}`);
+    }
+    expect(missed).toEqual([]);
+  });
+
   it("clips no code at 1,440 pixels, and has room for 120 columns", async () => {
     const page = await open("docs/guide/steps.md", 1440);
     await page.getByRole("button", { name: "On this page" }).waitFor();
@@ -121,8 +161,9 @@ describe.skipIf(why !== undefined)(withReason("the site", why), () => {
     expect(pages.flatMap(({ url, links }) => links.filter(isBroken).map((link) => `${url}: ${link}`))).toEqual([]);
   });
 
-  it("lists every page in llms.txt, and serves it as Markdown", async () => {
+  it("starts llms.txt with the cheat sheet, lists every page there, and serves it as Markdown", async () => {
     const list = await (await fetch(`${home}llms.txt`)).text();
+    expect(list).toMatch(/^# EchoMQ\n\n> .*\n\n## Cheat sheet\n[^#]*\| Not this \|/);
     expect(manual.filter((path) => !list.includes(`(/manual/${path})`))).toEqual(["docs/README.md"]);
     expect(await (await fetch(`${home}docs/guide/workers.md`)).text()).toMatch(/^# Workers\n/);
   });

@@ -30,9 +30,7 @@ const commands = pages.flatMap((page) =>
 );
 
 it("finds the manifests", () => {
-  expect(commands.map(([page]) => page)).toEqual(
-    expect.arrayContaining(["docs/operate/monitoring.md", "docs/recipes/kubernetes.md"]),
-  );
+  expect(commands.filter(([page]) => page === "docs/recipes/kubernetes.md")).toHaveLength(2);
 });
 
 it.each(commands)("the manifest in %s finishes a job on SIGTERM", async (_, command) => {
