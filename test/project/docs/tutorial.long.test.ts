@@ -30,7 +30,7 @@ class Terminals {
 
   async type(command: string): Promise<void> {
     // The test's own Valkey is already running, on a free port.
-    if (command.startsWith("valkey-server ")) return;
+    if (command === "docker compose up -d") return;
     if (command.startsWith("export ECHOMQ_URL=")) this.#project.env["ECHOMQ_URL"] = server().url;
     else if (command.startsWith("npx echomq dashboard")) await this.#openDashboard(command.split(" ").slice(2));
     else if (command === "node worker.mjs") {
@@ -78,10 +78,11 @@ it("the tutorial prints what it shows", async () => {
 
   const [, lessons = ""] = readText("docs/start/getting-started.md").split("## Run your first job");
   const blocks = [...lessons.matchAll(/^```(\w+)\n([\s\S]*?)^```$/gm)];
-  expect(new Set(blocks.map(([, language]) => language))).toEqual(new Set(["js", "sh", "text"]));
+  expect(new Set(blocks.map(([, language]) => language))).toEqual(new Set(["js", "sh", "text", "yaml"]));
   const terminals = new Terminals(project);
   for (const [, language, text = ""] of blocks) {
     if (language === "js") project.write(/^\/\/ (\S+)/.exec(text)![1]!, text);
+    else if (language === "yaml") expect(text).toBe(readText("examples/project/compose.yaml"));
     else if (language === "text") await terminals.expectText(text);
     else for (const command of text.trim().split("\n")) await terminals.type(command);
   }
