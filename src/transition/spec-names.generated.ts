@@ -2,7 +2,7 @@
  * Generated from `spec/` by `npm run generate`. Do not edit: a test fails when this file is stale.
  */
 
-// Reply codes, positions of reply items (`_ITEM_`), argument letters (`_LETTER_`) and their order (`_LETTERS`).
+// Bounds, reply codes, positions of reply items (`_ITEM_`), argument letters (`_LETTER_`) and their order (`_LETTERS`).
 // They are separate constants, which the Lua build and bundlers inline. See docs/protocol/command-reference.md.
 
 export const CHILD_ADDED = 1;
@@ -371,3 +371,7 @@ export const SREAD_ITEM_FIELDS = 3;
 export const SSAVE_ITEM_NOW = 0;
 export const SSAVE_ITEM_CANCEL_REASON = 1;
 export const SSAVE_ITEM_UNREAD = 2;
+
+export const SSEND_BUFFERED_MAX = 1000;
+export const SSEND_BUFFERED_BYTES_MAX = 16777216;
+export const SSEND_ASK_PREFIX = "%ak:";

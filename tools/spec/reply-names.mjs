@@ -7,15 +7,15 @@ import { HEADER } from "./text.mjs";
 export function namesModule(commands) {
   const groups = commands.map(constantsOf).filter((lines) => lines.length > 0);
   return `${HEADER}
-// Reply codes, positions of reply items (\`_ITEM_\`), argument letters (\`_LETTER_\`) and their order (\`_LETTERS\`).
+// Bounds, reply codes, positions of reply items (\`_ITEM_\`), argument letters (\`_LETTER_\`) and their order (\`_LETTERS\`).
 // They are separate constants, which the Lua build and bundlers inline. See docs/protocol/command-reference.md.
 
 ${groups.map((lines) => lines.join("\n")).join("\n\n")}
 `;
 }
 
-function constantsOf({ verb, reply, letters = {} }) {
-  const constants = [];
+function constantsOf({ verb, reply, letters = {}, constants: named = {} }) {
+  const constants = Object.entries(named).map(([name, value]) => [[name], value]);
   for (const { schema, path, position } of partsOf(reply)) {
     const codes = Object.entries(schema.codes ?? {});
     // The code that identifies a tuple's form needs no prefix, because it is the outcome of the command.

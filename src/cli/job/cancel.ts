@@ -1,6 +1,7 @@
 /** `echomq cancel`: removes a waiting job or aborts an active job's handler. */
 
 import type { Command } from "commander";
+import { CONTEXT } from "../../features/queue/queue-context.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { GONE, reportOutcome } from "./outcome.ts";
@@ -29,9 +30,8 @@ export function cancelCommand(context: CommandContext): Command {
         {
           id,
           async change(core) {
-            const outcome = await core.cancel(id, options.reason, { force: options.force });
-            if (outcome === "gone" && (await core.getState(id)) === "dead")
-              gone.text = "was dead already; bulk retries now skip it";
+            const { outcome, wasDead } = await core[CONTEXT].cancel(id, options.reason, { force: options.force });
+            if (wasDead) gone.text = "was dead already; bulk retries now skip it";
             return outcome;
           },
           meanings: {

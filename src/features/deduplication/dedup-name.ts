@@ -11,6 +11,7 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
+import { SSEND_ASK_PREFIX } from "../../transition/spec-names.generated.ts";
 
 const DEDUP_PREFIX = "%de:";
 const ALIAS_PREFIX = "%id:";
@@ -104,7 +105,7 @@ export function messageKeyName(id: string, key: string): Bytes | undefined {
  * the parts of a message, so spaces are escaped too.
  */
 export function askName(id: string, key: string): Bytes | undefined {
-  const name = nameOf("%ak:", `${id}\0${key}`)?.replaceAll(" ", "%20");
+  const name = nameOf(SSEND_ASK_PREFIX, `${id}\0${key}`)?.replaceAll(" ", "%20");
   return name !== undefined && name.length <= NAME_BYTES_MAX ? name : undefined;
 }
 

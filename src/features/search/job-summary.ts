@@ -10,10 +10,11 @@ import type { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
 import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
-import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
+import type { CleanUpState } from "../job/clean-up-state.ts";
 import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
 import { decodeTags } from "../job/job-tags.ts";
+import { MARK_FIELDS, marksOf } from "../recovery/job-marks.ts";
 import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
 
 /**
@@ -88,8 +89,9 @@ export interface Candidate {
 }
 
 const FIELDS = [
-  ..."state name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
-  ..."steps cancel withdrawn clean_up blocked limiter stalled deferred retried_after history_next tags".split(" "),
+  ...MARK_FIELDS,
+  ..."name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
+  ..."blocked limiter stalled deferred retried_after history_next tags".split(" "),
 ];
 
 /** As `errorText` writes it. */
@@ -163,15 +165,15 @@ function attemptOf(row: ReadonlyMap<string, Bytes>, state: ListedState): number 
 /** Each is absent unless it applies. */
 function workflowFields(row: ReadonlyMap<string, Bytes>, state: ListedState): Partial<JobSummary> {
   const steps = row.get("steps");
-  const cleanUp = cleanUpOf(state, row.get("clean_up"));
+  const { hasSteps, stopReason, userReason, cleanUp } = marksOf(row);
   const blocked = blockedOf(state, row.get("blocked"));
-  const isWithdrawn = row.has("withdrawn") && (state === "dead" || cleanUp !== undefined);
+  const isWithdrawn = userReason !== undefined && (state === "dead" || cleanUp !== undefined);
   const ofLastRun = `${row.get("attempts")} `;
   const note = row.get("limiter");
   return {
     ...(state === "scheduled" && steps !== undefined && steps === row.get("attempts") && { isSuspended: true }),
-    ...(steps !== undefined && steps !== "messages" && { isWorkflow: true }),
-    ...((row.has("cancel") || isWithdrawn) && { isCancelled: true }),
+    ...(hasSteps && { isWorkflow: true }),
+    ...((stopReason !== undefined || isWithdrawn) && { isCancelled: true }),
     ...(blocked !== undefined && { blocked }),
     ...(cleanUp !== undefined && { cleanUp }),
     ...(state === "scheduled" && note?.startsWith(ofLastRun) && { limiter: textOf(note.slice(ofLastRun.length)) }),

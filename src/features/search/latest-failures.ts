@@ -2,9 +2,10 @@
 
 import { cancelledIndexKey } from "../../transition/store/keys.ts";
 import { readScoredPage } from "../command/id-page.ts";
-import { readEach, readFields } from "../command/job-place.ts";
+import { readEach } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isDeadlineReason } from "../job/job-deadline.ts";
+import { readMarks } from "../recovery/job-marks.ts";
 import type { ScanSource } from "./job-scan.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
 
@@ -28,7 +29,7 @@ export async function readLatestFailures(
   const read = await readEach(others.slice(0, limit), async ({ id }) => {
     const job = (await readCandidate(engine, keys, id))?.job;
     // Earlier releases do not write the index.
-    const [cancel] = job?.isCancelled ? await readFields(engine, { id, queueName }, "cancel") : [];
+    const cancel = job?.isCancelled ? (await readMarks(engine, { id, queueName })).stopReason : undefined;
     const isFailure = cancel === undefined || isDeadlineReason(cancel) || job?.cleanUp === "failed";
     return job?.state === "dead" && isFailure ? [job] : [];
   });

@@ -78,6 +78,27 @@ function leaveChildrenToWorker(s: Server, base: Bytes, id: Bytes, fields: (Bytes
     indexJobDeadline(s, base, id, s.now());
 }
 
+/** Leaves a user's mark on a job that is dead or ending, and does not change how it ends. */
+function markEnded(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  row: Bytes,
+  reason: Bytes,
+  parents: Bytes,
+  fields: (Bytes | false)[],
+  isIndexed: boolean,
+): void {
+  withdraw(s, row, reason);
+  if (isIndexed) indexWithdrawn(s, base, id);
+  if (parents === "withdraw") leaveChildrenToWorker(s, base, id, fields);
+}
+
+/** @inline */
+function optionalWord(args: Bytes[], at: number): Bytes {
+  return args.length > at ? args[at] : "";
+}
+
 /** Fails an active or pending job at once. Its undos, if it has any, are left for a retry of its clean-up. @cold */
 function killAtOnce(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
   const row = jobKey(base, id);
@@ -107,16 +128,14 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
   const reason = args[CANCEL_ARG.reason];
   const fields = readFields(s, row, ["state", "group", "dedup", "steps", "parent", "attempts", "ready_at"]);
   const state = fields[STATE];
-  const parents = args.length > CANCEL_ARG.parents ? args[CANCEL_ARG.parents] : "";
-  const mode = args.length > CANCEL_ARG.force ? args[CANCEL_ARG.force] : "";
+  const parents = optionalWord(args, CANCEL_ARG.parents);
+  const mode = optionalWord(args, CANCEL_ARG.force);
   const withdraws = parents.indexOf("withdraw") >= 0;
   if (state === false || !isCancellable(state)) return CANCEL_GONE;
   const isIndexed = withdraws && hasRelatives(s, row, fields);
   if (state === "dead" || (mode === "spare" && isEnding(s, row))) {
     if (!withdraws) return CANCEL_GONE;
-    withdraw(s, row, reason);
-    if (isIndexed) indexWithdrawn(s, base, id);
-    if (parents === "withdraw") leaveChildrenToWorker(s, base, id, fields);
+    markEnded(s, base, id, row, reason, parents, fields, isIndexed);
     return CANCEL_GONE;
   }
   if (findAudience(s, base) > 0)

@@ -23,3 +23,19 @@ it("no client indexes a reply with a number", () => {
   const reads = clients.flatMap((path) => hits(path, readText(path), /\b(?:reply|answer)\[\d+\]/g));
   expect(reads, "use the command's decoder (docs/internals/replies.md)").toEqual([]);
 });
+
+it("only its two readers decode the marks of a cancellation", () => {
+  const clients = trackedFiles().filter(
+    (path) =>
+      /^src\/(?:features|integrations|cli)\/.*\.ts$/.test(path) &&
+      !/(?:job-marks|cancel-marks|\.generated)\.ts$/.test(path),
+  );
+  const jobFields =
+    /(?:readFields\(|"HM?GET",|"HEXISTS",|row\.(?:get|has)\()[^;]*?"(?:cancel|withdrawn|abandoned|clean_up)"[,)\]]/g;
+  const journalFields =
+    /\.(?:get|has)\(FIELD\.(?:cancelAt|cancelSeen|cancelled|wasCancelled|wasWithdrawn|overrides)\)/g;
+  const reads = clients.flatMap((path) =>
+    [jobFields, journalFields].flatMap((read) => hits(path, readText(path), read)),
+  );
+  expect(reads, "use readMarks or cancelMarksOf (docs/internals/recovery.md)").toEqual([]);
+});

@@ -47,7 +47,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
 
 /** Parts of `recovery` that lower folders need. Each counts as a part of that folder, and imports nothing above it. */
 const RANKED_AS: Readonly<Record<string, string>> = {
-  "src/features/recovery/job-marks.ts": "command",
+  "src/features/recovery/job-marks.ts": "job",
   "src/features/recovery/journal/": "steps",
 };
 

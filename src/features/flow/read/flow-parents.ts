@@ -9,6 +9,7 @@ import { jobPartKey, parentsKey } from "../../../transition/store/keys.ts";
 import { bytesReply, numberReply, pairsOf } from "../../command/command-reply.ts";
 import { isUnfinished, type JobPlace, keyOf, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { readMarks } from "../../recovery/job-marks.ts";
 
 /** Identifies a parent job. */
 export interface ParentName {
@@ -49,8 +50,8 @@ export async function waitsFor(engine: Engine, job: JobPlace, target: JobPlace):
 export async function hasWaitingParent(engine: Engine, job: JobPlace, except?: JobPlace): Promise<boolean> {
   for (const link of await readLinks(engine, job)) {
     if (except !== undefined && keyOf(link) === keyOf(except)) continue;
-    const [cancel] = await readFields(engine, link, "cancel");
-    if (cancel === undefined && (await isStillWaiting(engine, link))) return true;
+    const { stopReason } = await readMarks(engine, link);
+    if (stopReason === undefined && (await isStillWaiting(engine, link))) return true;
   }
   return false;
 }

@@ -13,6 +13,7 @@ import { signalListKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../../command/command-reply.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { readMarks } from "../../recovery/job-marks.ts";
 import { Flows, POLICY_WORDS } from "../commands/flow-commands.ts";
 import { editFlow } from "../commands/flow-steps.ts";
 import { readFirstChildren } from "../read/child-pages.ts";
@@ -73,8 +74,8 @@ export async function findStranded(
 export async function isAbandoned(engine: Engine, job: JobPlace): Promise<boolean> {
   let place = job;
   for (let depth = 0; depth < FLOW_JOBS_MAX; depth++) {
-    const [state, attempts, withdrawn] = await readFields(engine, place, "state", "attempts", "withdrawn");
-    const isCancelledAdder = state === "dead" && attempts !== "0" && withdrawn !== undefined;
+    const { state, attempts, userReason } = await readMarks(engine, place, "attempts");
+    const isCancelledAdder = state === "dead" && attempts !== "0" && userReason !== undefined;
     if (state === undefined || isCancelledAdder) return depth > 0;
     const [parent, other] = await readParents(engine, place.queueName, place.id);
     if (attempts !== "0" || parent === undefined || other !== undefined) return false;

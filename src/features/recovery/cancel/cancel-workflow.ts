@@ -15,11 +15,20 @@ import { isOwnChild } from "../../flow/read/own-child.ts";
 import { isStepChild } from "../../flow/read/step-child.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
 import { DEADLINE_REASON, isDeadlineReason } from "../../job/job-deadline.ts";
-import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readEntries } from "../../steps/journal/journal-reader.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { readMarks } from "../job-marks.ts";
+import { cancelMarksOf } from "../journal/cancel-marks.ts";
 import { abandonChildren } from "../retry/abandoned-calls.ts";
 import { CancelledTree, readAddedChildren } from "./cancelled-tree.ts";
+
+/** What a cancellation did. */
+export interface CancelReport {
+  /** What `Queue.cancel` returns. */
+  readonly outcome: CancelOutcome;
+  /** The outcome is `gone` because the job was dead already. It has the user's mark now, so bulk retries skip it. */
+  readonly wasDead: boolean;
+}
 
 /** Like {@link cancelJob}. Leaves the children to the job's next run if they cannot be reached now. */
 export async function cancelWorkflow(
@@ -27,16 +36,15 @@ export async function cancelWorkflow(
   job: JobPlace,
   reason: string,
   manner: CancelManner = {},
-): Promise<CancelOutcome> {
+): Promise<CancelReport> {
   const outcome = await cancelJob(engine, job, reason, manner);
-  const wasDead =
-    outcome === "gone" && manner.isByUser === true && (await readFields(engine, job, "state"))[0] === "dead";
+  const wasDead = outcome === "gone" && manner.isByUser === true && (await readMarks(engine, job)).state === "dead";
   // A dead job has no next run, so its caller must learn of a failure.
   if (wasDead) await cancelChildrenOfDead(engine, job, reason);
   if (outcome === "marked" || outcome === "dead")
     await cancelChildren(engine, job, reason, manner.mode === "force").catch(() => {});
   if (outcome === "dead") await abandonChildren(engine, job).catch(() => {});
-  return outcome;
+  return { outcome, wasDead };
 }
 
 /**
@@ -58,8 +66,8 @@ export async function cancelChild(tree: CancelledTree, child: Child, reason: str
 export async function continueCancel(tree: CancelledTree, child: JobPlace): Promise<boolean> {
   const record = await tree.read(child);
   if (record === undefined) return false;
-  const [state, cancel] = await readFields(tree.engine, child, "state", "cancel");
-  const wasRetried = isUnfinished(state) && cancel === undefined;
+  const { state, stopReason } = await readMarks(tree.engine, child);
+  const wasRetried = isUnfinished(state) && stopReason === undefined;
   return !wasRetried && (await cancelDownFrom(tree, child, record.reason));
 }
 
@@ -99,30 +107,30 @@ async function cancelOne(
   reason: string,
 ): Promise<{ isLeft: boolean; children: JobPlace[] }> {
   const { engine } = tree;
-  const [state, steps, cancel, error] = await readFields(engine, job, "state", "steps", "cancel", "last_error");
-  if (hasStarted(steps)) {
+  const { state, status, hasSteps, last_error: error } = await readMarks(engine, job, "last_error");
+  if (hasSteps) {
     if (!isUnfinished(state)) return { isLeft: false, children: [] };
-    return { isLeft: cancel !== undefined || (await cancelWorkflow(engine, job, reason)) === "marked", children: [] };
+    const isLeft = status === "cancelling" || (await cancelWorkflow(engine, job, reason)).outcome === "marked";
+    return { isLeft, children: [] };
   }
   const isRunning = state === "active";
   const lastError = error !== undefined && isUnfinished(state) && isDeadlineReason(reason) ? textOf(error) : undefined;
   const known = await tree.add(job, { reason, lastError, children: await readAddedChildren(engine, job) }, isRunning);
-  if (!isUnfinished(state) || (isRunning && cancel !== undefined)) return { isLeft: isRunning, children: known };
+  if (!isUnfinished(state) || (isRunning && status === "cancelling")) return { isLeft: isRunning, children: known };
   // It may have run meanwhile, so its list is read again in the round trip that deletes it.
-  const [latest, outcome] = await Promise.all([readAddedChildren(engine, job), cancelWorkflow(engine, job, reason)]);
+  const [latest, { outcome }] = await Promise.all([
+    readAddedChildren(engine, job),
+    cancelWorkflow(engine, job, reason),
+  ]);
   const isLeft = outcome === "marked";
-  if (isLeft && hasStarted((await readFields(engine, job, "steps"))[0])) return { isLeft, children: [] };
+  if (isLeft && (await readMarks(engine, job)).hasSteps) return { isLeft, children: [] };
   return { isLeft, children: await tree.add(job, { reason, children: latest }, isLeft) };
-}
-
-function hasStarted(steps: string | undefined): boolean {
-  return steps !== undefined && steps !== "messages";
 }
 
 /** For a job that `OVERDUE` has returned: it has missed its deadline, or another client has cancelled it while dead. */
 export async function cancelChildrenOfOverdue(engine: Engine, job: JobPlace): Promise<void> {
-  const [state, withdrawn] = await readFields(engine, job, "state", "withdrawn");
-  if (state === "dead" && withdrawn !== undefined) await cancelChildrenOfDead(engine, job, textOf(withdrawn));
+  const { state, userReason } = await readMarks(engine, job);
+  if (state === "dead" && userReason !== undefined) await cancelChildrenOfDead(engine, job, textOf(userReason));
   else await cancelChildren(engine, job, DEADLINE_REASON, false);
 }
 
@@ -153,15 +161,13 @@ async function childrenToCancel(
   states: readonly Child["state"][],
   force: boolean,
 ): Promise<Child[]> {
-  const [steps] = await readFields(engine, job, "steps");
-  if (!hasStarted(steps)) return [];
+  if (!(await readMarks(engine, job)).hasSteps) return [];
   const children = await readChildrenIn(engine, job, ...states);
   const read = children.length === 0 ? "gone" : await readEntries(new StepCommands(engine, job));
   if (read === "gone") return [];
-  const { entries, fields } = read.journal;
   // Once the job is cleaning up, its children must finish. So must those in a shield.
-  if (!force && fields.has(FIELD.cancelled)) return [];
-  const shielded = [...entries.values()].filter((entry) => entry.shielded === true);
+  if (!force && cancelMarksOf(read.journal).thrownReason !== undefined) return [];
+  const shielded = [...read.journal.entries.values()].filter((entry) => entry.shielded === true);
   const isSpared = (child: Child): boolean =>
     shielded.some(
       (entry) =>

@@ -26,19 +26,21 @@ export function abandonedCalls(journal: Journal, isCompleted: boolean): JobPlace
     lastCalled = Math.max(lastCalled, after);
     if (kind === "undo" || kind === "rollback") lastUndone = Math.max(lastUndone, after);
   }
-  const isAbandoned = (entry: StepEntry | undefined): boolean => {
+  const staysDead = (entry: StepEntry | undefined): boolean => {
     if (entry === undefined) return true;
     // Only a call that a retry has reopened waits for its child again. Any other is about to receive the failure.
     if (entry.state === "waiting") return entry.failures === undefined;
-    // A handler that has caught the failure and gone on, without undoing anything, may still want the work done.
-    const { order = 0 } = entry;
-    return isRetried || lastUndone >= order || (mayUndo && lastCalled < order);
+    // The retry has kept the failure, so the handler goes on without the child's work.
+    if (isRetried) return true;
+    const { order: failedAt = 0 } = entry;
+    // The order has been refunded since the shipment failed.
+    if (lastUndone >= failedAt) return true;
+    // A handler that has caught the failure and gone on to other steps may still want the work done. One that has not
+    // gone on yet may be about to refund.
+    const hasGoneOn = lastCalled >= failedAt;
+    return mayUndo && !hasGoneOn;
   };
-  return stored.flatMap(([name, { child }]) =>
-    child !== undefined && isAbandoned(journal.entries.get(name))
-      ? { id: child.substituteId ?? child.id, queueName: child.queueName }
-      : [],
-  );
+  return stored.flatMap(([name, { child }]) => (child && staysDead(journal.entries.get(name)) ? placeOf(child) : []));
 }
 
 /** Marks the descendants that have not completed, so that bulk retries still skip them once their parents are gone. */

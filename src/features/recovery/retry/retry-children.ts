@@ -2,13 +2,14 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { Jobs } from "../../command/job-commands.ts";
-import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
+import { type JobPlace, readEach } from "../../command/job-place.ts";
 import { discardJobs } from "../../flow/actions/job-actions.ts";
 import { flushFinished } from "../../flow/add/finished-children.ts";
 import { Flows } from "../../flow/commands/flow-commands.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { type Child, placeOf, rereadChildren } from "../../flow/read/flow-children.ts";
 import { CancelledTree } from "../cancel/cancelled-tree.ts";
+import { readMarks } from "../job-marks.ts";
 import { RetrySender, retryJob, retryWithDescendants } from "./flow-retry.ts";
 
 /** The cancellations of children that their parent's retry has not overridden. */
@@ -62,8 +63,8 @@ export async function retryDeadChildren(
 
 /** Whether the parent has cancelled a job without steps together with its children, which no retry can bring back. */
 async function hasLostChildren(engine: Engine, parent: JobPlace, job: JobPlace): Promise<boolean> {
-  const [cancel, steps = "messages"] = await readFields(engine, job, "cancel", "steps");
-  if (cancel === undefined || steps !== "messages") return false;
+  const { stopReason, hasSteps } = await readMarks(engine, job);
+  if (stopReason === undefined || hasSteps) return false;
   const unfinished = await readUncompletedChildren(engine, job);
   return unfinished.length > 0 && (await new CancelledTree(engine, parent).read(job)) !== undefined;
 }

@@ -2,18 +2,17 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
-import { type JobPlace, readFields } from "../../command/job-place.ts";
+import { SSEND_BUFFERED_BYTES_MAX, SSEND_BUFFERED_MAX } from "../../../transition/spec-names.generated.ts";
+import type { JobPlace } from "../../command/job-place.ts";
+import { placeOf } from "../../flow/read/flow-children.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
 import { counterOf, type Journal, type StepEntry, type StepState } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { isStale, storedMessageOf } from "../../steps/journal/stale-steps.ts";
+import { readMarks } from "../job-marks.ts";
 import { applyOperatorChanges } from "../journal/operator-changes.ts";
 import { mayHaveRolledBack } from "../journal/retry-changes.ts";
 import { isUndone, type Named } from "../journal/retry-updates.ts";
-
-/** What a mailbox holds. */
-const MESSAGES_MAX = 1000;
-const MESSAGE_BYTES_MAX = 2 ** 24;
 
 /** What the retry of one workflow does. */
 export interface RetryEffects {
@@ -43,15 +42,20 @@ export async function readRetryEffects(
   job: JobPlace,
   fromStep?: string,
 ): Promise<RetryEffects | undefined> {
-  const row = await readFields(engine, job, "state", "steps", "attempts", "cancel", "blocked");
-  const [state, steps = "messages", token = "0", cancel, blocked] = row;
+  const {
+    state,
+    hasSteps,
+    stopReason,
+    attempts: token = "0",
+    blocked,
+  } = await readMarks(engine, job, "attempts", "blocked");
   const isFinished = state === "dead" || state === "completed";
-  if (steps === "messages" || (!isFinished && blocked === undefined)) return undefined;
+  if (!hasSteps || (!isFinished && blocked === undefined)) return undefined;
   const journal = await readIntactJournal(engine, job);
   if (journal === undefined) return undefined;
   const { entries, fields } = journal;
   if (isFinished) fields.set(FIELD.retry, state);
-  if (cancel !== undefined) fields.set(FIELD.wasCancelled, cancel);
+  if (stopReason !== undefined) fields.set(FIELD.wasCancelled, stopReason);
   if (fromStep !== undefined) fields.set(FIELD.from, bytesOf(fromStep));
   const from = fields.get(FIELD.from) ?? "";
   const before = [...entries].sort(([, a], [, b]) => (a.order ?? 0) - (b.order ?? 0));
@@ -82,7 +86,8 @@ export async function readRetryEffects(
     keepsReversed: hasReacted && work.some(([name, { after }]) => after < failedAt && entries.has(name)),
     waits,
     undecided,
-    fits: counterOf(journal, FIELD.buffered) + returned.length <= MESSAGES_MAX && bytes <= MESSAGE_BYTES_MAX,
+    fits:
+      counterOf(journal, FIELD.buffered) + returned.length <= SSEND_BUFFERED_MAX && bytes <= SSEND_BUFFERED_BYTES_MAX,
     doubledWait: before.find(([name]) => entries.get(name)?.redelivered !== undefined)?.[0],
     redoesCall: before.some(([name, { child }]) => child !== undefined && !entries.has(name)),
     calls: childrenIn(journal, "waiting"),
@@ -92,6 +97,6 @@ export async function readRetryEffects(
 /** The children of the calls in one state. */
 export function childrenIn(journal: Journal, wanted: StepState): JobPlace[] {
   return [...journal.entries.values()].flatMap(({ state, child }) =>
-    state === wanted && child !== undefined ? { id: child.substituteId ?? child.id, queueName: child.queueName } : [],
+    state === wanted && child !== undefined ? placeOf(child) : [],
   );
 }

@@ -4,10 +4,11 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
+import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { type Child, openChildren, placeOf } from "../../flow/read/flow-children.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
+import { readMarks } from "../job-marks.ts";
 
 /** A dead job to retry. */
 export interface PlannedRetry extends JobPlace {
@@ -57,13 +58,14 @@ export class RetryPlan {
   }
 
   async #read({ id, queueName }: JobPlace): Promise<Snapshot> {
-    const [[state, attempts, failedChild, cleanUp, cancel, steps], openCount] = await Promise.all([
-      readFields(this.#engine, { id, queueName }, "state", "attempts", "failed_child", "clean_up", "cancel", "steps"),
-      openChildren(this.#engine, queueName, id),
-    ]);
+    const [{ state, attempts, failed_child: failedChild, cleanUp, stopReason, hasSteps }, openCount] =
+      await Promise.all([
+        readMarks(this.#engine, { id, queueName }, "attempts", "failed_child"),
+        openChildren(this.#engine, queueName, id),
+      ]);
     const job = { id, queueName, state, hasRun: attempts !== "0" };
     // A workflow that has cleaned up must redo its own steps first. It retries its children when it reaches them.
-    const hasCleanedUp = cleanUp !== undefined || (cancel !== undefined && steps !== undefined && steps !== "messages");
+    const hasCleanedUp = cleanUp !== undefined || (stopReason !== undefined && hasSteps);
     if (state === "dead" && hasCleanedUp) return { ...job, diedWaiting: false, openCount: 0 };
     return { ...job, diedWaiting: failedChild !== undefined, openCount };
   }

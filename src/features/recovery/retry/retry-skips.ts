@@ -1,22 +1,22 @@
 /**
  * Finds the dead jobs that a bulk retry must leave alone, because running them could go forward over work that has
- * been rolled back. A job without steps or a parent costs one read.
+ * been rolled back. `decideRetry` judges each job, and this file asks it for the relatives too. A job without steps or
+ * a parent costs one read.
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { isValidId } from "../../../protocol/id.ts";
-import { withdrawnIndexKey } from "../../../transition/store/keys.ts";
-import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
-import { QueueKeys } from "../../command/queue-keys.ts";
+import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { openChildren, placeOf } from "../../flow/read/flow-children.ts";
-import { type CleanUpState, cleanUpOf } from "../../job/clean-up-state.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
 import type { Journal } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readOwnChildren, StepCommands } from "../../steps/journal/step-commands.ts";
-import { applyRetry, hasFailedCleanUp, mayHaveRolledBack } from "../journal/retry-changes.ts";
+import { decideRetry } from "../decide-retry.ts";
+import { type JobMarks, readMarks, readUserCancelledAt } from "../job-marks.ts";
+import { applyRetry } from "../journal/retry-changes.ts";
 import { abandonedCalls } from "./abandoned-calls.ts";
 import type { Cancellations } from "./retry-children.ts";
 import { childrenIn } from "./retry-effects.ts";
@@ -50,23 +50,20 @@ export interface RetrySkip {
   readonly cause: { readonly id: string; readonly queueName: string } | undefined;
 }
 
-interface Obstacle {
+/** The job that keeps a bulk retry from going ahead. */
+interface SkipCause {
   readonly reason: RetrySkipReason;
   readonly job: JobPlace;
 }
 
-/** What matters about one job. */
-interface Facts {
-  readonly state: string | undefined;
+/** A job as a member of its flow. */
+interface Member {
+  readonly marks: JobMarks;
+  /** Why a bulk retry skips it for its own sake. The fields below are absent then. */
   readonly reason?: RetrySkipReason | undefined;
-  readonly cleanUp?: CleanUpState | undefined;
   readonly parent?: JobPlace | undefined;
-  /** Its parent has given up on it. This counts only once the parent is gone, because a retry can revive that. */
-  readonly isAbandoned?: boolean;
   /** The next job with its `jobId`. */
   readonly successor?: string | undefined;
-  /** A user has cancelled it, but it is not dead yet. */
-  readonly isWithdrawn?: boolean;
   /** The children of the calls that its retry would reopen. */
   readonly calls?: readonly JobPlace[];
   /** The children of the calls that its retry would redo with new ones. */
@@ -78,8 +75,8 @@ interface Facts {
 /** Checks one batch of jobs. It reads each job once, so do not keep it across retries. */
 export class RetrySkips {
   readonly #engine: Engine;
-  readonly #facts = new Map<string, Promise<Facts>>();
-  readonly #links = new Map<string, Promise<(string | undefined)[]>>();
+  readonly #members = new Map<string, Promise<Member>>();
+  readonly #links = new Map<string, Promise<JobMarks & { successor: string | undefined }>>();
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -87,23 +84,24 @@ export class RetrySkips {
 
   /** Checks a job, its calls and its parents. With `isParent`, also its required children. */
   async find(job: JobPlace, isParent: boolean): Promise<RetrySkip | undefined> {
-    if ((await this.#read(job)).state !== "dead") return undefined;
-    const found = (await this.#below(job, isParent, new Set())) ?? (await this.#above(job));
+    if ((await this.#read(job)).marks.state !== "dead") return undefined;
+    const found = (await this.#findInDescendants(job, isParent, new Set())) ?? (await this.#findInAncestors(job));
     return (
       found && { id: job.id, reason: found.reason, cause: keyOf(found.job) === keyOf(job) ? undefined : found.job }
     );
   }
 
-  async #below(job: JobPlace, isParent: boolean, seen: Set<string>): Promise<Obstacle | undefined> {
+  async #findInDescendants(job: JobPlace, isParent: boolean, seen: Set<string>): Promise<SkipCause | undefined> {
     if (seen.has(keyOf(job))) return undefined;
     seen.add(keyOf(job));
-    const { state, reason, cleanUp, calls = [], replaced = [] } = await this.#read(job);
+    const { marks, reason, calls = [], replaced = [] } = await this.#read(job);
+    const { state, cleanUp } = marks;
     if (reason !== undefined) return { reason, job };
     if (state !== "dead" && state !== "awaiting_children") return undefined;
-    const later = await this.#later(job);
+    const later = await this.#findInSuccessors(job);
     if (later !== undefined) return later;
     const children = isParent ? [...calls, ...(await requiredChildren(this.#engine, job))] : calls;
-    const found = (await readEach(children, (child) => this.#below(child, true, seen))).find(
+    const found = (await readEach(children, (child) => this.#findInDescendants(child, true, seen))).find(
       (each) => each !== undefined,
     );
     // A retry adds the missing child of a call again, and after a clean-up any missing child.
@@ -119,14 +117,14 @@ export class RetrySkips {
     jobs: readonly JobPlace[],
     after = 0,
     seen: Set<string> = new Set(),
-  ): Promise<Obstacle | undefined> {
+  ): Promise<SkipCause | undefined> {
     const unseen = jobs.filter((job) => !seen.has(keyOf(job)) && seen.add(keyOf(job)));
-    const found = await readEach(unseen, async (job): Promise<Obstacle | undefined> => {
-      const [state, withdrawn] = await readFields(this.#engine, job, "state", "withdrawn");
+    const found = await readEach(unseen, async (job): Promise<SkipCause | undefined> => {
+      const { state, userReason } = await readMarks(this.#engine, job);
       if (state !== "dead" && state !== undefined) return undefined;
-      const isMarked = withdrawn !== undefined;
+      const isMarked = userReason !== undefined;
       if (isMarked && after === 0) return { reason: "cancelled", job };
-      if ((isMarked || state === undefined) && (await cancelledAt(this.#engine, job)) > after)
+      if ((isMarked || state === undefined) && (await readUserCancelledAt(this.#engine, job)) > after)
         return { reason: "cancelled", job };
       if (state === undefined) return undefined;
       const { calls = [], replaced = [] } = await this.#read(job);
@@ -140,47 +138,60 @@ export class RetrySkips {
   }
 
   /** A child's work must not happen once its parent has given back what came before it. */
-  async #above(job: JobPlace): Promise<Obstacle | undefined> {
+  async #findInAncestors(job: JobPlace): Promise<SkipCause | undefined> {
     const seen = new Set([keyOf(job)]);
-    let { parent, isAbandoned } = await this.#read(job);
-    while (parent !== undefined && !seen.has(keyOf(parent))) {
+    let child = await this.#read(job);
+    while (child.parent !== undefined && !seen.has(keyOf(child.parent))) {
+      const { parent } = child;
       seen.add(keyOf(parent));
-      const facts = await this.#read(parent);
-      const isGone = facts.state === undefined;
-      if (facts.isWithdrawn === true || (isGone && (await cancelledAt(this.#engine, parent)) > 0))
-        return { reason: "cancelled", job: parent };
-      if (isGone && isAbandoned === true) return { reason: "rolled_back", job: parent };
-      const hasReacted = facts.cleanUp !== undefined || facts.caught?.some((child) => seen.has(keyOf(child)));
-      const reason = facts.reason ?? (hasReacted === true ? "rolled_back" : undefined);
+      const member = await this.#read(parent);
+      const reason = await this.#reasonOfParent(parent, member, child.marks, seen);
       if (reason !== undefined) return { reason, job: parent };
-      if (facts.state !== "dead") return undefined;
-      const later = await this.#later(parent);
+      if (member.marks.state !== "dead") return undefined;
+      const later = await this.#findInSuccessors(parent);
       if (later !== undefined) return later;
-      ({ parent, isAbandoned } = facts);
+      child = member;
     }
     return undefined;
   }
 
+  /** `line` holds the keys of the jobs from the retried one up to this parent. */
+  async #reasonOfParent(
+    parent: JobPlace,
+    { marks, reason, caught = [] }: Member,
+    child: JobMarks,
+    line: ReadonlySet<string>,
+  ): Promise<RetrySkipReason | undefined> {
+    if (reason !== undefined) return reason;
+    if (marks.status === "gone") {
+      if ((await readUserCancelledAt(this.#engine, parent)) > 0) return "cancelled";
+      // While the parent exists, its own retry can want the child again.
+      return child.isAbandoned ? "rolled_back" : undefined;
+    }
+    if (marks.userReason !== undefined && (marks.stopReason ?? marks.cleanUp) !== undefined) return "cancelled";
+    return marks.cleanUp !== undefined || caught.some((each) => line.has(keyOf(each))) ? "rolled_back" : undefined;
+  }
+
   /** A cancellation by `jobId` marks only the latest job, but is meant for the earlier ones too. */
-  async #later(first: JobPlace): Promise<Obstacle | undefined> {
+  async #findInSuccessors(first: JobPlace): Promise<SkipCause | undefined> {
     const seen = new Set<string>();
     let { successor = "" } = await this.#read(first);
     while (isValidId(successor) && !seen.has(successor)) {
       seen.add(successor);
       const job = { id: successor, queueName: first.queueName };
-      const link = this.#links.get(keyOf(job)) ?? readFields(this.#engine, job, "successor", "withdrawn");
+      const link = this.#links.get(keyOf(job)) ?? readMarks(this.#engine, job, "successor");
       this.#links.set(keyOf(job), link);
-      const [next = "", withdrawn] = await link;
-      if (withdrawn !== undefined) return { reason: "cancelled", job };
+      const { successor: next = "", userReason } = await link;
+      if (userReason !== undefined) return { reason: "cancelled", job };
       successor = next;
     }
     return undefined;
   }
 
-  #read(job: JobPlace): Promise<Facts> {
-    const facts = this.#facts.get(keyOf(job)) ?? readFacts(this.#engine, job);
-    this.#facts.set(keyOf(job), facts);
-    return facts;
+  #read(job: JobPlace): Promise<Member> {
+    const member = this.#members.get(keyOf(job)) ?? readMember(this.#engine, job);
+    this.#members.set(keyOf(job), member);
+    return member;
   }
 }
 
@@ -200,27 +211,16 @@ async function unwantedChildren(engine: Engine, job: JobPlace, state: string | u
   return isRedoing ? [...calls, ...(await readOwnChildren(engine, job, "open")).map(placeOf)] : calls;
 }
 
-const FIELDS = ["state", "steps", "cancel", "clean_up", "parent", "parent_queue", "withdrawn", "successor"];
-
-async function readFacts(engine: Engine, job: JobPlace): Promise<Facts> {
-  const [abandoned, ...fields] = await readFields(engine, job, "abandoned", ...FIELDS);
-  const [state, steps = "messages", cancel, cleanUpField, parentId = "", parentQueue = "", withdrawn, successor] =
-    fields;
-  const cleanUp = cleanUpOf(state, cleanUpField);
-  if (state !== "dead") {
-    const caught = steps === "messages" ? [] : await unwantedChildren(engine, job, state);
-    return { state, cleanUp, caught, isWithdrawn: withdrawn !== undefined && (cancel ?? cleanUp) !== undefined };
-  }
-  if (cleanUp === "failed") return { state, reason: "clean_up_failed" };
-  if (withdrawn !== undefined || (cancel !== undefined && steps !== "messages")) return { state, reason: "cancelled" };
-  const parent = isValidId(parentId) ? { id: parentId, queueName: textOf(parentQueue) || job.queueName } : undefined;
-  const journal = steps === "messages" ? undefined : await readIntactJournal(engine, job);
-  const facts = { state, parent, successor, isAbandoned: abandoned !== undefined };
-  if (journal === undefined) return facts;
-  if (hasFailedCleanUp(journal)) return { state, reason: "clean_up_failed" };
-  if (journal.fields.has(FIELD.rejected)) return { state, reason: "rejected" };
-  if (mayHaveRolledBack(journal)) return { state, reason: "rolled_back" };
-  return { ...facts, cleanUp, ...childrenAfterRetry(journal) };
+async function readMember(engine: Engine, job: JobPlace): Promise<Member> {
+  const marks = await readMarks(engine, job, "parent", "parent_queue", "successor");
+  const { state, status, hasSteps, parent: id = "", parent_queue: queue = "", successor } = marks;
+  if (state !== "dead") return { marks, caught: hasSteps ? await unwantedChildren(engine, job, state) : [] };
+  const needsJournal = hasSteps && (status === "failed" || status === "undone");
+  const journal = needsJournal ? await readIntactJournal(engine, job) : undefined;
+  const decision = decideRetry({ marks, isBlocked: false, journal }, "bulk");
+  if (decision.action === "skip") return { marks, reason: decision.reason };
+  const parent = isValidId(id) ? { id, queueName: textOf(queue) || job.queueName } : undefined;
+  return { marks, parent, successor, ...(journal && childrenAfterRetry(journal)) };
 }
 
 /** Predicts which children of its calls a dead job's retry waits for again, replaces, or leaves as caught failures. */
@@ -234,25 +234,16 @@ export function childrenAfterRetry(stored: Journal): Record<"calls" | "replaced"
   applyRetry(journal);
   return {
     calls: childrenIn(journal, "waiting"),
-    replaced: supersededChildren(before, journal.entries).map(({ id, substituteId, queueName }) => ({
-      id: substituteId ?? id,
-      queueName,
-    })),
+    replaced: supersededChildren(before, journal.entries).map(placeOf),
     caught: childrenIn(journal, "failed"),
   };
 }
 
-/** When a user cancelled a parent or child, or 0 if its queue does not remember that. */
-async function cancelledAt(engine: Engine, { id, queueName }: JobPlace): Promise<number> {
-  return Number(await engine.command(["ZSCORE", withdrawnIndexKey(new QueueKeys(queueName).base), id]));
-}
-
 /** Reads which cancellations of its children a workflow's latest retry has left in force. */
 export async function readCancellations(engine: Engine, job: JobPlace): Promise<Cancellations> {
-  // Earlier releases store no time, and their retries override every cancellation.
-  const [after = "Infinity"] = await new StepCommands(engine, job).readFields([FIELD.overrides]);
+  const { overridesChildren: until } = await new StepCommands(engine, job).readCancelMarks();
   return {
-    isBulk: after === "0",
-    find: async (jobs) => (await new RetrySkips(engine).cancelledAmong(jobs, Number(after)))?.job,
+    isBulk: until === "none",
+    find: async (jobs) => (await new RetrySkips(engine).cancelledAmong(jobs, until === "none" ? 0 : until))?.job,
   };
 }

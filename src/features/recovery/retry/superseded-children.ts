@@ -6,13 +6,15 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
+import { type JobPlace, readEach } from "../../command/job-place.ts";
 import { discardJobs } from "../../flow/actions/job-actions.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
+import { placeOf } from "../../flow/read/flow-children.ts";
 import { hasWaitingParent } from "../../flow/read/flow-parents.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
 import type { StepChild, StepEntry } from "../../steps/journal/journal.ts";
+import { readMarks } from "../job-marks.ts";
 import { isUndone } from "../journal/retry-updates.ts";
 
 type Superseded = Omit<StepChild, "key">;
@@ -29,9 +31,9 @@ export function supersededChildren(
 export async function removeSuperseded(engine: Engine, children: readonly Superseded[]): Promise<void> {
   await readEach(children, async (recorded) => {
     if (!(await isOwnChild(engine, recorded))) return;
-    const child = { id: recorded.substituteId ?? recorded.id, queueName: recorded.queueName };
-    const [state, alias, cleanUp = "done"] = await readFields(engine, child, "state", "alias", "clean_up");
-    const isInTheWay = state === "dead" ? cleanUp === "done" : state === "completed" && alias !== undefined;
+    const child = placeOf(recorded);
+    const { state, alias, hasUndosLeft } = await readMarks(engine, child, "alias");
+    const isInTheWay = state === "dead" ? !hasUndosLeft : state === "completed" && alias !== undefined;
     if (!isInTheWay || (await hasWaitingParent(engine, child))) return;
     // Its children go first, so that a run which crashes here can still find them.
     if (state === "dead") await removeSuperseded(engine, await childrenToRedo(engine, child));

@@ -8,8 +8,8 @@
 
 import { textOf } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import { cancelMarksOf } from "../../recovery/journal/cancel-marks.ts";
 import type { Journal } from "../journal/journal.ts";
-import { FIELD } from "../journal/journal-fields.ts";
 import type { CancelPlace } from "../journal/step-commands.ts";
 import { cancelledError } from "../step-errors.ts";
 import { RefusedSteps } from "./refused-steps.ts";
@@ -43,7 +43,7 @@ export class Cancellation {
 
   /** Reads what an earlier run has stored. */
   load({ fields, entries }: Journal): void {
-    const stored = fields.get(FIELD.cancelled);
+    const stored = cancelMarksOf({ fields }).thrownReason;
     if (stored !== undefined) this.reason = textOf(stored);
     if (this.reason === undefined) return;
     this.isSeeking = entries.size > 0;

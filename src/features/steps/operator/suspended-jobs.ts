@@ -8,6 +8,7 @@ import { isValidId } from "../../../protocol/id.ts";
 import { readIdPage } from "../../command/id-page.ts";
 import { readEach, readFields } from "../../command/job-place.ts";
 import type { CleanedState } from "../../command/operator-commands.ts";
+import { readMarks } from "../../recovery/job-marks.ts";
 
 const PAGE_JOBS = 1000;
 
@@ -20,11 +21,6 @@ export async function withoutSuspended(engine: Engine, queueName: string, ids: r
   return kept.flat();
 }
 
-/** Whether a job has started a step, given its field `steps`. */
-export function hasStartedStep(steps: Bytes | undefined): boolean {
-  return steps !== undefined && steps !== "messages";
-}
-
 /** Returns those of the jobs `ids` in a state that a bulk removal may take: all but the workflows in progress. */
 export async function withoutWorkflows(
   engine: Engine,
@@ -33,8 +29,8 @@ export async function withoutWorkflows(
   ids: readonly string[],
 ): Promise<string[]> {
   if (state === "dead" || state === "completed") return [...ids];
-  const steps = await readEach(ids, (id) => readFields(engine, { id, queueName }, "steps"));
-  return ids.filter((_, at) => !hasStartedStep(steps[at]?.[0]));
+  const marks = await readEach(ids, (id) => readMarks(engine, { id, queueName }));
+  return ids.filter((_, at) => marks[at]?.hasSteps !== true);
 }
 
 /** Counts the workflows in progress in a set of waiting jobs, by reading all of it a page at a time. */

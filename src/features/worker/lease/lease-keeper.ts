@@ -11,9 +11,9 @@ import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
-import { listOf } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeExtendmReply } from "../../command/reply/job/extendm.generated.ts";
+import { readMarks } from "../../recovery/job-marks.ts";
 import type { Attempt } from "../attempt.ts";
 
 /** Maximum leases per command (docs/protocol/calls.md). */
@@ -149,19 +149,17 @@ export class LeaseKeeper extends PeriodicService {
     const { engine, keys } = this.#options;
     for (const attempt of attempts) {
       if (!this.#isAtWork(attempt) || attempt.run.stopReason !== undefined) continue;
-      const reply = listOf(
-        await engine.command(["HMGET", keys.row(attempt.id), "attempts", "cancel", "steps", "state"]),
-      );
-      const [token, reason, steps, state] = reply;
-      if (token === null && this.#isAtWork(attempt)) this.#options.onLost(attempt, "the job no longer exists");
+      const job = { id: attempt.id, queueName: keys.queue };
+      const { attempts: token, stopReason: reason, hasSteps, state } = await readMarks(engine, job, "attempts");
+      if (token === undefined && this.#isAtWork(attempt)) this.#options.onLost(attempt, "the job no longer exists");
       // Ignore flags for other claims and for finished attempts.
-      if (String(token) !== String(attempt.claimed.token) || typeof reason !== "string") continue;
+      if (token !== String(attempt.claimed.token) || reason === undefined) continue;
       if (!this.#isAtWork(attempt)) continue;
       if (state === "dead") {
         this.#options.onLost(attempt, "the job was cancelled by force");
         continue;
       }
-      this.#options.onCancelled(attempt, { reason: textOf(reason), hasSteps: steps !== null && steps !== "messages" });
+      this.#options.onCancelled(attempt, { reason: textOf(reason), hasSteps });
     }
   }
 

@@ -3,14 +3,14 @@
 import * as v from "valibot";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { borrowed } from "../../../core/support/engine-lease.ts";
-import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
-import { cleanUpOf } from "../../../features/job/clean-up-state.ts";
+import type { JobPlace } from "../../../features/command/job-place.ts";
 import { Consequences } from "../../../features/job/consequences.ts";
 import type { JobOptions } from "../../../features/job/job-options.ts";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { bytes } from "../../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
+import { readMarks } from "../../../features/recovery/job-marks.ts";
 import { withAncestors } from "../../../features/recovery/retry/flow-retry.ts";
 import { OperatorRetry } from "../../../features/recovery/retry/operator-retry.ts";
 import { readEntries } from "../../../features/steps/journal/journal-reader.ts";
@@ -112,15 +112,12 @@ async function assertStepsChosen(
   job: JobPlace,
   { retry, fromStep, keepResults }: { retry: boolean; fromStep: string | undefined; keepResults: boolean },
 ): Promise<void> {
-  const [read, [cleanUp]] = await Promise.all([
-    readEntries(new StepCommands(engine, job)),
-    readFields(engine, job, "clean_up"),
-  ]);
+  const [read, { status }] = await Promise.all([readEntries(new StepCommands(engine, job)), readMarks(engine, job)]);
   if (read === "gone") return;
   const steps = listSteps(read.journal).filter(({ kind }) => kind !== "undo");
   if (retry && fromStep !== undefined)
     return assertApplied(steps.some(({ name }) => name === fromStep) ? "ok" : "no_step");
-  if (retry && cleanUpOf(read.state, cleanUp) === "failed") assertApplied("clean_up_failed");
+  if (retry && status === "clean_up_failed") assertApplied("clean_up_failed");
   if (!keepResults && steps.some(({ state, child }) => state === "completed" || child)) assertApplied("has_results");
 }
 
@@ -151,9 +148,9 @@ export const changeJob = queueEndpoint(
     else if (change === "tryBlocked")
       assertApplied((await queue.promoteJobs({ id, blocked: true })) > 0 ? "ok" : "not_blocked");
     else if (change === "cancel" || change === "forceCancel") {
-      const outcome = await queue.cancel(id, "Cancelled from the dashboard", { force: change === "forceCancel" });
-      // A dead job is `gone`, but has got the mark.
-      if ((await queue.getState(id)) !== "dead") assertApplied(outcome);
+      const force = change === "forceCancel";
+      const { outcome, wasDead } = await queue[CONTEXT].cancel(id, "Cancelled from the dashboard", { force });
+      if (!wasDead) assertApplied(outcome);
     } else assertApplied(await queue[change](id));
   },
 );

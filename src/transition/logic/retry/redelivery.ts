@@ -8,6 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { SSEND_BUFFERED_BYTES_MAX, SSEND_BUFFERED_MAX } from "../../spec-names.generated.ts";
 import { orEmpty, readFields, wholeOr } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { reopenAsk } from "../../store/steps/asks.ts";
@@ -15,8 +16,6 @@ import {
   appendMessage,
   hasStarted,
   keyOfNumber,
-  MESSAGE_BYTES_MAX,
-  MESSAGES_MAX,
   markJournal,
   PASSIVE_SIGN,
   putMessage,
@@ -65,7 +64,7 @@ function fits(s: Server, row: Bytes, values: Bytes[]): boolean {
     count += 1;
     bytes += messageOf(s, readJournalField(s, row, values[at]), values, at).length;
   }
-  return count <= MESSAGES_MAX && bytes <= MESSAGE_BYTES_MAX;
+  return count <= SSEND_BUFFERED_MAX && bytes <= SSEND_BUFFERED_BYTES_MAX;
 }
 
 /** The wait loses its `messageNumber`. Otherwise, discarding it would let a repeat of the message in as well. */

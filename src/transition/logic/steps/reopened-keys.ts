@@ -8,6 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { SSEND_BUFFERED_BYTES_MAX, SSEND_BUFFERED_MAX } from "../../spec-names.generated.ts";
 import { orEmpty, wholeOr } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { holdReply, reopenAsk } from "../../store/steps/asks.ts";
@@ -15,8 +16,6 @@ import {
   appendMessage,
   deleteFromJournal,
   keyOfNumber,
-  MESSAGE_BYTES_MAX,
-  MESSAGES_MAX,
   numberOfKey,
   REOPENED_KEY,
   readJournalFields,
@@ -40,7 +39,7 @@ export function setRepeatAside(s: Server, base: Bytes, id: Bytes, messageKey: By
   if (known[RETRY] === false && known[FROM] === false) return true;
   const count = wholeOr(s, known[COUNT], 0);
   const bytes = wholeOr(s, known[BYTES], 0) + message.length;
-  if (count >= MESSAGES_MAX || bytes > MESSAGE_BYTES_MAX) return false;
+  if (count >= SSEND_BUFFERED_MAX || bytes > SSEND_BUFFERED_BYTES_MAX) return false;
   const field = `repeat:${s.text(count)}`;
   writeJournal(s, row, [
     field,
@@ -62,7 +61,7 @@ export function hasRepeats(s: Server, row: Bytes): boolean {
 /** Ends a retry: buffers the repeats whose keys it has reopened, and drops the others. @cold */
 function deliverRepeats(s: Server, base: Bytes, id: Bytes): void {
   const row = jobKey(base, id);
-  const stop = Math.min(wholeOr(s, readJournalFields(s, row, ["repeats"])[0], 0), MESSAGES_MAX);
+  const stop = Math.min(wholeOr(s, readJournalFields(s, row, ["repeats"])[0], 0), SSEND_BUFFERED_MAX);
   for (let i = 0; i < stop; i += 1) {
     const field = `repeat:${s.text(i)}`;
     const repeat = orEmpty(readJournalFields(s, row, [field])[0]);

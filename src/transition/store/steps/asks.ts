@@ -13,6 +13,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { SSEND_ASK_PREFIX } from "../../spec-names.generated.ts";
 import { orEmpty, readField } from "../jobs/job.ts";
 import { assignNameFor, freeName, isNameTaken, nameOwner, nameTtl } from "../jobs/names.ts";
 import { jobKey } from "../keys.ts";
@@ -29,7 +30,7 @@ export const HELD = "h";
 
 /** Whether a name is that of an ask's receipt. */
 export function isAsk(name: Bytes): boolean {
-  return name.slice(0, 4) === "%ak:";
+  return name.slice(0, 4) === SSEND_ASK_PREFIX;
 }
 
 /** Whether a receipt holds a reply. */

@@ -7,6 +7,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument, Server } from "../../server.ts";
+import { SSEND_BUFFERED_MAX } from "../../spec-names.generated.ts";
 import { deleteFields, readPairs, writePairs } from "../bulk.ts";
 import { ensureOpenCount } from "../flows/children.ts";
 import { clearField, orEmpty, readField, wholeOr, writeField, writeFields } from "../jobs/job.ts";
@@ -15,10 +16,6 @@ import { blockedKey, sentKey, stepsKey } from "../keys.ts";
 /** Values of the field `steps`. While the job is suspended, the value is its fencing token instead. */
 export const ONLY_MESSAGES = "messages";
 export const STARTED = "started";
-
-/** Maximum buffered messages per job, and their bytes. */
-export const MESSAGES_MAX = 1000;
-export const MESSAGE_BYTES_MAX = 16777216;
 
 /**
  * Precedes the time of a passive message, which never starts a successor. Readers that take the time as a number need
@@ -285,7 +282,7 @@ export function rememberMessageKey(s: Server, row: Bytes, key: Bytes, number: nu
 /** Returns the field and value of each buffered message after number `seen`. `sent` is the latest number. */
 export function readMessagesAfter(s: Server, row: Bytes, seen: number, sent: number): Bytes[] {
   const messages: Bytes[] = [];
-  for (let number = Math.max(seen, sent - MESSAGES_MAX); number < sent; number += 1) {
+  for (let number = Math.max(seen, sent - SSEND_BUFFERED_MAX); number < sent; number += 1) {
     const field = `m:${s.text(number + 1)}`;
     const message = s.call("HGET", stepsKey(row), field);
     if (message !== false) {

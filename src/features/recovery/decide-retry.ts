@@ -1,0 +1,88 @@
+/**
+ * Decides what a retry does with one job, from its marks and its journal. It reads and changes nothing.
+ *
+ * A bulk retry skips a job wherever going on could repeat or contradict work. A single retry goes ahead, unless it is
+ * unknown whether an effect has been undone. The server checks the job's state when it applies the decision.
+ */
+
+import type { RetryRequest } from "../job/job-arguments.ts";
+import { type Journal, mayNeedUndo, owesUndo } from "../steps/journal/journal.ts";
+import { FIELD } from "../steps/journal/journal-fields.ts";
+import { isEnding, type JobMarks } from "./job-marks.ts";
+import { hasFailedCleanUp, mayHaveRolledBack } from "./journal/retry-changes.ts";
+import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath } from "./journal/retry-updates.ts";
+
+/** What the decision depends on. */
+export interface RetriedJob {
+  readonly marks: JobMarks;
+  readonly isBlocked: boolean;
+  /** `undefined` for a job without steps. */
+  readonly journal: Journal | undefined;
+}
+
+/** A bulk retry, or the options of a single one. */
+export type RetryKind = "bulk" | Pick<RetryRequest, "state" | "fromStep" | "cleanUp">;
+
+/** What the retry does. */
+export type RetryDecision =
+  /** The job runs again. Its failed and undone steps are repeated, and the others keep their results. */
+  | { readonly action: "continue" }
+  /** The job runs again from a step. `unblock` does that for a blocked job, which is not dead. */
+  | { readonly action: "rerun" | "unblock"; readonly fromStep: string }
+  /** Only the undos and clean-up steps that failed run again, and the job dies again. */
+  | { readonly action: "repeat_clean_up" }
+  /** A bulk retry leaves it dead. */
+  | { readonly action: "skip"; readonly reason: "cancelled" | "clean_up_failed" | "rejected" | "rolled_back" }
+  /** A single retry throws, and changes nothing. */
+  | { readonly action: "refuse"; readonly reason: "clean_up_failed" | "no_failed_clean_up" | "blocked_while_ending" }
+  | { readonly action: "refuse"; readonly reason: "undo_in_doubt"; readonly step: string };
+
+/** Decides for the job itself. A bulk retry also asks for its relatives, in `retry/retry-skips.ts`. */
+export function decideRetry(job: RetriedJob, kind: RetryKind): RetryDecision {
+  if (kind === "bulk") return decideBulk(job);
+  if (kind.fromStep !== undefined) return decideFromStep(job, kind.fromStep);
+  const { marks, journal } = job;
+  const hasFailed = marks.status === "clean_up_failed";
+  if (kind.cleanUp === true) {
+    const isNeedless = marks.state === "dead" && !hasFailed;
+    return isNeedless ? { action: "refuse", reason: "no_failed_clean_up" } : { action: "repeat_clean_up" };
+  }
+  if (kind.state !== "dead" || !hasFailed || journal === undefined) return { action: "continue" };
+  // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
+  const isOwnCleanUp = journal.fields.has(FIELD.cleanUpProblem) && ![...journal.entries.values()].some(mayNeedUndo);
+  return isOwnCleanUp ? { action: "repeat_clean_up" } : { action: "refuse", reason: "clean_up_failed" };
+}
+
+function decideBulk({ marks: { status }, journal }: RetriedJob): RetryDecision {
+  if (status === "cancelled" || status === "clean_up_failed") return { action: "skip", reason: status };
+  if (journal === undefined) return { action: "continue" };
+  if (hasFailedCleanUp(journal)) return { action: "skip", reason: "clean_up_failed" };
+  if (journal.fields.has(FIELD.rejected)) return { action: "skip", reason: "rejected" };
+  return mayHaveRolledBack(journal) ? { action: "skip", reason: "rolled_back" } : { action: "continue" };
+}
+
+function decideFromStep({ marks, isBlocked, journal }: RetriedJob, fromStep: string): RetryDecision {
+  // Discarding its steps would lose the undos that it is about to run.
+  if (isBlocked && isEnding(marks)) return { action: "refuse", reason: "blocked_while_ending" };
+  const step = journal && (isBlocked || marks.state === "dead") ? stepInDoubt(journal, fromStep) : undefined;
+  if (step !== undefined) return { action: "refuse", reason: "undo_in_doubt", step };
+  return { action: isBlocked ? "unblock" : "rerun", fromStep };
+}
+
+/**
+ * Finds a step before `fromStep` whose effect is in doubt: its undo was interrupted and may have worked, or it was not
+ * undone and would run again, because it follows a step that was.
+ */
+function stepInDoubt(journal: Journal, fromStep: string): string | undefined {
+  if (!journal.entries.has(fromStep)) return undefined;
+  const discardedFrom = journal.entries.get(fromStep)?.order ?? Number.POSITIVE_INFINITY;
+  const redone = discarded(journal, (_, name) => name === fromStep || wasUndoneAtDeath(journal, name));
+  discardRolledBack(journal, redone, Number.POSITIVE_INFINITY);
+  for (const [name, { after }] of journal.entries) {
+    const undo = undoOf(journal, name);
+    if (!journal.fields.has(FIELD.dying) && (undo === undefined || !isForRollback(journal, undo))) continue;
+    const isInDoubt = undo?.state === "waiting" || (redone.has(name) && owesUndo(journal, name));
+    if (name !== fromStep && after < discardedFrom && isInDoubt) return name;
+  }
+  return undefined;
+}

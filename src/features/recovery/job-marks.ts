@@ -1,0 +1,105 @@
+/**
+ * The one reader of the fields in which a job hash records a cancellation and its clean-up. Start here:
+ * docs/internals/recovery.md has the states as a diagram, and says who sets and clears each mark.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { withdrawnIndexKey } from "../../transition/store/keys.ts";
+import { type JobPlace, readFields } from "../command/job-place.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
+
+/** A job's state as a user would describe it. */
+export type JobStatus =
+  | "gone"
+  | "completed"
+  /** It waits or runs. */
+  | "in_progress"
+  /** It has been told to stop, and is not dead yet. */
+  | "cancelling"
+  /** It has failed for good, and its undos are running. */
+  | "undoing"
+  /** Dead of an error, and nothing was undone. */
+  | "failed"
+  /** Dead of an error, and its clean-up has succeeded. */
+  | "undone"
+  /** Dead without steps, because a deadline or its parent stopped it. */
+  | "stopped"
+  /** Dead, and a user cancelled it before or after that. Also a workflow that a deadline or its parent stopped. */
+  | "cancelled"
+  /** Dead, and an undo or a clean-up step has failed or never ran. */
+  | "clean_up_failed";
+
+/** The decoded marks of one job. */
+export interface JobMarks {
+  readonly status: JobStatus;
+  /** The protocol's state; `undefined` if the job is gone. */
+  readonly state: string | undefined;
+  /** It has started a step. A job that has only been sent messages has not. */
+  readonly hasSteps: boolean;
+  /** Why it was told to stop while it was unfinished: by a user, a deadline or its parent. */
+  readonly stopReason: Bytes | undefined;
+  /** The reason that a user gave for cancelling it, even if it was dead or ending by then. */
+  readonly userReason: Bytes | undefined;
+  /** Its parent has given up on it. */
+  readonly isAbandoned: boolean;
+  readonly cleanUp: CleanUpState | undefined;
+  /** It has undos that have not succeeded, whether or not they are due. */
+  readonly hasUndosLeft: boolean;
+}
+
+/** The fields that {@link marksOf} needs. */
+export const MARK_FIELDS: readonly string[] = ["state", "steps", "cancel", "withdrawn", "abandoned", "clean_up"];
+
+/** Decodes a job hash. */
+export function marksOf(row: ReadonlyMap<string, Bytes | undefined>): JobMarks {
+  const [state, steps, stopReason, userReason, abandoned, cleanUp] = MARK_FIELDS.map((field) => row.get(field));
+  const marks = {
+    state,
+    hasSteps: steps !== undefined && steps !== "messages",
+    stopReason,
+    userReason,
+    isAbandoned: abandoned !== undefined,
+    cleanUp: cleanUpOf(state, cleanUp),
+    hasUndosLeft: cleanUp !== undefined && cleanUp !== "done" && state !== "completed",
+  };
+  return { ...marks, status: statusOf(marks, cleanUp === "running") };
+}
+
+/** Reads a job's marks, and the fields `more` under their own names, with one command. */
+export async function readMarks<Field extends string = never>(
+  engine: Engine,
+  job: JobPlace,
+  ...more: Field[]
+): Promise<JobMarks & Record<Field, Bytes | undefined>> {
+  const fields = [...MARK_FIELDS, ...more];
+  const values = await readFields(engine, job, ...fields);
+  const row = new Map(fields.map((field, at) => [field, values[at]]));
+  const others = Object.fromEntries(more.map((field) => [field, row.get(field)])) as Record<Field, Bytes | undefined>;
+  return { ...others, ...marksOf(row) };
+}
+
+/** When a user cancelled a parent or a child, or 0 if its queue does not remember that. This outlasts the job. */
+export async function readUserCancelledAt(engine: Engine, { id, queueName }: JobPlace): Promise<number> {
+  return Number(await engine.command(["ZSCORE", withdrawnIndexKey(new QueueKeys(queueName).base), id]));
+}
+
+/** Whether a job is on its way to `dead`. */
+export function isEnding({ status }: JobMarks): boolean {
+  return status === "cancelling" || status === "undoing";
+}
+
+function statusOf(marks: Omit<JobMarks, "status">, isUndoing: boolean): JobStatus {
+  const { state, hasSteps, stopReason, userReason, cleanUp } = marks;
+  if (state === undefined) return "gone";
+  if (state === "completed") return "completed";
+  if (state !== "dead") {
+    if (stopReason !== undefined) return "cancelling";
+    return isUndoing ? "undoing" : "in_progress";
+  }
+  if (cleanUp === "failed") return "clean_up_failed";
+  if (userReason !== undefined) return "cancelled";
+  if (stopReason !== undefined) return hasSteps ? "cancelled" : "stopped";
+  return cleanUp === "done" ? "undone" : "failed";
+}
