@@ -5,18 +5,13 @@
  * adds, claims and completes one job at a time. `backlog` drains stored jobs at concurrency 10.
  */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { defineQueue, FlowProducer, FlowRelay, Queue, typed } from "../../dist/index.js";
 import { SCRIPTS } from "../../dist/storage/valkey/scripts.generated.js";
-import { MODULE_PATH } from "../../tools/rust/module-path.mjs";
-import { startBenchServer } from "../bench-server.mjs";
 import { definedQueue, ownerOf } from "../defined-job.mjs";
 import { FEATURES } from "../features.mjs";
 import { JOB_NAME, PAYLOAD } from "../rows.mjs";
-import { Exchange, infoOf } from "../wire.mjs";
+import { perJob, withCountingServer } from "./counting-server.mjs";
 
 const SINGLES = 50;
 const BACKLOG = 400;
@@ -26,27 +21,7 @@ const PREFETCH = 190;
 /** Valgrind slows the server about fifty times. */
 const COMMAND_MS_MAX = 60_000;
 
-/** Turns down the server's work that depends on elapsed time. The load decides which calls count as slow. */
-const QUIET = ["--hz", "1", "--slowlog-log-slower-than", "-1"];
-
-const CALLGRIND = [
-  "valgrind",
-  "--tool=callgrind",
-  "--trace-children=yes",
-  // Writes the count whenever the server calls `getcwd`, which `CONFIG GET dir` does.
-  "--dump-before=getcwd",
-  // Excludes the server's periodic work, whose share grows with the machine's load.
-  "--toggle-collect=serverCron",
-  "--collect-atstart=yes",
-];
-
-/**
- * Runs before each phase, so that a phase pays only for collecting its own garbage. One cycle of Lua's collector costs
- * up to 5% of a phase, and the earlier phases would otherwise decide where the cycles fall.
- */
-const COLLECT_GARBAGE = "collectgarbage()";
-
-/** The job of defined-job.mjs. Lanes get no prefetch, so workers with short handlers claim about two jobs per call. */
+/** The job of defined-job.mjs. Without prefetch, workers with short handlers claim about two jobs per call. */
 const DEFINED = { isDefined: true, backlog: 200, concurrency: 2 };
 
 /** How long a definition keeps a declared result. */
@@ -78,46 +53,24 @@ export async function featureCosts(column, settings = {}) {
   const defined = names.filter((name) => features[name].isDefined);
   const groups = [names.filter((name) => !defined.includes(name)), ...defined.map((name) => [name])];
   const figures = {};
-  for (const group of groups.filter(({ length }) => length > 0))
-    Object.assign(figures, await costsOnOneServer(column, { features, names: group, countsInstructions }));
+  for (const group of groups.filter(({ length }) => length > 0)) {
+    const measure = (server) => costsOnOneServer(server, column, { features, names: group });
+    Object.assign(figures, await withCountingServer({ column, countsInstructions }, measure));
+  }
   return figures;
 }
 
-async function costsOnOneServer(column, { features, names, countsInstructions }) {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-bench-"));
-  const server = await startBenchServer(
-    [...QUIET, ...(column === "native" ? ["--loadmodule", MODULE_PATH] : [])],
-    countsInstructions ? [...CALLGRIND, `--callgrind-out-file=${folder}/count`] : [],
-  );
-  const exchange = await Exchange.open(server.url);
-  const read = async () => {
-    const commands = Number((await infoOf(server.url, "stats")).total_commands_processed);
-    await exchange.ask("CONFIG", "GET", "dir");
-    return commands;
-  };
-  const native = column === "native" ? "require" : "off";
-  const connection = { url: server.url, native, commandTimeoutMs: COMMAND_MS_MAX };
+async function costsOnOneServer({ url, exchange, count }, column, { features, names }) {
+  const connection = { url, native: column === "native" ? "require" : "off", commandTimeoutMs: COMMAND_MS_MAX };
   const figures = {};
-  let client;
-  try {
-    await exchange.ask("SCRIPT", "LOAD", SCRIPTS.TURN.text);
-    for (const name of names) {
-      client = await openClient(name, features[name], connection, column, exchange);
-      for (const [mode, jobs, work] of await phasesOf(client, features[name])) {
-        await exchange.ask("EVAL", COLLECT_GARBAGE, "0");
-        const before = await read();
-        await work();
-        await exchange.ask("CONFIG", "GET", "dir");
-        if (countsInstructions) figures[`${name} ${mode} ${column}: instructions a job`] = lastCount(folder) / jobs;
-        figures[`${name} ${mode} ${column}: commands a job`] = ((await read()) - before) / jobs;
-      }
+  for (const name of names) {
+    const client = await openClient(name, features[name], connection, column, exchange);
+    try {
+      for (const [mode, jobs, work] of await phasesOf(client, features[name]))
+        Object.assign(figures, perJob(`${name} ${mode} ${column}`, await count(work), jobs));
+    } finally {
       await client.close();
     }
-  } finally {
-    await client?.close();
-    exchange.close();
-    await server.stop();
-    rmSync(folder, { recursive: true, force: true });
   }
   return figures;
 }
@@ -200,9 +153,4 @@ async function drainQueue(name, { keep = 0, failsOnce, isDefined, concurrency = 
     held = jobs.flatMap((id, at) => (at % 8 === 0 ? [[id, String(jobs[at + 1])]] : []));
     if (failed.length > 0) await pause(3 * RETRY_MS);
   } while (held.length + failed.length > 0);
-}
-
-function lastCount(folder) {
-  const last = Math.max(...readdirSync(folder).map((file) => Number(file.split(".")[1] ?? 0)));
-  return Number(/^(?:summary|totals): (\d+)/m.exec(readFileSync(join(folder, `count.${last}`), "utf8"))[1]);
 }

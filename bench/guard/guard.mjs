@@ -16,6 +16,7 @@ import { compare, guardTable, isWithinBaseline } from "./compare.mjs";
 import { featureCosts } from "./feature-costs.mjs";
 import { footprintCosts } from "./footprint-costs.mjs";
 import { growthCosts } from "./growth-costs.mjs";
+import { WORKER_ROWS, workerCosts } from "./worker-costs.mjs";
 
 const BASELINE = new URL("baseline.json", import.meta.url);
 const SERVERS = ["lua", "native"];
@@ -52,10 +53,16 @@ async function measureTraffic(options) {
   return { measured, lacking, hasFailed };
 }
 
-/** Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, `footprint` or `growth`. */
+/**
+ * Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, `footprint`, `growth`, `workers`,
+ * or one of the rows that make up `workers`.
+ */
 async function countInstructions({ column, row }) {
   const countsInstructions = spawnSync("valgrind", ["--version"]).status === 0;
-  const names = row?.filter((name) => name !== "growth" && name !== "footprint");
+  const names = row?.filter((name) => name !== "growth" && name !== "footprint" && !name.startsWith("workers"));
+  const workerRows = Object.keys(WORKER_ROWS).filter(
+    (name) => row?.some((one) => [name, "workers"].includes(one)) ?? true,
+  );
   // The footprint mostly waits, so it runs beside the features.
   const [features, footprint] = await Promise.all([
     names?.length !== 0 && countFeatures(column, { names, countsInstructions }),
@@ -65,6 +72,7 @@ async function countInstructions({ column, row }) {
     ...features,
     ...footprint,
     ...((row?.includes("growth") ?? true) && (await growthCosts())),
+    ...(await workerCosts(workerRows, { countsInstructions })),
   };
   const lacking = countsInstructions ? [] : ["Instructions were not counted: Valgrind is not installed."];
   return { measured, lacking, hasFailed: false };
