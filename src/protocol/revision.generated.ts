@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "d40a5104854c9f81";
+export const REVISION: string = "21734e4242f3504d";

@@ -150,7 +150,7 @@ const SHAPES = [
   ...[["no"], ["p"], ["g"], ["d"], ["j", "k"], ["x"], ["y"]]
     .reduce((shapes, choices) => shapes.flatMap((shape) => [shape, ...choices.map((next) => shape + next)]), [""])
     .map((shape) => shape.replace(/o(p?g?)/, "$1o")),
-  ..."a i dm dt dw gl c f r pr".split(" "),
+  ..."a i dm dt dw gl c f r pr ngoyr djr".split(" "),
 ];
 
 it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a queue with %s", async (name) => {
@@ -182,7 +182,7 @@ it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a que
   await clock.settle();
   expect(events[0]).toEqual(events[1]);
   // A job that a cap rejects takes the general path.
-  expect(paths.fastAdds > 400).toBe(!name.endsWith(" cap"));
+  expect(paths.fastAdds > 420).toBe(!name.endsWith(" cap"));
   await both((engine) => engine.close());
 });
 

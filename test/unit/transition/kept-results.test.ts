@@ -9,7 +9,7 @@ const TURN_KEYS = ["pending", "active", "schedule", "wake", ""].map((suffix) => 
 const RESULT_MS = "60000";
 
 /** `names` has the letters of a deduplication ID and a custom ID, if the jobs get one. */
-async function openQueue(names = "") {
+async function openQueue(names = "", resultMs = RESULT_MS) {
   const { engine, rows, take, clock } = countedEngine();
   onTestFinished(() => engine.close());
   const notified: string[] = [];
@@ -21,6 +21,12 @@ async function openQueue(names = "") {
     await engine.act("ADMIT", [BASE, TURN_KEYS[0]], [`ng${names}y`, String(count), ...values]);
     return ids;
   };
+  const addAwaited = async (count: number, waitMs: string) => {
+    const ids = rows(count).map(({ id }) => id);
+    const values = ids.flatMap((id) => [id, "{}", "mail", `lane-${id}`, "user:1\0", waitMs]);
+    await engine.act("ADMIT", [BASE, TURN_KEYS[0]], ["ngyr", String(count), ...values]);
+    return ids;
+  };
   const turn = (worker: string, want: number, ...runs: string[]) =>
     engine.act("TURN", TURN_KEYS, [worker, "30000", String(want), ...runs]);
   const claim = async (worker = "w", jobName = "mail") => {
@@ -29,11 +35,11 @@ async function openQueue(names = "") {
   };
   const completeTogether = (ids: string[], keep = "0") => {
     const results = ids.flatMap((id) => [id, "1", `"${id}"`]);
-    return turn("w", 0, "t", "1", keep, "0", "10000", "0", RESULT_MS, "r", String(ids.length), ...results);
+    return turn("w", 0, "t", "1", keep, "0", "10000", "0", resultMs, "r", String(ids.length), ...results);
   };
   const completeAlone = (id: string, keep: string) =>
-    engine.act("COMPLETE", [`${BASE}active`, `${BASE}job:${id}`, BASE], [id, "1", `"${id}"`, keep, "0", RESULT_MS]);
-  return { engine, clock, take, notified, add, claim, completeTogether, completeAlone };
+    engine.act("COMPLETE", [`${BASE}active`, `${BASE}job:${id}`, BASE], [id, "1", `"${id}"`, keep, "0", resultMs]);
+  return { engine, clock, take, notified, add, addAwaited, claim, completeTogether, completeAlone };
 }
 
 it.each(["", "j", "d", "dj"].flatMap((names) => ["0", "5"].map((keep) => ({ names, keep }))))(
@@ -92,4 +98,56 @@ it("a claim leaves other workers' lanes between its own, and reads each from the
   take();
   await claim();
   expect(take().filter(({ command }) => command === "LINDEX")).toHaveLength(4);
+});
+
+it.each([
+  ["0", 0],
+  ["5", 1],
+])("with %s jobs retained, a completed job leaves %i entries in the tag index", async (keep, left) => {
+  const { engine, add, claim, completeTogether } = await openQueue();
+  const [done = "", running] = await add(2);
+  await claim();
+  await completeTogether([done], keep);
+  const entries = (await engine.command(["ZRANGE", `${BASE}gindex:tags`, "0", "-1"])) as string[];
+  expect(entries.slice(left)).toEqual([`user:1\0${running}`]);
+});
+
+it("a damaged tag index stops no completion", async () => {
+  const { engine, add, claim, completeTogether } = await openQueue();
+  const ids = await add(2);
+  await claim();
+  await engine.command(["SET", `${BASE}gindex:tags`, "damaged"]);
+  expect(((await completeTogether(ids)) as unknown[])[0]).toEqual([]);
+});
+
+it.each(["1000", "90000"].flatMap((waitMs) => ["0", RESULT_MS].map((resultMs) => ({ waitMs, resultMs }))))(
+  "a run delivers results that are awaited for $waitMs ms and kept for $resultMs as COMPLETE does",
+  async ({ waitMs, resultMs }) => {
+    const [together, alone] = await Promise.all([openQueue("", resultMs), openQueue("", resultMs)]);
+    const [ids] = await Promise.all([together.addAwaited(3, waitMs), alone.addAwaited(3, waitMs)]);
+    await Promise.all([together.claim(), alone.claim()]);
+    await together.completeTogether(ids);
+    for (const id of ids) await alone.completeAlone(id, "0");
+    await Promise.all([together.clock.settle(), alone.clock.settle()]);
+    expect(together.notified).toEqual(alone.notified);
+    expect(together.notified).toContain(`${ids[0]} 1 ${resultMs} r"${ids[0]}"`);
+    for (const ms of [999, 2, 58_998, 2, 29_998, 2]) {
+      for (const { clock } of [together, alone]) clock.shift(ms);
+      expect(await dumpQueue(together.engine, "q")).toEqual(await dumpQueue(alone.engine, "q"));
+    }
+  },
+);
+
+it("waiting for a job in a lane costs its add no command, and its completion two", async () => {
+  const commandsOf = async (isAwaited: boolean) => {
+    const { add, addAwaited, claim, completeTogether, take } = await openQueue();
+    const ids = await (isAwaited ? addAwaited(1, "1000") : add(1));
+    const adding = take().length;
+    await claim();
+    take();
+    await completeTogether(ids);
+    return [adding, take().length];
+  };
+  const [adding, completing] = await commandsOf(false);
+  expect(await commandsOf(true)).toEqual([adding, completing + 2]);
 });

@@ -23,6 +23,7 @@ import {
   ADMIT_LETTER_PRIORITY,
   ADMIT_LETTER_RECEIPT,
   ADMIT_LETTER_REPLACING_ALIAS,
+  ADMIT_LETTER_RESULT_WAIT,
   ADMIT_LETTER_TAGS,
 } from "../../spec-names.generated.ts";
 
@@ -46,6 +47,7 @@ export interface Run {
   lifo: number;
   deadline: number;
   tags: number;
+  resultWait: number;
   /** The name of a receipt. Its lifetime is the next value. */
   receipt: number;
   /** How many values are of the kinds that only the general path of `ADMIT` supports. */
@@ -83,6 +85,7 @@ function setOffset(run: Run, letter: Bytes, offset: number): void {
   else if (letter === ADMIT_LETTER_ALIAS || letter === ADMIT_LETTER_REPLACING_ALIAS) run.alias = offset;
   else if (letter === ADMIT_LETTER_DEDUP) run.dedup = offset;
   else if (letter === ADMIT_LETTER_EXPIRE_IN) run.expire = offset;
+  else if (letter === ADMIT_LETTER_RESULT_WAIT) run.resultWait = offset;
   else setOtherOffset(run, letter, offset);
   if (letter === ADMIT_LETTER_REPLACING_ALIAS) run.reusesAlias = true;
 }
@@ -108,6 +111,7 @@ export function startRun(s: Server, shape: Bytes, keys: Bytes[]): Run {
     lifo: 0,
     deadline: 0,
     tags: 0,
+    resultWait: 0,
     receipt: 0,
     otherValues: 0,
     reusesAlias: false,

@@ -24,7 +24,7 @@ import { hasTenancy, readBacklog, takeRoom } from "../enqueue/backlog.ts";
 import { type Run, startRun } from "../enqueue/run.ts";
 import { enterSingle, readLaneEntry } from "./lane-entry.ts";
 
-/** Whether the job's only options are a name, priority, lane, `opts`, deduplication ID, alias, TTL and tags. */
+/** Whether the job's only options are a name, priority, lane, `opts`, deduplication ID, alias, TTL, tags and wait. */
 function isSupported(run: Run): boolean {
   return run.otherValues === 0;
 }
@@ -56,6 +56,10 @@ function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[], expires: numb
   if (run.alias > 0) addField(fields, "alias", args[ADMIT_RUN.rows + run.alias]);
   if (expires > 0) addField(fields, "expires", expires);
   if (run.tags > 0) addField(fields, "tags", args[ADMIT_RUN.rows + run.tags]);
+  if (run.resultWait > 0) {
+    addField(fields, "wait", dueIn(s, s.num(args[ADMIT_RUN.rows + run.resultWait])));
+    addField(fields, "waiters", "1");
+  }
   createJob(s, row, "pending", args[ADMIT_RUN.rows + ADMIT_ROW.payload], fields);
 }
 

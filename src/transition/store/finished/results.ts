@@ -49,12 +49,27 @@ export function addWaiter(s: Server, row: Bytes, wait: Bytes | false, waiters: B
  */
 export function notifyResult(s: Server, base: Bytes, id: Bytes, result: Bytes | false, resultMs: number): boolean {
   const waiters = readField(s, jobKey(base, id), "waiters");
-  if (waiters !== false) {
-    const outcome = result !== false && result.length > PUBLISHED_BYTES_MAX ? "" : doneOutcome(result);
-    s.call("PUBLISH", resultsChannel(base), `${id} ${waiters} ${s.text(resultMs)} ${outcome}`);
-  }
+  if (waiters !== false) publishOutcome(s, base, id, waiters, result, resultMs);
   notifyWaiters(s, base, id);
+  return isObserved(waiters);
+}
+
+/** Whether a job with this `waiters` field is watched or has output. */
+export function isObserved(waiters: Bytes | false): boolean {
   return waiters !== false && waiters.length >= OBSERVED_DIGITS;
+}
+
+/** Sends a completed job's outcome to the callers that `waiters` counts. {@link notifyWaiters} must follow. */
+export function publishOutcome(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  waiters: Bytes,
+  result: Bytes | false,
+  resultMs: number,
+): void {
+  const outcome = result !== false && result.length > PUBLISHED_BYTES_MAX ? "" : doneOutcome(result);
+  s.call("PUBLISH", resultsChannel(base), `${id} ${waiters} ${s.text(resultMs)} ${outcome}`);
 }
 
 /** The outcome of a completed job: `c` without a result, `r` and the result, `l` for a result that is too large. */

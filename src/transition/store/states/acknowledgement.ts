@@ -32,6 +32,7 @@ export const JOB_WAIT = 9;
 export const JOB_PARENT = 10;
 export const JOB_RESERVED = 11;
 export const JOB_STARTED_AT = 12;
+export const JOB_TAGS = 13;
 
 /**
  * Reads the fields that an acknowledgement needs.
@@ -54,6 +55,7 @@ export function readJobFields(s: Server, row: Bytes): (Bytes | false)[] {
     "parent",
     "reserved",
     "started_at",
+    "tags",
   ]);
   const token = jobFields[JOB_TOKEN];
   if (jobFields[JOB_OWNER] === "" && token !== false && jobFields[JOB_RESERVED] === `-${token}`) {

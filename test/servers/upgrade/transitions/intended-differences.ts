@@ -33,9 +33,21 @@ export interface Difference extends Operation {
   readonly stored: readonly KeyDifference[];
 }
 
+function dropsTags({ name, changed, current }: KeyDifference): boolean {
+  return name === "gindex:tags" && changed.every((entry) => !(entry in current));
+}
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A completion that deletes a job drops its tags from the index": ({ command, outcomes, stored }) =>
+    ["TURN", "COMPLETE", "SFINISH", "CYCLE"].includes(command) && outcomes.length === 0 && stored.every(dropsTags),
+  "Awaited jobs complete together with the others of their run, which changes the order of messages": (call) =>
+    call.command === "TURN" &&
+    call.args.some((id) => [...call.lastSeen].some(([key, job]) => key.endsWith(`:job:${id}`) && "waiters" in job)) &&
+    call.outcomes.every((outcome) => outcome === "messages") &&
+    call.hasSameMessages &&
+    call.stored.every((key) => key.name === "stream:events" || dropsTags(key)),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
