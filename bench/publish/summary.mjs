@@ -58,30 +58,40 @@ function workflow() {
   return { value: `${shown(ours)} µs`, dbos: dbos / ours, runs: [suite.run] };
 }
 
-/** Returns the table, and the different runs that its figures came from. There should be only one. */
+/** A comparison that follows the table, or `undefined` without a saved result. */
+function against(peer, measure, line) {
+  return line && { peer, text: `${measure}, ${verdictOf(line[peer])}`, runs: line.runs };
+}
+
+/** Returns the table with its further comparisons, and the different runs that they came from. There should be one. */
 export function summary() {
-  const lines = Object.entries({
+  const rows = Object.entries({
     "Peak throughput, with empty handlers": fromRow("process-100", "perSecond", "jobs/s"),
     "Server CPU per job in a backlog": fromRow("ordinary-backlog", "serverUs", "µs"),
-    "The same, shared fairly among 100 tenants": fromRow("ordinary-backlog-lanes", "serverUs", "µs"),
-    "The same, with a schema, lane, tag and result": fromRow("ordinary-backlog-defined", "serverUs", "µs"),
-    "Server CPU per job that arrives alone": singleJob("serverUs", "bee-queue, server CPU"),
-    "Alone, with a schema, lane, tag and result": fromRow("ordinary-single-defined", "serverUs", "µs"),
-    "Node.js CPU per job that arrives alone": singleJob("clientUs", "bee-queue, client CPU"),
-    "Node.js CPU, with a schema, lane, tag and result": fromRow("ordinary-single-defined", "clientUs", "µs"),
+    "Server CPU per job in a backlog, with a schema, tenant, tag and result": fromRow(
+      "ordinary-backlog-defined",
+      "serverUs",
+      "µs",
+    ),
+    "Server CPU per job that arrives alone": fromRow("ordinary-single", "serverUs", "µs"),
     "Time from an add to the job's start": latency("add to start"),
-    "Time from an add to its result": latency("addAndWait"),
-    "Memory per waiting job of 40 bytes": fromRow("memory", "40 B", "bytes"),
-    "With retries and removal, from a definition": memoryWithRetries("defined"),
-    "With those, and a lane, tag and result": memoryWithRetries("defined, with lane, tag and result"),
-    "With retries and removal, by name": memoryWithRetries("by name"),
-    "Server and Node.js CPU per workflow of five steps": workflow(),
     "Installed size, with dependencies": installedSize(),
   }).filter(([, line]) => line !== undefined);
-  const peers = Object.keys(PEERS).filter((peer) => lines.some(([, line]) => peer in line));
-  const rows = lines.map(([title, line]) => [title, line.value, ...peers.map((peer) => verdictOf(line[peer]))]);
+  const others = [
+    against("bullmq", "memory per waiting job without options", fromRow("memory", "40 B", "bytes")),
+    against("bullmq", "per defined job with retries", memoryWithRetries("defined")),
+    against("beeQueue", "server CPU per job that arrives alone", singleJob("serverUs", "bee-queue, server CPU")),
+    against("beeQueue", "time to its result", latency("addAndWait")),
+    against("beeQueue", "installed size", installedSize()),
+    against("dbos", "CPU per workflow of five steps", workflow()),
+  ].filter((other) => other !== undefined);
+  const sentences = Object.entries(PEERS).flatMap(([key, name]) => {
+    const verdicts = others.filter(({ peer }) => peer === key).map(({ text }) => text);
+    return verdicts.length === 0 ? [] : [`- Against ${name}: ${verdicts.join("; ")}.`];
+  });
+  const cells = rows.map(([title, line]) => [title, line.value, verdictOf(line.bullmq)]);
   return {
-    table: table(["Measure", "EchoMQ", ...peers.map((peer) => `Against ${PEERS[peer]}`)], rows),
-    runs: [...new Set(lines.flatMap(([, { runs }]) => runs))],
+    table: [table(["Measure", "EchoMQ", "Against BullMQ"], cells), "", ...sentences].join("\n"),
+    runs: [...new Set([...rows.map(([, line]) => line), ...others].flatMap(({ runs }) => runs))],
   };
 }

@@ -12,6 +12,12 @@ it("the README's table comes from one release and one machine", () => {
   expect(summary().runs).toHaveLength(1);
 });
 
+it("the README's table is short, and has no empty cell", () => {
+  const rows = summary().table.match(/^\|.*/gm)!.slice(2);
+  expect(rows).toHaveLength(6);
+  expect(rows.filter((row) => /\| +\|/.test(row))).toEqual([]);
+});
+
 it.each([
   [2.56, "2.6× better"],
   [0.5, "**2.0× worse**"],
