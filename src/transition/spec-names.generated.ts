@@ -2,7 +2,7 @@
  * Generated from `spec/` by `npm run generate`. Do not edit: a test fails when this file is stale.
  */
 
-// Bounds, reply codes, positions of reply items (`_ITEM_`), argument letters (`_LETTER_`) and their order (`_LETTERS`).
+// Bounds, reply codes, item positions (`_ITEM_`), argument letters (`_LETTER_`) and their order (`_LETTERS`).
 // They are separate constants, which the Lua build and bundlers inline. See docs/protocol/command-reference.md.
 
 export const CHILD_ADDED = 1;

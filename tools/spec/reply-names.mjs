@@ -7,7 +7,7 @@ import { HEADER } from "./text.mjs";
 export function namesModule(commands) {
   const groups = commands.map(constantsOf).filter((lines) => lines.length > 0);
   return `${HEADER}
-// Bounds, reply codes, positions of reply items (\`_ITEM_\`), argument letters (\`_LETTER_\`) and their order (\`_LETTERS\`).
+// Bounds, reply codes, item positions (\`_ITEM_\`), argument letters (\`_LETTER_\`) and their order (\`_LETTERS\`).
 // They are separate constants, which the Lua build and bundlers inline. See docs/protocol/command-reference.md.
 
 ${groups.map((lines) => lines.join("\n")).join("\n\n")}
