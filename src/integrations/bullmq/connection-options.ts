@@ -22,13 +22,30 @@ const COMMAND_TIMEOUT_MS = 120_000;
 /** What each of ioredis's `maxRetriesPerRequest` stands for. */
 const RETRY_MS = 5000;
 
-export function isClientInstance(connection: unknown): connection is ClientInstance {
+function isClientInstance(connection: unknown): connection is ClientInstance {
   return typeof (connection as { duplicate?: unknown } | undefined)?.duplicate === "function";
 }
 
 /** Whether the connection is a client that the application has not closed. */
 export function isClientOpen(connection: unknown): boolean {
   return isClientInstance(connection) && connection.status !== "end" && connection.isOpen !== false;
+}
+
+/**
+ * Closes the client of a `QueueEvents` if BullMQ has created it, because it would keep the process alive.
+ *
+ * Up to 6.3.8, `QueueEvents` hands its backend a duplicate of the application's client, always in one of BullMQ's
+ * adapters, which have `runCommand`. From 6.3.9, which added `withBackend`, it hands over the application's own client,
+ * and that may be in an adapter too. When in doubt, the client stays open.
+ */
+export async function closeIfDuplicate(connection: unknown): Promise<void> {
+  if (!isClientInstance(connection) || !("runCommand" in connection)) return;
+  try {
+    const bullmq: Partial<typeof import("bullmq")> = await import("bullmq");
+    if (bullmq.setDefaultBackendFactory !== undefined && bullmq.withBackend === undefined) connection.disconnect();
+  } catch {
+    // BullMQ cannot be loaded from here, so its version is unknown.
+  }
 }
 
 function unsupported(what: string): EchoMQError {

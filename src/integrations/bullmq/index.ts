@@ -6,7 +6,7 @@ import type { ConnectionInput } from "../../runtime/connection/connection-input.
 import { connectWithRealClock } from "../../runtime/connection/real-clock.ts";
 import { assembleBackend } from "./backend/echomq-backend.ts";
 import { warnOfOtherCopies, warnOfSelect } from "./bypass-warnings.ts";
-import { connectionOf, isClientInstance, isClientOpen, withTimeouts } from "./connection-options.ts";
+import { closeIfDuplicate, connectionOf, isClientOpen, withTimeouts } from "./connection-options.ts";
 import { Warnings } from "./warnings.ts";
 
 export { type MigrationOptions, type MigrationResult, migrateFromBullMQ } from "./migrate-from-bullmq.ts";
@@ -31,8 +31,7 @@ export function createBackend(options: BackendOptions = {}): BackendFactory {
   let hasCheckedCopies = false;
   let hasWarnedOfSelect = false;
   return (name, opts, { blocking = false, withBlockingConnection = false } = {}) => {
-    // QueueEvents duplicates a client for its backend to own. EchoMQ does not use that copy.
-    if (blocking && isClientInstance(opts.connection)) opts.connection.disconnect();
+    if (blocking) void closeIfDuplicate(opts.connection);
     const isWorker = withBlockingConnection;
     const connection = withTimeouts(options.connection ?? connectionOf(opts.connection), { isWorker });
     const backend = assembleBackend({

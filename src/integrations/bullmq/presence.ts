@@ -70,8 +70,9 @@ export async function readClientList(store: QueueStore, workerName: string): Pro
     .filter(({ lastSeenAt, heartbeatInterval }) => now - lastSeenAt <= Math.max(EXPIRY_MS, 3 * heartbeatInterval))
     .reverse();
   const lines = [...live.map(({ id }) => id), ...readers.map(textOf)].map((entry) => {
-    const [id, ...name] = entry.replace(/\s/g, "_").split("/");
-    return `id=${id} name=${name.join("/") || workerName}`;
+    const [id = "", ...name] = entry.replace(/\s/g, "_").split("/");
+    // Bull Board drops a worker without an address. It has no socket of its own, so this is its host and process ID.
+    return `id=${id} addr=${id.split(":", 2).join(":")} name=${name.join("/") || workerName}`;
   });
   return lines.join("\n");
 }

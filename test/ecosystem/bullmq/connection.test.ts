@@ -1,8 +1,9 @@
 /** Connection options and shared clients. */
 
+import { createIORedisClient } from "bullmq";
 import { Valkey } from "iovalkey";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { connectionOf, withTimeouts } from "../../../src/integrations/bullmq/connection-options.ts";
+import { closeIfDuplicate, connectionOf, withTimeouts } from "../../../src/integrations/bullmq/connection-options.ts";
 import { createBackend } from "../../../src/integrations/bullmq/index.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { startFaultProxy } from "../../support/server/fault-proxy.ts";
@@ -102,4 +103,22 @@ it("passes the error of a closed queue to the caller of waitUntilFinished", asyn
   const job = await app.queue.add("a", {});
   await app.queue.close();
   await expect(job.waitUntilFinished(app.events())).rejects.toThrow("Connection is closed.");
+});
+
+it.each([
+  ["as it is", (client: Valkey) => client],
+  ["in BullMQ's adapter", (client: Valkey) => createIORedisClient(client as never)],
+])("leaves open the client that QueueEvents was given %s", async (_title, wrap) => {
+  const client = sharedClient(server());
+  const app = open("events", wrap(client));
+  await app.events().waitUntilReady();
+  await closeIfDuplicate(wrap(client));
+  await app.close();
+  expect(await client.ping()).toBe("PONG");
+});
+
+it("lists a worker with its process as the address, which Bull Board requires", async () => {
+  const app = open("listed", connectionTo(server()));
+  await app.worker(null, { name: "sender" }).waitUntilReady();
+  expect(await app.queue.getWorkers()).toMatchObject([{ addr: expect.stringMatching(`^[^:]+:${process.pid}$`) }]);
 });

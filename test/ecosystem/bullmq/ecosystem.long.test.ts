@@ -1,10 +1,11 @@
 /** Real NestJS, Bull Board, bullmq-otel and sandboxed processors, installed from the lock file in `ecosystem/`. */
 
 import { execFile } from "node:child_process";
-import { cp, symlink } from "node:fs/promises";
+import { cp, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, expect, it } from "vitest";
+import { readText } from "../../project/tidy/repository.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 
@@ -43,4 +44,29 @@ it.each([
   await server().command("FLUSHALL");
   expect(await output("valkey")).toBe(expected);
   expect(await output("memory")).toBe(expected);
+});
+
+it.each([
+  ["6.3.8", "bullmq-6.3.8"],
+  ["6.9.0", "bullmq"],
+])("no class closes, changes or blocks the application's client on BullMQ %s", async (version, name) => {
+  // EchoMQ is copied, because through a link it would load this repository's BullMQ instead of the application's.
+  const project = join(folder, version);
+  for (const part of ["package.json", "dist/cjs", "dist/storage/valkey", "dist/runtime/platform", "lua"])
+    await cp(join(root, part), join(project, "node_modules/echomq", part), { recursive: true });
+  await symlink(join(folder, "node_modules", name), join(project, "node_modules/bullmq"));
+  await cp(join(folder, "shared-client.cjs"), join(project, "main.cjs"));
+  await server().command("FLUSHALL");
+  const env = { NODE_PATH: join(root, "node_modules") };
+  const output = await run(process.execPath, [join(project, "main.cjs"), server().url], env);
+  expect(output).toBe(`BullMQ ${version} left the client ready\n`);
+});
+
+it("the guide's preload switches an ES module and its sandboxed processors", async () => {
+  const [preload = ""] = /^require\("bullmq"\).*$/m.exec(readText("docs/start/from-bullmq.md")) ?? [];
+  await writeFile(join(folder, "use-echomq.cjs"), preload);
+  await server().command("FLUSHALL");
+  await run(process.execPath, ["preloaded.mjs", server().url], { NODE_OPTIONS: "--require ./use-echomq.cjs" });
+  expect(await server().command("KEYS", "bull:*")).toEqual([]);
+  expect(await server().command("ZCARD", "emq:{inner}:pending")).toBe(2);
 });

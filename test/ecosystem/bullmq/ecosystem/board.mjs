@@ -12,8 +12,14 @@ import { connection } from "./backend.mjs";
 
 const queue = new Queue("board", { connection });
 const flows = new FlowProducer({ connection });
-const worker = new Worker("board", () => Promise.reject(new Error("broken")), { connection });
+const worker = new Worker("board", () => Promise.reject(new Error("broken")), { connection, name: "sender" });
 const [job] = await Promise.all([queue.add("fails", {}), once(worker, "failed")]);
+await worker.waitUntilReady();
+const adapter = new BullMQAdapter(queue);
+assert.deepEqual(
+  (await adapter.getWorkers())?.map(({ name }) => name),
+  ["sender"],
+);
 await worker.close();
 await job.log("a line");
 await queue.add("delayed", {}, { delay: 3_600_000 });
@@ -21,7 +27,6 @@ const node = (jobId) => ({ name: jobId, queueName: "board", opts: { jobId } });
 await flows.add({ ...node("parent"), children: [node("child")] });
 
 const serverAdapter = new ExpressAdapter();
-const adapter = new BullMQAdapter(queue);
 const backend = process.argv[2];
 if (backend !== "redis") adapter.getRedisInfo = () => serverInfo(queue);
 createBullBoard({ queues: [adapter], serverAdapter });
