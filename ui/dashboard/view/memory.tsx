@@ -44,10 +44,9 @@ export function LowMemory(memory: Memory) {
     <>
       <Notice
         tone={isFull ? "bad" : "warn"}
-        title={isFull ? "The server is full and refuses new jobs" : "The server is running out of memory"}
+        title={isFull ? "The server is full" : "The server is running out of memory"}
       >
-        It uses {usageText(memory)}
-        {isFull ? "" : ", and will refuse new jobs at 100%"}. Remove jobs that you no longer need, or raise{" "}
+        It uses {usageText(memory)}, and refuses new jobs that do not fit. Remove jobs that you no longer need, or raise{" "}
         <code>maxmemory</code>.
       </Notice>
       <Card title="What takes the most memory">

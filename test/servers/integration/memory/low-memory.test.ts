@@ -119,7 +119,7 @@ describe("an operator", () => {
     const env = { ECHOMQ_URL: server.url };
     expect((await run(["ping"], { env })).out).toContain("refuses new jobs");
     const { out } = await run(["doctor", "mail"], { env });
-    expect(out).toMatch(/refuses new jobs\n {2}about 4\.\d+ MB {2}documents: 8 completed jobs\n/);
+    expect(out).toMatch(/refuses new jobs that do not fit\n {2}about 4\.\d+ MB {2}documents: 8 completed jobs\n/);
     await run([.../echomq (clean .*)/.exec(out)![1]!.split(" "), "--yes"], { env });
     await mail.add("send", {});
   });

@@ -19,7 +19,7 @@ async function setup(usedMb: number, maxMb: number) {
   onTestFinished(() => watch.stop());
   watch.start();
   await clock.advance(1);
-  return { server, clock, watch, codes: () => logger.lines.map(({ fields }) => fields["code"]) };
+  return { server, clock, watch, logger, codes: () => logger.lines.map(({ fields }) => fields["code"]) };
 }
 
 it("warns from 80% every ten minutes, and at once when the server becomes full", async () => {
@@ -30,6 +30,11 @@ it("warns from 80% every ten minutes, and at once when the server becomes full",
   server.usedMb = 100;
   await clock.advance("10s");
   expect(codes()).toEqual(["MEMORY_LOW", "MEMORY_LOW", "MEMORY_FULL"]);
+});
+
+it("does not say that adds fail only later, because a server counts the request and refuses it at 98%", async () => {
+  const { logger } = await setup(98, 100);
+  expect(logger.lines[0]?.message).toContain("98% of its maxmemory, and refuses new jobs that do not fit.");
 });
 
 it.each([
