@@ -4,7 +4,7 @@
  * The client never reconnects, so partial replies, queued commands and subscriptions cannot leak into a new connection.
  */
 
-import { errorFromReply } from "../../../core/engine/rejection.ts";
+import { errorFromReply, errorPrefix } from "../../../core/engine/rejection.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { type Call, rejectionText } from "../call/call.ts";
@@ -39,7 +39,7 @@ export class OwnedSession implements Session {
     if (origin !== "duplicate" || areTicksFaked()) bypassFakeTicks(client, soon);
     let isOver = false;
     client.on("error", (error: Error) => {
-      const rejection = loginRejection(error);
+      const rejection = loginRejection(error, client.options);
       const known = rejection ?? tlsFault(error);
       // A write may fail before the reason for it has been read.
       if (this.#error === undefined || known !== undefined) this.#error = known ?? error;
@@ -109,10 +109,18 @@ function isCut(error: Error | undefined): boolean {
 }
 
 /** Returns the authentication or database selection error, or `undefined` for other failures. */
-function loginRejection(error: Error): EchoMQError | undefined {
+function loginRejection(error: Error, options: object): EchoMQError | undefined {
+  const { username, password } = options as { readonly username?: unknown; readonly password?: unknown };
   const text = rejectionText(error);
   if (text === undefined) return undefined;
   const rejection = errorFromReply(text);
+  if (rejection.code === "auth" && username && (password ?? "") === "") {
+    // The user name is probably the password, so the message omits it.
+    const message =
+      `${errorPrefix(text)} The connection has a user name but no password. ` +
+      "In a URL, the password follows a colon: redis://:PASSWORD@host.";
+    return new EchoMQError("auth", message);
+  }
   const { command } = error as { command?: { readonly name?: string; readonly args?: readonly unknown[] } };
   if (command?.name !== "select" || rejection.code !== "refused") return rejection;
   const message = `The server has no database ${String(command.args?.[0])}: ${rejection.message}`;

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { startServer } from "../../../support/server/start-server.ts";
 import { until } from "../../../support/until.ts";
 import { openEngine, WAYS } from "../valkey/setup-engine.ts";
+import { startFakeServer } from "./fake-server.ts";
 
 async function setup() {
   const server = await startServer();
@@ -20,6 +21,26 @@ async function setup() {
 }
 
 describe("a rejected login", () => {
+  it.each(["", "?client=ioredis&protocol=3"])("names the missing colon in redis://PASSWORD@host%s", async (query) => {
+    const server = await startServer({ tcp: true });
+    onTestFinished(() => server.stop());
+    const open = (login: string) => openEngine({ connection: `redis://${login}@127.0.0.1:${server.port}${query}` });
+    const error = String(await open("s3cret").ready().catch(String));
+    expect(error).toContain("redis://:PASSWORD@host");
+    expect(error).not.toContain("s3cret");
+    await expect(open("app:wrong").ready()).rejects.toThrow("Check the connection's username and password");
+    // A user that needs no password still connects.
+    expect(await open("default").command(["PING"])).toBe("PONG");
+  });
+
+  it.each([undefined, "wrong"])("names sentinelPassword if it is %s", async (sentinelPassword) => {
+    const { port } = await startFakeServer(([name]) => (name === "AUTH" ? "-WRONGPASS no\r\n" : "-NOAUTH no\r\n"));
+    const sentinels = [{ host: "127.0.0.1", port }];
+    const engine = openEngine({ connection: { sentinels, name: "main", password: "right", sentinelPassword } });
+    await until(() => String(engine.whyDown).includes("sentinel 127.0.0.1"));
+    expect(engine.whyDown?.message).toContain("sentinelPassword is missing or wrong");
+  });
+
   it("is retried on a reconnect", async () => {
     const { user, setPassword, disconnect } = await setup();
     const engine = openEngine({ connection: { ...user, password: "first" } });
