@@ -47,9 +47,9 @@ export async function* exportQueues(options: ExportOptions = {}): AsyncGenerator
 }
 
 /**
- * Imports an export into empty queues. `source` is chunks of bytes or text, or preferably a function that returns them:
- * it is called twice, so a damaged export is rejected before any write. If the import fails partway, the queues stay
- * paused; run it again to resume.
+ * Imports an export into queues that hold nothing but limits. `source` is chunks of bytes or text, or preferably a
+ * function that returns them: it is called twice, so a damaged export is rejected before any write. If the import fails
+ * partway, the queues stay paused; run it again to resume.
  *
  * @example
  * await importQueues(() => createReadStream("mail.ndjson"), { connection: "valkey://localhost:6379" });

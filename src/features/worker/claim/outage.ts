@@ -30,6 +30,8 @@ export interface OutageOptions {
 
 /** The retry state of one worker. */
 export class Outage {
+  /** Set by the limits keeper from the start of an outage until the declared limits are known to be stored. */
+  isHeld = false;
   readonly #options: OutageOptions;
   #timer: Timer | undefined;
   #delayMs = 0;
@@ -41,9 +43,9 @@ export class Outage {
     this.#options = options;
   }
 
-  /** Whether a backoff delay is blocking requests. */
+  /** Whether a backoff delay or a hold is blocking requests. */
   get isWaiting(): boolean {
-    return this.#timer !== undefined;
+    return this.#timer !== undefined || this.isHeld;
   }
 
   /** Whether the last request failed. */

@@ -1,7 +1,7 @@
 /** A worker stores the limits of its definition that the queue lacks, and changes no others. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { defineQueue, type LimitsChange } from "../../../../src/index.ts";
+import { copyQueues, defineQueue, type LimitsChange } from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 
 const rate = { max: 50, duration: "1s" } as const;
@@ -156,6 +156,74 @@ it("fails, and names the deploy script, if it may not store a limit", async () =
   await expect(ready).rejects.toThrow("queue.setLimits(definition.limits) in a deploy script");
   await world.clock.advance("5s");
   expect([worker.health().reason, seen.peak]).toEqual(["failed", 0]);
+});
+
+/** Starts a worker, and then deletes the queue's limits and worker list, as an empty restart would. */
+async function loseData({ world, start }: ReturnType<typeof setUp>) {
+  const worker = start();
+  await world.clock.advance("1s");
+  await world.connection.command(["DEL", "emq:{mail}:meta", "emq:{mail}:workers"]);
+  return worker;
+}
+
+it.each([0, 3])("stores lost limits before its next claim, after %i failures", async (times) => {
+  const setup = setUp({ concurrency: 2 });
+  const { world, seen, addSix } = setup;
+  await loseData(setup);
+  const added = addSix();
+  world.faults.outage("1s");
+  if (times > 0) world.faults.rejectNext({ command: "LIMITS", times, code: "server_busy" });
+  await world.clock.advance("1m");
+  await added;
+  expect(seen).toMatchObject({ peak: 2, done: 6 });
+});
+
+it("does not restore a removed limit after a mere reconnect, however late", async () => {
+  const { world, queue, start } = setUp({ concurrency: 2 });
+  start();
+  await world.clock.advance("1s");
+  await queue.setLimits({ concurrency: null });
+  world.faults.outage("10m");
+  await world.clock.advance("11m");
+  expect((await queue.limits()).concurrency).toBeUndefined();
+});
+
+it("warns and goes on if it may not restore a limit", async () => {
+  const setup = setUp({ concurrency: 2 });
+  const { world, seen, addSix } = setup;
+  await loseData(setup);
+  world.faults.outage("1s");
+  world.faults.rejectNext({ command: "LIMITS", code: "permission" });
+  await world.clock.advance("2s");
+  await addSix();
+  await world.clock.advance("1s");
+  expect(seen.done).toBe(6);
+  expect(world.logger.messages("warn")).toContainEqual(
+    expect.stringMatching(/goes on without its declared.*ACL forbids/),
+  );
+});
+
+it("closes while it waits to restore a limit", async () => {
+  const setup = setUp({ concurrency: 2 });
+  const { world } = setup;
+  const worker = await loseData(setup);
+  world.faults.outage("1s");
+  world.faults.rejectNext({ command: "LIMITS", times: 100, code: "server_busy" });
+  await world.clock.advance("3s");
+  const closed = vi.fn<() => void>();
+  void worker.close().then(closed);
+  await world.clock.advance("2s");
+  expect(closed).toHaveBeenCalled();
+});
+
+it("leaves a queue into which an export can be imported, and then runs its jobs", async () => {
+  const [old, { world, seen, start }] = [setUp(ALL), setUp(ALL)];
+  await old.addSix();
+  start();
+  await world.clock.advance("1m");
+  await copyQueues(old.world.connection, world.connection);
+  await world.clock.advance("1m");
+  expect(seen).toMatchObject({ peak: 2, done: 6 });
 });
 
 it("a test world waits for the limits in a drain and in an inline add", async () => {

@@ -212,6 +212,45 @@ describe("an import", () => {
     expect(await errorOf(() => importChunks(target, [text]))).toMatchObject({ code: "queue_not_empty" });
   });
 
+  it("accepts a queue that holds only limits, and keeps those that the export lacks", async () => {
+    const { source, target, queue } = setup();
+    const [window, bucket] = [
+      { max: 5, duration: 1000 },
+      { max: 9, duration: 1000, algorithm: "bucket" },
+    ] as const;
+    await queue(source).setLimits({ concurrency: 7, rate: window, lanes: { rate: window }, names: { both: window } });
+    for (const lane of ["acme", "globex"]) await queue(source).add("a", 1, { lane });
+    await queue(target).setLimits({
+      concurrency: 2,
+      rate: bucket,
+      lanes: { ordered: true, rate: bucket, concurrency: 3, maxWaiting: 4 },
+      names: { both: bucket, own: bucket },
+      maxWaiting: 3,
+      fairness: "slots",
+    });
+    const [exportedLimits, prior] = [await queue(source).limits(), await queue(target).limits()];
+    await importChunks(target, [(await exported(source)).text]);
+    expect(await queue(target).limits()).toEqual({
+      ...prior,
+      concurrency: 7,
+      rate: exportedLimits.rate,
+      lanes: { ...prior.lanes, ...exportedLimits.lanes },
+      names: { ...prior.names, ...exportedLimits.names },
+    });
+    expect(await inspectQueue(target, "mail")).toMatchObject({ isClean: true });
+    await queue(target).add("a", 1, { lane: "acme" });
+    expect(await errorOf(() => queue(target).add("a", 1, { lane: "acme" }))).toMatchObject({ code: "backlog_full" });
+  });
+
+  it("does not take a job beside the limits for an empty queue", async () => {
+    const { source, target, queue } = setup();
+    await queue(source).add("a", 1);
+    await queue(target).setLimits({ concurrency: 2 });
+    await queue(target).add("a", 1);
+    const { text } = await exported(source);
+    expect(await errorOf(() => importChunks(target, [text]))).toMatchObject({ code: "queue_not_empty" });
+  });
+
   it("resumes after an interruption at any write, with the same result", async () => {
     const { source, engine } = setup();
     await populate(source);
