@@ -20,7 +20,8 @@ export interface SkippedSlots {
   readonly count: number;
   /** The last skipped occurrence. */
   readonly lastAt: Date | undefined;
-  readonly why: string | undefined;
+  /** The reason for that one, as in the queue event `skipped`. */
+  readonly why: "missed" | "overlap" | "dedup" | "backlog" | "dst" | "hand" | undefined;
 }
 
 /** A scheduler's settings and statistics. */

@@ -9,6 +9,7 @@ import {
   checkReplay,
   defineQueue,
   FlowProducer,
+  type JobState,
   type JobsOf,
   Limiter,
   type Middleware,
@@ -233,4 +234,34 @@ test("a step can return the job from queue.add, which comes back without its met
   >();
   // @ts-expect-error Inside another value, its type would still have the methods.
   await step.run("nested", async () => ({ job: await add() }));
+});
+
+test("any defined queue can be passed as a Queue", () => {
+  const erase = (queue: Queue) => queue.cancelJobs({ lane: "acme" });
+  const review = {
+    data: z.object({ id: z.string() }),
+    result: typed<number>(),
+    progress: typed<{ page: number }>(),
+    messages: { decide: z.object({ ok: z.boolean() }), "note-*": typed<string>() },
+    replies: { decide: typed<string>() },
+  };
+  const reviews = new Queue(defineQueue("b", { workflows: { review } }));
+  const bare = new Queue(defineQueue("a", { workflows: { bare: {} } }));
+  const mixed = new Queue(defineQueue("c", { jobs: { send: { data: typed<string>() } }, workflows: { review } }));
+  const dated = new Queue(defineQueue("d", { workflows: { at: { data: typed<Date>() } }, codecKeeps: typed<Date>() }));
+  const plain = new Queue(mail);
+  void erase(plain);
+  void erase(bare);
+  void erase(reviews);
+  void erase(mixed);
+  void erase(dated);
+});
+
+test("states and reasons are unions", async () => {
+  const queue = new Queue(mail);
+  expectTypeOf((await queue.getJob("a"))!.state).toEqualTypeOf<JobState>();
+  expectTypeOf((await queue.add("send", { tenantId: "acme" })).existing!.state).toEqualTypeOf<JobState>();
+  new QueueEvents(mail).on("removed", ({ state }) => expectTypeOf(state).toEqualTypeOf<JobState>());
+  const { why } = (await queue.getJobScheduler("daily"))!.info.skipped;
+  expectTypeOf<"later">().not.toExtend<typeof why>();
 });
