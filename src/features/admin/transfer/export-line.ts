@@ -1,6 +1,6 @@
 /**
- * The export line format: newline-terminated JSON in UTF-8 (see docs/operate/export.md). Valid UTF-8 values are stored
- * as searchable text and other values as base64, so no bytes are lost.
+ * The export line format: newline-terminated JSON in UTF-8 (see docs/protocol/operator.md). Valid UTF-8 values are
+ * stored as searchable text and other values as base64, so no bytes are lost.
  */
 
 import { type Bytes, bytesOf, isAscii, textOf } from "../../../protocol/bytes.ts";
