@@ -114,6 +114,11 @@ export function isExclusive(opts: string): boolean {
   return opts.includes('"exclusive":1');
 }
 
+/** Whether a workflow with `ifExhausted: "block"` has added the job as a child or a descendant. */
+export function isCalled(opts: string): boolean {
+  return opts.includes('"called":1');
+}
+
 /** Whether a job has a `deadline`. Workers ask for every job that they claim, so this does not parse the JSON. */
 export function hasDeadline(opts: string): boolean {
   return opts.includes('"deadline"');

@@ -2,11 +2,12 @@
  * Decides what a retry does with one job, from its marks and its journal. It reads and changes nothing.
  *
  * A bulk retry skips a job wherever going on could repeat or contradict work. A single retry goes ahead, unless it is
- * unknown whether an effect has been undone. The server checks the job's state when it applies the decision.
+ * unknown whether an effect has been undone, or the job is over. The server checks the job's state when it applies the
+ * decision.
  */
 
 import type { RetryRequest } from "../job/job-arguments.ts";
-import { type Journal, mayNeedUndo, owesUndo } from "../steps/journal/journal.ts";
+import { isOver, type Journal, mayNeedUndo, owesUndo } from "../steps/journal/journal.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";
 import { isEnding, type JobMarks } from "./job-marks.ts";
 import { hasFailedCleanUp, mayHaveRolledBack } from "./journal/retry-changes.ts";
@@ -16,6 +17,8 @@ import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath }
 export interface RetriedJob {
   readonly marks: JobMarks;
   readonly isBlocked: boolean;
+  /** An error has blocked it, and not a mismatch with the code. */
+  readonly isFailing?: boolean;
   /** `undefined` for a job without steps. */
   readonly journal: Journal | undefined;
 }
@@ -27,6 +30,8 @@ export type RetryKind = "bulk" | Pick<RetryRequest, "state" | "fromStep" | "clea
 export type RetryDecision =
   /** The job runs again. Its failed and undone steps are repeated, and the others keep their results. */
   | { readonly action: "continue" }
+  /** A job that keeps failing is tried now, even if its tries have stopped. */
+  | { readonly action: "resume" }
   /** The job runs again from a step. `unblock` does that for a blocked job, which is not dead. */
   | { readonly action: "rerun" | "unblock"; readonly fromStep: string }
   /** Only the undos and clean-up steps that failed run again, and the job dies again. */
@@ -34,7 +39,10 @@ export type RetryDecision =
   /** A bulk retry leaves it dead. */
   | { readonly action: "skip"; readonly reason: "cancelled" | "clean_up_failed" | "rejected" | "rolled_back" }
   /** A single retry throws, and changes nothing. */
-  | { readonly action: "refuse"; readonly reason: "clean_up_failed" | "no_failed_clean_up" | "blocked_while_ending" }
+  | {
+      readonly action: "refuse";
+      readonly reason: "clean_up_failed" | "no_failed_clean_up" | "blocked_while_ending" | "over";
+    }
   | { readonly action: "refuse"; readonly reason: "undo_in_doubt"; readonly step: string };
 
 /** Decides for the job itself. A bulk retry also asks for its relatives, in `retry/retry-skips.ts`. */
@@ -47,7 +55,10 @@ export function decideRetry(job: RetriedJob, kind: RetryKind): RetryDecision {
     const isNeedless = marks.state === "dead" && !hasFailed;
     return isNeedless ? { action: "refuse", reason: "no_failed_clean_up" } : { action: "repeat_clean_up" };
   }
-  if (kind.state !== "dead" || !hasFailed || journal === undefined) return { action: "continue" };
+  if (kind.state === "dead" && job.isFailing === true) return { action: "resume" };
+  if (kind.state !== "dead" || journal === undefined) return { action: "continue" };
+  if (!hasFailed)
+    return marks.state === "dead" && isOver(journal) ? { action: "refuse", reason: "over" } : { action: "continue" };
   // Without undos, the step that failed is the clean-up step, and a plain retry repeats that.
   const isOwnCleanUp = journal.fields.has(FIELD.cleanUpProblem) && ![...journal.entries.values()].some(mayNeedUndo);
   return isOwnCleanUp ? { action: "repeat_clean_up" } : { action: "refuse", reason: "clean_up_failed" };

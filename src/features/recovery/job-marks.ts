@@ -5,7 +5,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { withdrawnIndexKey } from "../../transition/store/keys.ts";
+import { stepsKey, withdrawnIndexKey } from "../../transition/store/keys.ts";
 import { type JobPlace, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
@@ -78,6 +78,11 @@ export async function readMarks<Field extends string = never>(
   const row = new Map(fields.map((field, at) => [field, values[at]]));
   const others = Object.fromEntries(more.map((field) => [field, row.get(field)])) as Record<Field, Bytes | undefined>;
   return { ...others, ...marksOf(row) };
+}
+
+/** Whether a commit has discarded every undo so far. The job hash still says that they are declared. */
+export async function hasCommittedAll(engine: Engine, { id, queueName }: JobPlace): Promise<boolean> {
+  return (await engine.command(["HGET", stepsKey(new QueueKeys(queueName).row(id)), "w:committed"])) !== null;
 }
 
 /** When a user cancelled a parent or a child, or 0 if its queue does not remember that. This outlasts the job. */

@@ -106,8 +106,9 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   const state = LISTED_STATES.find((each) => each === row.get("state"));
   if (state === undefined) return undefined;
   const text = (field: string) => (row.has(field) ? textOf(row.get(field) ?? "") : undefined);
-  const lastError = text("last_error");
   const isWaiting = state === "pending" || state === "scheduled";
+  const blockedBy = blockedOf(state, row.get("blocked"))?.error;
+  const lastError = blockedBy ?? text("last_error");
   const isAtStep = isWaiting && row.has("steps") && row.get("steps") === row.get("attempts");
   const mayRetry = isWaiting && !isAtStep && lastError !== undefined;
   const job: JobSummary = {
@@ -117,7 +118,8 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     attempts: Number(row.get("attempts") ?? 0),
     attempt: attemptOf(row, state),
     priority: Number(row.get("priority") ?? 0),
-    isRetrying: mayRetry && (await hasLastRunFailed(engine, keys.row(id), row)),
+    isRetrying:
+      (isWaiting && blockedBy !== undefined) || (mayRetry && (await hasLastRunFailed(engine, keys.row(id), row))),
     ...workflowFields(row, state),
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),

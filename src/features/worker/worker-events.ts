@@ -2,6 +2,7 @@
  * Handler types and worker events.
  */
 
+import type { BlockedState } from "../job/blocked-state.ts";
 import type { RequiredResult } from "../job/result-types.ts";
 import type { AttemptFailure } from "../retry/attempt-failure.ts";
 import type { WorkflowStep } from "../steps/workflow-step.ts";
@@ -66,6 +67,11 @@ export interface WorkerEvents<Payloads = Record<string, unknown>, Result = unkno
    * kind, and a summary once a minute.
    */
   "attempt-failed": [job: JobOf<Payloads>, failure: AttemptFailure];
+  /**
+   * A workflow has become blocked, or its tries have stopped. `blocked.reason` is `failing` if an error has outlasted
+   * its attempts. Otherwise the code does not match its stored steps. Logged if there is no listener.
+   */
+  blocked: [job: JobOf<Payloads>, error: unknown, blocked: BlockedState];
   /** A job is dead, for any reason, even if no handler ran. One worker emits it. Logged if there is no listener. */
   dead: [job: DeadJobOf<Payloads>, death: JobDeath];
   /** A job's handler is starting. */
@@ -96,6 +102,7 @@ export const WORKER_EVENT_NAMES = Object.keys({
   completed: true,
   failed: true,
   "attempt-failed": true,
+  blocked: true,
   dead: true,
   active: true,
   error: true,

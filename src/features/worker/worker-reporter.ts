@@ -8,6 +8,7 @@ import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import type { BlockedState } from "../job/blocked-state.ts";
 import type { AttemptFailure } from "../retry/attempt-failure.ts";
 import type { StatsRecorder } from "../stats/stats-recorder.ts";
 import type { Attempt } from "./attempt.ts";
@@ -114,6 +115,14 @@ export class WorkerReporter {
   /** Reports a failed attempt of a step or an undo. */
   stepFailed({ run: { job } }: Attempt, failure: AttemptFailure): void {
     if (job !== undefined) this.#attemptFailed(job, failure, false);
+  }
+
+  /** Reports that a workflow has become blocked, or that its tries have stopped. Returns whether a listener got it. */
+  blocked({ run: { job } }: Attempt, error: unknown, blocked: BlockedState): boolean {
+    if (job === undefined) return false;
+    const isHandled = this.events.isHandled("blocked");
+    this.events.emit("blocked", job, error, blocked);
+    return isHandled;
   }
 
   #handlerFailed({ run: { job }, abortReason, failureNumber }: Attempt, error: unknown, willRetry: boolean): void {

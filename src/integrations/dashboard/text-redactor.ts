@@ -55,8 +55,10 @@ export class TextRedactor {
     };
   }
 
-  /** The message of a failed replay quotes its error. */
-  mismatch<Found extends Mismatch>(found: Found): Found {
+  /** The message of a failed replay, or of a job that keeps failing, quotes its error. */
+  mismatch<Found extends Mismatch & { readonly error?: string | undefined }>(found: Found): Found {
+    if (found.error !== undefined)
+      return { ...found, message: this.text(found.message), error: this.errorText(found.error) };
     return found.reason === "error" ? { ...found, message: this.text(found.message) } : found;
   }
 

@@ -351,6 +351,13 @@ const ADDS: Record<string, Feature> = {
       },
     }),
   },
+  "commits and hooks": {
+    since: "0.8.0",
+    job: (t) => {
+      const workflow = FEATURES["steps"]!.job!(t).workflow!;
+      return { workflow: { ...workflow, run: { ...workflow.run, commit: t.chance() }, hasHook: true } };
+    },
+  },
   "step cache": {
     since: "0.5.0",
     covers: "WorkerOptions.stepCacheBytes",

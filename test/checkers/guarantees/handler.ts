@@ -162,7 +162,8 @@ async function followSteps({ run, context, host }: Run, workflow: NonNullable<Jo
     return run;
   };
   host.report({ type: "end", run, outcome: "suspended" });
-  const { paddingBytes } = workflow;
+  const { paddingBytes, hasHook } = workflow;
+  if (hasHook === true) await step.onFailure("notice", () => {});
   if (paddingBytes !== undefined) await step.run("padding", () => "x".repeat(paddingBytes));
   const [result] = await Promise.all([step.run("work", work, workflow.run), step.sleep("rest", workflow.sleepMs)]);
   received("work", result);

@@ -48,6 +48,8 @@ export interface JobSpec {
     readonly run: Options;
     /** The size of an earlier step's result. */
     readonly paddingBytes?: number;
+    /** It begins with `step.onFailure`. */
+    readonly hasHook?: boolean;
     readonly sleepMs: number;
     readonly wait: Options;
   };

@@ -59,6 +59,8 @@ export interface ChildAddition {
   readonly expect: (children: readonly KnownChild[]) => Promise<void>;
   /** The writes to the children have no effect after this. */
   readonly leaseEnd: LeaseEnd;
+  /** Stores the option `called` with the children and their descendants. */
+  readonly isCalled: boolean;
   /** Whether a full server must accept a child that has no children of its own. */
   readonly ignoresMaxmemory?: boolean;
 }
@@ -185,7 +187,7 @@ export class ChildAdder {
     await this.#idSource?.release();
   }
 
-  async #plan({ children, lane }: ChildAddition): Promise<Omit<Planned, "known">[]> {
+  async #plan({ children, lane, isCalled }: ChildAddition): Promise<Omit<Planned, "known">[]> {
     if (typeof children !== "object" || children === null || Array.isArray(children)) {
       const message = `Each child needs a key: pass { key: { name, queueName } }, not ${quote(children)}`;
       throw new EchoMQError("invalid_option", message);
@@ -194,7 +196,7 @@ export class ChildAdder {
     let count = 0;
     for (const [key, literal] of Object.entries(children)) {
       assertName(key, "child key", { mayBeEmpty: false });
-      const plan = await this.#planner.tree(literal, key, lane);
+      const plan = await this.#planner.tree(literal, key, { lane, isCalled });
       planned.push({ key, plan });
       count += plan.items.length;
       if (count > FLOW_JOBS_MAX) {

@@ -121,6 +121,9 @@ export function reopened(journal: Journal, name: string, entry: StepEntry): Step
     stopBy: undefined,
     abandoned: undefined,
     childError: undefined,
+    exhausted: undefined,
+    triesUntil: undefined,
+    stopped: undefined,
   };
   const open = { ...entry, ...ending, state: "waiting", result: undefined, childCompleted: undefined } as const;
   if (entry.kind === "run" || entry.kind === "undo")
@@ -137,7 +140,7 @@ export function undoOf({ entries }: Journal, name: string): StepEntry | undefine
 }
 
 export function isUndone(journal: Journal, name: string): boolean {
-  return undoOf(journal, name)?.state === "completed";
+  return journal.entries.get(name)?.hook !== true && undoOf(journal, name)?.state === "completed";
 }
 
 /** The losers of a race, late calls and the steps before a rollback are undone earlier, while the job goes on. */

@@ -45,7 +45,10 @@ export async function tryBlockedJob(
   by: "operator" | "worker" = "operator",
 ): Promise<boolean> {
   const [state, blocked, token] = await readFields(engine, job, "state", "blocked", "attempts");
-  if (blockedOf(state, blocked) === undefined) return false;
+  const reason = blockedOf(state, blocked)?.reason;
+  if (reason === undefined) return false;
+  // A worker's start says nothing about an outage, and each worker of a deploy would replay the whole backlog.
+  if (reason === "failing" && by === "worker") return true;
   await new StepCommands(engine, job).resume(Number(token), by === "operator" ? 0 : undefined);
   return true;
 }

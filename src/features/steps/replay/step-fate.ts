@@ -73,9 +73,10 @@ function fateOfRestart({ scope }: StepCall, { phase, cancel, root }: RunState): 
  * that is held, because only the shield's end releases that.
  */
 function fateOfRollback({ scope, cause }: StepCall, now: RunState): Fate {
-  if (scope.isShielded) return [...now.work].every((call) => fateOf(call, now) === "hold") ? "go" : "hold";
+  const work = [...now.work].filter((call) => call.entry.lost !== true);
+  if (scope.isShielded) return work.every((call) => fateOf(call, now) === "hold") ? "go" : "hold";
   const isCleanUp = now.cancel.order !== undefined || !now.endCauses.has(cause);
-  return now.work.size === 0 && (now.phase === "forward" || isCleanUp) ? "go" : "hold";
+  return work.length === 0 && (now.phase === "forward" || isCleanUp) ? "go" : "hold";
 }
 
 /** No work starts, but a wait may still end with what happened before the cancellation. */

@@ -48,7 +48,8 @@ export class DeclinedJobs {
       return false;
     }
     const stored = blockedOf("active", journal.fields.get(FIELD.blocked));
-    return await host.block(stored ?? { reason: declined.reason, message: RETURNED_BEFORE }, cancel !== undefined);
+    const known = stored?.reason === "failing" ? undefined : stored;
+    return await host.block(known ?? { reason: declined.reason, message: RETURNED_BEFORE }, cancel !== undefined);
   }
 }
 

@@ -28,6 +28,9 @@ import { workflowOf } from "./workflow-state.ts";
 /** A journal that came with the claim is read again after this long, because it also tells the server's time. */
 const JOURNAL_AGE_MS_MAX = 50;
 
+/** The fields by which the worker blocks a job. A sandbox changes only its own copy of the journal. */
+const FOLLOWED: ReadonlySet<string> = new Set([FIELD.blocked, FIELD.failing, FIELD.startedOn, FIELD.lowestVersion]);
+
 /** The journal of one attempt. */
 export class AttemptJournal {
   readonly commands: StepCommands;
@@ -85,6 +88,11 @@ export class AttemptJournal {
     const startsWorkflow = isStart && this.#source.settings.workflows?.(this.#attempt.claimed.name) !== undefined;
     const changes: readonly Change[] = startsWorkflow ? [...given, [FIELD.workflow, "1"]] : given;
     this.openCalls.noteChanges(changes);
+    for (const [field, value] of changes) {
+      if (!FOLLOWED.has(field)) continue;
+      if (value === "") this.#journal.fields.delete(field);
+      else this.#journal.fields.set(field, value);
+    }
     // If the note cannot be stored, neither can the changes behind it.
     for (const note of this.mailbox.changes.splice(0)) this.#writer.save([note]).catch(() => {});
     const saving = this.#writer.save(this.#index.withHeaders(this.#advance?.addTo(changes) ?? changes));

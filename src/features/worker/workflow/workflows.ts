@@ -19,6 +19,8 @@ export interface Workflows {
   takeUnusableData(attempt: Attempt, error: unknown, isInvalid: boolean): boolean;
   /** Takes a job that this worker's handler may not match. If a read shows that it does, `carryOn` gets it back. */
   takeDeclined(attempt: Attempt, carryOn: (attempt: Attempt) => void): boolean;
+  /** Takes a failed attempt of a job that must not die of it: a workflow that errors block, or a job that one calls. */
+  takeFailure(attempt: Attempt, failure: { readonly error: unknown; readonly attempts: number }): boolean;
   /** Creates the worker's side of the steps that a sandbox runs. */
   hostOf(attempt: Attempt): StepHost;
 }

@@ -1,0 +1,254 @@
+/**
+ * The worker's side of `ifExhausted: "block"` for one attempt: lists a job that keeps failing as blocked, and reports
+ * it.
+ *
+ * Errors outside steps are handled here and not by the step engine, because the engine does not see them all. A
+ * sandbox can crash, data can be unreadable, and middleware can throw after the handler has ended.
+ */
+
+import { MS_MAX } from "../../../core/support/defaults.ts";
+import { errorText } from "../../../core/support/error-text.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import { PARKED_AT } from "../../../protocol/score.ts";
+import { type JobPlace, readEach } from "../../command/job-place.ts";
+import { delayJob } from "../../flow/actions/job-actions.ts";
+import { type Child, placeOf } from "../../flow/read/flow-children.ts";
+import { type BlockedState, blockedOf, type TriesStopped } from "../../job/blocked-state.ts";
+import { isCrashError } from "../../job/clean-up-state.ts";
+import { errorLine } from "../../job/error-line.ts";
+import { RetrySender, retryJob } from "../../recovery/retry/flow-retry.ts";
+import {
+  type Failing,
+  type StepHealth,
+  TRIES_MS,
+  TRY_MS_MAX,
+  tryDelayMs,
+} from "../../steps/blocking/exhausted-steps.ts";
+import { type FailingState, failingStateOf, resume, resumptionOf } from "../../steps/blocking/failing-state.ts";
+import { parseChildError } from "../../steps/execution/child-outcome.ts";
+import type { Change, Journal } from "../../steps/journal/journal.ts";
+import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { readOwnChildren, type Signals } from "../../steps/journal/step-commands.ts";
+import { restoredError } from "../../steps/step-errors.ts";
+import { fenceMark } from "../../steps/versions/workflow-version.ts";
+import type { Attempt } from "../attempt.ts";
+import type { AttemptJournal } from "./attempt-journal.ts";
+import { findFailingJobs, wakeFailingJobs } from "./called-jobs.ts";
+import type { StepChildren } from "./step-children.ts";
+import type { StepsSource } from "./steps-source.ts";
+
+/** A job that waits for healthy children looks at them at intervals that grow from {@link TRY_MS_MAX} to this. */
+const LOOK_MS_MAX = 3_600_000;
+
+const ERROR_CHARACTERS_MAX = 1000;
+
+/** What the server reports of a job that has reached the crash limit. */
+const CRASHES = "stalled";
+
+const STOPPED: Readonly<Record<TriesStopped, string>> = {
+  expired: "kept failing until its tries stopped",
+  crashed: "has crashed repeatedly, so its tries have stopped",
+  unstorable: "has done its work, but its result cannot be stored",
+};
+
+/** What {@link AttemptBlocking} needs of its attempt. */
+export interface BlockingOwner {
+  readonly attempt: Attempt;
+  readonly journal: AttemptJournal;
+  readonly children: StepChildren;
+  /** Suspends the job without its steps. `mark` gets the server time, and resolves to when the job is due. */
+  readonly hold: (mark: (now: number) => Promise<number>) => Promise<boolean>;
+}
+
+/** The block of one attempt's job. */
+export class AttemptBlocking {
+  readonly #source: StepsSource;
+  readonly #owner: BlockingOwner;
+  readonly #job: JobPlace;
+  /** A required child of `context.children` that has died of crashes. */
+  #crashed: Child | undefined;
+
+  constructor(source: StepsSource, owner: BlockingOwner) {
+    this.#source = source;
+    this.#owner = owner;
+    this.#job = { id: owner.attempt.id, queueName: source.queue };
+  }
+
+  /** Whether this run is a try of a handler that keeps failing. Its attempts do not start again. */
+  get isTry(): boolean {
+    return failingStateOf(this.#journal)?.of === "handler";
+  }
+
+  get #journal(): Journal {
+    return this.#owner.journal.current;
+  }
+
+  /**
+   * Applies an operator's try to the journal that was just read. If the handler must not run, it suspends the job, and
+   * returns whether the server accepted that.
+   */
+  async open(now: number, isCancelled: boolean): Promise<boolean | undefined> {
+    const { journal } = this.#owner;
+    const how = resumptionOf(this.#journal);
+    if (how !== undefined) {
+      await this.#call(() => wakeFailingJobs(this.#source.engine, this.#job, how));
+      if (how === "try") await this.#retryCrashedChildren();
+      await Promise.all(resume(this.#journal, how, now).map((change) => journal.save([change])));
+    }
+    if (isCancelled) return undefined;
+    const { fields, entries } = this.#journal;
+    const hasBegunUndos = [...entries.values()].some(({ kind, lostTo }) => kind === "undo" && lostTo === undefined);
+    // The server has decided that the job dies of its crashes. It does not know the setting, so that is taken back.
+    if (fields.get(FIELD.dying) === CRASHES && !hasBegunUndos) {
+      const marks: Change[] = [
+        [FIELD.dying, ""],
+        [FIELD.cleanUp, "declared"],
+      ];
+      return await this.#holdHandler({ error: CRASHES, stopped: "crashed" }, marks);
+    }
+    // A message or a child can resume a job whose tries have stopped.
+    const { stopped, until = Infinity } = failingStateOf(this.#journal) ?? {};
+    if (!this.isTry || (stopped === undefined && now < until)) return undefined;
+    const { error = stopped === "crashed" ? CRASHES : "unknown error" } =
+      blockedOf("active", fields.get(FIELD.blocked)) ?? {};
+    return await this.#holdHandler({ error, stopped: stopped ?? "expired" });
+  }
+
+  /** Suspends a job whose run has failed outside its steps. Returns false if the server keeps it active. */
+  afterError(error: unknown, isSpent: boolean): Promise<boolean> {
+    const stopped = isSpent && isEchoMQError(error, "sandbox_crashed") ? "crashed" : undefined;
+    return this.#holdHandler({ error: errorText(error), stopped }, [], error);
+  }
+
+  /** Hides the death of required children that have only crashed, because nobody has decided that the job ends. */
+  async withoutCrashes(signals: Signals): Promise<Signals> {
+    const { ownChildren, cancel } = signals;
+    if (ownChildren?.state !== "failed" || cancel !== undefined || this.#journal.fields.has(FIELD.dying))
+      return signals;
+    const failed = await this.#readFailedChildren();
+    if (!failed.every(hasCrashed)) return signals;
+    this.#crashed = failed[0];
+    return { ...signals, ownChildren: { ...ownChildren, state: "open" } };
+  }
+
+  /** Lists a job that is about to suspend as blocked, or as healthy. Returns when it must look at its children. */
+  async review({ now, failing: step, childrenSince }: StepHealth, dueAt: number): Promise<number> {
+    const before = failingStateOf(this.#journal);
+    const waitedMs = now - (childrenSince ?? now);
+    const looks = childrenSince !== undefined && (before !== undefined || waitedMs >= TRY_MS_MAX);
+    const child =
+      this.#crashedChild ?? (looks ? await this.#findFailingChild(now >= (before?.until ?? Infinity)) : undefined);
+    const failing = step === undefined || (step.stopped === undefined && child?.stopped !== undefined) ? child : step;
+    const pauseMs =
+      child === undefined ? Math.min(Math.max(waitedMs / 4, TRY_MS_MAX), LOOK_MS_MAX) : this.#tryDelayMs();
+    const lookAt = childrenSince === undefined || failing?.stopped !== undefined ? PARKED_AT : now + Math.ceil(pauseMs);
+    if (failing !== undefined)
+      await this.#list(failing === step ? "step" : "child", failing, { now, dueAt: Math.min(dueAt, lookAt) });
+    else if (before !== undefined)
+      await this.#owner.journal.save([
+        [FIELD.blocked, ""],
+        [FIELD.failing, ""],
+      ]);
+    return lookAt;
+  }
+
+  get #crashedChild(): Failing | undefined {
+    const child = this.#crashed && placeOf(this.#crashed);
+    return child && { subject: `The called job ${child.id}`, error: CRASHES, child, stopped: "crashed" };
+  }
+
+  /**
+   * A plain job only counts its tries, which a backlog or a pause can stretch over days. So once the day `isOver`, it
+   * is stopped from here. After a cancellation, only the children of shields are left, and they must not hold it up.
+   */
+  async #findFailingChild(isOver: boolean): Promise<Failing | undefined> {
+    const { engine, settings } = this.#source;
+    const { attempt, children } = this.#owner;
+    const found = await this.#call(() => findFailingJobs(engine, this.#job, settings.attempts));
+    const reason = attempt.workflow?.cancelReason?.details["reason"];
+    const failing = await readEach(found, async (each): Promise<Failing> => {
+      if (typeof reason === "string" && each.job.isCancelled !== true)
+        await children.cancel({ ...each.root, key: each.root.key ?? "" }, reason);
+      if (!isOver || each.job.isWorkflow || each.stopped !== undefined) return each;
+      const outcome = await this.#call(() => delayJob(engine, each.child, MS_MAX));
+      return outcome === "ok" ? { ...each, stopped: "expired" } : each;
+    });
+    return failing.find(({ stopped }) => stopped !== undefined) ?? failing[0];
+  }
+
+  #holdHandler(failure: Pick<Failing, "error" | "stopped">, marks: Change[] = [], thrown?: unknown): Promise<boolean> {
+    const { attempt, hold } = this.#owner;
+    // The job gets its attempts back, so that a single error after the outage does not block it again.
+    const changes: Change[] = [...marks, [FIELD.advancedBy, String(attempt.claimed.token)]];
+    return hold(async (now) => {
+      const dueAt = failure.stopped === undefined ? now + this.#tryDelayMs() : PARKED_AT;
+      await this.#list("handler", { ...failure, subject: "Its handler" }, { now, dueAt, changes, thrown });
+      return dueAt;
+    });
+  }
+
+  /** Stores why the job is blocked. Reports that if it is new, or if the tries have just stopped. */
+  async #list(
+    of: FailingState["of"],
+    { subject, error, expected, child, stopped }: Failing,
+    { now, dueAt, changes = [], thrown }: { now: number; dueAt: number; changes?: Change[]; thrown?: unknown },
+  ): Promise<void> {
+    const journal = this.#journal;
+    const before = failingStateOf(journal);
+    const { since = now, until = now + TRIES_MS } = before ?? {};
+    const advice = adviceOf(of, { child, stopped });
+    const blocked: BlockedState = {
+      reason: "failing",
+      expected,
+      called: undefined,
+      message: `${subject} ${stopped === undefined ? "keeps failing" : STOPPED[stopped]}: ${errorLine(error)}${advice}`,
+      since,
+      retryAt: stopped === undefined ? dueAt : PARKED_AT,
+      error: error.replaceAll(/\n[ |]+at .*/g, "").slice(0, ERROR_CHARACTERS_MAX),
+      child,
+      stopped,
+    };
+    await this.#owner.journal.save([
+      ...changes,
+      [FIELD.blocked, bytesOf(JSON.stringify(blocked))],
+      [FIELD.failing, JSON.stringify({ of, since, until, stopped } satisfies FailingState)],
+      [FIELD.blocks, journal.fields.get(FIELD.operatorTries) ?? "0"],
+      fenceMark(journal),
+    ]);
+    if (before !== undefined && (stopped === undefined || before.stopped !== undefined)) return;
+    const { attempt } = this.#owner;
+    const reported = thrown ?? restoredError(parseChildError(error));
+    if (!this.#source.onBlocked(attempt, reported, blocked))
+      this.#source.warnings.failing(attempt.claimed, reported, blocked);
+  }
+
+  /** Retrying such a child also makes its parent wait for it again. */
+  async #retryCrashedChildren(): Promise<void> {
+    const sender = new RetrySender(this.#source.engine);
+    await readEach((await this.#readFailedChildren()).filter(hasCrashed), (child) =>
+      this.#call(() => retryJob(sender, placeOf(child), { state: "dead", skipFailedChildren: false })),
+    );
+  }
+
+  #readFailedChildren(): Promise<Child[]> {
+    return this.#call(() => readOwnChildren(this.#source.engine, this.#job, "failed"));
+  }
+
+  #tryDelayMs(): number {
+    return tryDelayMs(this.#source.engine.ports.random());
+  }
+
+  #call<Reply>(call: () => Promise<Reply>): Promise<Reply> {
+    return this.#source.calls.retrying(this.#owner.attempt, call);
+  }
+}
+
+function hasCrashed({ error }: Child): boolean {
+  return isCrashError(error);
+}
+
+function adviceOf(of: FailingState["of"], { child, stopped }: Pick<Failing, "child" | "stopped">): string {
+  if (child !== undefined && stopped === "unstorable") return " (to add a new child, retry with fromStep)";
+  return of === "handler" && stopped !== "crashed" ? " (to end a workflow, throw UnrecoverableError)" : "";
+}

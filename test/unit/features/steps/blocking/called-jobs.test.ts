@@ -1,0 +1,79 @@
+/** Under `ifExhausted: "block"`, a called job that keeps failing blocks its parent. */
+
+import { expect, it } from "vitest";
+import { blockingWorld, type Code, type Tools } from "./blocking-world.ts";
+
+const CALLS: Record<string, Code> = {
+  "a plain job": (step, { job }) => step.call("ship", job("pack")),
+  "a workflow": (step, { job }) => step.call("ship", job("part")),
+  "a job of children.run": (_, { job, context }) => context.children.run({ ship: job("pack") }),
+  "a grandchild": (step, { job }) => step.call("ship", { ...job("part"), children: [job("pack")] }),
+};
+
+function callingWorld(call: Code, pack?: (tools: Tools) => unknown) {
+  const order: Code = async (step, tools) => {
+    await tools.charge();
+    await Promise.resolve(call(step, tools)).catch(tools.work("catch"));
+  };
+  const part: Code = async (step, { work, context }) => {
+    if ((await context.children.results()).length === 0) await step.run("ship", work("ship"));
+  };
+  return blockingWorld(order, { part, ...(pack && { pack }) });
+}
+
+it.each(Object.keys(CALLS))("%s blocks its parent with its error, until the outage ends", async (kind) => {
+  const { clock, place, read, down, done, notices } = callingWorld(CALLS[kind]!);
+  const id = await place();
+  await clock.advance("1h");
+  const blocked = { reason: "failing", error: "Error: ship is down", child: { queueName: "shop" } };
+  expect(notices.filter(({ name }) => name === "order")).toMatchObject([{ blocked }]);
+  down.clear();
+  await clock.advance("10m");
+  expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
+});
+
+it.each(Object.keys(CALLS))("the tries of %s stop within a day, and a retry of its parent wakes it", async (kind) => {
+  const { clock, queue, place, after, read, down, done } = callingWorld(CALLS[kind]!);
+  const id = await place();
+  await clock.advance("23h");
+  expect((await read(id)).blocked?.stopped).toBe("expired");
+  down.clear();
+  await clock.advance("1h");
+  expect(done).toEqual(["charge"]);
+  await after(queue.retry(id));
+  expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
+});
+
+it("a called job dies once no parent waits for it", async () => {
+  const { clock, queue, place } = callingWorld((_, { job, context }) => context.children.add({ ship: job("pack") }));
+  await place();
+  await clock.advance("10m");
+  expect(await queue.getJobCounts("dead", "scheduled")).toEqual({ dead: 1, scheduled: 0 });
+});
+
+it("a cancellation ends a called job in a shield, even after its tries have stopped", async () => {
+  const { clock, queue, place, after, done } = blockingWorld(async (step, { charge, job }) => {
+    await charge();
+    await step.shield((step) => step.call("ship", job("pack")));
+  });
+  const id = await place();
+  await clock.advance("23h");
+  await after(queue.cancel(id));
+  expect(done).toEqual(["charge", "refund"]);
+});
+
+it("a called job whose result cannot be stored stops its parent, and fromStep adds another", async () => {
+  let result: unknown = 1n;
+  const { clock, queue, place, after, read, done } = callingWorld(CALLS["a plain job"]!, () => result);
+  const id = await place();
+  await clock.advance("1h");
+  expect((await read(id)).blocked).toMatchObject({ expected: "ship", stopped: "unstorable" });
+  result = 1;
+  await after(queue.retry(id, { fromStep: "ship" }));
+  expect([done, (await read(id)).state]).toEqual([["charge"], "completed"]);
+});
+
+it("the children of a workflow that does not block still die", async () => {
+  const { place, read } = blockingWorld(CALLS["a plain job"]!, { ifExhausted: "dead" });
+  expect((await read(await place())).state).toBe("dead");
+});

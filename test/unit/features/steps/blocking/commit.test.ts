@@ -1,0 +1,95 @@
+/** `commit` marks the point of no return. */
+
+import { expect, it } from "vitest";
+import { blockingWorld, type Code } from "./blocking-world.ts";
+
+const order =
+  (commit: boolean): Code =>
+  async (step, { charge, work }) => {
+    await charge();
+    await step.run("send", work("send"), { commit, undo: work("recall") });
+    await step.run("points", work("points"), { undo: work("no points") });
+    await step.sleep("review", "14d");
+  };
+
+it.each(["block", "dead"] as const)("with %s, only the steps after a commit are undone", async (ifExhausted) => {
+  const { queue, place, after, read, done } = blockingWorld(order(true), { ifExhausted });
+  const id = await place();
+  await after(queue.cancel(id));
+  expect(done).toEqual(["charge", "send", "points", "no points"]);
+  expect(await read(id)).toMatchObject({ state: "dead", cleanUp: "done" });
+});
+
+it.each([true, false])("a deploy that changes commit from %s needs no version guard", async (commit) => {
+  const { queue, place, after, deploy, done } = blockingWorld(order(commit));
+  const id = await place();
+  await deploy(order(!commit));
+  await after(queue.cancel(id));
+  expect(done).toEqual(["charge", "send", "points", "no points"]);
+});
+
+it("a commit step that has not returned is undone with the others", async () => {
+  const { queue, place, after, down, done } = blockingWorld(order(true));
+  down.add("send");
+  await after(queue.cancel(await place()));
+  expect(done).toEqual(["charge", "recall", "refund"]);
+});
+
+it("a function that returns after the cancellation, or with an unstorable result, has committed", async () => {
+  const { clock, queue, place, after, done } = blockingWorld(async (step, { charge, context }) => {
+    await charge();
+    const send = () => new Promise((end) => context.signal.addEventListener("abort", () => end(1n)));
+    await step.run("send", send, { commit: true });
+  });
+  await after(queue.cancel(await place()));
+  await clock.advance("1m");
+  expect(done).toEqual(["charge"]);
+});
+
+it("a called job commits when it completes, and a step beside it is still undone", async () => {
+  const { place, down, done } = blockingWorld(async (step, { charge, work, job }) => {
+    await charge();
+    await Promise.all([
+      step.run("label", work("label"), { undo: work("no label") }),
+      step.call("ship", job("pack"), { commit: true }),
+    ]);
+    await step.rollback("back");
+  });
+  down.clear();
+  await place();
+  expect(done).toEqual(["charge", "label", "ship", "no label"]);
+});
+
+it("covers an undo that a later deploy gives to an earlier step", async () => {
+  const code =
+    (hasUndo: boolean): Code =>
+    async (step, { work }) => {
+      await step.run("charge", work("charge"), hasUndo ? { undo: work("refund") } : {});
+      await step.run("send", work("send"), { commit: !hasUndo });
+      await step.sleep("review", "14d");
+    };
+  const { queue, place, after, deploy, done } = blockingWorld(code(false));
+  const id = await place();
+  await deploy(code(true));
+  await after(queue.cancel(id));
+  expect(done).toEqual(["charge", "send"]);
+});
+
+it("removing a job warns of lost undos only if one is left", async () => {
+  const { queue, place, deploy, warnings } = blockingWorld(async (step, { charge, work }) => {
+    await charge();
+    await step.run("send", work("send"), { commit: true });
+    await step.sleep("review", "14d");
+  });
+  const warned = () => warnings.filter((text) => text.includes("undos")).length;
+  await queue.remove(await place());
+  expect(warned()).toBe(0);
+  await deploy(order(true));
+  await queue.remove(await place());
+  expect(warned()).toBe(1);
+});
+
+it("rejects a value that is no boolean", async () => {
+  const { place, read } = blockingWorld((step) => step.run("send", () => {}, { commit: "yes" as never }));
+  expect((await read(await place())).blocked?.message).toContain("commit");
+});

@@ -1,0 +1,83 @@
+/** Under `ifExhausted: "block"`, repeated crashes stop a job's tries, and undo nothing. */
+
+import { expect, it, onTestFinished } from "vitest";
+import * as api from "../../../../../src/index.ts";
+import { createTestWorld } from "../../../../../src/integrations/testing/index.ts";
+import { SimulatedProcess } from "../../../../checkers/guarantees/simulated-process.ts";
+import { SILENT } from "../../../../checkers/guarantees/target.ts";
+
+type Code = (context: api.Context, crash: () => Promise<void>) => Promise<unknown>;
+
+const PDF = { queueName: "shop", name: "pdf" };
+
+/** `crash` kills its worker until the repair, and another one starts. The plain job `pdf` calls it. */
+async function crashingWorld(code: Code, removeOnFail = false) {
+  const world = createTestWorld();
+  const queue = world.queue("shop");
+  const state = { isRepaired: false, crashes: 0, done: [] as string[], stops: [] as unknown[] };
+  let worker: api.Worker;
+  function start(): void {
+    const process = new SimulatedProcess({ api, engine: world.connection, latencyMs: 0, number: state.crashes });
+    const crash = async () => {
+      if (state.isRepaired) return void state.done.push("pdf");
+      state.crashes += 1;
+      process.crashAfter(0, () => void worker.close({ timeout: 0 }).catch(() => {}));
+      world.clock.after(1, start);
+      await new Promise(() => {});
+    };
+    const order: api.Handler = async (_, context) => {
+      await context.step.version(1);
+      await context.step.run("charge", () => state.done.push("charge"), { undo: () => state.done.push("refund") });
+      await code(context, crash).catch(() => state.done.push("catch"));
+      if (state.done.includes("reject")) throw new api.UnrecoverableError("No such address");
+    };
+    const workflows = { order: { ifExhausted: "block" } } as const;
+    const options = { connection: process.connection, logger: SILENT, lease: "20s", heartbeatInterval: "5s" } as const;
+    worker = new api.Worker("shop", { order, pdf: crash }, { ...options, workflows, removeOnFail });
+    worker.on("blocked", (_job, _error, { stopped }) => void state.stops.push(stopped));
+  }
+  start();
+  onTestFinished(async () => {
+    await worker.close({ timeout: 0 });
+    await world.close();
+  });
+  const { id } = await queue.add("order", {});
+  return { clock: world.clock, queue, id, state };
+}
+
+it.each<[string, Code, boolean?]>([
+  ["a step", ({ step }, crash) => step.run("pdf", crash)],
+  ["a called job", ({ step }) => step.call("pdf", PDF)],
+  ["a called job that retention removes", ({ step }) => step.call("pdf", PDF), true],
+  ["a job of children.run", ({ children }) => children.run({ pdf: PDF })],
+])("%s that keeps crashing its worker waits for a retry", async (_, code, removeOnFail) => {
+  const { clock, queue, id, state } = await crashingWorld(code, removeOnFail);
+  await clock.advance("20m");
+  await queue.send(id, "hello");
+  await clock.advance("5m");
+  expect(state).toMatchObject({ crashes: 3, done: ["charge"], stops: ["crashed"] });
+  state.isRepaired = true;
+  await queue.retry(id);
+  await clock.advance("1m");
+  expect([state.done, await queue.getState(id)]).toEqual([["charge", "pdf"], "absent"]);
+});
+
+it("an undo that keeps crashing waits for a retry, and holds up no other", async () => {
+  const { clock, queue, id, state } = await crashingWorld(async ({ step }, crash) => {
+    await step.run("reject", () => state.done.push("reject"), { undo: crash });
+  });
+  await clock.advance("20m");
+  expect(state).toMatchObject({ done: ["charge", "reject", "refund"], stops: ["crashed"] });
+  state.isRepaired = true;
+  await queue.retry(id);
+  await clock.advance("1m");
+  expect(await queue.getJob(id)).toMatchObject({ state: "dead", cleanUp: "done" });
+});
+
+it("a cancellation undoes a job that crashes have stopped", async () => {
+  const { clock, queue, id, state } = await crashingWorld(({ step }, crash) => step.run("pdf", crash));
+  await clock.advance("20m");
+  await queue.cancel(id);
+  await clock.advance("1m");
+  expect(state).toMatchObject({ crashes: 3, done: ["charge", "catch", "refund"] });
+});

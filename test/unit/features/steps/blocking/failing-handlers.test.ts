@@ -1,0 +1,102 @@
+/** Under `ifExhausted: "block"`, errors outside steps and crashes block a job too. */
+
+import { expect, it } from "vitest";
+import type { Middleware } from "../../../../../src/index.ts";
+import { blockingWorld, type Code, chargeAndShip } from "./blocking-world.ts";
+
+const throwsOutside: Code = async (_, { charge, work }) => {
+  await charge();
+  work("ship")();
+};
+
+it("an error outside steps blocks the job, names UnrecoverableError, and matches the filters", async () => {
+  const { clock, queue, place, read, down, done, notices } = blockingWorld(throwsOutside);
+  const id = await place();
+  await clock.advance("1h");
+  expect(notices).toMatchObject([{ error: { message: "ship is down" }, blocked: { reason: "failing" } }]);
+  expect((await read(id)).blocked?.message).toContain("UnrecoverableError");
+  const { jobs } = await queue.searchJobs({ retrying: true, error: "ship is down" });
+  expect(jobs.map((job) => job.id)).toEqual([id]);
+  down.clear();
+  await clock.advance("10m");
+  expect(done).toEqual(["charge", "ship"]);
+});
+
+it("those tries stop within a day, and neither a message nor a worker's start resumes them", async () => {
+  const { clock, queue, place, after, deploy, read, down, done, notices, triesOf } = blockingWorld(throwsOutside);
+  const id = await place();
+  await clock.advance("23h");
+  const tried = triesOf("ship");
+  expect(tried).toBeLessThan(2 + 22 * 12);
+  await after(queue.send(id, "hello"));
+  await after(deploy());
+  expect(triesOf("ship")).toBe(tried);
+  expect(notices.map(({ blocked }) => blocked.stopped)).toEqual([undefined, "expired"]);
+  down.clear();
+  await after(queue.retry(id));
+  expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
+});
+
+it("a deadline undoes a job whose handler keeps failing", async () => {
+  const { clock, place, done } = blockingWorld(throwsOutside);
+  await place({ deadline: "1h" });
+  await clock.advance("1h");
+  expect(done).toEqual(["charge", "refund"]);
+});
+
+it.each<[string, Code]>([
+  ["an invalid child", (step) => step.call("bad", { queueName: "no {such} queue", name: "x" })],
+  ["an invalid job of step.add", (step) => step.add("bad", { queueName: "shop", name: "x", opts: { attempts: 0 } })],
+  ["a repeated step name", (_, { charge }) => charge()],
+  ["a timeout between steps", (_, { context }) => new Promise((end) => context.signal.addEventListener("abort", end))],
+])("%s blocks the job", async (_, fail) => {
+  const code: Code = async (step, tools) => {
+    await tools.charge();
+    await fail(step, tools);
+  };
+  const { clock, place, read, done, notices } = blockingWorld(code, { worker: { timeout: "5s" } });
+  const id = await place();
+  await clock.advance("30m");
+  expect([done, (await read(id)).blocked?.reason, notices.length]).toEqual([["charge"], "failing", 1]);
+});
+
+it.each(["before", "after"])(
+  "middleware that throws %s the handler blocks a job that keeps its version",
+  async (when) => {
+    let isDown = true;
+    const versions = new Set<number>();
+    const failing: Middleware = async (_job, _context, next) => {
+      if (when === "after") await next();
+      if (isDown) throw new Error("The database is down");
+      if (when === "before") await next();
+    };
+    const code: Code = async (step, { charge }) => {
+      versions.add(await step.version(3));
+      await charge();
+    };
+    const { clock, place, read, done, notices } = blockingWorld(code, { use: [failing] });
+    const id = await place();
+    expect(notices).toMatchObject([{ blocked: { reason: "failing", error: "Error: The database is down" } }]);
+    isDown = false;
+    await clock.advance("10m");
+    expect([done, [...versions], (await read(id)).state]).toEqual([["charge"], [3], "completed"]);
+  },
+);
+
+it("reports a mismatch as such, once", async () => {
+  const { clock, place, deploy, notices } = blockingWorld((step) => step.sleep("old", "2m"));
+  await place();
+  await deploy((step) => step.sleep("new", "2m"));
+  await clock.advance("30m");
+  expect(notices).toMatchObject([{ blocked: { reason: "step", expected: "old", called: "new" } }]);
+});
+
+it("logs a block only if the worker has no listener", async () => {
+  const { place, deploy, warnings } = blockingWorld(chargeAndShip);
+  const logged = () => warnings.filter((text) => text.includes("is blocked"));
+  await place();
+  expect(logged()).toEqual([]);
+  await deploy(chargeAndShip, { isSilent: true });
+  await place();
+  expect(logged()).toEqual([expect.stringContaining('Step "ship" keeps failing: Error: ship is down')]);
+});

@@ -1,0 +1,243 @@
+/** Under `ifExhausted: "block"`, a step that keeps failing blocks its job, and only a decision ends it. */
+
+import { expect, it } from "vitest";
+import { defineQueue, type StepContext, UnrecoverableError } from "../../../../../src/index.ts";
+import { blockingWorld, type Code, chargeAndShip } from "./blocking-world.ts";
+
+it("tries an exhausted step every five to ten minutes with its key, and hides its error from the handler", async () => {
+  const calls: { at: number; key: string; isLastAttempt: boolean }[] = [];
+  const { clock, place, read, down, done, notices } = blockingWorld(async (step, { charge, work }) => {
+    await charge();
+    const ship = ({ key, isLastAttempt }: StepContext) => {
+      calls.push({ at: clock.now(), key, isLastAttempt });
+      work("ship")();
+    };
+    await step.run("ship", ship).catch(work("catch"));
+  });
+  const id = await place();
+  await clock.advance("1h");
+  const blocked = { reason: "failing", expected: "ship", error: "Error: ship is down", stopped: undefined };
+  expect(await read(id)).toMatchObject({ state: "scheduled", blocked });
+  expect(notices).toMatchObject([{ name: "order", error: { message: "ship is down" }, blocked }]);
+  down.clear();
+  await clock.advance("10m");
+
+  expect(done).toEqual(["charge", "ship"]);
+  expect(await read(id)).toMatchObject({ state: "completed", blocked: undefined });
+  const pauses = calls.slice(2).map(({ at }, index) => (at - calls[index + 1]!.at) / 60_000);
+  expect(pauses.filter((minutes) => minutes < 5 || minutes > 10)).toEqual([]);
+  expect(new Set(calls.map(({ key, isLastAttempt }) => `${key} ${isLastAttempt}`))).toEqual(
+    new Set([`${id}:0:ship false`]),
+  );
+});
+
+it("stops the tries within a day, says so once, and gives a retry a new day", async () => {
+  const { clock, queue, place, after, read, down, done, notices, triesOf } = blockingWorld(chargeAndShip);
+  const id = await place();
+  await clock.advance("20h");
+  // A retry before the stop does not extend the day.
+  await after(queue.retry(id));
+  await clock.advance("3h");
+  const tried = triesOf("ship");
+  expect(await after(queue.promoteJobs({ retrying: true }))).toBe(0);
+  await clock.advance("1h");
+  expect(triesOf("ship")).toBe(tried);
+  expect(notices.map(({ blocked }) => blocked.stopped)).toEqual([undefined, "expired"]);
+  expect((await queue.explain(id)).text).toContain("may outlive the provider's idempotency key");
+
+  expect(await after(queue.retry(id))).toBe("ok");
+  expect((await read(id)).blocked).toMatchObject({ stopped: undefined });
+  down.clear();
+  await clock.advance("10m");
+  expect(done).toEqual(["charge", "ship"]);
+});
+
+it("makes no try that a pause has delayed beyond the day, unless an operator asks for it", async () => {
+  const { clock, queue, place, after, read, down, done } = blockingWorld(chargeAndShip);
+  const [left, retried] = [await place(), await place()];
+  await queue.pause();
+  await clock.advance("23h");
+  down.clear();
+  await queue.retry(retried);
+  await after(queue.resume());
+  expect(done).toEqual(["charge", "charge", "ship"]);
+  expect((await read(left)).blocked?.stopped).toBe("expired");
+});
+
+it("is no longer listed as blocked while the next step runs", async () => {
+  const { clock, queue, place, after, down } = blockingWorld(async (step, tools) => {
+    await chargeAndShip(step, tools);
+    await step.run("slow", () => new Promise<void>((end) => clock.after(300_000, end)));
+  });
+  await place();
+  down.clear();
+  await after(queue.promoteJobs({ retrying: true, error: "ship is down" }));
+  expect(await queue.getJobCounts("active")).toEqual({ active: 1 });
+  expect(await queue.getBlockedCount()).toBe(0);
+});
+
+const unrecoverable = () => {
+  throw new UnrecoverableError("No such address");
+};
+
+it.each<[string, Code]>([
+  ["the step's own attempts", (step, { work }) => step.run("ship", work("ship"), { attempts: 3 })],
+  ["UnrecoverableError in a step", (step) => step.run("ship", unrecoverable)],
+  ["UnrecoverableError outside steps", unrecoverable],
+  ["a called job's own attempts", (step, { job }) => step.call("ship", job("pack", { attempts: 3 }))],
+  ["a call's deadline", (step, { job }) => step.call("ship", job("pack"), { deadline: "30s" })],
+])("%s: the job is undone, and is then over", async (_, ship) => {
+  const { queue, place, after, read, down, done } = blockingWorld(async (step, tools) => {
+    await tools.charge();
+    await ship(step, tools);
+  });
+  const id = await place();
+  expect(await read(id)).toMatchObject({ state: "dead", cleanUp: "done" });
+  down.clear();
+  expect(await after(queue.retryJobs({ name: "order" }))).toBe(0);
+  await expect(queue.retry(id)).rejects.toThrow("fromStep");
+  expect(done).toEqual(["charge", "refund"]);
+  await after(queue.retry(id, { fromStep: "charge" }));
+  expect(done[2]).toBe("charge");
+});
+
+it("a job is over if the catch block that ends it has rolled back, and not after an earlier rollback", async () => {
+  const { queue, place, after, down, done } = blockingWorld(async (step, { charge, work }) => {
+    await charge();
+    await step.run("ship", work("ship"), { attempts: 1 }).catch(async (error: unknown) => {
+      await step.rollback("no parcel");
+      if (!down.has("voucher")) throw error;
+    });
+    await step.run("voucher", work("voucher"), { attempts: 1 });
+  });
+  await expect(queue.retry(await place())).rejects.toThrow("fromStep");
+  down.add("voucher");
+  const id = await place();
+  const earlier = done.length;
+  await after(queue.retry(id));
+  expect(done.slice(earlier)).toEqual([]);
+});
+
+it("a retry continues a job that a decision ended without an undo", async () => {
+  const { queue, place, after, down, done } = blockingWorld(async (step, { work }) => {
+    await step.run("pick", work("pick"));
+    await step.run("ship", work("ship"), { attempts: 1 });
+  });
+  const id = await place();
+  down.clear();
+  await after(queue.retry(id));
+  expect(done).toEqual(["pick", "ship"]);
+});
+
+it.each(["1h", "23h"] as const)("a cancellation after %s undoes a job whose shield keeps failing", async (time) => {
+  const { clock, queue, place, read, done } = blockingWorld(async (step, { charge, work }) => {
+    await charge();
+    await step.shield((step) => step.run("ship", work("ship")));
+  });
+  const id = await place();
+  await clock.advance(time);
+  await queue.cancel(id);
+  await clock.advance("11m");
+  expect(done).toEqual(["charge", "refund"]);
+  expect((await read(id)).deathReason).toBe("cancelled");
+});
+
+it("a failing undo keeps trying whatever its step's attempts, and holds up no other", async () => {
+  const { clock, place, read, down, done, notices } = blockingWorld(async (step, { charge, work }) => {
+    await charge();
+    await step.run("reserve", work("reserve"), { attempts: 1, undo: work("ship") });
+    unrecoverable();
+  });
+  const id = await place();
+  await clock.advance("1h");
+  expect(done).toEqual(["charge", "reserve", "refund"]);
+  expect(notices.map(({ blocked }) => blocked.message)).toEqual([
+    'The undo of step "reserve" keeps failing: Error: ship is down',
+  ]);
+  down.clear();
+  await clock.advance("10m");
+  expect(await read(id)).toMatchObject({ state: "dead", cleanUp: "done" });
+});
+
+it("a rollback whose first undo is blocked replays without a mismatch once that has succeeded", async () => {
+  const { clock, place, read, down, done } = blockingWorld(async (step, { charge, work }) => {
+    await charge();
+    await step.run("reserve", work("reserve"), { undo: work("ship") });
+    await step.rollback("back");
+    await step.sleep("later", "1h");
+  });
+  const id = await place();
+  down.clear();
+  await clock.advance("2h");
+  expect(done).toEqual(["charge", "reserve", "refund", "ship"]);
+  expect((await read(id)).state).toBe("completed");
+});
+
+it("a result that cannot be stored stops the tries at once", async () => {
+  const { clock, queue, place, after, read, down, done } = blockingWorld(async (step, { charge, work }) => {
+    await charge();
+    await step.run("mail", () => {
+      work("mail")();
+      return down.size > 0 ? 1n : 1;
+    });
+  });
+  const id = await place();
+  await clock.advance("1h");
+  expect(done).toEqual(["charge", "mail"]);
+  expect((await read(id)).blocked).toMatchObject({ expected: "mail", stopped: "unstorable" });
+  down.clear();
+  await after(queue.retry(id));
+  expect((await read(id)).state).toBe("completed");
+});
+
+it("an exhausted loser of Promise.race is set aside, and no rollback waits for it", async () => {
+  const { clock, queue, place, read, down, done } = blockingWorld(async (step, { charge, work }) => {
+    await charge();
+    await Promise.race([step.run("ship", work("ship")), step.sleep("patience", "20m")]);
+    await step.rollback("too late");
+    await step.sleep("later", "1h");
+  });
+  const id = await place();
+  await clock.advance("30m");
+  expect(await queue.getBlockedCount()).toBe(0);
+  down.clear();
+  await clock.advance("1h");
+  expect(done).toEqual(["charge", "refund"]);
+  expect((await read(id)).state).toBe("completed");
+});
+
+it("a blocked job keeps the setting when a deploy removes it, but not when it says dead", async () => {
+  const { clock, place, deploy, done } = blockingWorld(chargeAndShip);
+  await place();
+  await deploy(chargeAndShip, { ifExhausted: null });
+  await clock.advance("30m");
+  expect(done).toEqual(["charge"]);
+  await deploy(chargeAndShip, { ifExhausted: "dead" });
+  await clock.advance("10m");
+  expect(done).toEqual(["charge", "refund"]);
+});
+
+it("a worker's start tries no job that keeps failing", async () => {
+  const { clock, place, deploy, triesOf } = blockingWorld(chargeAndShip);
+  await place();
+  await deploy();
+  await clock.advance("1m");
+  expect(triesOf("ship")).toBe(2);
+});
+
+it("warns once of an undo in a workflow without the setting", async () => {
+  const { place, deploy, warnings } = blockingWorld(chargeAndShip, { ifExhausted: "dead" });
+  const count = () => warnings.filter((text) => text.includes("ifExhausted")).length;
+  await place();
+  expect(count()).toBe(0);
+  await deploy(chargeAndShip, { ifExhausted: null });
+  await place();
+  await place();
+  expect(count()).toBe(1);
+});
+
+it("rejects another value, and the setting on a plain job", () => {
+  const define = (config: object) => () => defineQueue("q", config);
+  expect(define({ workflows: { order: { ifExhausted: "wait" } } })).toThrow('"block" or "dead"');
+  expect(define({ jobs: { mail: { ifExhausted: "block" } } })).toThrow("only a workflow can be blocked");
+});
