@@ -118,6 +118,34 @@ describe("a CSV file", () => {
     expect(await add("list.csv", content)).toMatchObject({ data: [], err: expect.stringContaining(cause) });
   });
 
+  it.each([
+    ["UUIDs", "fb6f1c52-7a1e-4c0b-9d55-1f2e3a4b5c6d\n9c1d7e80-2b3f-4a6d-8e41-7a6b5c4d3e2f"],
+    ["customer IDs", "cus_N4f8Kq21\ncus_P7x2Lm90"],
+    ["customer IDs of letters", "cus_NffrFeufnv\ncus_P7x2Lm90ab"],
+    ["object IDs", "a07f1f77bcf86cd799439011\n507f191e810c19729de860ea"],
+    ["random letters", "xKqPmZrTwYbN\nV1StGXR8_Z5j"],
+    ["order numbers", "ORD-9\nORD-10"],
+    ["SKUs", "sku-a12-xl\nsku-b7-s"],
+    ["names with IDs", "Ada,cus_N4f8Kq21\nGrace,cus_P7x2Lm90"],
+    ["names with one plan", "Ada,pro\nGrace,pro"],
+  ])("warns once that the first of a list of %s is read as the header", async (_, rows) => {
+    const list = `${rows}\n${rows.split("\n")[1]}\n`;
+    const { code, err, data } = await add("list.csv", list);
+    expect([code, data.length, err.match(/row 1 is read as the header.*--columns/g)?.length]).toEqual([0, 2, 1]);
+    expect((await add("list.csv", list, "--header-line", "1")).err).not.toContain("header");
+  });
+
+  it.each([
+    "customer_id\ncus_N4f8Kq2",
+    "user_id\nuser_1234",
+    "address1,sha256\nMainRoad,ab12cd",
+    "customerBillingAddressId\n507f191e810c19729de860ea",
+    "Größe,Address 2\nklein,Flat 12 B",
+    "name,,zip\nAda,,1",
+  ])("takes the header of %j without a warning", async (content) => {
+    expect(await add("list.csv", content)).toMatchObject({ code: 0, err: expect.not.stringContaining("header") });
+  });
+
   it("keeps the rows of a pipe before a bad one, however it is chunked", async () => {
     const ran = await run(["-", "--format", "csv"], byteByByte(`${CSV}"x`));
     expect(ran).toEqual({ code: 2, data: DATA, err: expect.stringContaining("row 4") });
