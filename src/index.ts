@@ -27,6 +27,7 @@ export { type Watchable, watchResponse } from "./api/watch-response.ts";
 export { BatchWorker, type BatchWorkerOptions, Worker, type WorkerOptions } from "./api/worker.ts";
 export type { Engine, EngineState } from "./core/engine/engine.ts";
 export type { Clock, Logger, Ports, Timer } from "./core/engine/ports.ts";
+export type { DueTime } from "./core/support/due-time.ts";
 export type { Duration } from "./core/support/duration.ts";
 export type { EngineLease } from "./core/support/engine-lease.ts";
 export type { WarningCode } from "./core/support/mistake-log.ts";

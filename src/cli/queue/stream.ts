@@ -5,8 +5,8 @@
  */
 
 import { Command } from "commander";
+import { hasImpossibleDay } from "../../core/support/due-time.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
-import { hasImpossibleDay } from "../../features/scheduler/schedule-date.ts";
 import { EventStreamCore } from "../../features/stream/event-stream.ts";
 import type { TrimWindow } from "../../features/stream/stream-commands.ts";
 import type { StreamRecord } from "../../features/stream/stream-record.ts";

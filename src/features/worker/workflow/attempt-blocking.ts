@@ -171,7 +171,7 @@ export class AttemptBlocking {
       if (typeof reason === "string" && each.job.isCancelled !== true)
         await children.cancel({ ...each.root, key: each.root.key ?? "" }, reason);
       if (!isOver || each.job.isWorkflow || each.stopped !== undefined) return each;
-      const outcome = await this.#call(() => delayJob(engine, each.child, MS_MAX));
+      const outcome = await this.#call(() => delayJob(engine, each.child, { mode: "in", ms: MS_MAX }));
       return outcome === "ok" ? { ...each, stopped: "expired" } : each;
     });
     return failing.find(({ stopped }) => stopped !== undefined) ?? failing[0];
