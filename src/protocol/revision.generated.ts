@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "21734e4242f3504d";
+export const REVISION: string = "f705a310f09a542d";

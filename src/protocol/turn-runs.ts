@@ -7,6 +7,7 @@ const WIDTHS: Readonly<Record<string, number>> = {
   c: 2,
   r: 3,
   f: 5,
+  m: 5,
   k: 3,
   d: 3,
   a: 3,
@@ -17,12 +18,15 @@ const WIDTHS: Readonly<Record<string, number>> = {
   j: 1,
   u: 2,
   w: 3,
+  v: 3,
   t: 5,
   n: 1,
   p: 2,
   q: 2,
   h: 2,
   s: 2,
+  e: 2,
+  i: 1,
   x: 3,
 };
 

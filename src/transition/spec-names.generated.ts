@@ -200,6 +200,7 @@ export const TURN_ITEM_STEP_JOURNAL = 7;
 export const TURN_LETTER_COMPLETE = "c";
 export const TURN_LETTER_COMPLETE_WITH_RESULT = "r";
 export const TURN_LETTER_FAIL = "f";
+export const TURN_LETTER_MISMATCH = "m";
 export const TURN_LETTER_KILL = "k";
 export const TURN_LETTER_DELAY = "d";
 export const TURN_LETTER_DELAY_UNTIL = "a";
@@ -220,7 +221,7 @@ export const TURN_LETTER_RESTORE_TTL = "x";
 export const TURN_LETTER_LIMIT_LANE = "g";
 export const TURN_LETTER_LANE_BATCH = "o";
 export const TURN_LETTER_STEP_JOURNAL = "j";
-export const TURN_LETTERS = "crfkdabluwvtnseipqhxgoj";
+export const TURN_LETTERS = "crfmkdabluwvtnseipqhxgoj";
 
 export const UPDATE_OK = 1;
 export const UPDATE_GONE = -1;

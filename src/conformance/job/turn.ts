@@ -683,6 +683,16 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       same([await t.exists(t.key("workers")), await t.members("active")], [false, [id]], "workers and active");
     },
   },
+  {
+    name: "turn_mismatch",
+    contract: "A schema mismatch schedules a job like a failure, but uses none of its attempts.",
+    async run(t) {
+      const { id } = await t.active();
+      await t.act("TURN", ["worker-1", String(LEASE_MS), "0", "m", "1", id, "1", "600000", "10", "invalid"]);
+      const fields = await t.command("HMGET", t.row(id), "state", "last_error", "attempts", "deferred", "mismatches");
+      same(fields, ["scheduled", "invalid", "1", "1", "1"], "the job");
+    },
+  },
 ];
 
 async function turn(t: Trial, want: number, settlements: readonly Settlement[] = []): Promise<TurnReply> {

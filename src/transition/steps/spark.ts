@@ -12,7 +12,7 @@ import { resetFailuresIfAdvanced } from "../logic/steps/failure-reset.ts";
 import { SPARK_ARG, SPARK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
-import { countOf, hasField, readField, wholeOr, writeField } from "../store/jobs/job.ts";
+import { clearField, countOf, hasField, readFields, wholeOr, writeField } from "../store/jobs/job.ts";
 import { PARKED_AT } from "../store/jobs/name-release.ts";
 import { addBarrier, blocksStartedJob, holdLane } from "../store/lanes/lane-hold.ts";
 import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readJobFields } from "../store/states/acknowledgement.ts";
@@ -23,6 +23,10 @@ import { readPlace } from "../store/states/ready.ts";
 import { indexRetry } from "../store/states/retry-index.ts";
 import { changeState } from "../store/states/state.ts";
 import { hasStarted, hasUnseenCancel, markJournal, readJournalFields } from "../store/steps/journal.ts";
+
+/** Positions in the job's further fields. */
+const STEPS = 0;
+const MISMATCHES = 1;
 
 /** Schedules a job as a holder of its ordered lane, which leaves the lane's slot free for jobs that may pass. @cold */
 function deferHolder(
@@ -53,7 +57,8 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const jobFields = readJobFields(s, row);
   const verdict = judge(jobFields, args[SPARK_ARG.token], "EMQSTALE job gone", "EMQSTALE step token mismatch");
   if (verdict !== "") return s.error(verdict);
-  if (!hasStarted(readField(s, row, "steps"))) return s.error("EMQSTATE job has no steps");
+  const fields = readFields(s, row, ["steps", "mismatches"]);
+  if (!hasStarted(fields[STEPS])) return s.error("EMQSTATE job has no steps");
   if (wholeOr(s, readJournalFields(s, row, ["version"])[0], 0) !== s.num(args[SPARK_ARG.version])) return 0;
   if (jobFields[JOB_CANCEL] !== false && hasUnseenCancel(s, row)) return 0;
   const due = s.num(args[SPARK_ARG.due]);
@@ -70,6 +75,8 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   } else defer(s, nestedChange(base, findAudience(s, base)), id, jobFields, due);
   writeField(s, row, "steps", args[SPARK_ARG.token]);
   resetFailuresIfAdvanced(s, row, jobFields);
+  // The data has passed its schema, and a long workflow must not add up the mismatches of all its deploys.
+  if (fields[MISMATCHES] !== false) clearField(s, row, "mismatches");
   markJournal(s, row, "awaits", args[SPARK_ARG.messages]);
   if (args.length > SPARK_ARG.retry) indexRetry(s, base, id, s.num(args[SPARK_ARG.retry]));
   noteFreeSlot(change, group);

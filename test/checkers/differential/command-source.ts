@@ -848,7 +848,7 @@ export class CommandSource {
         if (this.#chance(0.3)) args.push("n", "1", count);
         else args.push("t", "1", this.#chance(0.3) ? "" : count, ms, this.#one(["0", "1", "3", count]), ms, resultMs);
       }
-      const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "g", "u", "s", "e", "x"]);
+      const op = this.#one(["c", "c", "c", "r", "f", "f", "m", "k", "d", "a", "b", "l", "g", "u", "s", "e", "x"]);
       const rows = this.#some(4, () => this.#settlement(op));
       if (rows.length > 0) args.push(op, String(rows.length), ...rows.flat());
       // The protocol restores a deadline only for a job that the same call requeues.
@@ -877,6 +877,7 @@ export class CommandSource {
       case "k":
         return [...row, this.#text()];
       case "f":
+      case "m":
         return [...row, this.#delay(), String(this.#whole(0, 6)), this.#text()];
       case "d":
       case "g":

@@ -68,6 +68,7 @@ const ROW_FIELDS: ReadonlySet<string> = new Set([
   "alias",
   "next",
   "follows",
+  "replaces",
   "successor",
   "parent",
   "awaited_by",

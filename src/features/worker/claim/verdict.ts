@@ -38,6 +38,7 @@ export function judgeSettlement(attempt: Attempt, verdict: string | undefined, n
       }
       return lost(attempt, verdict);
     case "fail":
+    case "mismatch":
       if (verdict === undefined || verdict === "dead") return failed(verdict === "dead");
       return isOurOwn ? failed(hasSpentAll(attempt)) : lost(attempt, verdict);
     case "kill":

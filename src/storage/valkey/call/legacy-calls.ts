@@ -8,7 +8,9 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { turnRuns } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
+import { TURN_LETTER_FAIL, TURN_LETTER_MISMATCH } from "../../../transition/spec-names.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -35,7 +37,14 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  TURN: withoutMismatches,
 };
+
+/** On the released server, a schema mismatch uses an attempt like any failure. */
+function withoutMismatches(args: readonly Bytes[]): readonly Bytes[] {
+  const runs = turnRuns(args).filter(({ op }) => op === TURN_LETTER_MISMATCH);
+  return runs.reduce((rewritten, { from }) => rewritten.with(from, TURN_LETTER_FAIL), args);
+}
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
 export function downgrade(operation: Operation): Operation | undefined {

@@ -17,8 +17,8 @@ import { readDueTime } from "../../store/states/schedule.ts";
 import { changeState } from "../../store/states/state.ts";
 import { rejoinScheduler } from "../scheduler/unfinished-job.ts";
 
-/** Maximum followers that one retry passes to find its place. */
-const CHAIN_MAX = 1000;
+/** Maximum followers that one retry or replacement passes to find its place. */
+export const CHAIN_MAX = 1000;
 
 /** How the options of a scheduler's job start. */
 const OCCURRENCE_PREFIX = '{"repeat":"';
@@ -35,10 +35,10 @@ export function predecessorOf(s: Server, base: Bytes, id: Bytes): Bytes {
   return follows !== false && isFollower(s, base, id) ? follows : "";
 }
 
-/** Returns a job's waiting follower, or an empty string. */
-function followerOf(s: Server, base: Bytes, id: Bytes): Bytes {
+/** Returns a job's waiting follower, or an empty string. One that has died while it waited is still linked. */
+export function followerOf(s: Server, base: Bytes, id: Bytes): Bytes {
   const next = readField(s, jobKey(base, id), "next");
-  return next !== false && readField(s, jobKey(base, next), "follows") === id ? next : "";
+  return next !== false && predecessorOf(s, base, next) === id ? next : "";
 }
 
 /** Returns the record of the scheduler that created a job, if it forbids overlap; otherwise an empty string. */

@@ -49,6 +49,8 @@ export interface Entry {
   readonly stored: (Bytes | false)[];
   /** Its predecessor; empty for none. */
   readonly follows: Bytes;
+  /** The cancelled job from which it takes a name; empty for none. */
+  replaces: Bytes;
   /** The position of its values, from the last row that set them. */
   run: Run;
   at: number;
@@ -77,6 +79,8 @@ export interface Named {
   readonly entries: Entry[];
   /** Entries of stored jobs by `s:<id>`. Two names may point to one job, which must be placed only once. */
   readonly known: Record<string, Entry>;
+  /** The IDs of new followers, by `f:<predecessor>`. */
+  readonly followers: Record<string, Bytes>;
   readonly finished: Finished[];
   /** Aliases to release. */
   readonly loose: Bytes[];

@@ -2,6 +2,7 @@
  * Applies the acknowledgements in `TURN`, given as runs of (op, count, row…).
  *
  * `c` id, token: complete · `r` id, token, result: complete with a result · `f` id, token, delay ms, max, error: fail ·
+ * `m`: the same without using an attempt ·
  * `k` id, token, error: fail permanently · `d` id, token, ms: delay by · `a` id, token, ms: delay until · `b` id,
  * token: requeue · `l` id, token, ms: requeue and rate-limit the queue · `g` id, token, ms: requeue and back off its
  * lane · `u` id, token: undo a reserved claim. Each is validated separately, and a rejection is reported as the
@@ -32,12 +33,12 @@ import {
   TURN_LETTER_COMPLETE_WITH_RESULT,
   TURN_LETTER_DELAY,
   TURN_LETTER_DELAY_UNTIL,
-  TURN_LETTER_FAIL,
   TURN_LETTER_KEEP_COUNT,
   TURN_LETTER_KILL,
   TURN_LETTER_LANE_BATCH,
   TURN_LETTER_LIMIT_LANE,
   TURN_LETTER_LIMIT_QUEUE,
+  TURN_LETTER_MISMATCH,
   TURN_LETTER_PREFETCH,
   TURN_LETTER_PREFETCH_ANY_NAME,
   TURN_LETTER_PREFETCH_WITH_DEADLINES,
@@ -61,11 +62,11 @@ import type { Features } from "../claim/features.generated.ts";
 import { announceStarts, confirmStarts, unclaim } from "../claim/reservation.ts";
 import { handOver, type Routing, startRouting } from "../claim/routing.ts";
 import { backOffLane } from "../lane/lane-rate.ts";
-import { defer, fail, kill, requeue } from "../retry/requeue.ts";
+import { countMismatch, defer, fail, kill, requeue } from "../retry/requeue.ts";
 import { completeRun } from "./complete-run.ts";
 import { defaultPolicy, type RetentionPolicy } from "./retention.ts";
 import { applyQueuePolicy, except, retentionFor, type Settled } from "./settled.ts";
-import { widthOf } from "./settlement-syntax.ts";
+import { isFailure, widthOf } from "./settlement-syntax.ts";
 
 /** The token mismatch error of an op's standalone command. */
 function staleText(op: Bytes): Bytes {
@@ -76,9 +77,7 @@ function staleText(op: Bytes): Bytes {
     op === TURN_LETTER_UNCLAIM
   )
     return "EMQSTALE giveback token mismatch";
-  return op === TURN_LETTER_FAIL || op === TURN_LETTER_KILL
-    ? "EMQSTALE retry token mismatch"
-    : "EMQSTALE delay token mismatch";
+  return isFailure(op) || op === TURN_LETTER_KILL ? "EMQSTALE retry token mismatch" : "EMQSTALE delay token mismatch";
 }
 
 /** One run of acknowledgements other than completions. */
@@ -110,9 +109,24 @@ function noteScheduled(settled: Settled, id: Bytes, jobFields: (Bytes | false)[]
  * snoozed, too late to abort it, and only a job with a journal would see the mark in its next run.
  */
 function wouldMissCancel(s: Server, op: Bytes, row: Bytes, jobFields: (Bytes | false)[]): boolean {
-  return (
-    jobFields[JOB_CANCEL] !== false && op !== TURN_LETTER_KILL && op !== TURN_LETTER_FAIL && !hasField(s, row, "steps")
-  );
+  return jobFields[JOB_CANCEL] !== false && op !== TURN_LETTER_KILL && !isFailure(op) && !hasField(s, row, "steps");
+}
+
+/** Fails the attempt of the row at `at`. Returns the reply of {@link fail}. */
+function failOne(
+  s: Server,
+  run: Requeue,
+  jobFields: (Bytes | false)[],
+  policy: RetentionPolicy,
+  args: Bytes[],
+  at: number,
+): Bytes {
+  const delay = s.num(args[at + TURN_FAIL.delayMs]);
+  const max = s.num(args[at + TURN_FAIL.maxAttempts]);
+  const word = fail(s, run.change, args[at], jobFields, delay, max, args[at + TURN_FAIL.error], policy);
+  if (word === "scheduled" && run.op === TURN_LETTER_MISMATCH)
+    countMismatch(s, jobKey(run.change.base, args[at]), jobFields);
+  return word;
 }
 
 /** Delays, requeues or fails one job. Returns the verdict, or an empty string for the requested outcome. */
@@ -166,18 +180,8 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     const word = kill(s, change, id, jobFields, args[at + TURN_KILL.error], retentionFor(s, settled));
     return word === "dead" ? "" : word;
   }
-  if (op === TURN_LETTER_FAIL) {
-    const policy = retentionFor(s, settled);
-    const word = fail(
-      s,
-      change,
-      id,
-      jobFields,
-      s.num(args[at + TURN_FAIL.delayMs]),
-      s.num(args[at + TURN_FAIL.maxAttempts]),
-      args[at + TURN_FAIL.error],
-      policy,
-    );
+  if (isFailure(op)) {
+    const word = failOne(s, run, jobFields, retentionFor(s, settled), args, at);
     if (word !== "scheduled") return word;
   } else {
     const ms = s.num(args[at + 2]);

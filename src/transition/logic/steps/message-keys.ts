@@ -6,12 +6,14 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { hasField, jobExists, orEmpty, readField, readFields } from "../../store/jobs/job.ts";
+import { hasField, jobExists, orEmpty, readField, readFields, writeField } from "../../store/jobs/job.ts";
 import { isNameTaken } from "../../store/jobs/names.ts";
 import { jobKey } from "../../store/keys.ts";
 import {
+  createJournal,
   keyOfNumber,
   numberOfKey,
+  ONLY_MESSAGES,
   REOPENED_KEY,
   readJournalFields,
   rememberMessageKey,
@@ -89,6 +91,17 @@ export function isKeyHeldElsewhere(s: Server, base: Bytes, row: Bytes, key: Byte
     if (number !== UNKNOWN_KEY) return number !== REOPENED_KEY;
   }
   return false;
+}
+
+/** Gives a new job the message keys of the cancelled job that it replaces, which is still running and keeps them. */
+export function shareMessageKeys(s: Server, from: Bytes, to: Bytes): void {
+  const sent = readJournalFields(s, from, ["sent"])[0];
+  if (sent === false) return;
+  writeField(s, to, "steps", ONLY_MESSAGES);
+  createJournal(s, to);
+  // A key is stored under the number of its message, so the new job's numbers must come after them.
+  writeJournal(s, to, ["sent", sent]);
+  copyMessageKeys(s, from, to, 0, 0);
 }
 
 /** Positions in the journal's fields. */

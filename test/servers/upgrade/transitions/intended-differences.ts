@@ -6,6 +6,7 @@
  */
 
 import type { Reply } from "../../../../src/core/engine/engine.ts";
+import { turnRuns } from "../../../../src/protocol/turn-runs.ts";
 import type { Operation } from "../../../../src/storage/valkey/call/pending-call.ts";
 
 type Entries = Readonly<Record<string, Reply>>;
@@ -37,6 +38,17 @@ function dropsTags({ name, changed, current }: KeyDifference): boolean {
   return name === "gindex:tags" && changed.every((entry) => !(entry in current));
 }
 
+/** Whether an unfinished job with a mark of cancellation has this name. */
+function isCancelledHolder({ lastSeen }: Difference, name: string): boolean {
+  return [...lastSeen.values()].some(
+    (job) =>
+      name !== "" &&
+      (job["dedup"] === name || job["alias"] === name) &&
+      ("cancel" in job || "withdrawn" in job) &&
+      !["dead", "completed"].includes(String(job["state"])),
+  );
+}
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
@@ -48,6 +60,10 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     call.outcomes.every((outcome) => outcome === "messages") &&
     call.hasSameMessages &&
     call.stored.every((key) => key.name === "stream:events" || dropsTags(key)),
+  "A schema mismatch uses no attempt": ({ command, args }) =>
+    command === "TURN" && turnRuns(args).some(({ op }) => op === "m"),
+  "A cancelled job gives its names to a new job": (call) =>
+    ["ADMIT", "SSTART", "RELAY"].includes(call.command) && call.args.some((name) => isCancelledHolder(call, name)),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */

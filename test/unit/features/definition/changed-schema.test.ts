@@ -88,6 +88,28 @@ describe("a job that fails its schema", () => {
     expect(inspect(world.logger.lines, { depth: null })).not.toContain("secret");
   });
 
+  it("keeps its attempts for the handler", async () => {
+    const world = openWorld();
+    const job = await world.queue(jobWith(LOOSE)).add("order", DATA, { attempts: 3, backoff: 1 });
+    const strict = world.worker(jobWith(STRICT), { order: () => {} });
+    await world.clock.advance("15m");
+    await strict.close();
+    const attempts: number[] = [];
+    world.worker(jobWith(LOOSE), { order: ({ attempt }) => Promise.reject(new Error(String(attempts.push(attempt)))) });
+    await world.clock.advance("1h");
+    expect([attempts, await job.getState()]).toEqual([[1, 2, 3], "dead"]);
+  });
+
+  it("gets ten more tries after a retry", async () => {
+    const world = openWorld();
+    const job = await world.queue(jobWith(LOOSE)).add("order", DATA);
+    world.worker(jobWith(STRICT), { order: () => {} });
+    await world.clock.advance("44m");
+    expect(await job.retry()).toBe("ok");
+    await world.clock.advance("21m");
+    expect(await job.getState()).toBe("scheduled");
+  });
+
   it.for(["add", "send"])("is shown as failing, and still expires after %s", async (how) => {
     const world = openWorld();
     const queue = world.queue(workflowWith(LOOSE));

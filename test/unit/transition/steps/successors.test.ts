@@ -171,11 +171,11 @@ it.each([
 it.each([
   ["stop", ["c", "d"]],
   ["deadline exceeded", ["b", "c", "d"]],
-])("after the cancellation '%s', the successor gets %j", async (reason, data) => {
+])("after the cancellation '%s', the next job gets %j", async (reason, data) => {
   await running(A, "a");
   await start(E, "b");
   await q.act("CANCEL", A, reason);
-  await start(E, "c");
+  await start(B, "c");
   await start(E, "d");
   await die(A, B);
   expect(await q.mailbox(B)).toEqual(data);
@@ -185,10 +185,20 @@ it.each([
   });
 });
 
-it("a second cancellation also stops the messages that followed the first", async () => {
+it("a message after a cancellation goes to a retried job that waits for the alias", async () => {
+  await retriedLine();
+  await q.claim();
+  await q.act("CANCEL", A, "stop");
+  expect(await start(E, "c")).toBe("sent");
+  await die(A, C, 2);
+  expect(await q.mailbox(B)).toEqual(["c"]);
+});
+
+it("a second cancellation also stops the messages that an earlier release has sent since the first", async () => {
   await running(A, "a");
   await q.act("CANCEL", A, "stop");
-  await start(E, "b");
+  await q.act("SSEND", A, "go", "b", "");
+  await q.command("HSET", `job:${A}:steps`, "next_from", 2);
   await q.act("CANCEL", A, "stop");
   expect(await die(A, B)).toBe("unread");
 });

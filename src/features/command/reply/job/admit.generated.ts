@@ -35,7 +35,7 @@ export type AdmitVerdict =
       readonly id: Bytes;
     }
   | {
-      /** The row was enqueued in place of a finished job. */
+      /** The row was enqueued in place of a finished or cancelled job. */
       readonly outcome: "replaced_finished";
       /** That job's ID. */
       readonly id: Bytes;
