@@ -2881,7 +2881,10 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "group", kind: "name" },
       { name: "budget", kind: "integer", min: 1, max: 1000 },
     ],
-    optional: [{ name: "parents", kind: "word", words: ["fail", "spare"] }],
+    optional: [
+      { name: "parents", kind: "word", words: ["fail", "spare"] },
+      { name: "offset", kind: "integer", min: 0, max: 2147483648 },
+    ],
     uses: [
       "meta",
       "gexempt",

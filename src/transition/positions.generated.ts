@@ -209,7 +209,7 @@ export const GDEFAULTS_ARG = {
   fairness: 8,
 } as const;
 export const GDRAIN_KEY = { lane: 0, ring: 1, base: 2 } as const;
-export const GDRAIN_ARG = { group: 0, budget: 1, parents: 2 } as const;
+export const GDRAIN_ARG = { group: 0, budget: 1, parents: 2, offset: 3 } as const;
 export const GENQUEUE_KEY = { row: 0, lane: 1, ring: 2, paused: 3, glimit: 4, gactive: 5, wake: 6 } as const;
 export const GENQUEUE_ARG = { id: 0, payload: 1, group: 2 } as const;
 export const GINDEX_KEY = { ring: 0, base: 1 } as const;

@@ -164,6 +164,7 @@ return features;
 /**
  * The reader has one \`HMGET\` for each feature with job fields, which also reads those of the earlier features.
  * If only the last feature is in use, a further one skips those, and the reader moves its fields to their positions.
+ * That feature is lanes, whose fields a prefetch reads too.
  */
 function reader(features, { JOB_FIELDS, PREFETCH_FIELDS, RATED_PREFETCH_FIELDS }) {
   const call = (fields) => `readFields(s, row, ${JSON.stringify(fields)})`;
@@ -196,6 +197,7 @@ return ${usual.length};
 /** Reads a waiting job. Every claim command reads its jobs here. */
 export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (Bytes | false)[] {
 if (claim.isPrefetch) {
+if (width === LAST_ONLY) ${read([...prefetched, ...last.fields.slice(prefetched.length)])}
 if (claim.queueRate === false) ${read(prefetched)}
 ${read([...prefetched, ...Object.values(RATED_PREFETCH_FIELDS)])}
 }
@@ -218,6 +220,7 @@ function hooksModule(features, list) {
   const soonest = (when, call) =>
     `if (${when}) { const ms = ${call}; if (ms >= 0 && (wait < 0 || ms < wait)) wait = ms; }`;
   const denying = (shortcut) => features.filter((one) => !one.restrictsClaims && !one.allows.includes(shortcut));
+  const denyingLanes = features.filter((one) => one.partOf === undefined && !one.allowsLanePrefetch);
   const hook = (doc, signature, body) =>
     `/** ${doc} */\nexport function ${signature} {\nconst features = claim.features;\n${body}\n}`;
   const ofPass = "s: Server, claim: Claim, pass: Pass";
@@ -261,6 +264,11 @@ return true;`,
 export function deniesPrefetch(features: Features): boolean {
 return features.restrictsClaims || ${anyInUse(denying("prefetch"))};
 }`,
+    hook(
+      "Whether a feature in use forbids prefetch from lanes.",
+      "deniesLanePrefetch(claim: Claim): boolean",
+      `return ${anyInUse(denyingLanes)};`,
+    ),
     `/** Whether a feature in use forbids the shortcut of \`CYCLE\`. */
 export function deniesTakeFresh(features: Features): boolean {
 return features.restrictsClaims || ${anyInUse(denying("takeFresh"))};

@@ -7,7 +7,9 @@ import { ts } from "../rust/typescript.mjs";
 const LOGIC = fileURLToPath(new URL("../../src/transition/logic/", import.meta.url));
 
 const PROPERTIES =
-  "name file meta keys partOf flag when jobFields restrictsClaims allows state passState types hooks".split(" ");
+  "name file meta keys partOf flag when jobFields restrictsClaims allows allowsLanePrefetch state passState types hooks".split(
+    " ",
+  );
 
 /** The parameters that each hook may take. */
 const HOOKS = {

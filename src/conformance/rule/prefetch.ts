@@ -6,6 +6,7 @@ import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
 
 const STARTS_SOON = ["i", "1", "5"];
+const FROM_LANES = ["y", "1", "5"];
 
 export const prefetchScenarios: readonly ScenarioDraft[] = [
   {
@@ -71,6 +72,38 @@ export const prefetchScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "prefetch_from_lanes",
+    contract: "With `y`, prefetch continues the round-robin, and is denied while a lane has a limit or a cooldown.",
+    async run(t) {
+      await addToLanes(t, ["a", "a", "a", "b", "b", "@name"]);
+      same((await claim(t, 0, STARTS_SOON)).prefetch, "denied", "with i");
+      await t.command("HSET", t.key("glimit"), "other", "1");
+      same((await claim(t, 0, FROM_LANES)).prefetch, "denied", "beside a limit");
+      await t.command("DEL", t.key("glimit"));
+      await t.command("ZADD", t.key("rest"), "9000000000000", "other");
+      same((await claim(t, 0, FROM_LANES)).prefetch, "denied", "beside a cooldown");
+      await t.command("DEL", t.key("rest"));
+      const { jobs, prefetch } = await claim(t, 1, FROM_LANES);
+      same([jobs.map(({ lane }) => lane), prefetch], [["a", "b"], "blocked"], "up to the lane of a job name");
+      same(await Promise.all(jobs.map(({ id }) => t.field(id, "reserved"))), [null, "1"], "reservations");
+    },
+  },
+  {
+    name: "prefetch_lane_drain",
+    contract: "Undoing a lane's prefetched claim deletes the job only after a drain that was for its lane.",
+    async run(t) {
+      const [drained = "", kept = ""] = await addToLanes(t, ["a", "b"]);
+      await claim(t, 0, FROM_LANES);
+      // As the `DRAIN` of an earlier release does.
+      await t.command("HSET", t.key(`job:${kept}`), "drained", "1");
+      same(await t.act("GDRAIN", ["a", "1000", "fail", "2"]), 0, "marked jobs behind the last lease");
+      same(await t.act("GDRAIN", ["a", "1000", "fail", "0"]), 1, "marked jobs");
+      await t.jobs.drain(t.queue);
+      await send(t, ["u", "2", drained, "1", kept, "1"]);
+      same([await t.field(drained, "state"), await t.field(kept, "state")], [null, "pending"], "the states");
+    },
+  },
+  {
     name: "prefetch_expiry",
     contract: "An expired reservation counts as a crash only if its start was reported; a late failure still counts.",
     async run(t) {
@@ -86,6 +119,13 @@ export const prefetchScenarios: readonly ScenarioDraft[] = [
     },
   },
 ];
+
+/** Adds a job to each lane, and returns the IDs. */
+async function addToLanes(t: Trial, lanes: readonly string[]): Promise<string[]> {
+  const rows = lanes.map((lane) => ({ id: t.id(), payload: "p", lane }));
+  await t.jobs.admit(t.queue, rows);
+  return rows.map(({ id }) => id);
+}
 
 /** Claims `want` jobs and asks to prefetch ten more. */
 async function claim(t: Trial, want: number, run: readonly string[] = []): Promise<TurnReply> {

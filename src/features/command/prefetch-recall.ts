@@ -6,6 +6,8 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { activeCountsKey } from "../../transition/store/keys.ts";
 import { numberReply } from "./command-reply.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
@@ -19,9 +21,31 @@ export async function requestRecall(engine: Engine, keys: QueueKeys): Promise<vo
 
 /** Resolves when no job that was prefetched before this call can start any more. */
 export async function recallPrefetched(engine: Engine, keys: QueueKeys): Promise<void> {
-  if (numberReply(await engine.command(["ZCARD", keys.active])) === 0) return;
+  if ((await countLeases(engine, keys)) === 0) return;
   // Batch workers requeue their waiting jobs on this message. The pause itself holds even if it cannot be sent.
   await engine.command(["PUBLISH", keys.control, "p"]).catch(() => undefined);
+  await waitForWindow(engine);
+}
+
+/** Like {@link recallPrefetched}, for the jobs of one lane. `undefined` stands for the jobs that have no lane yet. */
+export async function recallFromLane(engine: Engine, keys: QueueKeys, lane: Bytes | undefined): Promise<void> {
+  if (!(lane === undefined ? (await countLeases(engine, keys)) > 0 : await isLaneBusy(engine, keys, lane))) return;
+  await requestRecall(engine, keys);
+  await waitForWindow(engine);
+}
+
+/** Counts the queue's active jobs, which include the prefetched ones. */
+export async function countLeases(engine: Engine, keys: QueueKeys): Promise<number> {
+  return numberReply(await engine.command(["ZCARD", keys.active]));
+}
+
+/** Whether a lane has an active job, as it does while one is prefetched. */
+export async function isLaneBusy(engine: Engine, keys: QueueKeys, lane: Bytes): Promise<boolean> {
+  return (await engine.command(["HGET", activeCountsKey(keys.base), lane])) !== null;
+}
+
+/** Call it after a recall. Resolves when the jobs that were prefetched before it have started, or never will. */
+export async function waitForWindow(engine: Engine): Promise<void> {
   // In-process workers receive the message at once, and their clock may be a virtual one that is standing still.
   if (engine.kind === "embedded") return;
   await new Promise<void>((resolve) => void engine.ports.clock.after(PREFETCH_WINDOW_MS, resolve));

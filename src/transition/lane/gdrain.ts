@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdrain } from "../check/lane/gdrain.generated.ts";
+import { markLaneDrained } from "../logic/claim/reservation.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
@@ -23,6 +24,7 @@ import { laneChanged } from "../store/lanes/lane-index.ts";
 import { firstInLane, laneDepth } from "../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../store/lanes/lane-settings.ts";
 import { leaveRing, typeCheckRing } from "../store/lanes/ring.ts";
+import { listNewestLeases } from "../store/states/leases.ts";
 import { removeAllFromState } from "../store/states/membership.ts";
 
 /** Positions in a job's fields. */
@@ -42,13 +44,20 @@ function chooseJobs(s: Server, base: Bytes, args: Bytes[]): Bytes[] {
 }
 
 /**
- * Keys: lane, ring, base. Arguments: group, budget, optionally `fail` or `spare`. Returns the number removed, up to
- * the budget.
+ * Keys: lane, ring, base. Arguments: group, budget, optionally `fail` or `spare`, and offset. Returns the number
+ * removed, up to the budget, or with an offset the number marked.
  */
 export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGdrain(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[GDRAIN_KEY.base];
+  if (args.length <= GDRAIN_ARG.offset) return removeWaiting(s, base, args);
+  const leased = listNewestLeases(s, base, s.num(args[GDRAIN_ARG.offset]), s.num(args[GDRAIN_ARG.budget]));
+  return markLaneDrained(s, base, args[GDRAIN_ARG.group], leased, args[GDRAIN_ARG.parents] === "spare");
+}
+
+/** Returns how many members it took from the lane. */
+function removeWaiting(s: Server, base: Bytes, args: Bytes[]): number {
   const lane = args[GDRAIN_ARG.group];
   const ids = chooseJobs(s, base, args);
   const stop = ids.length;

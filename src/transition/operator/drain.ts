@@ -95,7 +95,8 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
       drained += drainNamed(s, base, "rest", budget - drained, how);
     }
   }
-  if (!hasPendingJobs(s, base) || (spares && drained < budget)) markDrained(s, base, spares);
+  if (!hasPendingJobs(s, base) || (spares && drained < budget))
+    markDrained(s, base, spares, args[DRAIN_ARG.lanes] === "1");
   noteClaimable(change);
   endChange(s, change);
   return drained;

@@ -469,6 +469,7 @@ export class CommandSource {
       [1, () => this.#act("GORDER", [lane(), this.#one(["on", "off"])])],
       [3, () => this.#act("GREASSIGN", [this.#id(), lane()])],
       [1, () => this.#act("GDRAIN", [lane(), String(this.#whole(1, 3)), ...this.#flag("fail")])],
+      [0.3, () => this.#act("GDRAIN", [lane(), "3", this.#one(["fail", "spare"]), this.#one(["0", "0", "2"])])],
       [2, () => this.#act("GREAP", [lane(), String(this.#whole(0, 4))])],
       [1, () => this.#act("LANES", [this.#chance(0.4) ? "" : lane(), String(this.#whole(1, 4))])],
       [2, () => this.#act("GINDEX", this.#chance(0.3) ? ["ages"] : [])],
@@ -858,7 +859,7 @@ export class CommandSource {
       args.push(this.#one(["p", "q", "h"]), "1", this.#one(["0", "2", "20"]), this.#one(["0", "1", "2"]));
     if (this.#chance(0.1)) args.push("o", "1", this.#one(["1", "3"]));
     if (this.#chance(0.3)) args.push("j", "1", this.#one(["2", "100"]));
-    if (this.#chance(0.3)) args.push("i", "1", this.#one(["5", "1000"]));
+    if (this.#chance(0.3)) args.push(this.#one(["i", "i", "y"]), "1", this.#one(["5", "1000"]));
     return this.#act("TURN", args);
   }
 

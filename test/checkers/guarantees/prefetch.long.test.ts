@@ -25,6 +25,9 @@ const BACKLOGS_MAX = 2;
 /** The values of one job in the reply of `TURN`. */
 const JOB_WIDTH = 8;
 
+/** A backlog has no lanes, or those that the programs' own jobs and actions use. */
+const BACKLOG_LANES = [[], ["free", "tenant-1", "tenant-2"]];
+
 const DISTANT_LIMITS = [{}, { concurrency: 500 }, { rate: { max: 100_000, duration: 1000 } }];
 
 function withBacklogs(program: Program): Program {
@@ -37,7 +40,14 @@ function withBacklogs(program: Program): Program {
     if (step.do === "work" && !step.isBatch) return [{ ...step, options: { ...step.options, concurrency: SLOTS } }];
     if (!chosen.includes(step)) return [step];
     const queue = "queue" in step ? step.queue : "a";
-    const job = (_: unknown, nth: number): JobSpec => ({ label: `b${at}-${nth}`, queue, ms: int(6, 14) });
+    const lanes = oneOf(...BACKLOG_LANES);
+    const optsOf = (nth: number) => (lanes.length === 0 ? {} : { opts: { lane: lanes[nth % lanes.length] } });
+    const job = (_: unknown, nth: number): JobSpec => ({
+      label: `b${at}-${nth}`,
+      queue,
+      ms: int(6, 14),
+      ...optsOf(nth),
+    });
     const jobs = Array.from({ length: BACKLOG_JOBS }, job);
     return [
       { do: "addBulk", jobs, afterMs: (step.afterMs ?? 0) - LEAD_MS },

@@ -17,6 +17,7 @@ import { endTtls, holdExpired, noteStart } from "./claim-ttl.ts";
 import type { Features } from "./features.generated.ts";
 import {
   META_CONCURRENCY,
+  META_TENANCY,
   WAITING_ALIAS,
   WAITING_COST,
   WAITING_DEFERRED,
@@ -47,6 +48,21 @@ export function jobWidth(claim: Claim, pass: Pass): number {
 /** Reads a waiting job. Every claim command reads its jobs here. */
 export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (Bytes | false)[] {
   if (claim.isPrefetch) {
+    if (width === LAST_ONLY)
+      return readFields(s, row, [
+        "state",
+        "attempts",
+        "payload",
+        "name",
+        "opts",
+        "group",
+        "priority",
+        "dedup",
+        "cost",
+        "due",
+        "stalled",
+        "deferred",
+      ]);
     if (claim.queueRate === false)
       return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "priority", "dedup"]);
     return readFields(s, row, ["state", "attempts", "payload", "name", "opts", "group", "priority", "dedup", "cost"]);
@@ -167,6 +183,21 @@ export function endClaim(s: Server, claim: Claim): number {
 /** Whether a feature in use forbids prefetch. */
 export function deniesPrefetch(features: Features): boolean {
   return features.restrictsClaims || features.hasOrder || features.audience !== 0;
+}
+
+/** Whether a feature in use forbids prefetch from lanes. */
+export function deniesLanePrefetch(claim: Claim): boolean {
+  const features = claim.features;
+  return (
+    features.isPaused ||
+    features.hasOrder ||
+    (features.settings !== false && features.settings[META_TENANCY] !== false) ||
+    features.audience !== 0 ||
+    features.hasExpiry ||
+    (features.settings !== false && features.settings[META_CONCURRENCY] !== false) ||
+    features.rates !== false ||
+    claim.laneRate !== false
+  );
 }
 
 /** Whether a feature in use forbids the shortcut of `CYCLE`. */

@@ -28,8 +28,10 @@ export interface Settled {
   readonly features: Features;
   /** How many jobs the worker asks to prefetch; -1 without a `p` run. */
   ahead: number;
-  /** The value of an `i` run, or 0. */
+  /** The value of an `i` or `y` run, or 0. */
   startMs: number;
+  /** Whether that run is `y`. */
+  prefetchesLanes: boolean;
   /** The number of stalls from which a claim is reserved; 0 for never. */
   suspectAt: number;
   /** Whether the reply lists the deadlines that the claim cleared. */

@@ -11,8 +11,8 @@
  * The other ops have no reply position. `t` keep_n, keep_ms, dead_n, dead_ms, result_ms sets retention for the jobs
  * that follow (retention.ts), and `n` keep_n does so with the defaults of the other values. `s` id, token reports a
  * start, and `e` id, token also emits its event. `p`, `q` or `h` ahead, suspect_at requests prefetch, and `i` ms
- * extends that to listeners and limits (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL. `o` size
- * asks for that many jobs of each lane, and `j` size for the journal of a resumed job.
+ * extends that to listeners and limits, or `y` ms to lanes too (docs/protocol/prefetch.md). `x` id, token, deadline
+ * restores a TTL. `o` size asks for that many jobs of each lane, and `j` size for the journal of a resumed job.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -41,6 +41,7 @@ import {
   TURN_LETTER_MISMATCH,
   TURN_LETTER_PREFETCH,
   TURN_LETTER_PREFETCH_ANY_NAME,
+  TURN_LETTER_PREFETCH_LANES,
   TURN_LETTER_PREFETCH_WITH_DEADLINES,
   TURN_LETTER_REQUEUE,
   TURN_LETTER_RESTORE_TTL,
@@ -260,11 +261,12 @@ function takeKeepCount(settled: Settled, count: number): void {
   settled.policy = policy;
 }
 
-/** Records the value of an `o`, `j` or `i` run. */
+/** Records the value of an `o`, `j`, `i` or `y` run. */
 function takeOption(settled: Settled, op: Bytes, value: number): void {
   if (op === TURN_LETTER_LANE_BATCH) settled.laneBatch = value;
   else if (op === TURN_LETTER_STEP_JOURNAL) settled.journalMax = value;
   else settled.startMs = value;
+  if (op === TURN_LETTER_PREFETCH_LANES) settled.prefetchesLanes = true;
 }
 
 /** Whether the runs at `at` start with completions. Their first write type-checks `active`. */
@@ -290,6 +292,7 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     features,
     ahead: -1,
     startMs: 0,
+    prefetchesLanes: false,
     suspectAt: 0,
     wantsDeadlines: false,
     handlesAllNames: false,

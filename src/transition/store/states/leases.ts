@@ -74,10 +74,10 @@ export function sampleLeases(s: Server, base: Bytes, count: number): Bytes[] {
   return ids;
 }
 
-/** Returns the `count` jobs whose leases end last; none if the set is damaged. */
-export function listNewestLeases(s: Server, base: Bytes, count: number): Bytes[] {
+/** Returns the `count` jobs whose leases end last, without the last `offset`; none if the set is damaged. */
+export function listNewestLeases(s: Server, base: Bytes, offset: number, count: number): Bytes[] {
   const none: Bytes[] = [];
-  return s.holds(activeKey(base)) === "zset" ? s.call("ZRANGE", activeKey(base), -count, -1) : none;
+  return s.holds(activeKey(base)) === "zset" ? s.call("ZRANGE", activeKey(base), -offset - count, -offset - 1) : none;
 }
 
 /** A deletion that changes nothing. After it, a server at `maxmemory` allows the call's other writes. */

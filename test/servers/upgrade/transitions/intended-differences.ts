@@ -52,6 +52,17 @@ function isCancelledHolder({ lastSeen }: Difference, name: string): boolean {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A worker can prefetch from lanes": ({ command, args }) => command === "TURN" && args.at(-3) === "y",
+  "A lane's drain can mark its prefetched jobs": ({ command, args }) => command === "GDRAIN" && args.length === 4,
+  "A drain marks a reserved job in a lane differently, and only if it is for lanes": ({ command, outcomes, stored }) =>
+    command === "DRAIN" &&
+    outcomes.every((outcome) => outcome === "atMaxmemory") &&
+    stored.length > 0 &&
+    stored.every(({ before, changed }) => "group" in before && changed.join() === "drained"),
+  "An undo ignores the released drain mark on a job in a lane": ({ command, args, lastSeen }) =>
+    command === "TURN" &&
+    args.includes("u") &&
+    [...lastSeen].some(([key, job]) => "group" in job && "drained" in job && args.some((id) => key.endsWith(`:${id}`))),
   "A completion that deletes a job drops its tags from the index": ({ command, outcomes, stored }) =>
     ["TURN", "COMPLETE", "SFINISH", "CYCLE"].includes(command) && outcomes.length === 0 && stored.every(dropsTags),
   "Awaited jobs complete together with the others of their run, which changes the order of messages": (call) =>

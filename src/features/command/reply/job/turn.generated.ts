@@ -106,7 +106,7 @@ export interface TurnReply {
   readonly jobs: TurnJob[];
   /** After `w`: whether an operator has paused the worker, and then nothing is claimed. After `p` without `w`, it is `unknown`. */
   readonly worker: "unknown" | "running" | "paused" | undefined;
-  /** After `p`: the prefetch state. `blocked` means that the next job needs a free slot. The last two occur only after `i`, if the prefetched jobs need an `e` run. */
+  /** After `p`: the prefetch state. `blocked` means that the next job needs a free slot. The last two occur only after `i` or `y`, if the prefetched jobs need an `e` run. */
   readonly prefetch: "denied" | "granted" | "blocked" | "granted_unannounced" | "blocked_unannounced" | undefined;
   /** After `q`: the times to live that the claim has ended. */
   readonly deadlines: TurnDeadline[] | undefined;

@@ -13,14 +13,16 @@ const ORDINARY = {
   job: {},
   options: {},
   limit: "",
+  laneLimit: "",
   fails: false,
 };
 
 /** Runs jobs that arrive `gapMs` apart. Returns the calls per job and how long each acknowledgement waited. */
 async function traffic(setting: Partial<typeof ORDINARY>) {
-  const { workers, gapMs, runMs, job, options, limit, fails } = { ...ORDINARY, ...setting };
+  const { workers, gapMs, runMs, job, options, limit, laneLimit, fails } = { ...ORDINARY, ...setting };
   const world = new WorkerWorld();
   if (limit !== "") await world.engine.store.command(["HSET", `emq:{${QUEUE}}:meta`, "concurrency", limit]);
+  if (laneLimit !== "") await world.engine.store.command(["HSET", `emq:{${QUEUE}}:glimit`, "a", laneLimit]);
   const endedAt = new Map<string, number>();
   const delays: number[] = [];
   const handler = async ({ id, data }: { id: string; data: number }) => {
@@ -54,6 +56,12 @@ it.each([
   expect(Math.max(...delays)).toBeLessThanOrEqual(ACK_DELAY_MS_MAX);
 });
 
+it("shares calls in a lane without a limit too", async () => {
+  const { turns, delays } = await traffic({ job: { lane: "a" } });
+  expect(turns).toBeLessThanOrEqual(1.15);
+  expect(Math.max(...delays)).toBeLessThanOrEqual(ACK_DELAY_MS_MAX);
+});
+
 it("waits at most half of a short job's run time", async () => {
   const { delays } = await traffic({ gapMs: 4, runMs: () => 5 });
   expect(Math.max(...delays)).toBe(2);
@@ -61,7 +69,7 @@ it("waits at most half of a short job's run time", async () => {
 
 it.each([
   ["with prefetch: 0", { options: { prefetch: 0 } }],
-  ["for jobs in lanes", { job: { lane: "a" } }],
+  ["in a lane that has a limit", { job: { lane: "a" }, laneLimit: "100" }],
   ["for failures", { fails: true }],
   ["while jobs arrive rarely", { gapMs: 100, runMs: () => 150 }],
   ["when jobs do not overlap", { gapMs: 12, runMs: () => 10 }],

@@ -112,13 +112,16 @@ test.each<[string, WorkerOptions, () => Promise<unknown>]>([
   expect(world.runs.length).toBeGreaterThan(20);
 });
 
-test.each([{ priority: 1 }, { lane: "a" }])("a worker rarely asks to prefetch jobs with %o", async (opts) => {
-  await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data, opts })));
-  work();
-  await world.advance(3 * WARM_MS);
-  expect(world.started).toHaveLength(JOBS);
-  expect(turns().filter(({ args }) => args[args.indexOf("h") + 2] !== "0").length).toBeLessThan(JOBS / 30);
-});
+test.each([{ priority: 1 }, { lane: "a", priority: 1 }])(
+  "a worker rarely asks to prefetch jobs with %o",
+  async (opts) => {
+    await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data, opts })));
+    work();
+    await world.advance(3 * WARM_MS);
+    expect(world.started).toHaveLength(JOBS);
+    expect(turns().filter(({ args }) => args[args.indexOf("h") + 2] !== "0").length).toBeLessThan(JOBS / 30);
+  },
+);
 
 test("an idle worker starts the jobs that a half-busy one has no slot for, at once", async () => {
   await world.addMany(JOBS);
@@ -224,14 +227,15 @@ test("a new lane gets its turn after the prefetched jobs at the latest", async (
   expect(world.started.slice(started, started + waiting.length + 3)).toContain("lane");
 });
 
-test("a new lane waits for only one turn of a lane with a backlog", async () => {
+test("a new lane waits for only the prefetched jobs and one turn of a lane with a backlog", async () => {
   await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data, opts: { lane: "busy" } })));
-  work();
+  const { worker } = work();
   await world.advance(WARM_MS);
   const started = world.runs.length;
+  const { buffered } = worker.health();
   await world.add({ data: "quiet", lane: "quiet" });
-  await world.advance(100);
-  expect(world.started.slice(started, started + 2)).toContain("quiet");
+  await world.advance(20);
+  expect(world.started.slice(started, started + buffered + 2)).toContain("quiet");
 });
 
 test("no job starts after a remote pause() resolves, although the worker misses the message", async () => {

@@ -1,0 +1,132 @@
+/** Prefetch from lanes, for handlers of 10 to 30 ms. `test/checkers/lanes/` combines these cases at random. */
+
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { QueueCore } from "../../../../../src/features/queue/queue.ts";
+import { RateLimitError } from "../../../../../src/features/retry/control-error.ts";
+import type { WorkerJob } from "../../../../../src/features/worker/handler/worker-job.ts";
+import { QUEUE } from "../worker-world.ts";
+import { PrefetchWorld } from "./prefetch-world.ts";
+
+const JOBS = 170;
+const SLOTS = 20;
+
+/** By then, a worker has earned four prefetched jobs. */
+const WARM_MS = 95;
+
+let world: PrefetchWorld;
+beforeEach(() => {
+  world = new PrefetchWorld();
+});
+afterEach(async () => {
+  await world.closeAll();
+  expect(await world.violations()).toEqual([]);
+});
+
+/** Starts a worker on a backlog in two lanes. `delays` gets the time from each job's end to its acknowledgement. */
+async function work(onEnd = () => {}) {
+  await world.add(...Array.from({ length: JOBS }, (_, data) => ({ data, lane: data % 2 === 0 ? "a" : "b" })));
+  const ends = new Map<string, number>();
+  const delays: number[] = [];
+  const handler = async (job: WorkerJob) => {
+    world.runs.push(job);
+    await world.pause(10 + Math.floor(world.ports.random() * 21));
+    ends.set(job.id, world.elapsedMs);
+    onEnd();
+  };
+  const worker = world.worker(handler, { concurrency: SLOTS });
+  worker.on("completed", ({ id }) => delays.push(world.elapsedMs - ends.get(id)));
+  return { buffered: () => worker.health().buffered, delays };
+}
+
+/** Runs the backlog until jobs of both lanes are prefetched. Returns a function that lists the lanes of later runs. */
+async function untilPrefetched(onEnd?: () => void) {
+  const { buffered } = await work(onEnd);
+  await world.advance(WARM_MS);
+  for (let left = 20; left > 0 && buffered() < 3; left--) await world.advance(1);
+  expect(buffered()).toBeGreaterThanOrEqual(3);
+  const before = world.runs.length;
+  return () => world.runs.slice(before).map(({ lane }) => lane);
+}
+
+test("prefetched lanes take turns, and their completions wait at most 5 ms", async () => {
+  const { delays } = await work();
+  await world.advance(300);
+  // The first claims are for many free slots, and give each lane a longer turn.
+  const lanes = world.runs.slice(4 * SLOTS, -SLOTS).map(({ lane }) => lane);
+  expect(lanes.join("")).not.toMatch(/aa|bb/);
+  expect([delays.length, Math.max(...delays)]).toEqual([JOBS, 5]);
+});
+
+test.each<[string, () => Promise<unknown>]>([
+  ["ordered lanes", () => world.queue.setLimits({ lanes: { ordered: true } })],
+  ["a default limit", () => world.queue.setLimits({ lanes: { concurrency: 50 } })],
+  ["a limit on one lane", () => world.queue.lane("b").limit(50)],
+  ["a rate on one lane", () => world.queue.lane("b").rate({ max: 100_000, duration: 1000 })],
+  ["a limit on the queue", () => world.queue.setLimits({ concurrency: 500 })],
+])("with %s, nothing is prefetched and no completion waits", async (_, setUp) => {
+  await setUp();
+  const { buffered, delays } = await work();
+  for (let left = WARM_MS; left > 0; left--) {
+    await world.advance(1);
+    expect(buffered()).toBe(0);
+  }
+  expect(Math.max(...delays)).toBe(0);
+});
+
+test.each<[string, () => Promise<unknown>, number]>([
+  ["pause()", () => world.queue.lane("a").pause(), 1],
+  ["drain()", () => world.queue.lane("a").drain(), 0],
+])("no job of a lane starts after its %s", async (_, act, share) => {
+  const later = await untilPrefetched();
+  await act();
+  await world.advance(300);
+  expect(new Set(later())).toEqual(new Set(["b"]));
+  expect(await world.queue.lane("a").depth()).toBe(share * (JOBS - world.runs.length));
+  expect(world.runs.filter(({ lane }) => lane === "b")).toHaveLength(JOBS / 2);
+});
+
+test.each(["pause", "drain"] as const)("a remote %s() outlasts the jobs of a worker that misses it", async (method) => {
+  const later = await untilPrefetched();
+  world.engine.losesMessages = true;
+  const remote = new QueueCore(QUEUE, { engine: world.otherEngine(), release: async () => {} });
+  const lane = remote.lane("a");
+  const startedBefore = lane[method]().then(() => later().length);
+  await world.advance(400);
+  expect(later()).toContain("a");
+  expect(later().slice(await startedBefore)).not.toContain("a");
+});
+
+test.each([
+  [{}, JOBS],
+  [{ lanes: true }, 0],
+])("queue.drain(%o) deletes prefetched jobs of lanes only if it is for lanes", async (options, least) => {
+  await untilPrefetched();
+  const before = world.runs.length;
+  await world.queue.drain(options);
+  await world.advance(300);
+  expect(world.runs).toHaveLength(Math.max(before, least));
+});
+
+test.each<[string, () => Promise<unknown>]>([
+  ["limit", () => world.queue.lane("a").limit(1)],
+  ["order", () => world.queue.lane("a").ordered(true)],
+  ["rate", () => world.queue.lane("a").rate({ max: 1, duration: "1m" })],
+  ["default", () => world.queue.setLimits({ lanes: { concurrency: 1 } })],
+])("a new %s requeues the prefetched jobs", async (_, act) => {
+  await untilPrefetched();
+  await act();
+  await world.settle();
+  expect(world.workers[0].health().buffered).toBe(0);
+});
+
+test("a handler that asks its lane to back off keeps the lane's prefetched jobs from starting", async () => {
+  const backOff = { isDue: false, before: 0 };
+  await untilPrefetched(() => {
+    if (!backOff.isDue || backOff.before > 0) return;
+    backOff.before = world.runs.length;
+    throw new RateLimitError(60_000, { scope: "lane" });
+  });
+  backOff.isDue = true;
+  await world.advance(300);
+  expect(new Set(world.runs.slice(backOff.before).map(({ lane }) => lane)).size).toBe(1);
+});
