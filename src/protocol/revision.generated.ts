@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "f705a310f09a542d";
+export const REVISION: string = "25e3f57d7054d341";
