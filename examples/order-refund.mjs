@@ -2,7 +2,7 @@
  * An order that is cancelled and refunded.
  *
  * Each step declares how to undo its work. The customer cancels while the order waits for packing, so the undos run,
- * latest first. The refund fails at first, and an operator repeats it.
+ * latest first. The bank is down at first, so the refund is blocked until it is back.
  *
  *   node examples/order-refund.mjs
  */
@@ -10,7 +10,9 @@
 import { setTimeout } from "node:timers/promises";
 import { defineQueue, Queue, typed, Worker } from "echomq";
 
-const orders = defineQueue("orders", { workflows: { order: { messages: { packed: typed() } } } });
+const orders = defineQueue("orders", {
+  workflows: { order: { ifExhausted: "block", messages: { packed: typed() }, opts: { attempts: 2, backoff: "10ms" } } },
+});
 
 const reservations = new Set();
 const charges = new Map();
@@ -42,13 +44,9 @@ async function fulfil({ data }, { step }) {
   await step.run("reserve", ({ key }) => reserve(key, data.item), {
     undo: ({ stepKey }) => release(stepKey, data.item),
   });
-  await step.run("charge", ({ key }) => charge(key, data.cents), {
-    undo: ({ stepKey }) => refund(stepKey),
-    undoAttempts: 2,
-    backoff: "10ms",
-  });
+  await step.run("charge", ({ key }) => charge(key, data.cents), { undo: ({ stepKey }) => refund(stepKey) });
   await step.wait("packed");
-  await step.run("ship", () => console.log(`shipped the ${data.item}`));
+  await step.run("ship", () => console.log(`shipped the ${data.item}`), { commit: true });
 }
 
 const queue = new Queue(orders);
@@ -56,19 +54,17 @@ const worker = new Worker(orders, orders.handlers({ order: fulfil }));
 const { id } = await queue.add("order", { item: "lamp", cents: 4900 });
 while ((await queue.getState(id)) !== "scheduled") await setTimeout(10);
 
-/** Waits until the order is dead after `action`, and prints how its clean-up went. */
-async function report(action) {
-  await Promise.all([new Promise((resolve) => worker.once("failed", resolve)), action()]);
-  const { deathReason, cleanUp } = await queue.getJob(id);
-  console.log(`the order is ${deathReason}, clean-up ${cleanUp}`);
-}
+const blocked = new Promise((resolve) => worker.once("blocked", (_job, error) => resolve(error)));
+await queue.cancel(id, "the customer changed their mind");
+console.log(`the refund is blocked: ${(await blocked).message}`);
 
-await report(() => queue.cancel(id, "the customer changed their mind"));
+// The refund would be tried again within ten minutes. An operator need not wait for that.
+isBankUp = true;
+await Promise.all([new Promise((resolve) => worker.once("dead", resolve)), queue.retry(id)]);
+const { deathReason, cleanUp } = await queue.getJob(id);
+console.log(`the order is ${deathReason}, clean-up ${cleanUp}`);
 
 // A bulk retry never ships a cancelled order.
 await queue.retryJobs({}, { onSkip: ({ reason }) => console.log(`the bulk retry skipped it: ${reason}`) });
-
-isBankUp = true;
-await report(() => queue.retry(id, { cleanUp: true }));
 
 await Promise.all([worker.close(), queue.close()]);

@@ -12,7 +12,7 @@ import { defineQueue, Queue, typed, Worker } from "echomq";
 
 const warehouse = defineQueue("warehouse", { jobs: { ship: {} } });
 const orders = defineQueue("orders", {
-  workflows: { order: { result: typed(), messages: { approve: typed(), reject: typed() } } },
+  workflows: { order: { ifExhausted: "block", result: typed(), messages: { approve: typed(), reject: typed() } } },
 });
 
 const charges = new Set(); // Stands in for a payment provider.
@@ -30,14 +30,14 @@ function refund({ stepKey }) {
 }
 
 async function fulfil(job, { step }) {
-  await step.run("charge", charge, { attempts: 3, backoff: "10ms", undo: refund });
+  await step.run("charge", charge, { backoff: "10ms", undo: refund });
   await step.sleep("cool-off", "50ms");
   const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "3d" });
   if (reply?.name !== "approve") {
     await step.rollback("rejected");
     return "refunded";
   }
-  const parcel = await step.call("ship", warehouse.job("ship", job.data));
+  const parcel = await step.call("ship", warehouse.job("ship", job.data), { commit: true });
   return `${parcel}, approved by ${reply.data.by}`;
 }
 

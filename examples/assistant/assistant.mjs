@@ -1,7 +1,7 @@
 /** One turn of a chat. Each model call and each tool call is a durable step, so a crash repeats only one of them. */
 
 import { streamText, tool, toUIMessageStream } from "ai";
-import { Limiter } from "echomq";
+import { Limiter, UnrecoverableError } from "echomq";
 import { writeAnswer } from "echomq/ai";
 import { z } from "zod";
 import { model } from "./model.mjs";
@@ -27,12 +27,14 @@ export async function assistant(job, context) {
   const { step, output } = context;
   const turn = [{ role: "user", content: job.data.question }];
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    const { messages, calls } = await step.run(`model ${round}`, ({ signal }) => {
+    const ask = ({ signal }) => {
       const prompt = [...job.data.history, ...turn];
       // A token has about four characters. Over its quota, a tenant's turn waits in the queue.
       const cost = Math.ceil(JSON.stringify(prompt).length / 4) + OUTPUT_TOKENS_MAX;
       return quota.run(context, () => askModel(prompt, { output, signal }), { key: job.lane, cost });
-    });
+    };
+    // A user is waiting, so give up on the model after three attempts. An approved refund keeps trying.
+    const { messages, calls } = await step.run(`model ${round}`, ask, { attempts: 3 });
     turn.push(...messages);
     if (calls.length === 0) return turn;
     for (const [index, call] of calls.entries()) {
@@ -43,7 +45,7 @@ export async function assistant(job, context) {
       turn.push({ role: "tool", content: [{ type: "tool-result", toolCallId, toolName, output: result }] });
     }
   }
-  throw new Error(`The model still calls tools after ${ROUNDS_MAX} rounds`);
+  throw new UnrecoverableError(`The model still calls tools after ${ROUNDS_MAX} rounds`);
 }
 
 async function askModel(messages, { output, signal }) {

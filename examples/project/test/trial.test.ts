@@ -56,3 +56,15 @@ test("the charge is refunded if the tenant has been deleted", async (t) => {
   assert.equal(refund.mock.callCount(), 1);
   assert.equal(refund.mock.calls[0].arguments[0], charge.mock.calls[0].arguments[0]);
 });
+
+test("a database outage of hours delays the activation, and refunds nothing", async (t) => {
+  const { world, trial, subscribe } = await startTrial(t);
+  const activate = t.mock.method(database, "activate", () => Promise.reject(new Error("The database is down")));
+  const charge = t.mock.method(payments, "charge");
+  const refund = t.mock.method(payments, "refund");
+  await subscribe();
+  await world.clock.advance("3h");
+  activate.mock.restore();
+  await world.waitForState(trial, "completed");
+  assert.deepEqual([charge.mock.callCount(), refund.mock.callCount()], [1, 0]);
+});

@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { readText, trackedFiles } from "../tidy/repository.ts";
 
-it("the manual has fewer than 55,000 words", () => {
+it("the manual has at most 53,000 words", () => {
   const pages = trackedFiles().filter((path) => /^docs\/(?!reference\/|protocol\/|internals\/).*\.md$/.test(path));
-  expect(pages.flatMap((page) => readText(page).match(/\S+/g) ?? []).length).toBeLessThan(55_000);
+  expect(pages.flatMap((page) => readText(page).match(/\S+/g) ?? []).length).toBeLessThanOrEqual(53_000);
 });

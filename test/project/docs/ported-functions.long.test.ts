@@ -42,16 +42,19 @@ describe("the Inngest function", () => {
     expect((await second.start("acme", "acme/1")).outcome).toBe("deduplicated");
   });
 
-  it("runs the failure hook after five attempts, although the worker crashes in it", async () => {
+  it("runs the failure hook at the deadline, although the worker crashes in it", async () => {
     const { world, peaks, seen, startProcess } = setUp();
     const first = await startProcess();
     await first.start("acme", "acme/broken");
+    await world.clock.advance(86_400_000 - 1000);
+    expect([seen.errors > 100, seen.failed]).toEqual([true, []]);
     for (let turn = 0; turn < 200 && peaks["marks"] === undefined; turn++) await world.clock.advance(500);
     first.crash();
-    expect(seen).toMatchObject({ errors: 5, failed: [] });
+    const { errors } = seen;
+    expect([peaks["marks"], seen.failed]).toEqual([1, []]);
     await startProcess();
     await world.clock.advance("5m");
-    expect(seen).toMatchObject({ errors: 5, failed: ["acme/broken"] });
+    expect(seen).toMatchObject({ errors, failed: ["acme/broken"] });
   });
 });
 
@@ -83,7 +86,6 @@ describe("the Trigger.dev task", () => {
 
   it.each([
     { status: 401, calls: 1, deathReason: "failed" },
-    { status: 503, calls: 10, deathReason: "failed" },
     { status: 429, calls: 17, deathReason: "deadline" },
   ])("makes $calls calls to a provider that answers $status", async ({ status, calls, deathReason }) => {
     const { world, launch } = pageWorld<Port>(trigger!.code, ["start"]);
@@ -94,6 +96,20 @@ describe("the Trigger.dev task", () => {
     const { id } = await start("acme", "deal");
     await world.waitForState(id, "dead", { within: "8d" });
     expect([count, (await world.queue("offers").getJob(id))?.deathReason]).toEqual([calls, deathReason]);
+  });
+
+  it("sends the contract after an outage of hours", async () => {
+    const { world, launch } = pageWorld<Port>(trigger!.code, ["start"]);
+    const backAt = world.clock.now() + 5 * 3_600_000;
+    const withdrawn: string[] = [];
+    const { start } = await launch(() => ({
+      sendContract: (deal: string) =>
+        world.clock.now() < backAt ? Promise.reject(new Error("503")) : Promise.resolve(deal),
+      withdrawIfUnsigned: async (contract: string) => void withdrawn.push(contract),
+    }));
+    const { id } = await start("acme", "deal");
+    await world.waitForState(id, "completed");
+    expect(withdrawn).toEqual(["deal"]);
   });
 
   it("withdraws a contract that was sent less than three days before the deadline", async () => {

@@ -1,4 +1,6 @@
-/** Plays a program's outages, its customers, and an operator who follows docs/recipes/outage-recovery.md. */
+/**
+ * Plays a program's outages, its customers, and an operator who follows docs/reference/workflows-without-blocking.md.
+ */
 
 import type * as Api from "../../../../src/index.ts";
 import { SimulatedProcess } from "../../guarantees/simulated-process.ts";
@@ -38,7 +40,7 @@ class Runner {
     this.#ledger = ledger;
     this.#hasOptions = isAtLeast(target, "0.7.0");
     this.#shop = defineShop(api, `${stage.prefix}shop`, target.unitMs);
-    this.#queue = new api.Queue(this.#shop, { connection: this.#newProcess(0).connection, logger: SILENT }) as never;
+    this.#queue = new api.Queue(this.#shop, { connection: this.#newProcess(0).connection, logger: SILENT });
   }
 
   async run(): Promise<void> {

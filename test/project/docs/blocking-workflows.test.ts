@@ -1,0 +1,62 @@
+/** Readers copy samples, so an outage must not refund an order in any of them, nor a cancellation a shipped one. */
+
+import { expect, it } from "vitest";
+import { lineAt, readText, trackedFiles } from "../tidy/repository.ts";
+
+const TEACHING = /^(?:README\.md|docs\/(?:start|concepts|guide|recipes|operate)\/.+\.md|examples\/.+\.m?[jt]s)$/;
+
+/** The samples in which a step's `attempts` are a decision to give up. Their text says why. */
+const GIVES_UP = ["docs/guide/ai-sdk.md", "docs/recipes/reminders.md", "examples/assistant/assistant.mjs"];
+
+/** Each example, and each block of code in a page. */
+const samples = trackedFiles()
+  .filter((path) => TEACHING.test(path))
+  .flatMap((path) => {
+    const text = readText(path);
+    const blocks = text.matchAll(path.endsWith(".md") ? /^```(?:[jt]s|typescript)\b[\s\S]*?^```$/gm : /[\s\S]+/g);
+    return [...blocks].map(({ 0: code, index }) => ({ path, code, place: `${path}:${lineAt(text, index)}` }));
+  });
+
+/** The comma-separated items in the brackets that follow each match of `opening`, which ends with that bracket. */
+function itemsAfter(opening: RegExp, code: string): string[][] {
+  return [...code.matchAll(opening)].map((match) => {
+    const items = [""];
+    let depth = 0;
+    for (const character of code.slice(match.index + match[0].length)) {
+      if ("({[".includes(character)) depth++;
+      if (")}]".includes(character) && --depth < 0) break;
+      items.push(character === "," && depth === 0 ? "" : items.pop() + character);
+    }
+    return items.filter((item) => item.trim() !== "");
+  });
+}
+
+/** The options of each `step.run` and `step.call`. */
+const stepOptionsIn = (code: string) => itemsAfter(/step\.(?:run|call)\(/g, code).map(([, , options = ""]) => options);
+
+it('every workflow has ifExhausted: "block"', () => {
+  const workflows = samples.flatMap(({ code, place }) =>
+    itemsAfter(/\bworkflows: \{/g, code)
+      .flat()
+      .map((entry) => ({ place, entry })),
+  );
+  expect(workflows.length).toBeGreaterThan(30);
+  expect(workflows.filter(({ entry }) => !entry.includes('ifExhausted: "block"'))).toEqual([]);
+});
+
+it("every sample with an undo marks its commit", () => {
+  const withUndo = samples.filter(({ code }) => stepOptionsIn(code).some((options) => /\bundo\b/.test(options)));
+  expect(withUndo.length).toBeGreaterThan(8);
+  expect(withUndo.filter(({ code }) => !code.includes("commit: true")).map(({ place }) => place)).toEqual([]);
+});
+
+it("a step has attempts only where it must give up", () => {
+  const limited = samples.filter(({ code }) => stepOptionsIn(code).some((options) => /attempts\b/i.test(options)));
+  expect(limited.map(({ path }) => path)).toEqual(GIVES_UP);
+});
+
+it("the five rules and their pitfalls fit on one screen", () => {
+  const [rules = ""] = readText("docs/guide/workflow-failures.md").split("## An outage");
+  expect(rules.match(/^\d\. /gm)).toHaveLength(5);
+  expect(rules.split("\n").length).toBeLessThan(40);
+});
