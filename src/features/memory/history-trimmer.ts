@@ -5,8 +5,10 @@
  * that size. A completed job does not change, so it is measured only once.
  */
 
+import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { REWRITTEN_MAX } from "../../transition/store/finished/history-index.ts";
 import { completedKey, historyIndexKey, jobKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { measureAsWorker } from "./job-size.ts";
@@ -14,12 +16,16 @@ import { measureAsWorker } from "./job-size.ts";
 /** The most entries that are considered. The default history has a tenth of that. */
 const LISTED_MAX = 10_000;
 
+/** A 0.7.0 worker that shares the queue sets the index's expiry again, so one check is not enough. */
+const PROTECT_EVERY_MS = 300_000;
+
 /** Trims the history of one queue. */
 export class HistoryTrimmer {
   readonly #engine: Engine;
   readonly #base: Bytes;
   readonly #isRunning: () => boolean;
   #sizes = new Map<Bytes, number>();
+  #nextProtectionAt = Number.NEGATIVE_INFINITY;
   /** How many jobs the latest call of {@link trim} had to measure. */
   measuredCount = 0;
 
@@ -43,6 +49,22 @@ export class HistoryTrimmer {
     if (excess === 0) return undefined;
     const oldest = ids.slice(0, Math.min(most, excess));
     return numberReply(await this.#engine.act("HTRIM", [this.#base, completedKey(this.#base)], oldest));
+  }
+
+  /** Drops the expiry that release 0.7.0 gives the index, with which a `volatile-*` policy can evict it. */
+  async protectIndex(now: number): Promise<void> {
+    if (now < this.#nextProtectionAt) return;
+    this.#nextProtectionAt = now + PROTECT_EVERY_MS;
+    const key = historyIndexKey(this.#base);
+    try {
+      if (numberReply(await this.#engine.command(["PTTL", key])) < 0) return;
+      if (numberReply(await this.#engine.command(["ZCARD", key])) > REWRITTEN_MAX)
+        await this.#engine.command(["PERSIST", key]);
+      else await this.#engine.act("HTRIM", [this.#base, completedKey(this.#base)], []);
+    } catch (error) {
+      // An ACL may forbid `PERSIST`.
+      if (!isRejectedCommand(error)) throw error;
+    }
   }
 
   /** Drops the known sizes, which would go on counting the jobs that an operator has removed. */

@@ -16,12 +16,12 @@ import { documents, fillTo, handlers } from "./full-server.ts";
 const LARGE = 500_000;
 
 /** Runs workflows of these sizes in order, beside 20 MB of other data. */
-async function setup(sizes: readonly number[], options: readonly JobOptions[] = []) {
-  const server = await ownServer({ tcp: true });
+async function setup(sizes: readonly number[], options: readonly JobOptions[] = [], policy = "noeviction") {
+  const server = await ownServer({ tcp: true, config: { "maxmemory-policy": policy } });
   for (const rule of rulesWith([], "documents")) await server.command(...rule);
   await server.command("SETRANGE", "other", "20000000", "x");
   const urlOf = (user: string) => server.url.replace("//", `//${user}:${PASSWORD}@`);
-  const queue = closing(new Queue(documents, { connection: server.url }));
+  const queue = closing(new Queue(documents, { connection: server.url, logger: recordingPorts().logger }));
   const added = await queue.addBulk(sizes.map((data, at) => ({ name: "convert", data, opts: options[at] ?? {} })));
   const first = new Worker(documents, handlers, {
     connection: server.url,
@@ -38,7 +38,8 @@ async function setup(sizes: readonly number[], options: readonly JobOptions[] = 
     await fillTo(server, share);
     const { logger } = recordingPorts();
     const worker = closing(new Worker(documents, handlers, { connection: urlOf("worker"), logger, ...more }));
-    const codes = () => logger.lines.flatMap(({ fields }) => fields["code"] ?? []);
+    const codes = () =>
+      logger.lines.flatMap(({ fields }) => fields["code"] ?? []).filter((code) => code !== "EVICTION_POLICY");
     await until(() => codes().length > 0);
     await worker.close();
     expect(await server.command("ACL", "LOG")).toEqual([]);
@@ -47,9 +48,31 @@ async function setup(sizes: readonly number[], options: readonly JobOptions[] = 
   return { server, queue, ids, urlOf, watchAt, states: () => Promise.all(ids.map((id) => queue.getState(id))) };
 }
 
-describe("a worker", () => {
+describe("the index of the history", () => {
+  const INDEX = "emq:{documents}:gindex:history";
+
+  it("loses the expiry of release 0.7.0 on a full server, and keeps its entries", async () => {
+    const { server, watchAt } = await setup([10, 10, 10]);
+    const entries = await server.command("ZRANGE", INDEX, "0", "-1", "WITHSCORES");
+    await server.command("PEXPIRE", INDEX, "600000");
+    await watchAt(1.2);
+    expect(await server.command("PTTL", INDEX)).toBe(-1);
+    expect(await server.command("ZRANGE", INDEX, "0", "-1", "WITHSCORES")).toEqual(entries);
+  });
+
+  it.each([10_000, 10_001])("loses it with %i entries", async (count) => {
+    const server = await ownServer();
+    await server.command("EVAL", "for i=1,ARGV[1] do redis.call('ZADD',KEYS[1],i,i) end", "1", INDEX, String(count));
+    await server.command("PEXPIRE", INDEX, "600000");
+    closing(new Worker(documents, handlers, { connection: server.url }));
+    await until(async () => (await server.command("PTTL", INDEX)) === -1);
+    expect(await server.command("ZCARD", INDEX)).toBe(count);
+  });
+});
+
+describe.each(["noeviction", "volatile-lru"])("a worker under %s", (policy) => {
   it("only warns below 90% or with a history of its own, and otherwise deletes the oldest until there is room", async () => {
-    const { queue, watchAt, states } = await setup(Array(12).fill(LARGE));
+    const { queue, watchAt, states } = await setup(Array(12).fill(LARGE), [], policy);
     expect(await watchAt(0.84)).toEqual(["MEMORY_LOW"]);
     expect(await watchAt(1.1, { workflowHistory: { count: 1000, age: "7d" } })).toEqual(["MEMORY_FULL"]);
     expect(await states()).not.toContain("absent");
@@ -61,14 +84,15 @@ describe("a worker", () => {
 
   it("leaves dead jobs, kept jobs and kept results on a full server", async () => {
     const options = [{ attempts: 1 }, { removeOnComplete: { age: "1d" } }, { keepResult: "1h" }] as const;
-    const { queue, ids, watchAt, states } = await setup([LARGE + 1, LARGE, LARGE], options);
+    const { queue, ids, watchAt, states } = await setup([LARGE + 1, LARGE, LARGE], options, policy);
     expect(await watchAt(1.2)).toEqual(["MEMORY_FULL", "HISTORY_EXPIRED"]);
     expect(await states()).toEqual(["dead", "completed", "absent"]);
-    expect(await queue.result(ids[2]!)).toBe("converted");
+    // A kept result expires, so the server itself may evict it.
+    if (policy === "noeviction") expect(await queue.result(ids[2]!)).toBe("converted");
   });
 
   it("finds one large workflow among small ones, and then leaves the small history alone", async () => {
-    const { watchAt, states } = await setup([10, LARGE, ...Array(30).fill(10)]);
+    const { watchAt, states } = await setup([10, LARGE, ...Array(30).fill(10)], [], policy);
     await watchAt(1.2);
     expect(await watchAt(1.2)).toEqual(["MEMORY_FULL"]);
     expect(await states()).toEqual(["absent", "absent", ...Array(30).fill("completed")]);

@@ -1,7 +1,7 @@
 /** Workflows of 1 MB with default settings, on servers of 64 MB. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { Queue, Worker } from "../../../../src/index.ts";
+import { Limiter, Queue, Worker } from "../../../../src/index.ts";
 import { slot } from "../../../../src/protocol/slot.ts";
 import { loadRecipe } from "../../../project/docs/load-recipe.ts";
 import { startCluster } from "../../../support/server/start-cluster.ts";
@@ -27,8 +27,37 @@ async function passTenTimesTheMemory(connection: string): Promise<void> {
   expect(counts.completed).toBeGreaterThan(20);
 }
 
-it("640 workflows pass a single server", async () => {
-  await passTenTimesTheMemory((await ownServer(SMALL)).url);
+it.each(["noeviction", "volatile-lru"])(
+  "640 workflows pass a single server under %s",
+  async (policy) => {
+    await passTenTimesTheMemory((await ownServer({ config: { ...SMALL.config, "maxmemory-policy": policy } })).url);
+  },
+  180_000,
+);
+
+it("jobs in lanes, in backoff and behind limits all finish while every key that expires is evicted", async () => {
+  const server = await ownServer();
+  const options = { connection: server.url, logger: recordingPorts().logger };
+  const queue = closing(new Queue("mail", options));
+  await queue.setLimits({ lanes: { maxWaiting: 5, rate: { max: 1, duration: 50 } } });
+  const retried = { attempts: 2, backoff: 20, keepResult: "1h" } as const;
+  // More lanes than the ring holds, so that the lane index exists.
+  await queue.addBulk(
+    Array.from({ length: 1100 }, (_, at) => ({ name: "send", data: at, opts: { ...retried, lane: `${at}` } })),
+  );
+  const limiter = closing(new Limiter("provider", { ...options, concurrency: 10 }));
+  const failed = new Set<string>();
+  const failOnce = (id: string) => failed.has(id) || (failed.add(id) && Promise.reject(new Error("Try again")));
+  closing(
+    new Worker("mail", (job, context) => limiter.run(context, () => failOnce(job.id)), { ...options, concurrency: 20 }),
+  );
+  const evict =
+    "for _,key in ipairs(redis.call('KEYS','*')) do if redis.call('PTTL',key)>0 then redis.call('DEL',key) end end";
+  await until(async () => {
+    await server.command("EVAL", evict, "0");
+    return (await queue.getOverview()).completedTotal === 1100;
+  });
+  expect((await queue.doctor()).findings).toEqual([]);
 }, 180_000);
 
 it("640 workflows pass a cluster, where each queue reads its own primary", async () => {

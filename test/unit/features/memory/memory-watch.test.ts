@@ -7,8 +7,12 @@ import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock
 import { recordingPorts } from "../../../servers/integration/valkey/setup-engine.ts";
 
 async function setup(usedMb: number, maxMb: number) {
-  const server = { usedMb, reads: 0 };
-  const command = async () => {
+  const server = { usedMb, reads: 0, indexChecks: 0 };
+  const command = async ([name]: string[]) => {
+    if (name === "PTTL") {
+      server.indexChecks += 1;
+      return -2;
+    }
     server.reads += 1;
     return `used_memory:${(server.usedMb + 50) * 1e6}\r\nmaxmemory:${maxMb * 1e6}\r\nmem_not_counted_for_evict:50000000\r\n`;
   };
@@ -43,7 +47,7 @@ it.each([
 ])("an idle worker reads a server with a limit of %i MB %i times in five minutes", async (maxMb, reads) => {
   const { server, clock } = await setup(10, maxMb);
   await clock.advance("5m");
-  expect(server.reads).toBe(1 + reads);
+  expect(server).toMatchObject({ reads: 1 + reads, indexChecks: 2 });
 });
 
 it.each([

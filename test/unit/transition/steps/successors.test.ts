@@ -368,6 +368,16 @@ it.each([
   expect(await q.members("gindex:history")).toEqual(history);
 });
 
+it("gives the history index no expiry, and extends one that an earlier release has set", async () => {
+  await q.started(A);
+  await q.act("SFINISH", A, 1, "", "", 0, 0, "", 0, 0, 3, 800);
+  expect(await q.command("PTTL", "gindex:history")).toBe(-1);
+  await q.command("PEXPIRE", "gindex:history", 100);
+  await q.started(B);
+  await q.act("SFINISH", B, 1, "", "", 0, 0, "", 0, 0, 3, 800);
+  expect(await q.command("PTTL", "gindex:history")).toBe(800);
+});
+
 it("a history job has its own age limit, no empty result and no alias", async () => {
   await q.started(A, "j", "cart");
   expect(await q.act("SFINISH", A, 1, "", "", 0, 0, "", 0, 0, 3, 800)).toBe("completed");
