@@ -9,11 +9,15 @@ import { printable } from "./printable.ts";
 /** Discards all messages. */
 export const SILENT_LOGGER: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Prints only what a retry or a removal repeats or loses, and only once if the command has previewed it. */
+/**
+ * Prints only what a retry or a removal repeats or loses, and that the server is not supported. A line that the command
+ * has previewed is printed once.
+ */
 export function consequenceLogger({ error }: Host): Logger {
   const printed = new Set<string>();
   const warn: Logger["warn"] = (message, fields) => {
-    if (fields?.["consequence"] === undefined || printed.has(message)) return;
+    const isPrinted = fields?.["consequence"] !== undefined || fields?.["code"] === "UNSUPPORTED_SERVER";
+    if (!isPrinted || printed.has(message)) return;
     printed.add(message);
     error.write(`${printable(message.replace("the messages option", "--messages"))}\n`);
   };

@@ -6,8 +6,8 @@ import { onTestFinished } from "vitest";
 import type { TestServer } from "./start-server.ts";
 import { commandFrame, frameEnd, partsOf } from "./wire-frame.ts";
 
-/** Returns the error that replaces a command's reply, or `undefined` to let it run. */
-export type Restriction = (parts: readonly string[]) => string | undefined;
+/** Returns the error or the text that replaces a command's reply, or `undefined` to let it run. */
+export type Restriction = (parts: readonly string[]) => string | { readonly text: string } | undefined;
 
 /** Starts a proxy that ends with the test, and returns its address. */
 export async function restrictingProxy(server: TestServer, restriction: Restriction = () => undefined) {
@@ -23,9 +23,11 @@ export async function restrictingProxy(server: TestServer, restriction: Restrict
       bytes = Buffer.concat([bytes, chunk]);
       for (let end = frameEnd(bytes, 0); end !== undefined; end = frameEnd(bytes, 0)) {
         const frame = bytes.subarray(0, end);
-        const error = restriction(partsOf(frame));
-        // The server returns the error, which keeps the replies in order.
-        far.write(error === undefined ? frame : commandFrame(["EVAL", "return {err=ARGV[1]}", "0", error]));
+        const reply = restriction(partsOf(frame));
+        // The server returns the replacement, which keeps the replies in order.
+        if (reply === undefined) far.write(frame);
+        else if (typeof reply === "string") far.write(commandFrame(["EVAL", "return {err=ARGV[1]}", "0", reply]));
+        else far.write(commandFrame(["ECHO", reply.text]));
         bytes = bytes.subarray(end);
       }
     });
