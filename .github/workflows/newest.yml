@@ -1,5 +1,5 @@
-# Runs the host recipes, the generated clients, the AI tests and the release scripts against the newest release of each
-# outside package. Its log lists their versions, for the table in docs/operate/compatibility.md.
+# Runs the host recipes, the generated clients, the AI tests, Medusa and the release scripts against the newest release
+# of each outside package. Its log lists their versions, for the table in docs/operate/compatibility.md.
 name: Newest releases
 
 on:
@@ -15,7 +15,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:
-      image: node:24-bookworm
+      image: node:24-trixie
       options: --init
     steps:
       - uses: actions/checkout@v5
@@ -26,6 +26,6 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - run: apt-get install -y -qq --no-install-recommends default-jre-headless maven
+      - run: apt-get install -y -qq --no-install-recommends default-jre-headless maven postgresql
       - run: npm run build:native
       - run: npm run test:newest

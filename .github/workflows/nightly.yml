@@ -19,7 +19,7 @@ jobs:
       matrix:
         part: [1, 2, 3]
     container:
-      image: node:20-bookworm
+      image: node:20-trixie
       options: --init
     steps:
       - uses: actions/checkout@v5

@@ -27,7 +27,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 40
     container:
-      # The native module needs this image's glibc, 2.36, or a later one.
+      # The native module needs this image's glibc or a later one. Debian 12 has 2.36, which the docs promise.
       image: node:20-bookworm
       options: --init
     steps:
@@ -35,6 +35,10 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
+      - name: Build Valkey for the trial, because Debian 12 has none outside its closed backports
+        run: |
+          git clone --quiet --depth 1 --branch 8.0.1 https://github.com/valkey-io/valkey "$RUNNER_TEMP/valkey"
+          make -C "$RUNNER_TEMP/valkey" -j"$(nproc)" MALLOC=libc install
       - run: npm run release -- --repository "$REPOSITORY" ${TAG:+--tag "$TAG"}
         env:
           TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}

@@ -22,10 +22,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: ["20.19", "22", "24"]
+        node: ["20.19", "22", "24", "26"]
     container:
-      # The tests download Valkey 8 from Debian's backports.
-      image: node:${{ matrix.node }}-bookworm
+      # The tests download Valkey 8 from Debian.
+      image: node:${{ matrix.node }}-trixie
       # Tests check that killed processes are gone, so something must reap them.
       options: --init
     steps:
@@ -49,7 +49,7 @@ jobs:
       matrix:
         part: [1, 2, 3, 4, 5, 6]
     container:
-      image: node:20-bookworm
+      image: node:20-trixie
       options: --init
     steps:
       - uses: actions/checkout@v5

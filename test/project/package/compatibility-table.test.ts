@@ -54,6 +54,7 @@ const TESTS: readonly (readonly [RegExp, string])[] = [
     "test/ecosystem/observability/tools.long.test.ts",
   ],
   [/^Frameworks and clients: \| openapi-/, "test/ecosystem/newest/clients.long.test.ts"],
+  [/^Frameworks and clients: \| Medusa /, "test/ecosystem/newest/medusa.long.test.ts"],
   [/^Frameworks and clients: \| npm /, "test/ecosystem/newest/npm.long.test.ts"],
   [/^Runtimes and tools: \| Node\.js/, "test/project/package/installed.long.test.ts"],
   [/^Runtimes and tools:/, "test/project/package/toolchains.long.test.ts"],

@@ -13,7 +13,7 @@ import { suiteFolder } from "../../support/temp-folder.ts";
 import { root } from "../tidy/repository.ts";
 
 /** The lowest version that the package promises, and one of each later line. */
-const VERSIONS = ["20.19.0", "22.23.3", "24.22.3"] as const;
+const VERSIONS = ["20.19.0", "22.23.3", "24.22.3", "26.10.0"] as const;
 
 const WORK = `
 async function work({ Queue, Worker, isEchoMQError }, { json, withCompression }, { parseId }, { VirtualClock }) {
