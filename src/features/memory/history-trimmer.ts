@@ -8,7 +8,6 @@
 import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { REWRITTEN_MAX } from "../../transition/store/finished/history-index.ts";
 import { completedKey, historyIndexKey, jobKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { measureAsWorker } from "./job-size.ts";
@@ -56,11 +55,12 @@ export class HistoryTrimmer {
     if (now < this.#nextProtectionAt) return;
     this.#nextProtectionAt = now + PROTECT_EVERY_MS;
     const key = historyIndexKey(this.#base);
+    const expires = async () => numberReply(await this.#engine.command(["PTTL", key])) >= 0;
     try {
-      if (numberReply(await this.#engine.command(["PTTL", key])) < 0) return;
-      if (numberReply(await this.#engine.command(["ZCARD", key])) > REWRITTEN_MAX)
-        await this.#engine.command(["PERSIST", key]);
-      else await this.#engine.act("HTRIM", [this.#base, completedKey(this.#base)], []);
+      if (!(await expires())) return;
+      await this.#engine.act("HTRIM", [this.#base, completedKey(this.#base)], []);
+      // `HTRIM` needs no new ACL permission, but leaves a very large index alone.
+      if (await expires()) await this.#engine.command(["PERSIST", key]);
     } catch (error) {
       // An ACL may forbid `PERSIST`.
       if (!isRejectedCommand(error)) throw error;

@@ -22,8 +22,8 @@ export interface HistoryExcess {
   readonly ids: Bytes[];
 }
 
-/** The most entries that {@link dropIndexExpiry} rewrites, in about 20 ms. */
-export const REWRITTEN_MAX = 10000;
+/** The most entries that {@link dropIndexExpiry} rewrites. */
+const REWRITTEN_MAX = 10000;
 
 /** The longest time to which an expiry is extended: ten years. */
 const EXPIRY_MS_MAX = 315360000000;
