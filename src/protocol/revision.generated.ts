@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "25e3f57d7054d341";
+export const REVISION: string = "588ce56f5f13454a";
