@@ -50,6 +50,8 @@ export async function callWithPermits<Result>(
   let grace: Timer | undefined;
   let stopWatching: (() => void) | undefined;
   let failure: unknown;
+  const isNested = outer !== undefined || enclosing.length > 0;
+  const noted = run?.noteRequest?.(permits[0].source.settings.name, { isNested });
   try {
     const granted = job.acquire(permits, { ...caller, enclosing, ticket }, outer);
     grant = await (run?.during(granted) ?? granted);
@@ -57,6 +59,7 @@ export async function callWithPermits<Result>(
     // The job left the worker while this call was waiting. Its next run makes the call.
     if (isSuspended) throw new RequeueError();
     wasCalled = true;
+    noted?.onGrant();
     // An aborted function that ignores its signal is abandoned after a grace period, and must not keep its permit
     // (LM4).
     stopWatching = onAbort(run?.signal, () => {
@@ -74,6 +77,7 @@ export async function callWithPermits<Result>(
     if (outer !== undefined && !wasCalled) outer.innerFailure = { error };
     throw error;
   } finally {
+    noted?.onEnd();
     ticket.end();
     forget?.();
     stopWatching?.();

@@ -3,7 +3,9 @@
  * what has changed since an earlier read.
  */
 
+import { createContextSlot } from "../../../core/engine/context-ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import type { JobPlace } from "../../command/job-place.ts";
 import { isEntryField, parseEntry, parseJournal } from "./journal.ts";
 import { FIELD, isWorkerField, PREFIX } from "./journal-fields.ts";
 import { isIndexed, LOG_WRITES, logField, parseLogEntry } from "./journal-index.ts";
@@ -24,6 +26,15 @@ const STEPS_BYTES_MAX = 2 ** 24;
 /** Where a copy keeps the numbers of its messages. After a failover, a number can belong to another message. */
 const MESSAGE_NUMBERS = "message numbers";
 
+type OutlineReader = (job: JobPlace) => Promise<StoredJournal | "gone">;
+
+const outlineReader = createContextSlot<OutlineReader | undefined>();
+
+/** While `action` runs, `reader` supplies the `headers` outlines that it asks for, for example from a cache. */
+export function withOutlineReader<Result>(reader: OutlineReader | undefined, action: () => Result): Result {
+  return outlineReader.run(reader, action);
+}
+
 /**
  * Reads a journal for display. Steps with a header copy have `resultBytes` instead of `result`. `headers` is for
  * callers that show no result.
@@ -32,6 +43,8 @@ export function readOutline(
   commands: StepCommands,
   size: "brief" | "headers" = "brief",
 ): Promise<StoredJournal | "gone"> {
+  const reader = size === "headers" ? outlineReader.getStore() : undefined;
+  if (reader !== undefined) return reader(commands.job);
   return readInPages(commands, size, async (pages, brief) => {
     const copied = await pages.loadSmall(await pages.listAll());
     const count = Math.min(OUTLINE_MESSAGES, Math.ceil(OUTLINE_MESSAGE_BYTES / pages.averageMessageBytes));

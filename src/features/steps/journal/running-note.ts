@@ -1,5 +1,6 @@
 /**
- * The journal's note on the step functions that are running. It is only for display: no replay reads it.
+ * The journal's note on the step functions that are running or wait for a permit. It is only for display: no replay
+ * reads it.
  *
  * A timer writes it, so a quick step sends nothing. That timer is in the worker, because a function can block a
  * sandbox.
@@ -13,16 +14,31 @@ import type { StepCommands } from "./step-commands.ts";
 const CHECK_MS = 1000;
 const SLOW_MS = 500;
 
-/** The most functions that a note lists. */
+/** The most functions, and the most limiters, that a note lists. */
 const LISTED_MAX = 20;
+
+/**
+ * A function works since `startedAt`, or else waits for a permit. A wait has no `limiter` if the step's entry names
+ * that already, so that readers count the step once.
+ */
+export interface Activity {
+  readonly startedAt?: number;
+  readonly limiter?: string | undefined;
+}
+
+/** Journal names with their start times, and limiters with the number of functions that wait for them. */
+interface Note {
+  readonly steps: [name: string, startedAt: number][];
+  readonly permits: [limiter: string, count: number][];
+}
 
 /** Keeps the note of one run up to date. */
 export class RunningNote {
   readonly #commands: StepCommands;
   readonly #token: number;
   readonly #clock: Clock;
-  /** When each function started, by the server's clock and by the worker's. Oldest first. */
-  readonly #running = new Map<string, { readonly startedAt: number; readonly seenAt: number }>();
+  /** What each function does, and when it started by the worker's clock. Oldest first. */
+  readonly #running = new Map<string, Activity & { readonly seenAt: number }>();
   #timer: Timer | undefined;
   #written: Bytes = "";
 
@@ -34,6 +50,13 @@ export class RunningNote {
 
   start(name: string, startedAt: number): void {
     this.#running.set(name, { startedAt, seenAt: this.#clock.now() });
+    this.#checkLater();
+  }
+
+  change(name: string, activity: Activity): void {
+    const seenAt = this.#running.get(name)?.seenAt;
+    if (seenAt === undefined) return;
+    this.#running.set(name, { ...activity, seenAt });
     this.#checkLater();
   }
 
@@ -57,8 +80,15 @@ export class RunningNote {
     this.#timer = undefined;
     const slowUpTo = this.#clock.now() - SLOW_MS;
     const slow = [...this.#running].filter(([, { seenAt }]) => seenAt <= slowUpTo);
-    const steps = slow.slice(0, LISTED_MAX).map(([name, { startedAt }]) => [name, Math.floor(startedAt)]);
-    this.#write(steps.length === 0 ? "" : bytesOf(JSON.stringify({ token: this.#token, steps })));
+    const steps: Note["steps"] = [];
+    const counts = new Map<string, number>();
+    for (const [name, { startedAt, limiter }] of slow) {
+      if (startedAt !== undefined && steps.length < LISTED_MAX) steps.push([name, Math.floor(startedAt)]);
+      if (limiter !== undefined) counts.set(limiter, (counts.get(limiter) ?? 0) + 1);
+    }
+    const permits = counts.size === 0 ? undefined : [...counts].slice(0, LISTED_MAX);
+    const isEmpty = steps.length === 0 && permits === undefined;
+    this.#write(isEmpty ? "" : bytesOf(JSON.stringify({ token: this.#token, steps, permits })));
     if (slow.length < this.#running.size) this.#checkLater();
   }
 
@@ -70,12 +100,14 @@ export class RunningNote {
   }
 }
 
-/** Returns journal names and start times. The note of another run, or a damaged one, lists nothing. */
-export function parseRunningNote(note: Bytes, currentToken: number): [name: string, startedAt: number][] {
+/** The note of another run, or a damaged one, lists nothing. */
+export function parseRunningNote(note: Bytes, currentToken: number): Note {
+  const isPair = ([name, value]: [string, number]) => typeof name === "string" && Number.isFinite(value);
   try {
-    const { token, steps } = JSON.parse(textOf(note)) as { token: number; steps: [string, number][] };
-    return token === currentToken ? steps.filter(([name, at]) => typeof name === "string" && Number.isFinite(at)) : [];
+    const { token, steps = [], permits = [] } = JSON.parse(textOf(note)) as Partial<Note> & { token: number };
+    if (token === currentToken) return { steps: steps.filter(isPair), permits: permits.filter(isPair) };
   } catch {
-    return [];
+    // It is only for display.
   }
+  return { steps: [], permits: [] };
 }

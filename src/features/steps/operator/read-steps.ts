@@ -85,7 +85,7 @@ function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
     dueAt: state === "waiting" && entry.limiter === undefined ? entry.dueAt : undefined,
     ...(state === "waiting" && entry.limiter !== undefined && { limiter: entry.limiter }),
     attempts: failed + Number(state === "completed" || state === "timed_out"),
-    failures,
+    failures: failures.map(({ startedAt, finishedAt, error }) => ({ startedAt, finishedAt, error })),
     result: entry.result,
     decodeError: undefined,
     for: entry.for,

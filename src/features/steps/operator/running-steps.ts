@@ -32,22 +32,42 @@ const UNSTORED = {
   child: undefined,
 } as const;
 
+/** How many of a job's steps wait for a permit of one limiter. */
+export interface PermitWaiters {
+  readonly limiter: string;
+  readonly count: number;
+}
+
 /** Returns up to 20 functions that have run for about a second, oldest first. */
-export async function readRunning(
+export async function readRunning(engine: Engine, job: JobPlace, read: StoredJournal): Promise<RunningFunction[]> {
+  return (await readActivity(engine, job, read)).running;
+}
+
+/** Like {@link readRunning}, and counts the steps that wait for permits, whether in the worker or as stored steps. */
+export async function readActivity(
   engine: Engine,
   job: JobPlace,
   { state, journal }: StoredJournal,
-): Promise<RunningFunction[]> {
-  const note = journal.fields.get(FIELD.running);
-  if (state !== "active" || note === undefined) return [];
-  const [token] = await readFields(engine, job, "attempts");
-  return parseRunningNote(note, Number(token))
-    .filter(([name]) => (journal.entries.get(name)?.state ?? "waiting") === "waiting")
-    .map(([name, runningSince]) => ({
+): Promise<{ running: RunningFunction[]; permits: PermitWaiters[] }> {
+  const stored = state === "active" ? journal.fields.get(FIELD.running) : undefined;
+  const [token] = stored === undefined ? [] : await readFields(engine, job, "attempts");
+  const note = stored === undefined ? undefined : parseRunningNote(stored, Number(token));
+  const working = new Map(
+    note?.steps.filter(([name]) => (journal.entries.get(name)?.state ?? "waiting") === "waiting"),
+  );
+  const counts = new Map(note?.permits);
+  for (const [name, { limiter, state: own }] of state === "dead" || state === "completed" ? [] : journal.entries) {
+    if (limiter !== undefined && own === "waiting" && !working.has(name))
+      counts.set(limiter, (counts.get(limiter) ?? 0) + 1);
+  }
+  return {
+    running: [...working].map(([name, runningSince]) => ({
       name: publicName(name),
       kind: name === publicName(name) ? "run" : "undo",
       runningSince,
-    }));
+    })),
+    permits: [...counts].map(([limiter, count]) => ({ limiter, count })),
+  };
 }
 
 /** An undo has the name of its step, so the kind counts too. */

@@ -25,7 +25,8 @@ export function runOutgoing(
   const caller = RunningStep.enclosing(run);
   if (caller?.isUndo !== true) {
     const work = ({ key }: StepContext) => act(key);
-    return run.call(name, { kind: "run", work, isFinal: isInvalidOutgoing }, scope);
+    const target = outgoing.kind === "add" ? { adds: outgoing.job.queueName } : { sends: outgoing.queueName };
+    return run.call(name, { kind: "run", work, isFinal: isInvalidOutgoing, target }, scope);
   }
   // An undo cannot have steps of its own, so nothing is stored. When it runs again, the receipt recognises the repeat.
   // A second use of the name would look like such a repeat, and be dropped.
