@@ -1,7 +1,8 @@
 /**
- * The dashboard with 1,000 queues, a million jobs and 10,000 lanes, in Chromium.
+ * The dashboard with 1,000 queues, a million jobs and 10,000 lanes, and its view of large runs, in Chromium.
  *
- * Usage: node bench/suite/dashboard.mjs [SCALE], where 0.1 is a tenth of that size. ECHOMQ_CHROMIUM names the browser.
+ * Usage: node bench/suite/dashboard.mjs [SCALE], where 0.1 is a tenth of that size, and `runs` measures only the run
+ * view. ECHOMQ_CHROMIUM names the browser.
  * To seed only once, set ECHOMQ_BENCH_DATA to an existing folder, which then keeps a snapshot.
  */
 
@@ -11,15 +12,17 @@ import { availableParallelism, setPriority } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
-import { connect, Queue } from "../../dist/index.js";
+import { connect, Queue, Worker } from "../../dist/index.js";
 import { startBenchServer } from "../bench-server.mjs";
 
-const scale = Number(process.argv[2] ?? 1);
+const hasOnlyRuns = process.argv[2] === "runs";
+const scale = hasOnlyRuns ? 0 : Number(process.argv[2] ?? 1);
 const [QUEUES, JOBS, LANES] = [1000, 1_000_000, 10_000].map((size) => Math.ceil(size * scale));
 const BIG = "queue-0";
 const DATA = process.env.ECHOMQ_BENCH_DATA;
 const CLI = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 const STARTS = 3;
+const RUN_STEPS = [2000, 25_000];
 
 /** A whole number of overview passes at full size. */
 const WATCH_MS = 12_000;
@@ -96,6 +99,57 @@ async function firstView(url) {
   return seen;
 }
 
+/** Runs a workflow of `steps` steps in batches of 100, one in 200 of which fails once. Returns its ID. */
+async function runWorkflow(steps) {
+  const handler = async (_, { step }) => {
+    const part = (n) =>
+      step.run(`chunk-${n}`, async ({ attempt }) => {
+        await sleep(n % 20);
+        if (n % 200 === 7 && attempt === 1) throw new Error("The transcriber returned 503");
+        return { words: n };
+      });
+    for (let at = 0; at < steps; at += 100) await Promise.all(Array.from({ length: 100 }, (_each, n) => part(at + n)));
+  };
+  const options = { connection: engine, attempts: 2, backoff: 0, removeOnComplete: false };
+  const [queue, worker] = [new Queue("runs", { connection: engine }), new Worker("runs", handler, options)];
+  const { id } = await queue.add("transcribe", {});
+  while ((await queue.getState(id)) !== "completed") await sleep(200);
+  await Promise.all([queue.close(), worker.close()]);
+  return id;
+}
+
+/** Runs in the page. Follows a link, and resolves with the time until the run's rows have been drawn. */
+function timeToOpen(link) {
+  const startedAt = performance.now();
+  location.hash = link;
+  return new Promise((resolve) => {
+    new MutationObserver(() => {
+      if (document.querySelector(".run-paths path"))
+        requestAnimationFrame(() => setTimeout(() => resolve(performance.now() - startedAt)));
+    }).observe(document, { childList: true, subtree: true });
+  });
+}
+
+/** Opens each run from its queue's list. Every start has a new dashboard, which has not read the steps yet. */
+async function runViews() {
+  const rows = [];
+  for (const steps of RUN_STEPS) {
+    const id = await runWorkflow(steps);
+    const open = async (url) => {
+      await page.goto(`${url}#/jobs?queue=runs&state=completed`);
+      await page.locator("[data-row]").first().waitFor();
+      const ms = await page.evaluate(timeToOpen, `#/job?queue=runs&id=${id}`);
+      await page.goto("about:blank");
+      return ms;
+    };
+    const times = [];
+    while (times.length < STARTS) times.push(await withDashboard(open));
+    rows.push([`Opening a run of ${steps.toLocaleString("en")} steps`, spread(times)]);
+  }
+  await new Queue("runs", { connection: engine }).obliterate();
+  return rows;
+}
+
 function spread(values) {
   const sorted = values.map(Math.round).sort((a, b) => a - b);
   return `${sorted[sorted.length >> 1]} ms (${sorted[0]} to ${sorted.at(-1)})`;
@@ -163,15 +217,8 @@ async function commandsFor(url, viewers) {
   return Number(/total_commands_processed:(\d+)/.exec(stats)[1]);
 }
 
-const slowLog = ["--slowlog-log-slower-than", "500", "--slowlog-max-len", "10000"];
-const server = await startBenchServer([...slowLog, ...(DATA ? ["--dir", DATA, "--dbfilename", `${JOBS}.rdb`] : [])]);
-// The slow log measures elapsed time, so the browser and the dashboard must not take the server's core mid-call.
-setPriority(19);
-const browser = await chromium.launch({ executablePath: process.env.ECHOMQ_CHROMIUM ?? "/usr/bin/chromium" });
-const page = await browser.newPage();
-const lease = connect(server.url);
-const { engine } = lease;
-try {
+/** Prints the whole table, which includes the rows `runs`. */
+async function measureAtScale(runs) {
   if ((await engine.command(["DBSIZE"])) < JOBS) {
     await fill(engine);
     if (DATA) await server.command("SAVE");
@@ -189,6 +236,7 @@ try {
     ["First view", spread(starts.map(({ firstMs }) => firstMs))],
     ["Totals of all queues", spread(starts.map(({ completeMs }) => completeMs))],
     ...(await withDashboard(browse)),
+    ...runs,
   ];
   for (const row of rows) console.log(`| ${row.join(" | ")} |`);
   const one = await withDashboard((url) => commandsFor(url, 1));
@@ -198,6 +246,20 @@ try {
 Load times are the median and range of ${STARTS} cold starts: a new dashboard process, no browser cache and no
 lane index. The server (${server.version}), the dashboard and Chromium share ${availableParallelism()} cores,
 and the server has scheduling priority.`);
+}
+
+const slowLog = ["--slowlog-log-slower-than", "500", "--slowlog-max-len", "10000"];
+const server = await startBenchServer([...slowLog, ...(DATA ? ["--dir", DATA, "--dbfilename", `${JOBS}.rdb`] : [])]);
+// The slow log measures elapsed time, so the browser and the dashboard must not take the server's core mid-call.
+setPriority(19);
+const browser = await chromium.launch({ executablePath: process.env.ECHOMQ_CHROMIUM ?? "/usr/bin/chromium" });
+const page = await browser.newPage();
+const lease = connect(server.url);
+const { engine } = lease;
+try {
+  const runs = await runViews();
+  if (hasOnlyRuns) for (const row of runs) console.log(`| ${row.join(" | ")} |`);
+  else await measureAtScale(runs);
 } finally {
   await browser.close();
   await lease.release();

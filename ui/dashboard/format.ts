@@ -74,6 +74,20 @@ export function relative(offsetMs: number): string {
   return offsetMs > 0 ? `in ${text}` : `${text} ago`;
 }
 
+/** Like {@link duration}, with a second unit from a minute on: "2d 3h". */
+export function lasting(ms: number): string {
+  return ms < 60_000 ? duration(ms) : relative(ms).slice("in ".length);
+}
+
+/** The weekday and the time of day. */
+export const clockTime: (at: number) => string = new Intl.DateTimeFormat(undefined, {
+  weekday: "short",
+  hour: "2-digit",
+  minute: "2-digit",
+  second: "2-digit",
+  hourCycle: "h23",
+}).format;
+
 export function dateTime(at: number): string {
   return new Date(at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
 }

@@ -4,7 +4,7 @@
  * The query is inside the fragment, so links work under any mount path and following one never reloads the page.
  */
 
-import { useMemo } from "preact/hooks";
+import { useMemo, useReducer } from "preact/hooks";
 import { useHashLocation } from "wouter-preact/use-hash-location";
 
 export type Params = Record<string, string | undefined>;
@@ -36,6 +36,12 @@ export function href(view: string, params: Params = {}): string {
 export function hrefWith(params: Params): string {
   const current = parse(location.hash);
   return href(current.view, { ...current.params, cursor: undefined, offset: undefined, ...params });
+}
+
+/** The current parameters, and a function that changes some without adding to the browser's history. */
+export function useParams(): [Params, (changes: Params) => void] {
+  const [, redraw] = useReducer((count: number, _: unknown) => count + 1, 0);
+  return [useView().params, (changes) => redraw(history.replaceState(null, "", hrefWith(changes)))];
 }
 
 /** Whether text has the form of a generated job ID. */

@@ -10,14 +10,18 @@ import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import { SILENT_LOGGER } from "../terminal/host-logger.ts";
 import { SampleShop } from "./sample-shop.ts";
+import { startStudio } from "./studio-workflows.ts";
 
 const HISTORY_MS = 900_000;
+/** The first workflows start this much earlier, run for `EARLY_RUN_MS`, and then wait for their approval. */
+const EARLY_MS = 51 * 3_600_000;
+const EARLY_RUN_MS = 60_000;
 const TICK_MS = 40;
 
 /** Starts the workload. Closing stops its clock, which stops everything else. */
 export async function startDemo(): Promise<{ engine: Engine; close(): Promise<void> }> {
   const real = nodePorts();
-  const clock = new VirtualClock({ now: real.clock.now() - HISTORY_MS });
+  const clock = new VirtualClock({ now: real.clock.now() - HISTORY_MS - EARLY_MS });
   const engine = new EmbeddedEngine({
     ports: { ...real, clock, later: (action) => clock.later(action), logger: SILENT_LOGGER, processName: "demo" },
   });
@@ -28,7 +32,9 @@ export async function startDemo(): Promise<{ engine: Engine; close(): Promise<vo
     if (behindMs > 2 * HISTORY_MS) clock.shift(behindMs);
     else await clock.advance(behindMs);
   };
-  await Promise.all([new SampleShop(engine).open(), catchUp()]);
+  const [goOn] = await Promise.all([startStudio(engine), clock.advance(EARLY_RUN_MS)]);
+  clock.shift(EARLY_MS - EARLY_RUN_MS);
+  await Promise.all([new SampleShop(engine).open(), goOn(), catchUp()]);
   const ticking = (async () => {
     while (!stopping.signal.aborted) {
       await catchUp();

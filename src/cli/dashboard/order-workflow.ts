@@ -1,6 +1,6 @@
 /** The demo's workflow. Its orders wait for a review, sleep, retry a step, call another job or are refunded. */
 
-import { type Engine, type Handler, Queue, UnrecoverableError, Worker } from "../../index.ts";
+import { type Engine, type Handler, Queue, type StepContext, UnrecoverableError, Worker } from "../../index.ts";
 import type { MailService } from "./mail-service.ts";
 
 const ORDER_EVERY_MS = 30_000;
@@ -13,13 +13,14 @@ interface Order {
   readonly fate: (typeof FATES)[number];
 }
 
-/** Starts the worker and its producer. Every wait has a timeout, so the number of jobs is bounded. */
+/**
+ * Starts the worker and its producer. Every wait has a timeout and every outage ends, so the number of jobs is bounded.
+ */
 export async function startOrderWorkflow(connection: Engine, mail: MailService): Promise<void> {
   const { clock } = connection.ports;
   const work = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
   const fulfil: Handler = async (job, { step }) => {
     const { order, fate } = job.data as Order;
-    await step.version(1);
     await step.run("reserve-stock", () => work(1200).then(() => ({ warehouse: "Rotterdam", items: 1 + (order % 4) })), {
       undo: () => work(800),
     });
@@ -33,23 +34,26 @@ export async function startOrderWorkflow(connection: Engine, mail: MailService):
       },
       { undo: () => work(2000) },
     );
-    await step.run("send-receipt", () => mail.send(), { attempts: 30 });
+    await step.run("send-receipt", () => mail.send());
     await step.sleep("cool-off", "2m");
     const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "30m" });
     if (reply?.name !== "approve") return await step.run("refund", () => work(2000).then(() => payment));
     await step.call("send-invoice", { queueName: "emails", name: "invoice", data: { order } });
     // Takes longer than the gap between shipped orders, so one is nearly always running.
     await step.run("pack", () => work(110_000));
-    return await step.run("book-courier", async () => {
+    const book = async ({ attempt }: StepContext) => {
       await work(1500);
-      if (fate === "lost") throw Object.assign(new Error("The courier's API did not respond"), { code: "ETIMEDOUT" });
+      if (fate === "lost" && attempt < 5)
+        throw Object.assign(new Error("The courier's API did not respond"), { code: "ETIMEDOUT" });
       return { tracking: `NL${order}` };
-    });
+    };
+    return await step.run("book-courier", book, { commit: true });
   };
   const queue = new Queue("orders", { connection });
   await queue.setRetention({ removeOnComplete: 100 });
   const options = { concurrency: 6, attempts: 3, backoff: "30s", heartbeatInterval: "8s", removeOnFail: 100 } as const;
-  new Worker("orders", fulfil, { connection, ...options }).on("error", () => {});
+  const workflows = { "fulfil-order": { version: 1, ifExhausted: "block" } } as const;
+  new Worker("orders", fulfil, { connection, ...options, workflows }).on("error", () => {});
   const place = async (order: number) => {
     const fate = FATES[order % FATES.length] ?? "approved";
     clock.after(ORDER_EVERY_MS, () => void place(order + 1));

@@ -6,6 +6,7 @@ import { fastifyPlugin, nodeListener, type RequestHandler } from "../hosting/nod
 import { ActionLog } from "./action-log.ts";
 import { createApp } from "./http/app.ts";
 import { checkOptions, type DashboardOptions } from "./options.ts";
+import { OutlineCache } from "./outline-cache.ts";
 import { QueueDirectory } from "./queue-directory.ts";
 import { Sampler } from "./sampler.ts";
 import { TextRedactor } from "./text-redactor.ts";
@@ -49,6 +50,7 @@ export function createDashboard<Native = unknown>(options: DashboardOptions<Nati
     directory,
     log,
     redactor,
+    outlines: new OutlineCache(engine),
     sampler: new Sampler(engine, directory),
   });
   const fetchWith = async (request: Request, native: unknown) => await app.fetch(request, { native, isDirect: false });

@@ -1,5 +1,6 @@
 /** A flow as a graph that runs from left to right. */
 
+import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { Card } from "../../component/surfaces.tsx";
 import { type Output, useRead } from "../api.ts";
@@ -12,7 +13,7 @@ type Flow = Output<"flow">;
 
 const SCROLL_MARGIN = 20;
 
-function Drawing({ flow, id }: { flow: Flow; id: string }) {
+function Drawing({ flow, id, badge }: { flow: Flow; id: string; badge: ComponentChildren }) {
   const picture = useMemo(() => collapse(flow), [flow]);
   const { boxes, edges } = picture;
   const isPhone = matchMedia("(max-width: 760px)").matches;
@@ -56,7 +57,7 @@ function Drawing({ flow, id }: { flow: Flow; id: string }) {
                 <small class="clip">
                   {node.queue} {optionalDuration(node.durationMs)}
                 </small>
-                <StateBadge state={node.state} />
+                {(node.id === id && badge) || <StateBadge state={node.state} />}
               </span>
             </Tag>
           );
@@ -70,7 +71,17 @@ const countOf = ({ nodes }: Flow, state: string) => nodes.filter((node) => node.
 
 const collapsedIn = ({ nodes }: Flow) => nodes.reduce((sum, { collapsed }) => sum + collapsed, 0);
 
-export function FlowGraph({ title = "Flow", ...place }: { queue: string; id: string; title?: string }) {
+/** `badge` replaces the state of the job itself. */
+export function FlowGraph({
+  title = "Flow",
+  badge,
+  ...place
+}: {
+  queue: string;
+  id: string;
+  title?: string;
+  badge?: ComponentChildren;
+}) {
   return (
     <Loaded of={useRead("flow", place)}>
       {(flow) => (
@@ -84,7 +95,7 @@ export function FlowGraph({ title = "Flow", ...place }: { queue: string; id: str
             </small>
           }
         >
-          <Drawing flow={flow} id={place.id} />
+          <Drawing flow={flow} id={place.id} badge={badge} />
         </Card>
       )}
     </Loaded>

@@ -6,6 +6,7 @@ import { type Messages, RetryForm } from "../consequences.tsx";
 import { Field, FormDialog } from "../dialog.tsx";
 import { go, href, type Params } from "../route.ts";
 import { RedoneSteps } from "./step-forms.tsx";
+import { SuggestedFields } from "./suggested-fields.tsx";
 import { UncheckedNotice } from "./unchecked-notice.tsx";
 
 const optionalNumber = (text: string | undefined) => (text === undefined ? undefined : Number(text));
@@ -20,6 +21,7 @@ function PayloadField({ text }: { text: string }) {
 }
 
 export function AddJobForm({ queue }: { queue: string }) {
+  const suggestions = useRead("jobSuggestions", { queue }, 0).data ?? [];
   async function run({ name = "", payload = "", priority, attempts, ...rest }: Params) {
     // Spaces around a name are invisible in the form, and would make another lane or job name.
     const typed = Object.entries(rest).flatMap(([field, text]) => (text?.trim() ? [[field, text.trim()]] : []));
@@ -38,9 +40,9 @@ export function AddJobForm({ queue }: { queue: string }) {
       <UncheckedNotice queue={queue}>
         The job gets only the lane and options that you enter, and no tags.
       </UncheckedNotice>
-      <Field label="Name" name="name" required />
-      <Field label="Custom ID" name="jobId" placeholder="Optional" />
-      <PayloadField text="{}" />
+      <SuggestedFields queue={queue} kind="job" suggestions={suggestions}>
+        <Field label="Custom ID" name="jobId" placeholder="Optional" />
+      </SuggestedFields>
       <Field label="Delay" name="delay" placeholder="For example 30s or 5m" />
       <Field label="Lane" name="lane" placeholder="Optional" />
       <Field label="Priority" name="priority" type="number" placeholder="0" />

@@ -41,7 +41,8 @@ export function ErrorTree({
   );
 }
 
-export function Timeline({ history, error, createdAt }: Details) {
+/** A workflow's number of runs includes every wait, which means nothing to its reader. */
+export function Timeline({ history, error, createdAt, isWorkflow }: Details & { isWorkflow: boolean }) {
   return (
     <Card title="Timeline">
       <ol class="timeline">
@@ -55,10 +56,13 @@ export function Timeline({ history, error, createdAt }: Details) {
           <li key={attempt.attempt} class={`moment ${TONES[attempt.outcome]}`}>
             <div class="row spread">
               <strong>
-                Run {attempt.attempt} {attempt.outcome === "active" ? "is in progress" : attempt.outcome}
+                {isWorkflow ? "The workflow" : `Run ${attempt.attempt}`}{" "}
+                {attempt.outcome === "active" ? "is in progress" : attempt.outcome}
               </strong>
               <small>
-                {[attempt.worker, optionalDuration(attempt.durationMs)].map((detail) => detail && `${detail} · `)}
+                {[attempt.worker, !isWorkflow && optionalDuration(attempt.durationMs)].map(
+                  (detail) => detail && `${detail} · `,
+                )}
                 <Time at={attempt.finishedAt ?? attempt.startedAt} />
               </small>
             </div>

@@ -8,12 +8,12 @@ import { Action, FormDialog } from "../dialog.tsx";
 import { dateTime, optionalDuration } from "../format.ts";
 import { Loaded, StateBadge } from "../parts.tsx";
 import { href } from "../route.ts";
+import { RunView } from "../run/run-view.tsx";
 import { BlockedNotice } from "./blocked-notice.tsx";
 import { FlowGraph } from "./flow-graph.tsx";
 import { Content } from "./job-content.tsx";
 import { Logs, Timeline } from "./job-history.tsx";
 import { JobOutput } from "./job-output.tsx";
-import { Steps } from "./job-steps.tsx";
 import { RetentionHint } from "./retention.tsx";
 
 type Job = Output<"job">;
@@ -61,6 +61,24 @@ function headlineOf(job: Job): string {
   if (job.waitsForMessage) return "This workflow waits for a message";
   return isSuspended(job) ? "This workflow is suspended" : (HEADLINES[job.state] ?? "Why this job is not running");
 }
+
+/** A workflow is `scheduled` whenever it waits, so its badge says what for. */
+function JobBadge({ isBrief, ...job }: Job & { isBrief?: boolean }) {
+  const { state, waitsFor, isRetrying } = job;
+  if (isBlocked(job)) return <Badge tone="bad">Blocked</Badge>;
+  if (state !== "scheduled" || isRetrying || waitsFor === undefined) return <StateBadge {...job} />;
+  const { kind, names } = waitsFor;
+  const subject = names.length > 0 ? names.slice(0, 2).join(" or ") + (names.length > 2 ? " or …" : "") : "a child job";
+  return (
+    <Badge tone="scheduled clip">
+      {kind === "sleep" ? "Sleeping" : isBrief ? "Waiting" : `Waiting for ${subject}`}
+    </Badge>
+  );
+}
+
+/** The server writes times in UTC. */
+const withLocalTimes = (text: string) =>
+  text.replace(/(?<=until )\d{4}-\d\d-\d\dT[\d:.]{12}Z/g, (time) => dateTime(Date.parse(time)));
 
 function CancelActions({ isWorkflow, ...place }: Place & { isWorkflow: boolean }) {
   const run = (change: Input<"changeJob">["change"]) => () => perform("changeJob", { ...place, change });
@@ -232,7 +250,7 @@ function Explanation({ queue, job }: { queue: string; job: Job }) {
     <Notice tone={state} title={headlineOf(job)} tools={links}>
       {reasons.map(({ text, blockers }) => (
         <p key={text} class="row">
-          {text}
+          {withLocalTimes(text)}
           {blockers.map(({ id, queueName }) => (
             <a key={id + queueName} class="link" href={href("job", { queue: queueName, id })}>
               <code>{id}</code>
@@ -254,8 +272,22 @@ function Explanation({ queue, job }: { queue: string; job: Job }) {
   );
 }
 
-function Details({ queue, id, job: { dueAt }, details }: Place & { job: Job; details: NonNullable<Job["details"]> }) {
-  const { lane, tags, deadlineAt, startedAt, finishedAt } = details;
+/** A workflow is claimed again after every wait, and its steps count their own attempts. The run view shows those. */
+function claimFacts({ isWorkflow }: Job, details: NonNullable<Job["details"]>) {
+  const { attempt, attempts, attemptsMax, startedAt, durationMs } = details;
+  if (isWorkflow) return { "Attempts per step": attemptsMax };
+  return {
+    Attempts: attempt,
+    "Attempt limit": attemptsMax,
+    Runs: attempts === attempt ? undefined : attempts,
+    [attempts > 1 ? "Last run started" : "Started"]: startedAt && dateTime(startedAt),
+    [attempts > 1 ? "Last run took" : "Run time"]: optionalDuration(durationMs),
+  };
+}
+
+function Details({ queue, id, job, details }: Place & { job: Job; details: NonNullable<Job["details"]> }) {
+  const { lane, tags, deadlineAt, finishedAt } = details;
+  const { dueAt } = job;
   return (
     <Card title="Details">
       <ExplainState
@@ -277,16 +309,12 @@ function Details({ queue, id, job: { dueAt }, details }: Place & { job: Job; det
             </span>
           ),
           Priority: details.priority,
-          Attempts: details.attempt,
-          "Attempt limit": details.attemptsMax,
-          Runs: details.attempts,
           Timeout: optionalDuration(details.timeoutMs),
           Added: dateTime(details.createdAt),
           Due: dueAt && dateTime(dueAt),
           Deadline: deadlineAt && dateTime(deadlineAt),
-          [details.attempts > 1 ? "Last run started" : "Started"]: startedAt && dateTime(startedAt),
           Finished: finishedAt && dateTime(finishedAt),
-          [details.attempts > 1 ? "Last run took" : "Run time"]: optionalDuration(details.durationMs),
+          ...claimFacts(job, details),
           Worker: details.worker || undefined,
           Scheduler: details.schedulerId,
           "Deduplication ID": details.deduplicationId,
@@ -313,25 +341,24 @@ export function JobPage(place: Place) {
           <>
             <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} job={job} />}>
               {job.details?.jobId && <code class="clip">{job.details.jobId}</code>}
-              <StateBadge {...job} />
-              {isBlocked(job) && <Badge tone="bad">Blocked</Badge>}
+              <JobBadge {...job} />
               {job.isCancelled && <Badge tone="awaiting_children">Cancelled</Badge>}
               {job.cleanUp && <Badge tone={CLEAN_UPS[job.cleanUp][1]}>{CLEAN_UPS[job.cleanUp][0]}</Badge>}
             </Heading>
             {job.blocked && <BlockedNotice queue={queue} {...job.blocked} />}
             {job.state !== "completed" && <Explanation queue={queue} job={job} />}
             {job.state === "absent" && <RetentionHint queue={queue} />}
+            {job.hasJournal && <RunView {...place} blocked={job.blocked} onPollMs={setPollMs} />}
             <JobOutput {...place} isRunning={job.state === "active"} />
             {job.isInFlow && !job.isWorkflow && <FlowGraph {...place} />}
             {job.details && (
               <div class="split">
                 <div class="stack">
-                  {job.hasJournal && <Steps {...place} blocked={job.blocked} pollMs={pollMs} onPollMs={setPollMs} />}
                   <Content {...place} field="payload" state={job.state} isWorkflow={job.isWorkflow} />
                   {job.state === "completed" && (
                     <Content {...place} key={job.details.attempts} field="result" state={job.state} />
                   )}
-                  <Timeline {...job.details} />
+                  <Timeline {...job.details} isWorkflow={job.isWorkflow} />
                 </div>
                 <div class="stack">
                   <Details {...place} job={job} details={job.details} />
@@ -340,7 +367,7 @@ export function JobPage(place: Place) {
                 </div>
               </div>
             )}
-            {job.isInFlow && job.isWorkflow && <FlowGraph {...place} />}
+            {job.isInFlow && job.isWorkflow && <FlowGraph {...place} badge={<JobBadge {...job} isBrief />} />}
           </>
         )}
       </Loaded>

@@ -3,11 +3,24 @@
 import { useState } from "preact/hooks";
 import { type Input, perform, useRead } from "../api.ts";
 import { RetryForm } from "../consequences.tsx";
-import { Field, FormDialog } from "../dialog.tsx";
+import { FormDialog } from "../dialog.tsx";
+import { SuggestedFields } from "./suggested-fields.tsx";
 import { UncheckedNotice } from "./unchecked-notice.tsx";
 
 /** `names` are the messages that the job waits for. */
-export function SendForm({ names, ...job }: { queue: string; id: string; names: readonly string[] }) {
+export function SendForm({
+  names,
+  jobName,
+  ...job
+}: {
+  queue: string;
+  id: string;
+  jobName: string;
+  names: readonly string[];
+}) {
+  const known = useRead("messageSuggestions", { ...job, name: jobName }, 0).data ?? [];
+  const awaited = names.filter((name) => !known.some((one) => one.name === name));
+  const suggestions = [...known, ...awaited.map((name) => ({ name, example: undefined, last: undefined }))];
   // Submitting again after a lost response must not deliver a second message.
   const [key] = useState(() => `dashboard-${crypto.getRandomValues(new Uint32Array(2)).join("-")}`);
   return (
@@ -25,16 +38,12 @@ export function SendForm({ names, ...job }: { queue: string; id: string; names: 
       }
     >
       <UncheckedNotice queue={job.queue} />
-      <Field label="Name" name="name" initial={names.length === 1 ? names[0] : ""} list="message-names" required />
-      <datalist id="message-names">
-        {names.map((name) => (
-          <option key={name} value={name} />
-        ))}
-      </datalist>
-      <label class="field full">
-        Data (JSON)
-        <textarea name="payload" rows={5} spellcheck={false} placeholder="Optional" />
-      </label>
+      <SuggestedFields
+        queue={job.queue}
+        kind="message"
+        suggestions={suggestions}
+        initial={names.length === 1 ? names[0] : undefined}
+      />
       <p class="full muted">
         {names.length > 0 && `The job waits for ${names.join(" or ")}. `}A message is kept until a wait takes it.
       </p>

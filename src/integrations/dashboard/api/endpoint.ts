@@ -7,6 +7,7 @@ import type { QueueCore } from "../../../features/queue/queue.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { ActionLog } from "../action-log.ts";
 import type { DashboardOptions } from "../options.ts";
+import type { OutlineCache } from "../outline-cache.ts";
 import type { QueueDirectory } from "../queue-directory.ts";
 import type { Sampler } from "../sampler.ts";
 import type { TextRedactor } from "../text-redactor.ts";
@@ -17,6 +18,7 @@ export interface Services {
   readonly options: DashboardOptions;
   readonly directory: QueueDirectory;
   readonly sampler: Sampler;
+  readonly outlines: OutlineCache;
   readonly log: ActionLog;
   readonly redactor: TextRedactor;
 }
@@ -25,6 +27,8 @@ export interface Services {
 export interface Endpoint<Input = Record<string, unknown>, Output = unknown> {
   /** Bypasses the read cache. */
   readonly isFresh?: boolean;
+  /** Compresses the response. */
+  readonly isLarge?: boolean;
   /** @throws EchoMQError `invalid_option`. */
   parse(json: string): Input;
   run(services: Services, input: Input): Promise<Output>;
@@ -77,6 +81,11 @@ export function queueEndpoint<Entries extends v.ObjectEntries, Output>(
     async (services, { queue, ...input }) =>
       await run(await services.directory.get(queue as string), input as Input, services),
   ) as Endpoint<Input, Output>;
+}
+
+/** Makes a polled endpoint read a workflow's steps only when they have changed. */
+export function withCachedSteps<Input, Output>(read: Endpoint<Input, Output>): Endpoint<Input, Output> {
+  return { ...read, run: (services, input) => services.outlines.during(() => read.run(services, input)) };
 }
 
 const CONFLICTS: Readonly<Record<string, string>> = {

@@ -2,7 +2,7 @@
 
 import { allJobs } from "./all-queues.ts";
 import { definition } from "./definition.ts";
-import { endpoint } from "./endpoint.ts";
+import { endpoint, withCachedSteps } from "./endpoint.ts";
 import { failures } from "./failures.ts";
 import { findJob } from "./find-job.ts";
 import { flow } from "./flow-graph.ts";
@@ -15,9 +15,11 @@ import { sizes } from "./memory.ts";
 import { output } from "./output.ts";
 import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
+import { run, runStep } from "./run.ts";
 import { changeScheduler, schedulers } from "./schedulers.ts";
 import { endSleep, redoneSteps, retryFromStep, sendMessage, steps } from "./steps.ts";
 import { streams } from "./streams.ts";
+import { jobSuggestions, messageSuggestions } from "./suggestions.ts";
 import { changeWorker, workers } from "./workers.ts";
 
 const activity = endpoint({}, async ({ log }) => log.entries);
@@ -27,17 +29,23 @@ export const READS = {
   overview,
   queue,
   definition,
+  // A form reads these once.
+  jobSuggestions: { ...jobSuggestions, isFresh: true },
+  messageSuggestions: { ...messageSuggestions, isFresh: true },
   stats,
   jobs,
   allJobs,
   count,
   cancelCount,
-  job,
+  job: withCachedSteps(job),
   findJob,
   // Payloads and results are read once rather than polled, so a cached value would stay on the page.
   content: { ...content, isFresh: true },
   progress: content,
   steps,
+  // The steps have a cache of their own, and the errors must match the steps that the page has.
+  run: { ...run, isFresh: true, isLarge: true },
+  runStep: { ...runStep, isFresh: true },
   // An operator decides on these, so they must not be cached values.
   retryPreview: { ...retryPreview, isFresh: true },
   bulkPreview: { ...bulkPreview, isFresh: true },
@@ -48,7 +56,7 @@ export const READS = {
   waitCounts,
   failures,
   flows,
-  flow,
+  flow: withCachedSteps(flow),
   lanes,
   limiters,
   schedulers,

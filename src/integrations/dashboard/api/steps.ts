@@ -20,7 +20,7 @@ import { codecOf } from "./job-details.ts";
 const PAGE_STEPS = 25;
 
 /** The most buffered messages, message names of a wait, and steps of a retry that are listed. */
-const NAMES_MAX = 20;
+export const NAMES_MAX = 20;
 
 /** A page decodes results up to this stored size, and shows this many characters of each. */
 const EXCERPT_BYTES_MAX = 4096;
@@ -87,7 +87,7 @@ export const steps = queueEndpoint(
       /** Messages that no wait has taken yet, oldest first. */
       messages: journal.messages.slice(0, NAMES_MAX).map(({ number, name, sentAt }) => ({ number, name, sentAt })),
       messageCount: Number(journal.fields.get(FIELD.buffered) ?? 0),
-      pollMs: POLL_MS * Math.max(1, Math.ceil(bytes / POLL_BYTES)),
+      pollMs: pollMsFor(bytes),
     };
   },
 );
@@ -134,6 +134,11 @@ export const retryFromStep = queueEndpoint(
     assertApplied(await queue.retry(id, { state, fromStep: step, messages })),
 );
 
+/** How long the page waits after it has read a journal of this size. */
+export function pollMsFor(bytes: number): number {
+  return POLL_MS * Math.max(1, Math.ceil(bytes / POLL_BYTES));
+}
+
 async function readJournal({ engine }: Services, queueName: string, id: string) {
   const read = await readOutline(new StepCommands(engine, { id, queueName }));
   if (read === "gone") throw new EchoMQError("job_removed", "The job is no longer stored.");
@@ -153,7 +158,7 @@ async function rowOf({ result, decodeError: _, ...step }: Step, codec: PayloadCo
   };
 }
 
-function jobErrorOf({ name, message, code, stack, cause, errors = [] }: StepError): JobError {
+export function jobErrorOf({ name, message, code, stack, cause, errors = [] }: StepError): JobError {
   return {
     name,
     message,

@@ -1,5 +1,7 @@
 /** The HTTP routes. They match on the end of the path, so the dashboard never needs to know where it is mounted. */
 
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
 import { Hono } from "hono";
 import type { ContentfulStatusCode } from "hono/utils/http-status";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -9,12 +11,15 @@ import type { Endpoint, Services } from "../api/endpoint.ts";
 import { ACTIONS, READS } from "../api/endpoints.ts";
 import { download } from "../api/job-details.ts";
 import { ReadCache } from "../read-cache.ts";
-import { assetResponse } from "./asset-response.ts";
+import { assetResponse, canCompress } from "./asset-response.ts";
 import { type Environment, guard } from "./guard.ts";
 import { readBody } from "./request-body.ts";
 
 /** Just under the time that the page waits between a response and its next request. */
 const CACHE_MS = 1980;
+
+/** A shorter response fits in one packet as it is. */
+const COMPRESSED_MIN = 1024;
 
 const STATUS: Partial<Record<ErrorCode, ContentfulStatusCode>> = {
   forbidden: 403,
@@ -57,7 +62,9 @@ export function createApp(services: Services): Hono<Environment> {
       const input = read.parse(context.req.query("input") ?? "{}");
       const run = async () => JSON.stringify(await read.run(services, input));
       const body = await (read.isFresh ? run() : cache.get(name + JSON.stringify(input), run));
-      return context.body(body, 200, { "Content-Type": "application/json" });
+      context.header("Content-Type", "application/json");
+      if (!read.isLarge || body.length < COMPRESSED_MIN || !canCompress(context)) return context.body(body);
+      return context.body(new Uint8Array(await promisify(gzip)(body)), 200, { "Content-Encoding": "gzip" });
     });
   }
   for (const [name, action] of Object.entries<Endpoint>(ACTIONS)) {

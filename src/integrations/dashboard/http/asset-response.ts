@@ -15,9 +15,12 @@ export async function assetResponse(context: Context<Environment>, name: string)
   context.header("Content-Type", getMimeType(name));
   context.header("Vary", "Accept-Encoding");
   if (!name.endsWith(".html")) context.header("Cache-Control", "private, max-age=31536000, immutable");
-  const acceptsGzip = /\bgzip\s*(?:,|$)/.test(context.req.header("Accept-Encoding") ?? "");
-  // Next.js drops a route's Content-Encoding header and compresses the body again.
-  return acceptsGzip && context.env.isDirect
+  return canCompress(context)
     ? context.body(gzipped, 200, { "Content-Encoding": "gzip" })
     : context.body(new Uint8Array(gunzipSync(gzipped)));
+}
+
+/** Next.js drops a route's Content-Encoding header and compresses the body again, so frameworks get plain bodies. */
+export function canCompress(context: Context<Environment>): boolean {
+  return context.env.isDirect && /\bgzip\s*(?:,|$)/.test(context.req.header("Accept-Encoding") ?? "");
 }

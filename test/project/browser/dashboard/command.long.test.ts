@@ -26,7 +26,7 @@ it("serves the demo on loopback, checks the password and stops on SIGTERM", asyn
   const get = (login: string) =>
     fetch(`${url}_api/workers`, { headers: { Authorization: `Basic ${Buffer.from(login).toString("base64")}` } });
   expect([(await fetch(url)).status, (await get("operator:wrong")).status]).toEqual([401, 401]);
-  expect(await (await get("operator:pä:ss")).json()).toMatchObject({ total: 7 });
+  expect(await (await get("operator:pä:ss")).json()).toMatchObject({ total: 9 });
   child.kill("SIGTERM");
   expect(await once(child, "exit")).toEqual([0, null]);
 });

@@ -6,7 +6,7 @@ import { bytesOf } from "../../../../src/protocol/bytes.ts";
 import { startServer } from "../../../support/server/start-server.ts";
 import { withReason } from "../../../support/skip-reason.ts";
 import { whyNoChromium } from "../find-chromium.ts";
-import { behindProxy, controls, expectAccessible, serve, useBrowser } from "./site.ts";
+import { behindProxy, controls, expectAccessible, runControls, serve, useBrowser } from "./site.ts";
 
 const HOSTILE = `"><img src=x onerror=alert(1)></script>`;
 const NAME = `é/../%2F%20?a=b&#${HOSTILE}`;
@@ -57,11 +57,11 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
         await worker.close();
         return jobs.map(({ id }) => id);
       }
-      return { ...controls(page), page, open, queue, connection, own, count, fail, server };
+      return { ...controls(page), ...runControls(page), page, open, queue, connection, own, count, fail, server };
     }
 
     it("shows a job's output as it is written", async () => {
-      const { page, open, see, queue, connection, own } = await setup();
+      const { page, open, see, row, queue, connection, own } = await setup();
       let goOn!: () => void;
       const handler: Handler = (_, { step, output }) =>
         step.run("draft", async () => {
@@ -72,7 +72,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       own(new Worker(NAME, handler, { connection }));
       await open("job", { id: (await queue.add("ask", {})).id });
       await see(HOSTILE);
-      await page.locator(".moment.active", { hasText: "draft" }).locator(".step-bar").waitFor();
+      await row("draft").locator(".run-bar.is-work").waitFor();
       if (kind === "embedded") await expectAccessible(page);
       goOn();
       await see(`${HOSTILE} and more`);
@@ -365,7 +365,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
     });
 
     it("takes a workflow through its steps, and leaves it out of bulk actions", async () => {
-      const { page, open, see, press, submit, queue, connection, own, count } = await setup();
+      const { page, open, see, row, press, submit, queue, connection, own, count } = await setup();
       let runs = 0;
       const workflow: Handler = async (_, { step }) => {
         await step.sleep("nap", "1d");
@@ -382,14 +382,17 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await open("job", { id });
       await press("End sleep");
       await submit("End sleep");
+      await row(HOSTILE).click();
       await see("Accepts");
       await press("Send message");
       await submit("Send", { payload: JSON.stringify(HOSTILE) });
-      await page.locator(".moment.bad", { hasText: "Attempt 1 failed after" }).getByText("Retry from here").click();
+      await row("ship").click();
+      await see("Attempt 1 failed");
+      await press("Retry from here");
       if (kind === "embedded") await expectAccessible(page);
       await see("These steps will run again");
       await submit("Retry from step");
-      await see(", 2 ]");
+      await see(/,\s+2\s+]/);
       expect(await page.locator("body img, body script").count()).toBe(0);
       if (kind === "embedded") await expectAccessible(page);
     });
@@ -413,7 +416,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await press("Close");
       await open("job", { id });
       await press("Retry clean-up");
-      for (const text of ["Cleaned up", "Undo charge"]) await see(text);
+      for (const text of ["Cleaned up", "undone"]) await see(text);
       if (kind === "embedded") await expectAccessible(page);
     });
 

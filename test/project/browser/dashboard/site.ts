@@ -66,13 +66,27 @@ export function controls(page: Page) {
   return { see, press, submit };
 }
 
-/** Runs axe in the light theme on a desktop, and in the dark theme on a phone, where the page must not overflow. */
-export async function expectAccessible(page: Page): Promise<void> {
+/** The rows of the run view, by their labels. */
+export function runControls(page: Page) {
+  return {
+    row: (label: string) =>
+      page.getByRole("treeitem").filter({ has: page.locator(".run-label").getByText(label, { exact: true }) }),
+    labels: () => page.locator(".run-label").allTextContents(),
+    selected: () => page.locator("[aria-selected=true] .run-label").textContent(),
+  };
+}
+
+type Screen = readonly [theme: "dark" | "light", width: number];
+
+const SCREENS: readonly Screen[] = [
+  ["dark", 390],
+  ["light", 1280],
+];
+
+/** Runs axe on each screen, where the page must not overflow. */
+export async function expectAccessible(page: Page, screens = SCREENS): Promise<void> {
   if (await page.evaluate("!window.axe")) await page.evaluate(axe.source);
-  for (const [theme, width] of [
-    ["dark", 390],
-    ["light", 1280],
-  ] as const) {
+  for (const [theme, width] of screens) {
     await page.setViewportSize({ width, height: 800 });
     await page.evaluate(`document.documentElement.dataset.theme = "${theme}"`);
     const violations = await page.evaluate<axe.Result[]>(

@@ -1,0 +1,138 @@
+/** Reads the times of all of a job's steps at once, and the errors of one step on request. */
+
+import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
+import { readServerNow } from "../../../features/command/server-clock.ts";
+import { readOverrides } from "../../../features/job/stored-options.ts";
+import { retryTimesOf } from "../../../features/recovery/journal/retry-times.ts";
+import { entryField, internalName, parseEntry, type StepEntry } from "../../../features/steps/journal/journal.ts";
+import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
+import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
+import { listSteps } from "../../../features/steps/operator/read-steps.ts";
+import { type LiveStep, readActivity, withRunning } from "../../../features/steps/operator/running-steps.ts";
+import { textOf } from "../../../protocol/bytes.ts";
+import { idTime } from "../../../protocol/id.ts";
+import { decodeText } from "../payload-text.ts";
+import { OPTIONAL_TEXT, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+import { codecOf } from "./job-details.ts";
+import { jobErrorOf, NAMES_MAX, pollMsFor } from "./steps.ts";
+
+/** How much of an error's message is sent with every step, for tooltips and the search. */
+const ERROR_MAX = 120;
+
+/** A job's steps without their results and stacks. Times are ms since `addedAt`. */
+export type Run = NonNullable<Awaited<ReturnType<typeof readRun>>>;
+
+/** Leaves `run` out if `stamp` is that of the previous response, and if the job is gone. */
+export const run = queueEndpoint({ id: TEXT, stamp: OPTIONAL_TEXT }, async (queue, { id, stamp: known }, services) => {
+  const job = { id, queueName: queue.name };
+  const [stamp, now] = await Promise.all([services.outlines.readStamp(job), readServerNow(services.engine)]);
+  return { stamp, now, run: stamp === known ? undefined : await readRun(services, job, stamp) };
+});
+
+/** The stored errors of a step, by its name in the journal, and the ID of the job that it added. */
+export const runStep = queueEndpoint({ id: TEXT, step: TEXT }, async ({ name: queueName }, { id, step }, services) => {
+  const [stored] = await new StepCommands(services.engine, { id, queueName }).readFields([entryField(step)]);
+  const { failures = [], adds, result }: Partial<StepEntry> = stored ? parseEntry(step, stored) : {};
+  const isShown = adds !== undefined && result !== undefined && services.directory.isShown(adds);
+  const text = isShown ? await decodeText(result, codecOf(services, queueName)).catch(() => "") : "";
+  return {
+    errors: failures.map(({ error }) => services.redactor.error(jobErrorOf(error))),
+    addedId: /^"(\w+)"$/.exec(text)?.[1],
+  };
+});
+
+async function readRun(services: Services, job: JobPlace, stamp: string) {
+  const { engine, outlines } = services;
+  const [read, [name = "", claims, startedAt, finishedAt, opts = ""]] = await Promise.all([
+    outlines.read(job, stamp),
+    readFields(engine, job, "name", "attempts", "started_at", "finished_at", "opts"),
+  ]);
+  if (read === "gone") return undefined;
+  const { state, journal } = read;
+  const addedAt = idTime(job.id).getTime();
+  const since = (at: number | string | undefined) => (at === undefined ? at : Math.round(Number(at) - addedAt));
+  const { delayMs = 0, dueAtMs } = readOverrides(textOf(opts));
+  const errors = new Map<string, number>();
+  const stored = listSteps(journal);
+  const { running, permits } = await readActivity(engine, job, read);
+  const steps = withRunning(stored, running).map((step) => {
+    const { kind } = step;
+    const isInternal = kind === "undo" || kind === "children" || kind === "restart";
+    const key = isInternal ? internalName(kind, step.name) : step.name;
+    return { name: key, ...timesOf(step, journal.entries.get(key) ?? {}, { ...services, addedAt, errors }) };
+  });
+  const cause = journal.fields.get(FIELD.escaped);
+  return {
+    name: textOf(name),
+    state,
+    addedAt,
+    delayMs: since(dueAtMs) ?? delayMs,
+    claims: Number(claims ?? 0),
+    /** The start of the latest claim. For a job without steps, that is when its work began. */
+    started: since(startedAt),
+    finished: state === "dead" || state === "completed" ? since(finishedAt) : undefined,
+    /** Whether a retry or a restart has discarded steps. */
+    hasDiscarded: journal.fields.has(FIELD.epoch),
+    /** From when on its workers have recorded waits. */
+    timedFrom: since(journal.fields.get(FIELD.timedFrom)),
+    /** When operators last retried it. */
+    retries: retryTimesOf(journal).map((at) => at - addedAt),
+    /** The step whose failure ended the job. */
+    cause: cause && textOf(cause),
+    steps,
+    errors: [...errors.keys()],
+    /** How many steps wait for each limiter. */
+    permits,
+    /** Messages that no wait has taken yet, oldest first. */
+    messages: journal.messages.slice(0, NAMES_MAX).map(({ number, name, sentAt }) => ({ number, name, sentAt })),
+    messageCount: Number(journal.fields.get(FIELD.buffered) ?? 0),
+    pollMs: pollMsFor(journal.bytes),
+  };
+}
+
+/** Adds the step's errors to `errors`, and refers to them by their position. */
+function timesOf(
+  step: LiveStep,
+  entry: Partial<StepEntry>,
+  { redactor, directory, addedAt, errors }: Services & { addedAt: number; errors: Map<string, number> },
+) {
+  const since = (at: number) => Math.round(at - addedAt);
+  const optional = (at: number | undefined) => (at === undefined ? at : since(at));
+  const shown = (queue: string | undefined) => (queue !== undefined && directory.isShown(queue) ? queue : undefined);
+  return {
+    kind: step.kind,
+    state: step.state,
+    from: since(step.startedAt),
+    to: optional(step.finishedAt),
+    /** The end of its sleep, timeout or backoff. That of a sleep or wait stays when the step has ended. */
+    due: step.limiter === undefined ? optional(entry.dueAt) : undefined,
+    /** When a wait's message arrived. */
+    sent: optional(entry.sentAt),
+    running: optional(step.runningSince),
+    work: entry.work,
+    aborted: entry.aborted && { to: since(entry.aborted.at), work: entry.aborted.work },
+    /** The limiter that it waits for now, and the one that it has waited for. */
+    limiter: step.limiter,
+    via: entry.via,
+    snoozed: optional(entry.snoozedTo),
+    failed: entry.failed,
+    failures: entry.failures?.map((failure) => {
+      const { work, backoffMs } = failure;
+      const text = redactor.error(jobErrorOf(failure.error)).message.slice(0, ERROR_MAX);
+      const error = errors.get(text) ?? errors.size;
+      errors.set(text, error);
+      return { from: since(failure.startedAt), to: since(failure.finishedAt), work, backoffMs, error };
+    }),
+    for: step.for?.slice(0, NAMES_MAX),
+    message: step.message,
+    branch: entry.branch,
+    winner: step.winner,
+    child: shown(step.child?.queueName) === undefined ? undefined : step.child,
+    adds: shown(entry.adds),
+    sends: shown(entry.sends),
+    isCommit: entry.commit,
+    /** Its tries have stopped, so it waits for an operator. */
+    isStopped: (step.state === "waiting" && entry.stopped !== undefined) || undefined,
+    isHook: entry.hook,
+  };
+}

@@ -1,0 +1,82 @@
+/** Keeps the steps of the jobs that viewers have open, so that polling an unchanged run reads none of them. */
+
+import { createHash } from "node:crypto";
+import type { Engine } from "../../core/engine/engine.ts";
+import { type JobPlace, readFields } from "../../features/command/job-place.ts";
+import { FIELD } from "../../features/steps/journal/journal-fields.ts";
+import { readOutline, withOutlineReader } from "../../features/steps/journal/journal-reader.ts";
+import { StepCommands, type StoredJournal } from "../../features/steps/journal/step-commands.ts";
+
+const JOURNALS_MAX = 50;
+const BYTES_MAX = 32 * 2 ** 20;
+
+/** Every write of a worker changes the first two. The others are what the server changes by itself. */
+const MARKS = [
+  FIELD.writes,
+  FIELD.latestStamp,
+  FIELD.epoch,
+  FIELD.sent,
+  FIELD.buffered,
+  FIELD.running,
+  FIELD.dying,
+  FIELD.busy,
+  FIELD.retry,
+  FIELD.from,
+  FIELD.due,
+  FIELD.backoffEnd,
+];
+
+type Outline = StoredJournal | "gone";
+
+/** A cache of journals without their results. An entry is used only while its job has the same stamp. */
+export class OutlineCache {
+  readonly #engine: Engine;
+  /** The least recently used comes first. */
+  readonly #entries = new Map<string, { readonly stamp: string; readonly outline: StoredJournal }>();
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  /** Returns text that changes whenever the job's state or journal does. */
+  async readStamp(job: JobPlace): Promise<string> {
+    const values = await Promise.all([
+      readFields(this.#engine, job, "state", "attempts", "finished_at", "cancel"),
+      new StepCommands(this.#engine, job).readFields(MARKS),
+    ]);
+    return createHash("sha256").update(JSON.stringify(values)).digest("base64url").slice(0, 22);
+  }
+
+  /** The stamp is read first, so a change in between only causes another read. The outline's `now` may be old. */
+  async read(job: JobPlace, knownStamp?: string): Promise<Outline> {
+    const stamp = knownStamp ?? (await this.readStamp(job));
+    const key = `${job.id}:${job.queueName}`;
+    const known = this.#entries.get(key);
+    const commands = new StepCommands(this.#engine, job);
+    const outline =
+      known?.stamp === stamp
+        ? known.outline
+        : await withOutlineReader(undefined, () => readOutline(commands, "headers"));
+    this.#entries.delete(key);
+    if (outline === "gone") return outline;
+    this.#entries.set(key, { stamp, outline });
+    this.#trim();
+    // Readers apply an operator's pending changes to the journal that they get.
+    const { entries, fields } = outline.journal;
+    return { ...outline, journal: { ...outline.journal, entries: new Map(entries), fields: new Map(fields) } };
+  }
+
+  /** Runs `read` so that the library's own reads of outlines, such as those of `explain`, use this cache. */
+  during<Result>(read: () => Result): Result {
+    return withOutlineReader((job) => this.read(job), read);
+  }
+
+  #trim(): void {
+    let bytes = [...this.#entries.values()].reduce((sum, { outline }) => sum + outline.journal.bytes, 0);
+    for (const [key, { outline }] of this.#entries) {
+      if (bytes <= BYTES_MAX && this.#entries.size <= JOURNALS_MAX) return;
+      this.#entries.delete(key);
+      bytes -= outline.journal.bytes;
+    }
+  }
+}

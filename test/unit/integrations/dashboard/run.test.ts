@@ -1,0 +1,174 @@
+/** The routes of the run view and of the forms' suggestions: what they cost, and what they hide. */
+
+import { once } from "node:events";
+import { createServer, get as httpGet, type IncomingMessage } from "node:http";
+import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
+import { gunzipSync } from "node:zlib";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { z } from "zod";
+import { entryChange } from "../../../../src/features/steps/journal/journal.ts";
+import { defineQueue, type Handler } from "../../../../src/index.ts";
+import { failing } from "../../features/steps/step-world.ts";
+import { runWorld } from "./run-world.ts";
+
+/** A waiting workflow after a fan-out of 2,000 steps under a limiter, with irregular times. */
+async function largeRun() {
+  const site = runWorld(
+    () =>
+      (_, { step }) =>
+        step.wait("first"),
+  );
+  const id = await site.after(10);
+  const startedAt = site.clock.now();
+  const stored = Array.from({ length: 1999 }, (_, at) => {
+    const ms = 400 + ((at * at * 7919) % 1201);
+    const times = { startedAt: startedAt + (at >> 5), finishedAt: startedAt + at * 200 + ms, work: [ms] };
+    const entry = {
+      kind: "run",
+      state: "completed",
+      after: 0,
+      index: at + 1,
+      via: "transcriber",
+      result: "1",
+    } as const;
+    return entryChange(`chunk-${at}`, { ...entry, ...times });
+  });
+  await site.connection.command([
+    "HSET",
+    `emq:{q}:job:${id}:steps`,
+    ...stored.flat(),
+    "w:large",
+    "1 a",
+    "w:index",
+    "1",
+  ]);
+  await site.get("queue", {});
+  const spies = [vi.spyOn(site.connection, "command"), vi.spyOn(site.connection, "act")] as const;
+  /** The commands since the last call. */
+  const sent = () => {
+    const calls = [
+      ...spies[0].mock.calls.map(([parts]) => parts.join(" ")),
+      ...spies[1].mock.calls.map(([name]) => name),
+    ];
+    for (const spy of spies) spy.mockClear();
+    return calls;
+  };
+  return { ...site, id, sent };
+}
+
+it("reads 2,000 steps with at most 15 commands, and sends them in 25 kB", async () => {
+  const { id, sent, dashboard } = await largeRun();
+  const server = createServer(dashboard.node).listen(0, "127.0.0.1");
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/_api/run?input=${JSON.stringify({ queue: "q", id })}`;
+  const [response] = (await once(httpGet(url, { headers: { "Accept-Encoding": "gzip" } }), "response")) as [
+    IncomingMessage,
+  ];
+  const body = await buffer(response);
+  expect(JSON.parse(String(gunzipSync(body)))).toMatchObject({ run: { steps: { length: 2000 } } });
+  expect(body.length).toBeLessThanOrEqual(25_000);
+  expect(sent().length).toBeLessThanOrEqual(15);
+});
+
+it("reads no steps for any poll of the page while the run is unchanged, and notices a change", async () => {
+  const { id, sent, read, get, clock, queue } = await largeRun();
+  const { stamp } = await read(id);
+  await clock.advance(5000);
+  sent();
+  expect(await read(id, { stamp })).toEqual({ stamp, now: clock.now() });
+  expect(await get("job", { id })).toMatchObject({ waitsFor: { kind: "wait", names: ["first"] } });
+  expect(sent().filter((call) => /^SREAD|^(HSCAN|HKEYS) \S+:steps| s:/.test(call))).toEqual([]);
+  await queue.send(id, "other");
+  expect((await read(id, { stamp })).run.messages).toMatchObject([{ name: "other" }]);
+});
+
+it("shows the same steps to a second viewer of a job whose retry is pending", async () => {
+  const { after, read, queue } = runWorld(
+    () =>
+      (_, { step }) =>
+        step.run("ship", failing("down"), { attempts: 1 }),
+  );
+  const id = await after(10);
+  const { stamp } = await read(id);
+  await queue.pause();
+  await queue.retry(id);
+  const first = await read(id, { stamp });
+  expect(first.run.steps).toMatchObject([{ state: "waiting" }]);
+  expect(await read(id)).toEqual(first);
+  await queue.remove(id);
+  expect((await read(id, { stamp: first.stamp })).run).toBeUndefined();
+});
+
+const order: Handler = async (_, { step }) => {
+  await step.run("charge", ({ attempt }) => attempt === 1 && failing("secret card")(), { attempts: 2, backoff: 0 });
+  const id = await step.add("mail", { queueName: "hidden", name: "receipt" });
+  await step.send("poke", "hidden", id, "hello");
+  await step.call("ship", { queueName: "hidden", name: "box" });
+};
+
+it("names the queues of added jobs, messages and children, and reads errors and the added job on request", async () => {
+  const { after, read, get, world } = runWorld(() => order);
+  const id = await after(10);
+  const { steps, errors } = (await read(id)).run;
+  expect(steps).toMatchObject([
+    { failed: 1 },
+    { adds: "hidden" },
+    { sends: "hidden" },
+    { child: { queueName: "hidden" } },
+  ]);
+  expect(errors).toEqual(["secret card"]);
+  expect(await get("runStep", { id, step: "charge" })).toMatchObject({ errors: [{ message: "secret card" }] });
+  const { addedId } = await get<{ addedId: string }>("runStep", { id, step: "mail" });
+  expect((await world.queue("hidden").getJob(addedId))?.name).toBe("receipt");
+});
+
+it("redacts errors, and neither names nor reads a queue that is not shown", async () => {
+  const { after, read, get, queue } = runWorld(() => order, { dashboard: { redact: true, queues: ["q"] } });
+  const id = await after(10);
+  const details = ["charge", "mail"].map((step) => get("runStep", { id, step }));
+  expect(JSON.stringify([await read(id), await Promise.all(details)])).not.toMatch(/secret|hidden|JOB/);
+  const { child } = (await queue.getSteps(id)).at(-1) as { child: { id: string } };
+  expect(await read(child.id, { queue: "hidden" })).toMatchObject({ code: "queue_absent" });
+});
+
+it("suggests the names of earlier jobs and messages, with the place of their last data", async () => {
+  const { after, get, queue, clock } = runWorld(
+    () =>
+      (_, { step }) =>
+        step.wait("review", { for: ["yes", "no"] }),
+  );
+  const [, last, waiting] = [await after(10), await after(10), await after(10)];
+  await queue.send(last, "yes", { by: "ada" });
+  await clock.advance(10);
+  expect(await get("jobSuggestions", {})).toEqual([{ name: "flow", last: { id: last } }]);
+  expect(await get("messageSuggestions", { id: waiting, name: "flow" })).toEqual([
+    { name: "no" },
+    { name: "yes", last: { id: last, step: "review" } },
+  ]);
+});
+
+it("suggests a definition's names, with JSON in the shape of each schema that can describe itself", async () => {
+  const data = z.object({
+    plan: z.enum(["basic", "pro"]),
+    seats: z.number().default(5),
+    note: z.string().optional(),
+    owner: z.object({ email: z.email(), tags: z.array(z.string()) }),
+  });
+  const messages = { decision: z.object({ approved: z.boolean() }) };
+  const definition = defineQueue("defined", {
+    jobs: { opaque: { data: z.custom(() => true) } },
+    workflows: { signup: { data, messages } },
+  });
+  const { get, after } = runWorld(() => () => {}, { dashboard: { queues: [definition] } });
+  const examples = async (route: string, input: object) => {
+    const found = await get<{ name: string; example?: string }[]>(route, { queue: "defined", ...input });
+    return Object.fromEntries(found.map(({ name, example }) => [name, example && (JSON.parse(example) as unknown)]));
+  };
+  const signup = { plan: "basic", seats: 5, owner: { email: "", tags: [] } };
+  expect(await examples("jobSuggestions", {})).toStrictEqual({ opaque: undefined, signup });
+  expect(await examples("messageSuggestions", { id: await after(0), name: "signup" })).toEqual({
+    decision: { approved: false },
+  });
+});

@@ -1,0 +1,40 @@
+/** Polls a job's run. The server sends the steps only when they have changed. */
+
+import { useEffect, useRef, useState } from "preact/hooks";
+import { useStore } from "../../component/store.ts";
+import { isLive, type Output, type Reading, read, revision } from "../api.ts";
+
+const POLL_MS = 2000;
+
+/** `run` is undefined once the job is gone. It stays the same object while the job is unchanged. */
+export function useRun(queue: string, id: string): Reading<Output<"run">> {
+  const [state, setState] = useState<Reading<Output<"run">>>({});
+  const latest = useRef<Output<"run">>();
+  const version = useStore(revision);
+  useEffect(() => {
+    let isCurrent = true;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const schedule = (ms: number) => {
+      timer = setTimeout(() => (isLive.value && !document.hidden ? void load() : schedule(POLL_MS)), ms);
+    };
+    async function load() {
+      const known = latest.current;
+      const result = await read("run", { queue, id, stamp: known?.stamp }).catch((error: Error) => error);
+      if (!isCurrent) return;
+      if (result instanceof Error) {
+        setState({ data: known, error: result });
+        return schedule(POLL_MS);
+      }
+      latest.current = known && result.stamp === known.stamp ? { ...known, now: result.now } : result;
+      setState({ data: latest.current });
+      // Each change costs a read of all the steps, so a large run that is changing is polled less often.
+      schedule(result.run?.pollMs ?? POLL_MS);
+    }
+    void load();
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [queue, id, version]);
+  return state;
+}
