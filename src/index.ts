@@ -138,6 +138,7 @@ export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue-types.ts";
 export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";
 export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
+export type { BlockedCounts } from "./features/recovery/retry/blocked-jobs.ts";
 export type { FlowRetry } from "./features/recovery/retry/flow-retry.ts";
 export type { RetrySkip, RetrySkipReason } from "./features/recovery/retry/retry-skips.ts";
 export type { ReplayMismatch, ReplayReport } from "./features/replay-check/check-replay.ts";

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ExplainState, Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
-import { type Consequence, Consequences, kindToChoose, type Messages } from "./consequences.tsx";
+import { type Consequence, Consequences, kindToChoose, LATE_RETRY, type Messages } from "./consequences.tsx";
 import { closeDialog, Modal, report } from "./dialog.tsx";
 import { dateTime, number, plural, SHOWN_STATES, WAIT_KINDS } from "./format.ts";
 
@@ -26,8 +26,9 @@ const endsBackoffs = (change: Change, { state, retrying }: Input<"jobs">) =>
   change === "promote" && (state === "retrying" || retrying === true);
 
 const TRY_NOW = {
-  ...RETRY_NOW,
-  effect: "Those that are still blocked are tried with the deployed code. No sleep is cut short.",
+  verb: "Resume",
+  past: "Resumed",
+  effect: "They are tried now with the deployed code, from where they stopped. No sleep is cut short.",
 };
 
 /** Promoting blocked workflows only tries them again, which is safe too. */
@@ -49,7 +50,8 @@ const SKIPS = {
   cancelled: "The job was cancelled.",
   clean_up_failed: "The workflow's clean-up failed.",
   mailbox_full: "The messages to redeliver do not fit into the mailbox.",
-  rejected: "The workflow ended itself with UnrecoverableError.",
+  rejected:
+    "The workflow was ended on purpose and undone. One that blocks on errors is over, unless you rerun it from a step.",
   out_of_order: "The workflow's messages could be handled out of order.",
   rolled_back: "The workflow may have rolled back its work.",
 };
@@ -74,17 +76,23 @@ const countOf = (skipped: Skipped) => Object.values(skipped).reduce((sum, count)
 
 /** Without `selected`, the action applies to every match. */
 type Props = Omit<Input<"bulk">, "limit" | "cursor" | "ids" | "suspended" | "beganAt" | "messages"> & {
-  selected?: readonly { id: string; isSuspended?: true }[];
+  selected?: readonly { id: string; isSuspended?: true; blocked?: { stopped?: string } }[];
 };
+
+/** A selection is counted at once. The count of a filter starts at zero. */
+function targetOf(selected: Props["selected"], until: number | undefined) {
+  return {
+    matches: selected?.length ?? 0,
+    suspended: selected?.filter((job) => job.isSuspended).length ?? 0,
+    stopped: selected?.filter((job) => job.blocked?.stopped !== undefined).length ?? 0,
+    until,
+    isCounted: selected !== undefined,
+  };
+}
 
 function useBulk({ change, selected, ...filter }: Props, includesSuspended: boolean) {
   const ids = selected?.map(({ id }) => id);
-  const [target, setTarget] = useState({
-    matches: ids?.length ?? 0,
-    suspended: selected?.filter((job) => job.isSuspended).length ?? 0,
-    until: filter.until,
-    isCounted: ids !== undefined,
-  });
+  const [target, setTarget] = useState(targetOf(selected, filter.until));
   const spared = endsBackoffs(change, filter) || triesBlocked(change, filter) ? 0 : target.suspended;
   const total = target.matches - (includesSuspended ? 0 : spared);
   const [done, setDone] = useState<number>();
@@ -92,14 +100,15 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
   const [skipped, setSkipped] = useState<Skipped>();
   const isOpen = useRef(true);
   async function count() {
-    let { matches, suspended, until } = target;
+    let { matches, suspended, stopped, until } = target;
     let cursor: string | undefined;
     do {
       const page = await read("count", { ...filter, until, cursor });
       ({ cursor, until } = page);
       matches += page.count;
       suspended += page.suspended;
-      setTarget({ matches, suspended, until, isCounted: cursor === undefined });
+      stopped += page.stopped;
+      setTarget({ matches, suspended, stopped, until, isCounted: cursor === undefined });
     } while (cursor !== undefined && isOpen.current);
   }
   async function run(messages: Messages) {
@@ -217,6 +226,8 @@ export function BulkDialog(props: Props) {
   const error = bulk.error ?? preview.error;
   const isUndecided = messages === undefined && kindToChoose(preview.consequences) !== undefined;
   const { verb, effect } = wordsFor(props.change, props);
+  // Ending backoffs leaves such jobs alone.
+  const resumesStopped = props.change === "promote" && (props.blocked === true || includesSuspended);
   const left = Math.max(0, total - countOf(preview.skipped));
   const label = `${verb} ${left < total ? `${number(left)} of ` : ""}${plural(total, "job")}`;
   return (
@@ -237,6 +248,11 @@ export function BulkDialog(props: Props) {
             />{" "}
             Include suspended workflows. {WORKFLOW_EFFECTS[props.change]}
           </label>
+        </Notice>
+      )}
+      {resumesStopped && bulk.stopped > 0 && (
+        <Notice tone="warn" title={`The tries of ${plural(bulk.stopped, "workflow")} have stopped`}>
+          {LATE_RETRY}
         </Notice>
       )}
       {preview.isLoading && !error && <p class="muted">Checking the jobs…</p>}

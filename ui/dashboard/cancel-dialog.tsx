@@ -15,7 +15,7 @@ export function CancelAction({ everything, ...input }: Input<"cancelJobs"> & { e
   );
 }
 
-function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
+export function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
   const [target, setTarget] = useState<{ count: number; marked?: number; until?: number } | undefined>(
     ids && { count: ids.length },
   );

@@ -9,6 +9,9 @@ import { href, type Params } from "./route.ts";
 export type Consequence = Output<"retryPreview">[number];
 export type Messages = Input<"changeJob">["messages"];
 
+export const LATE_RETRY =
+  "A retry now may outlive the provider's idempotency key. Check with the provider that no earlier try has succeeded.";
+
 /** In the order in which they are shown. The question comes last, next to the button. */
 const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
   loses_undos: [
@@ -19,6 +22,7 @@ const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
     "Messages stay unread in",
     "The retry skips these jobs. Check their messages: one could be a late payment.",
   ],
+  outlives_key: ["Tries have stopped for", LATE_RETRY],
   repeats_undone: ["Undone steps run again in", "For example, a charge that was refunded is made again."],
   keeps_reversed: [
     "Earlier results are kept in",

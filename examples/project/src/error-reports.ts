@@ -1,7 +1,7 @@
-/** Reports dead jobs to the Sentry project at `SENTRY_DSN`, if that is set. The worker logs failed attempts itself. */
+/** Reports dead and blocked jobs to the Sentry project at `SENTRY_DSN`, if that is set. */
 
 import * as Sentry from "@sentry/node";
-import type { JobDeath } from "echomq";
+import type { BlockedState, JobDeath } from "echomq";
 import { log } from "./log.ts";
 
 if (process.env.SENTRY_DSN) Sentry.init();
@@ -14,5 +14,15 @@ export function reportDeaths(queue: string) {
     const tags = { queue, job: job.name, jobId: job.id, reason, hasFailedCleanUp };
     Sentry.captureException(error, { tags, fingerprint: ["{{ default }}", queue, job.name, reason] });
     log.error({ ...tags, err: error }, "A job is dead");
+  };
+}
+
+/** Returns a listener for `blocked`. In an outage, a workflow is blocked instead of dying. */
+export function reportBlocks(queue: string) {
+  return (job: { id: string; name: string }, error: unknown, { reason, stopped }: BlockedState): void => {
+    const cause = reason === "failing" ? (stopped ? "tries stopped" : "failing") : "code mismatch";
+    const tags = { queue, job: job.name, jobId: job.id, cause };
+    Sentry.captureException(error, { tags, fingerprint: ["{{ default }}", queue, job.name, cause] });
+    log.error({ ...tags, err: error }, "A workflow is blocked");
   };
 }

@@ -25,7 +25,8 @@ export function promoteCommand(context: CommandContext): Command {
         { context, spec: PROMOTE, options, queue },
         {
           id,
-          change: (core) => core.promote(id),
+          // This is the same for a blocked job, but warns if its tries had stopped.
+          change: async (core) => ((await core.promoteJobs({ id, blocked: true })) > 0 ? "ok" : await core.promote(id)),
           meanings: {
             ok: { isGood: true, text: "is now pending" },
             gone: GONE,

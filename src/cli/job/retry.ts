@@ -30,7 +30,7 @@ const RETRY: ServerCommandSpec = {
   name: "retry",
   summary: "retry dead jobs",
   description:
-    "Requeue one dead job, or all of them, and reset their retry counts. A parent waits for its required children, which are retried too. --all skips cancelled jobs, failed clean-ups and workflows that may have rolled back.",
+    "Requeue one dead job, or all of them, and reset their retry counts. A parent waits for its required children, which are retried too. The ID of a workflow that an error has blocked resumes it. --all skips cancelled jobs, failed clean-ups and workflows that may have rolled back.",
   example: "retry mail --all",
   memory: "blind",
   isReadonly: false,
@@ -140,6 +140,10 @@ async function previewFromStep(call: QueueCall, id: string, fromStep: string): P
 
 /** The library's advice names its options. */
 function withFlagNames(error: unknown): never {
+  if (isEchoMQError(error, "invalid_option") && error.details["reason"] === "over") {
+    const message = "the job was undone, so it is over: add a new job, or repeat its work with --from-step";
+    throw new CliError("failed", message, { cause: error });
+  }
   if (!isEchoMQError(error, "clean_up_failed")) throw error;
   const { step } = error.details;
   const message =

@@ -72,7 +72,7 @@ export function searchCommand(context: CommandContext): Command {
     .option("--lane <name>", "exact lane name", once(String))
     .option("--error <text>", "text in the last error, ignoring case", once(givenText("the text to find")))
     .option("--payload <text>", "text in the stored payload, ignoring case", once(givenText("the text to find")))
-    .option("--blocked", "only workflows whose handler does not match their stored steps")
+    .option("--blocked", "only workflows that keep failing or do not match the code; --promote resumes them")
     .option("--retrying", "only jobs waiting for a retry, also that of a step; --promote then ends no sleep")
     .option("--step <name>", "only workflows at this step", once(String))
     .option("--waits-for <name>", "only jobs waiting for this message or limiter", once(String))

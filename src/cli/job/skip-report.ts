@@ -11,7 +11,10 @@ const REASONS: Readonly<Record<RetrySkipReason, readonly [text: string, flag: st
   clean_up_failed: ["the workflow's clean-up failed", " --clean-up"],
   mailbox_full: ["the messages to redeliver do not fit", " --messages discard"],
   out_of_order: ["the workflow's messages could be handled out of order", ""],
-  rejected: ["the workflow ended itself with UnrecoverableError", ""],
+  rejected: [
+    "the workflow was ended on purpose and undone; one that blocks on errors is over, and needs --from-step",
+    "",
+  ],
   rolled_back: ["the workflow may have rolled back its work", ""],
 };
 

@@ -5,6 +5,7 @@
  */
 
 import type { LaneStatus } from "../../features/lane/lane-status.ts";
+import { totalOf } from "../../features/recovery/retry/blocked-jobs.ts";
 import { LIMITER_GAUGES } from "../../runtime/telemetry/limiter-samples.ts";
 import { MEMORY_GAUGES } from "../../runtime/telemetry/memory-gauges.ts";
 import { QUEUE_STATES } from "../../runtime/telemetry/queue-states.ts";
@@ -34,10 +35,11 @@ const FAMILIES: readonly Family[] = [
     ({ oldestMs = 0 }) => [[oldestMs / 1000]],
   ],
   ["echomq_queue_paused", "1 if the queue is paused, otherwise 0.", ({ isPaused }) => [[Number(isPaused)]]],
+  ["echomq_queue_blocked_jobs", "Workflows that are blocked, for any cause.", ({ blocked }) => [[totalOf(blocked)]]],
   [
-    "echomq_queue_blocked_jobs",
-    "Workflows that wait for code that matches their stored steps.",
-    ({ blockedCount }) => [[blockedCount]],
+    "echomq_queue_blocked_jobs_by_cause",
+    "Blocked workflows by cause: mismatch with the code, failing, or stopped.",
+    ({ blocked }) => Object.entries({ ...blocked }).map(([cause, count]) => [count, { cause }]),
   ],
   [
     "echomq_queue_retrying_jobs",

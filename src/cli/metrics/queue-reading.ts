@@ -13,7 +13,7 @@ import { countRunnable } from "../../features/lane/runnable-count.ts";
 import { readTopLanes } from "../../features/lane/top-lanes.ts";
 import { readServerMemory, type ServerMemory } from "../../features/memory/server-memory.ts";
 import { type QueueLimiter, readQueueLimiters } from "../../features/permits/queue-limiters.ts";
-import { countBlockedJobs } from "../../features/recovery/retry/blocked-jobs.ts";
+import { type BlockedCounts, countBlockedJobs } from "../../features/recovery/retry/blocked-jobs.ts";
 import { countRetryingJobs } from "../../features/search/retrying-jobs.ts";
 
 /** The document for an autoscaler. */
@@ -40,7 +40,7 @@ export interface QueueReading {
   readonly runnable: number;
   readonly oldestMs: number | undefined;
   readonly isPaused: boolean;
-  readonly blockedCount: number;
+  readonly blocked: BlockedCounts;
   readonly retryingCount: number;
   readonly workerCount: number;
   readonly lanes: readonly LaneStatus[];
@@ -50,7 +50,7 @@ export interface QueueReading {
 
 export async function readQueue(engine: Engine, queue: string, laneCount: number): Promise<QueueReading> {
   const jobs = new Jobs(engine);
-  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters, blockedCount, retryingCount, memory] =
+  const [counts, runnable, oldestMs, isPaused, workers, lanes, limiters, blocked, retryingCount, memory] =
     await Promise.all([
       jobs.getCounts(queue, ALL_COUNT_WORDS),
       countRunnable(engine, queue),
@@ -71,7 +71,7 @@ export async function readQueue(engine: Engine, queue: string, laneCount: number
     workerCount: workers.length,
     lanes,
     limiters,
-    blockedCount,
+    blocked,
     retryingCount,
     memory,
   };

@@ -26,7 +26,7 @@ export function queueMetrics(engine: Engine, queue: string): PrometheusMetrics |
     oldestPendingAge: () => queries.oldestPendingAge(),
     isPaused: () => jobs.isPaused(queue),
     workers: () => readWorkers({ engine, keys }),
-    getBlockedCount: () => countBlockedJobs(engine, queue),
+    getBlockedCounts: () => countBlockedJobs(engine, queue),
     getRetryingCount: () => countRetryingJobs(engine, queue),
     getMemory: () => readServerMemory(engine, queue),
     limiters: () => readQueueLimiters(engine, queue),

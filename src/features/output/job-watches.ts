@@ -15,6 +15,7 @@ import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isJobId, outputAliasName, resultAliasName } from "../deduplication/dedup-name.ts";
 import type { ValueReader } from "../job/result-value.ts";
+import { readBlocked } from "../recovery/retry/blocked-jobs.ts";
 import { type Position, parseCursor } from "./watch-cursor.ts";
 import type { WatchEvent, WatchOptions } from "./watch-event.ts";
 import { WatchInbox } from "./watch-inbox.ts";
@@ -106,7 +107,12 @@ export class JobWatches {
           await inbox.wait();
           continue;
         }
-        const events = message === undefined ? await this.#read(id, job, inbox, stop) : job.applyMessage(message);
+        let events = message === undefined ? await this.#read(id, job, inbox, stop) : job.applyMessage(message);
+        if (job.mayBeBlocked)
+          events = job.applyBlock(
+            events,
+            await this.#retrying(stop, () => readBlocked(engine, { id, queueName: queue })),
+          );
         for (const event of events) {
           if (stop.isStopped) break;
           yield this.#decode(event);

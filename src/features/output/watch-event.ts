@@ -1,5 +1,6 @@
 /** The public types of `queue.watch`. */
 
+import type { BlockedState } from "../job/blocked-state.ts";
 import type { StepKind, StepState } from "../steps/journal/journal.ts";
 import type { TailSignal } from "../stream/stream-tail.ts";
 
@@ -14,9 +15,12 @@ export interface WatchOptions {
 /** A job's state, as its watchers see it. */
 export type WatchedState = "pending" | "active" | "scheduled" | "awaiting_children" | "completed" | "dead";
 
+/** Why a `scheduled` workflow is blocked. `error` is what keeps failing, or how the code does not match its steps. */
+export type WatchedBlock = Pick<BlockedState, "reason" | "stopped"> & { readonly error: string };
+
 /** A {@link WatchEvent} without its cursor. */
 export type JobChange<Chunk = unknown, Result = unknown> =
-  | { readonly type: "state"; readonly state: WatchedState }
+  | { readonly type: "state"; readonly state: WatchedState; readonly blocked?: WatchedBlock }
   | { readonly type: "step"; readonly name: string; readonly kind: StepKind; readonly state: StepState }
   | { readonly type: "progress"; readonly progress: unknown }
   | { readonly type: "output"; readonly data: Chunk; readonly step: string | undefined; readonly part: string }

@@ -7,6 +7,7 @@ import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { bytesReply } from "../command/command-reply.ts";
 import { decodeOwatchReply } from "../command/reply/job/owatch.generated.ts";
 import { type Outcome, outcomeOf } from "../command/result-outcome.ts";
+import type { BlockedState } from "../job/blocked-state.ts";
 import { decodePayload } from "../payload/json-codec.ts";
 import { parseEntry, publicName } from "../steps/journal/journal.ts";
 import { parseOutputEntry, RESULT_PART, stepOfPart } from "./output-entry.ts";
@@ -27,6 +28,9 @@ export class WatchedJob {
   /** The number of the latest notice; -1 before the first read. */
   #notices = -1;
   #progress: Bytes | undefined;
+  /** The notice at which the job's block was last read, and the block that its last `state` event had. */
+  #blockReadAt = -1;
+  #block: string | undefined;
   /** The last reported version of each step. */
   readonly #steps = new Map<string, string>();
 
@@ -84,6 +88,24 @@ export class WatchedJob {
     else if (number === this.#notices + 1) this.#applyNotice(letter, body);
     else this.isBehind = !(number <= this.#notices);
     return this.#events.splice(0);
+  }
+
+  /** Whether the job has been suspended since its block was last read. Only a run changes that block. */
+  get mayBeBlocked(): boolean {
+    return this.#state === "scheduled" && !this.hasEnded && this.#blockReadAt !== this.#notices;
+  }
+
+  /** Adds the block to the last `state` event of `events`. If they have none, a changed block gets a new event. */
+  applyBlock(events: WatchEvent[], stored: BlockedState | undefined): WatchEvent[] {
+    this.#blockReadAt = this.#notices;
+    const blocked = stored && { reason: stored.reason, error: stored.error ?? stored.message, stopped: stored.stopped };
+    const change = { type: "state", state: "scheduled", ...(blocked && { blocked }) } as const;
+    const text = blocked && JSON.stringify(blocked);
+    const last = events.filter(({ type }) => type === "state").at(-1);
+    if (last !== undefined) Object.assign(last, change);
+    else if (text !== this.#block) this.#emit(change);
+    this.#block = text;
+    return [...events, ...this.#events.splice(0)];
   }
 
   #applyEntry(length: number, body: Bytes): void {

@@ -1,7 +1,14 @@
 /** Reduces error messages to causes, by masking the parts that vary from job to job. */
 
+import type { JobSummary } from "../../features/search/job-summary.ts";
+
 /** This many messages that differ only in quoted values, URL paths or unresolved hosts count as one cause. */
 const VARIANTS_MIN = 5;
+
+/** The text by which a job is grouped. A mismatch has no error of its own, and its last one may be long past. */
+export function failureOf({ error, blocked }: Pick<JobSummary, "error" | "blocked">): string | undefined {
+  return blocked === undefined || blocked.reason === "failing" ? error : "The deployed code does not match the steps";
+}
 
 /** Masks addresses, IDs and numbers. HTTP and SMTP error statuses stay. */
 export function causeOf(error: string | undefined): string {

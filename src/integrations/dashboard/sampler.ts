@@ -11,6 +11,7 @@ import type { MinuteCount } from "../../features/admin/queue-queries.ts";
 import { isLive, type WorkerInfo } from "../../features/admin/worker-registry.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
 import { readServerMemory, type ServerMemory } from "../../features/memory/server-memory.ts";
+import type { BlockedCounts } from "../../features/recovery/retry/blocked-jobs.ts";
 import type { QueueOverview } from "../../index.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
@@ -43,7 +44,7 @@ export const HISTORY_MINUTES = 60;
 /** The latest reading of one queue. */
 export interface QueueSample extends QueueOverview {
   readonly name: string;
-  readonly blockedCount: number;
+  readonly blocked: BlockedCounts;
   readonly trouble: QueueTrouble;
   readonly memory: ServerMemory | undefined;
   readonly workers: readonly (Omit<WorkerInfo, "lastSeenAt" | "heartbeatInterval"> & { readonly isSilent: boolean })[];
@@ -100,10 +101,10 @@ export class Sampler {
   /** Reads one queue now. `hasChanged` says that an action has just changed it. */
   async read(name: string, { hasChanged = false } = {}): Promise<QueueSample> {
     const queue = await this.#directory.get(name);
-    const [overview, workers, blockedCount, memory] = await Promise.all([
+    const [overview, workers, blocked, memory] = await Promise.all([
       queue.getOverview(),
       queue.workers(),
-      queue.getBlockedCount(),
+      queue.getBlockedCounts(),
       // The queues of a single server share one read.
       this.#memories.get(this.#engine.isCluster ? name : "", () => readServerMemory(this.#engine, name)),
     ]);
@@ -124,7 +125,7 @@ export class Sampler {
     const sample = {
       ...overview,
       name,
-      blockedCount,
+      blocked,
       trouble,
       memory,
       minutes: minutes.filter(({ completed, failed }) => completed + failed > 0),

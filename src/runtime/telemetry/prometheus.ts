@@ -12,6 +12,7 @@ import { assertKnownOptions, assertWhole } from "../../core/support/option-check
 import { ALL_COUNT_WORDS, type CountName, type CountWord, type DeathWord } from "../../features/command/state-names.ts";
 import type { ServerMemory } from "../../features/memory/server-memory.ts";
 import type { QueueLimiter } from "../../features/permits/queue-limiters.ts";
+import { type BlockedCounts, totalOf } from "../../features/recovery/retry/blocked-jobs.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "../platform/node-ports.ts";
@@ -32,6 +33,7 @@ export interface MeasuredQueue {
   isPaused(): Promise<boolean>;
   workers(): Promise<readonly unknown[]>;
   getBlockedCount?(): Promise<number>;
+  getBlockedCounts?(): Promise<BlockedCounts>;
   getRetryingCount?(): Promise<number>;
   getMemory?(): Promise<ServerMemory | undefined>;
   limiters?(): Promise<readonly QueueLimiter[]>;
@@ -231,6 +233,7 @@ const QUEUE_NAMES = [
   "echomq_queue_jobs_died",
   "echomq_queue_blocked_jobs",
   "echomq_queue_retrying_jobs",
+  "echomq_queue_blocked_jobs_by_cause",
 ] as const;
 
 const TOTAL_NAMES = [
@@ -249,7 +252,8 @@ interface QueueReading {
         readonly counts: Awaited<ReturnType<MeasuredQueue["getJobCounts"]>>;
         readonly oldestMs: number | undefined;
         readonly isPaused: boolean;
-        readonly blockedCount: number;
+        /** A number if the queue does not tell the causes apart. */
+        readonly blocked: BlockedCounts | number;
         readonly retryingCount: number;
         readonly workerCount: number;
         readonly memory: ServerMemory | undefined;
@@ -295,7 +299,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
       },
     });
   };
-  const [up, jobs, oldest, paused, workers, completed, died, blocked, retrying] = QUEUE_NAMES;
+  const [up, jobs, oldest, paused, workers, completed, died, blocked, retrying, blockedByCause] = QUEUE_NAMES;
   gauge(up, "1 if the queue was scraped successfully, otherwise 0.", (made, { queue, found }) =>
     made.set({ queue }, found === undefined ? 0 : 1),
   );
@@ -321,7 +325,16 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
     });
   single(oldest, "Age of the oldest pending job, or 0 if there is none.", ({ oldestMs }) => (oldestMs ?? 0) / 1000);
   single(paused, "1 if the queue is paused, otherwise 0.", ({ isPaused }) => (isPaused ? 1 : 0));
-  single(blocked, "Workflows that wait for code that matches their stored steps.", ({ blockedCount }) => blockedCount);
+  single(blocked, "Workflows that are blocked, for any cause.", (found) =>
+    typeof found.blocked === "number" ? found.blocked : totalOf(found.blocked),
+  );
+  const fillCauses: Fill = (made, { queue, found }) => {
+    if (typeof found?.blocked !== "object") return;
+    for (const [cause, count] of Object.entries({ ...found.blocked })) made.set({ queue, cause }, count);
+  };
+  gauge(blockedByCause, "Blocked workflows by cause: mismatch with the code, failing, or stopped.", fillCauses, [
+    "cause",
+  ]);
   single(
     retrying,
     "Jobs that wait for a retry: their own, or that of a step or an undo.",
@@ -363,18 +376,18 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
   });
   const timer = nodePorts().clock.after(timeoutMs, giveUp);
   const found = (async () => {
-    const [counts, oldestMs, isPaused, workers, limiters = [], blockedCount = 0, retryingCount = 0, memory] =
+    const [counts, oldestMs, isPaused, workers, limiters = [], blocked = 0, retryingCount = 0, memory] =
       await Promise.all([
         queue.getJobCounts(...ALL_COUNT_WORDS),
         queue.oldestPendingAge(),
         queue.isPaused(),
         queue.workers(),
         queue.limiters?.(),
-        queue.getBlockedCount?.(),
+        queue.getBlockedCounts?.() ?? queue.getBlockedCount?.(),
         queue.getRetryingCount?.(),
         queue.getMemory?.(),
       ]);
-    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blockedCount, retryingCount, memory };
+    return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blocked, retryingCount, memory };
   })();
   try {
     return { queue: queue.name, found: await Promise.race([found, late]) };

@@ -11,7 +11,7 @@ import { tempFolder } from "../../support/temp-folder.ts";
 const RULES = "prometheus/alerts.yml";
 const MINUTES = 30;
 
-/** The values of `echomq_queue_*` metrics by minute. */
+/** The values of `echomq_queue_*` metrics by minute. A `cause` follows the name after a colon. */
 type Metrics = Readonly<Record<string, (minute: number) => number>>;
 
 const HEALTHY: Metrics = {
@@ -22,6 +22,9 @@ const HEALTHY: Metrics = {
   oldest_pending_seconds: () => 2,
   retrying_jobs: () => 0,
   blocked_jobs: () => 0,
+  "blocked_jobs_by_cause:mismatch": () => 0,
+  "blocked_jobs_by_cause:failing": () => 0,
+  "blocked_jobs_by_cause:stopped": () => 0,
   completed_jobs_total: (minute) => 1e6 + 100 * minute,
   died_jobs_total: () => 40,
   cancelled_jobs_total: () => 10,
@@ -39,7 +42,9 @@ const TROUBLES: Readonly<Record<string, Metrics>> = {
   EchoMQJobsRetrying: { retrying_jobs: () => 100 },
   EchoMQJobsDying: { died_jobs_total: risesAt(12, 40) },
   EchoMQCleanUpFailed: { failed_clean_ups_total: risesAt(12, 3) },
-  EchoMQWorkflowsBlocked: { blocked_jobs: () => 1 },
+  EchoMQWorkflowsBlocked: { blocked_jobs: () => 1, "blocked_jobs_by_cause:mismatch": () => 1 },
+  EchoMQWorkflowsFailing: { blocked_jobs: () => 1, "blocked_jobs_by_cause:failing": () => 1 },
+  EchoMQWorkflowsStopped: { blocked_jobs: () => 1, "blocked_jobs_by_cause:stopped": () => 1 },
   EchoMQMemoryHigh: { memory_used_bytes: () => 80 },
 };
 
@@ -55,7 +60,8 @@ function pod(name: string, metrics: Metrics, { from = 0, to = MINUTES, queue = "
   return Object.entries({ ...HEALTHY, ...metrics }).map(([metric, valueAt]) => {
     const sampleAt = (minute: number) => (minute >= from && minute < to ? valueAt(minute) : "stale");
     const values = Array.from({ length: MINUTES }, (_, minute) => sampleAt(minute)).join(" ");
-    return { series: `echomq_queue_${metric}{instance="${name}",queue="${queue}"}`, values };
+    const [family, cause = ""] = metric.split(":");
+    return { series: `echomq_queue_${family}{instance="${name}",queue="${queue}",cause="${cause}"}`, values };
   });
 }
 
@@ -103,6 +109,11 @@ describe.each(Object.entries(TROUBLES))("%s", (alert, trouble) => {
   it("keeps firing while the only pod is replaced", () => {
     expectFiring(replacedPod(trouble), [[alert, "mail"]]);
   });
+});
+
+it("a release that reports no cause still fires for blocked workflows", () => {
+  const series = pod("a", { blocked_jobs: () => 1 }).filter((each) => !each.series.includes("by_cause"));
+  expectFiring(series, [["EchoMQWorkflowsBlocked", "mail"]]);
 });
 
 it("a death and a failed clean-up between two pods are noticed", () => {

@@ -63,6 +63,17 @@ it("the recipe reports every kind of death to Sentry once, except a clean cancel
   expect((events as string[]).toSorted()).toEqual(expected.map((pattern): unknown => expect.stringMatching(pattern)));
 });
 
+it("the recipe reports blocked workflows to Sentry, with their cause", async () => {
+  const events = await resultOf("blocks.mjs", saved("recipe", sampleOf("docs/recipes/error-reports.md")));
+  const expected = [
+    /^changed blocked, code mismatch: .*"first"/,
+    /^crashes blocked, tries stopped: .*exit/,
+    /^guarded blocked, failing: middleware is down/,
+    /^step blocked, failing: .*step is down/,
+  ];
+  expect((events as string[]).toSorted()).toEqual(expected.map((pattern): unknown => expect.stringMatching(pattern)));
+});
+
 it("with Sentry as the provider, a request's trace reaches its workflow and the job that this adds", async () => {
   const names = ["POST /paid", "send shop", "process shop", "step run shop", "smtp"];
   expect(await resultOf("sentry-trace.mjs")).toEqual(expect.arrayContaining(names));

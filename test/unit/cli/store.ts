@@ -51,7 +51,7 @@ export function setupStore({ isBare = false }: { readonly isBare?: boolean } = {
 }
 
 /** The same engine, protected from being closed. */
-function lasting(engine: EmbeddedEngine, logger: Engine["ports"]["logger"]): Engine {
+export function lasting(engine: Engine, logger: Engine["ports"]["logger"]): Engine {
   return {
     kind: engine.kind,
     wireVersion: engine.wireVersion,

@@ -2,17 +2,44 @@
 
 import { Notice } from "../../component/surfaces.tsx";
 import type { Output } from "../api.ts";
+import { LATE_RETRY } from "../consequences.tsx";
 import { Time } from "../parts.tsx";
 import { href } from "../route.ts";
 
 export type Blocked = NonNullable<Output<"job">["blocked"]>;
 
-export function BlockedNotice({ queue, expected, called, message, since, retryAt }: Blocked & { queue: string }) {
+export function BlockedNotice(props: Blocked & { queue: string }) {
+  const { queue, reason, expected, called, message, since, retryAt, child, stopped } = props;
   const link = (
     <a class="button" href={href("jobs", { queue, state: "scheduled", blocked: "only" })}>
       View all blocked
     </a>
   );
+  if (reason === "failing") {
+    const title = `This workflow is blocked: ${stopped === undefined ? "it keeps failing" : "it has failed, and its tries have stopped"}`;
+    return (
+      <Notice tone="bad" title={title} tools={link}>
+        <p>
+          {message}{" "}
+          {child && (
+            <a class="link" href={href("job", { queue: child.queueName, id: child.id })}>
+              Open the called job
+            </a>
+          )}
+        </p>
+        <p>
+          Blocked <Time at={since} />
+          {stopped === undefined ? (
+            <>
+              , next try <Time at={retryAt} />. It goes on by itself once a try succeeds. Tries stop within a day.
+            </>
+          ) : (
+            `. It waits for a retry, a cancellation or its deadline. ${LATE_RETRY}`
+          )}
+        </p>
+      </Notice>
+    );
+  }
   return (
     <Notice tone="bad" title="This workflow is blocked: the deployed code does not match its stored steps" tools={link}>
       {expected !== undefined && (

@@ -39,7 +39,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
       {blockedCount !== undefined && (
         <div class="entry">
           <Notice tone="warn" title={plural(blockedCount, "blocked workflow")}>
-            The deployed code does not match their stored steps, which a repair cannot change.{" "}
+            They keep failing, or the deployed code does not match their steps. A repair changes neither.{" "}
             <a href={href("jobs", { queue, state: "scheduled", blocked: "only" })}>View all blocked</a>
           </Notice>
         </div>

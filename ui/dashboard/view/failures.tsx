@@ -1,9 +1,10 @@
-/** Retrying and dead jobs, grouped by cause. */
+/** Blocked, retrying and dead jobs, grouped by cause. */
 
 import type { ComponentChildren } from "preact";
 import { Card, Empty } from "../../component/surfaces.tsx";
 import { type Output, useRead } from "../api.ts";
 import { BulkDialog } from "../bulk-dialog.tsx";
+import { CancelDialog } from "../cancel-dialog.tsx";
 import { Action } from "../dialog.tsx";
 import { number, plural } from "../format.ts";
 import { Loaded, skewMs, Time } from "../parts.tsx";
@@ -12,40 +13,64 @@ import { href } from "../route.ts";
 type Groups = Output<"failures">["retrying"];
 type Group = Groups["groups"][number];
 
-function Entry({ group, state, examined }: { group: Group; state: "retrying" | "dead"; examined: number }) {
-  const { queue, cause, count, names, steps, codes, nextAttemptAt, latest } = group;
+type Kind = "blocked" | "retrying" | "dead";
+
+/** The filter that selects the jobs of a group. */
+function filterOf({ queue, cause }: Group, kind: Kind) {
+  return kind === "blocked"
+    ? ({ queue, cause, state: "scheduled", blocked: true } as const)
+    : { queue, cause, state: kind };
+}
+
+function When({ group: { nextAttemptAt, stoppedCount, latest }, kind }: { group: Group; kind: Kind }) {
+  if (kind === "dead")
+    return (
+      <>
+        last seen <Time at={latest.finishedAt} />
+      </>
+    );
+  if (stoppedCount > 0) return <b>tries have stopped for {number(stoppedCount)}</b>;
+  const isDue = (nextAttemptAt ?? 0) < Date.now() + skewMs.value + 1000;
+  return <>next attempt {isDue ? "is due" : <Time at={nextAttemptAt} />}</>;
+}
+
+function Entry({ group, kind, examined }: { group: Group; kind: Kind; examined: number }) {
+  const { queue, cause, count, names, steps, codes, latest } = group;
   const facts = [queue, names.join(", "), steps.length > 0 && `step ${steps.join(", ")}`, codes.join(", ")];
+  const filter = filterOf(group, kind);
   return (
     <div class="entry row">
-      <div class={`tally ${state}`}>
+      <div class={`tally ${kind === "blocked" ? "dead" : kind}`}>
         <b>{number(count)}</b>
-        <progress aria-label={`Share of ${state} jobs`} max={examined} value={count} />
+        <progress aria-label={`Share of ${kind} jobs`} max={examined} value={count} />
       </div>
       <div class="grow">
-        <a data-row href={href("jobs", { queue, state, cause })}>
+        <a data-row href={href("jobs", { ...filter, blocked: kind === "blocked" ? "only" : undefined })}>
           <strong>{cause}</strong>
         </a>
         <p>
           <small>
-            {facts.filter(Boolean).join(" · ")} · {state === "dead" ? "last seen" : "next attempt"}{" "}
-            {state === "retrying" && (nextAttemptAt ?? 0) < Date.now() + skewMs.value + 1000 ? (
-              "is due"
-            ) : (
-              <Time at={state === "dead" ? latest.finishedAt : nextAttemptAt} />
-            )}
+            {facts.filter(Boolean).join(" · ")} · <When group={group} kind={kind} />
           </small>
         </p>
       </div>
       <div class="row">
         <a class="button" href={href("job", { queue, id: latest.id })}>
-          {state === "dead" ? "Latest job" : "Open a job"}
+          {kind === "dead" ? "Latest job" : "Open a job"}
         </a>
-        {state === "retrying" ? (
-          <Action opens={<BulkDialog queue={queue} state={state} cause={cause} change="promote" />}>Retry now</Action>
-        ) : (
+        {kind === "retrying" && <Action opens={<BulkDialog {...filter} change="promote" />}>Retry now</Action>}
+        {kind === "blocked" && (
           <>
-            <Action opens={<BulkDialog queue={queue} state={state} cause={cause} change="retry" />}>Retry group</Action>
-            <Action class="danger" opens={<BulkDialog queue={queue} state={state} cause={cause} change="remove" />}>
+            <Action opens={<BulkDialog {...filter} change="promote" />}>Resume group</Action>
+            <Action class="danger" opens={<CancelDialog {...filter} />}>
+              Cancel group
+            </Action>
+          </>
+        )}
+        {kind === "dead" && (
+          <>
+            <Action opens={<BulkDialog {...filter} change="retry" />}>Retry group</Action>
+            <Action class="danger" opens={<BulkDialog {...filter} change="remove" />}>
               Remove
             </Action>
           </>
@@ -55,11 +80,11 @@ function Entry({ group, state, examined }: { group: Group; state: "retrying" | "
   );
 }
 
-function GroupCard(props: Groups & { title: string; state: "retrying" | "dead"; empty: ComponentChildren }) {
-  const { groups, groupCount, examined, total, state } = props;
+function GroupCard(props: Groups & { title: string; kind: Kind; empty?: ComponentChildren }) {
+  const { groups, groupCount, examined, total, kind } = props;
   const tools = (
     <small>
-      {examined < total && `The latest ${number(examined)} of `}
+      {examined < total && `${kind === "blocked" ? "A sample of" : "The latest"} ${number(examined)} of `}
       {plural(total, "job")}
     </small>
   );
@@ -67,7 +92,7 @@ function GroupCard(props: Groups & { title: string; state: "retrying" | "dead"; 
     <Card title={props.title} tools={tools}>
       {groups.length === 0 && props.empty}
       {groups.map((group) => (
-        <Entry key={group.queue + group.cause} group={group} state={state} examined={examined} />
+        <Entry key={group.queue + group.cause} group={group} kind={kind} examined={examined} />
       ))}
       {groupCount > groups.length && (
         <p class="card-foot muted">{plural(groupCount - groups.length, "smaller group")} not shown</p>
@@ -79,18 +104,19 @@ function GroupCard(props: Groups & { title: string; state: "retrying" | "dead"; 
 export function Failures(props: { queue?: string }) {
   return (
     <Loaded of={useRead("failures", { queue: props.queue }, 10_000)}>
-      {({ retrying, ...dead }) => (
+      {({ blocked, retrying, ...dead }) => (
         <>
+          {blocked.groups.length > 0 && <GroupCard {...blocked} title="Blocked workflows by cause" kind="blocked" />}
           <GroupCard
             {...retrying}
             title="Retrying jobs by cause"
-            state="retrying"
-            empty={<p class="entry muted">No job or step waits for a retry.</p>}
+            kind="retrying"
+            empty={<p class="entry muted">No {blocked.total > 0 && "other "}job or step waits for a retry.</p>}
           />
           <GroupCard
             {...dead}
             title="Dead jobs by cause"
-            state="dead"
+            kind="dead"
             empty={
               <Empty title="No failed jobs">
                 Jobs that run out of attempts are grouped here by their error. Cancelled jobs are left out.

@@ -44,6 +44,7 @@ const MEANINGS: Record<ShownState, string> = {
 
 /** Only a delayed job has to wait until its due time. */
 function Due({ dueAt, waitKind, blocked }: Job) {
+  if (blocked?.stopped !== undefined) return <small class="clip">tries have stopped</small>;
   return (
     <>
       {dueAt !== undefined && waitKind !== "delay" && (
@@ -160,7 +161,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   const { state } = filter;
   const canChange = !useStore(viewer).isReadOnly && jobs.length > 0;
   const changes = canChange && state !== undefined ? VIEWS[state].changes : [];
-  const canCancel = canChange && filter.cause === undefined && state !== "dead" && state !== "completed";
+  const canCancel = canChange && state !== "dead" && state !== "completed";
   const everything = isFiltered ? "all matching" : "all";
   const bulkTools =
     state &&

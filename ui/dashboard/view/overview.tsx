@@ -40,7 +40,14 @@ const CONCERNS = {
   blocked: {
     tone: "bad",
     label: "Blocked jobs",
-    text: ({ blockedCount }: Summary) => `The deployed code does not match ${plural(blockedCount, "workflow")}`,
+    text: ({ blocked: { mismatch, failing, stopped } }: Summary) =>
+      [
+        stopped > 0 && `The tries of ${plural(stopped, "failing workflow")} have stopped`,
+        failing > 0 && `An error blocks ${plural(failing, "workflow")}`,
+        mismatch > 0 && `The deployed code does not match ${plural(mismatch, "workflow")}`,
+      ]
+        .filter(Boolean)
+        .join(". "),
   },
   failing: {
     tone: "warn",

@@ -15,17 +15,55 @@ import { StepCommands } from "../../steps/journal/step-commands.ts";
 
 const PAGE_JOBS = 200;
 
-/** How many entries of the index a count verifies. The rest are estimated from those. */
+/** A count verifies this many entries of the index, in evenly spaced runs. The rest are estimated from those. */
 const COUNTED_MAX = 1000;
+const RUNS = 10;
+
+/** A queue's blocked workflows, by cause. */
+export interface BlockedCounts {
+  /** The deployed code does not match their steps. */
+  readonly mismatch: number;
+  /** They keep failing, and are still being tried. */
+  readonly failing: number;
+  /** Their tries have stopped, so they wait for an operator. */
+  readonly stopped: number;
+}
 
 /** Counts a queue's blocked jobs. It costs one command if there are none. */
-export async function countBlockedJobs(engine: Engine, queueName: string): Promise<number> {
+export async function countBlockedJobs(engine: Engine, queueName: string): Promise<BlockedCounts> {
+  const { ids, size } = await sampleBlockedIds(engine, queueName, COUNTED_MAX);
+  const counts = { mismatch: 0, failing: 0, stopped: 0 };
+  for (const blocked of await readEach(ids, async (id) => isValidId(id) && readBlocked(engine, { id, queueName }))) {
+    if (!blocked) continue;
+    if (blocked.reason !== "failing") counts.mismatch += 1;
+    else counts[blocked.stopped === undefined ? "failing" : "stopped"] += 1;
+  }
+  const scaled = (count: number) => (count === 0 ? 0 : Math.ceil((count * size) / ids.length));
+  return { mismatch: scaled(counts.mismatch), failing: scaled(counts.failing), stopped: scaled(counts.stopped) };
+}
+
+export function totalOf({ mismatch, failing, stopped }: BlockedCounts): number {
+  return mismatch + failing + stopped;
+}
+
+/**
+ * Returns up to `most` entries of the index, and its size. The index is in the order of the jobs' IDs. A sample has
+ * both ends, because the tries of old jobs stop first, while a bad deploy blocks new ones.
+ */
+export async function sampleBlockedIds(
+  engine: Engine,
+  queueName: string,
+  most: number,
+): Promise<{ ids: string[]; size: number }> {
   const key = new QueueKeys(queueName).blocked;
-  const ids = listOf(await engine.command(["ZRANGE", key, String(-COUNTED_MAX), "-1"])).map((id) => bytesReply(id));
-  const found = await readEach(ids, async (id) => isValidId(id) && (await readBlocked(engine, { id, queueName })));
-  const count = found.filter(Boolean).length;
-  if (ids.length < COUNTED_MAX) return count;
-  return Math.ceil((count * numberReply(await engine.command(["ZCARD", key]))) / COUNTED_MAX);
+  const size = numberReply(await engine.command(["ZCARD", key]));
+  if (size === 0) return { ids: [], size };
+  const length = size <= most ? size : Math.floor(most / RUNS);
+  const runs = Array.from({ length: size <= most ? 1 : RUNS }, async (_, run) => {
+    const start = Math.floor((run * (size - length)) / (RUNS - 1));
+    return listOf(await engine.command(["ZRANGE", key, String(start), String(start + length - 1)]));
+  });
+  return { ids: (await Promise.all(runs)).flat().map((id) => bytesReply(id)), size };
 }
 
 /** Returns why a job is blocked, if it is. */

@@ -100,6 +100,7 @@ const CONFLICTS: Readonly<Record<string, string>> = {
   no_step: "The job has no step of that name.",
   has_results: "This workflow has step results from its old payload. Choose a step to rerun from, or keep the results.",
   clean_up_failed: "This workflow's clean-up failed. Retry the clean-up first, or choose a step to rerun from.",
+  over: "This workflow was undone, so it is over. Add a new job, or rerun it from a step to repeat its work.",
   not_waiting: "The step is no longer waiting.",
   overlapping: "The previous run has not finished, and this scheduler does not allow overlap.",
   held: "Another job holds this scheduler's deduplication ID.",

@@ -1,10 +1,15 @@
-/** Groups the jobs that wait for a retry, and recent dead jobs, by cause. A cancellation is no failure. */
+/**
+ * Groups the jobs that are blocked or wait for a retry, and recent dead jobs, by cause. A cancellation is no failure.
+ */
 
+import { readEach } from "../../../features/command/job-place.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
+import { sampleBlockedIds, totalOf } from "../../../features/recovery/retry/blocked-jobs.ts";
+import { readCandidate } from "../../../features/search/job-summary.ts";
 import { readLatestFailures } from "../../../features/search/latest-failures.ts";
 import { searchRetryIndex } from "../../../features/search/search-jobs.ts";
-import { groupByCause } from "../failure-cause.ts";
+import { failureOf, groupByCause } from "../failure-cause.ts";
 import type { QueueSample } from "../sampler.ts";
 import { endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
 import { samplesOf } from "./overview.ts";
@@ -19,6 +24,8 @@ const LISTED_MAX = 3;
 /** One kind of failed job. */
 interface Kind {
   readonly countOf: (sample: QueueSample) => number;
+  /** How many of those another kind shows. */
+  readonly elsewhereOf?: (sample: QueueSample) => number;
   readonly read: (queue: QueueCore, limit: number) => ReturnType<typeof readLatestFailures>;
 }
 
@@ -29,23 +36,41 @@ const DEAD: Kind = {
 
 const RETRYING: Kind = {
   countOf: ({ trouble }) => trouble.retryingCount,
+  elsewhereOf: ({ blocked }) => blocked.failing,
   async read(queue, limit) {
     const { jobs, cursor } = await searchRetryIndex(queue[CONTEXT], {}, { limit });
-    return { jobs, hasMore: cursor !== undefined, cancelledCount: 0 };
+    return {
+      jobs: jobs.filter(({ blocked }) => blocked === undefined),
+      hasMore: cursor !== undefined,
+      cancelledCount: 0,
+    };
+  },
+};
+
+const BLOCKED: Kind = {
+  countOf: ({ blocked }) => totalOf(blocked),
+  async read(queue, limit) {
+    const { engine, keys } = queue[CONTEXT];
+    const { ids, size } = await sampleBlockedIds(engine, queue.name, limit);
+    const found = await readEach(ids, (id) => readCandidate(engine, keys, id));
+    const jobs = found.flatMap((each) => (each?.job.blocked === undefined ? [] : [each.job]));
+    return { jobs, hasMore: size > ids.length, cancelledCount: 0 };
   },
 };
 
 /** Examines the latest failed jobs of the queues that have the most. */
 export const failures = endpoint({ queue: OPTIONAL_TEXT }, async (services, input) => {
   const samples = await samplesOf(services, input.queue);
-  const [dead, retrying] = await Promise.all([
+  const [dead, retrying, blocked] = await Promise.all([
     groupsOf(services, samples, DEAD),
     groupsOf(services, samples, RETRYING),
+    groupsOf(services, samples, BLOCKED),
   ]);
-  return { ...dead, retrying };
+  return { ...dead, retrying, blocked };
 });
 
-async function groupsOf({ directory, redactor }: Services, samples: QueueSample[], { countOf, read }: Kind) {
+async function groupsOf({ directory, redactor }: Services, samples: QueueSample[], kind: Kind) {
+  const { countOf, elsewhereOf = () => 0, read } = kind;
   const failing = samples.filter((sample) => countOf(sample) > 0).sort((a, b) => countOf(b) - countOf(a));
   const chosen = failing.slice(0, QUEUES_MAX);
   const limit = Math.min(1000, Math.floor(JOBS_MAX / chosen.length));
@@ -55,19 +80,24 @@ async function groupsOf({ directory, redactor }: Services, samples: QueueSample[
   for (const sample of chosen) {
     const { jobs, hasMore, cancelledCount } = await read(await directory.get(sample.name), limit);
     examined += jobs.length;
-    if (hasMore) unexamined += Math.max(0, countOf(sample) - cancelledCount - jobs.length);
+    if (hasMore) unexamined += Math.max(0, countOf(sample) - elsewhereOf(sample) - cancelledCount - jobs.length);
     // A redacted message already includes its code.
     const codes = new Map(redactor.isActive ? [] : jobs.map(({ id, errorCode }) => [id, errorCode]));
-    for (const [cause, members] of groupByCause(jobs.map((job) => redactor.summary(job)))) {
+    const shown = jobs.map((job) => redactor.summary(job)).map((job) => ({ ...job, error: failureOf(job) }));
+    for (const [cause, members] of groupByCause(shown)) {
       const [latest] = members;
       if (latest === undefined) continue;
-      const dueTimes = members.flatMap(({ retryingStep, dueAt }) => retryingStep?.dueAt ?? dueAt ?? []);
+      const tried = members.filter(({ blocked }) => blocked?.stopped === undefined);
+      const dueTimes = tried.flatMap(
+        ({ blocked, retryingStep, dueAt }) => blocked?.retryAt ?? retryingStep?.dueAt ?? dueAt ?? [],
+      );
       groups.push({
         queue: sample.name,
         cause,
         count: members.length,
+        stoppedCount: members.length - tried.length,
         names: distinct(members.map(({ name }) => name)),
-        steps: distinct(members.map(({ retryingStep }) => retryingStep?.name)),
+        steps: distinct(members.map(({ blocked, retryingStep }) => blocked?.expected ?? retryingStep?.name)),
         codes: distinct(members.map(({ id }) => codes.get(id)).filter((code) => code !== "step_failed")),
         nextAttemptAt: dueTimes.length === 0 ? undefined : Math.min(...dueTimes),
         latest,

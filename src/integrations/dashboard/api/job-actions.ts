@@ -10,9 +10,11 @@ import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { bytes } from "../../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
+import { decideRetry } from "../../../features/recovery/decide-retry.ts";
 import { readMarks } from "../../../features/recovery/job-marks.ts";
 import { withAncestors } from "../../../features/recovery/retry/flow-retry.ts";
 import { OperatorRetry } from "../../../features/recovery/retry/operator-retry.ts";
+import { readIntactJournal } from "../../../features/steps/journal/intact-journal.ts";
 import { readEntries } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
@@ -118,7 +120,15 @@ async function assertStepsChosen(
   if (retry && fromStep !== undefined)
     return assertApplied(steps.some(({ name }) => name === fromStep) ? "ok" : "no_step");
   if (retry && status === "clean_up_failed") assertApplied("clean_up_failed");
+  if (retry) await assertNotOver(engine, job);
   if (!keepResults && steps.some(({ state, child }) => state === "completed" || child)) assertApplied("has_results");
+}
+
+/** @throws EchoMQError `state` if only a retry from a step can run the job again. */
+async function assertNotOver(engine: Engine, job: JobPlace): Promise<void> {
+  const [marks, journal] = await Promise.all([readMarks(engine, job), readIntactJournal(engine, job)]);
+  const decision = decideRetry({ marks, isBlocked: false, journal }, { state: "dead" });
+  if (decision.action === "refuse" && decision.reason === "over") assertApplied("over");
 }
 
 const CHANGES = [
@@ -162,6 +172,7 @@ export const retryPreview = queueEndpoint(
     const job = await queue[CONTEXT].placeOf(id);
     const consequences = new Consequences();
     const jobs = isFlow ? await withAncestors(engine, job) : [job];
+    if (fromStep === undefined) for (const each of jobs) await assertNotOver(engine, each);
     await new OperatorRetry(engine, consequences, undefined).preview(jobs, fromStep);
     return consequences.list();
   },

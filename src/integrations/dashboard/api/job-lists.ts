@@ -22,7 +22,7 @@ import { countByStep } from "../../../features/search/step-counts.ts";
 import { countWaits } from "../../../features/search/wait-counts.ts";
 import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import { hasCause } from "../failure-cause.ts";
+import { failureOf, hasCause } from "../failure-cause.ts";
 import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
 import {
   assertTagSearchable,
@@ -84,7 +84,7 @@ async function search(
   assertSearchable(filter, services);
   const page = await searchShown(queue, filter, { limit, cursor, from: end });
   const shown = page.jobs.map((job) => services.redactor.summary(job));
-  return { ...page, jobs: shown.filter((job) => cause === undefined || hasCause(job.error, cause)) };
+  return { ...page, jobs: shown.filter((job) => cause === undefined || hasCause(failureOf(job), cause)) };
 }
 
 /** One page. Finished jobs are listed newest first, others in queue order. */
@@ -102,8 +102,8 @@ export const stepCounts = queueEndpoint({}, async (queue, _, { engine }) => {
 });
 
 /**
- * Counts matches for a confirmation, and how many of them are suspended at a step. Passing `until` on to the action
- * protects jobs that arrive afterwards.
+ * Counts matches for a confirmation, and how many of them are suspended at a step or have `stopped` tries. Passing
+ * `until` on to the action protects jobs that arrive afterwards.
  */
 export const count = {
   isFresh: true,
@@ -112,10 +112,12 @@ export const count = {
     const { state } = input;
     if (state !== undefined && state !== "scheduled" && state !== "retrying" && Object.keys(input).length === 1) {
       const { counts } = await queue.getOverview();
-      return { count: counts[state], suspended: 0, cursor: undefined, until };
+      return { count: counts[state], suspended: 0, stopped: 0, cursor: undefined, until };
     }
     const { jobs: found, cursor } = await search(queue, { ...input, until, limit: 1000 }, services);
-    return { count: found.length, suspended: found.filter((job) => job.isSuspended).length, cursor, until };
+    const suspended = found.filter((job) => job.isSuspended).length;
+    const stopped = found.filter((job) => job.blocked?.stopped !== undefined).length;
+    return { count: found.length, suspended, stopped, cursor, until };
   }),
 };
 
@@ -123,8 +125,8 @@ export const count = {
  * Changes the given jobs, or the next batch of matches. Never changes more than `limit`, and skips workflows
  * in progress unless `suspended` is set. `skipped` counts by reason the jobs that a retry has left alone.
  *
- * Retrying jobs can only be promoted. One that fails again may come up in a later batch, and would lose a second
- * attempt. So the first batch returns `beganAt`, and later ones skip the jobs that have run since.
+ * Retrying jobs can only be promoted. One that fails or is blocked again may come up in a later batch, and would lose a
+ * second attempt. So the first batch returns `beganAt`, and later ones skip the jobs that have run since.
  */
 export const bulk = queueEndpoint(
   {
@@ -143,7 +145,8 @@ export const bulk = queueEndpoint(
     if (isRetrying && change !== "promote")
       throw new EchoMQError("invalid_option", "Retrying jobs can only be promoted.");
     const filter = { ...jobFilterOf(shown), state: shown.state === "retrying" ? "scheduled" : shown.state } as const;
-    const began = isRetrying && { beganAt: beganAt ?? (await readServerNow(services.engine)) };
+    const isRetry = isRetrying || (change === "promote" && shown.blocked === true);
+    const began = isRetry && { beganAt: beganAt ?? (await readServerNow(services.engine)) };
     if (change === "remove") assertValues(input, ["cause"]);
     // An ordered lane is emptied from the back, and filled from the front.
     const end = change === "remove" ? "last" : "first";
@@ -182,28 +185,42 @@ export const bulkPreview = queueEndpoint(
   },
 );
 
-const { cause: _cause, cursor: _cursor, ...CANCEL_FILTER } = FILTER;
+const { cursor: _cursor, ...CANCEL_FILTER } = FILTER;
+
+/** Whether a job belongs to a group of the Failures page, if one is given. */
+function isOfCause({ redactor }: Services, cause: string | undefined): (job: JobSummary) => boolean {
+  return (job) => cause === undefined || hasCause(failureOf(redactor.summary(job)), cause);
+}
 
 /** Counts the jobs that {@link cancelJobs} would cancel. Passing `until` on protects jobs that arrive afterwards. */
 export const cancelCount = {
   isFresh: true,
-  ...queueEndpoint(CANCEL_FILTER, async (queue, filter, services) => {
+  ...queueEndpoint(CANCEL_FILTER, async (queue, { cause, ...filter }, services) => {
     assertSearchable(filter, services);
     const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, await readServerNow(services.engine));
-    const counts = await cancelMatches(contextOf(queue), { ...jobFilterOf(filter), until }, { dryRun: true });
+    const counts = await cancelMatches(
+      contextOf(queue),
+      { ...jobFilterOf(filter), until },
+      { dryRun: true },
+      isOfCause(services, cause),
+    );
     return { count: counts.cancelled, marked: counts.marked, until };
   }),
 };
 
 /** Cancels the given jobs or all matches. It takes one request, because pages would miss jobs that move. */
-export const cancelJobs = queueEndpoint({ ...CANCEL_FILTER, ids: IDS }, async (queue, { ids, ...filter }, services) => {
-  assertSearchable(filter, services);
-  let cancelled = 0;
-  const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
-  for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)])
-    cancelled += await queue.cancelJobs(each, { reason: "Cancelled from the dashboard" });
-  return { count: cancelled };
-});
+export const cancelJobs = queueEndpoint(
+  { ...CANCEL_FILTER, ids: IDS },
+  async (queue, { ids, cause, ...filter }, services) => {
+    assertSearchable(filter, services);
+    const options = { reason: "Cancelled from the dashboard" };
+    let cancelled = 0;
+    const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
+    for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)])
+      cancelled += (await cancelMatches(contextOf(queue), each, options, isOfCause(services, cause))).cancelled;
+    return { count: cancelled };
+  },
+);
 
 /** Reads the selected jobs that still exist. Finished ones are in the order in which they ended. */
 async function readSelected(queue: QueueCore, ids: readonly string[]): Promise<JobSummary[]> {

@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { isMemoryLow, usedShare } from "../../../features/memory/server-memory.ts";
+import { totalOf } from "../../../features/recovery/retry/blocked-jobs.ts";
 import { failingPeriod } from "../../../features/stats/recent-attempts.ts";
 import { RECENT_MINUTES } from "../queue-trouble.ts";
 import { HISTORY_MINUTES, LIVE_WINDOW_MS, type QueueSample, type Sampler } from "../sampler.ts";
@@ -87,7 +88,8 @@ export const overview = {
 
 /** A queue's counts and its most urgent concern. */
 export function summaryOf(sample: QueueSample, now: number) {
-  const { name, isPaused, workers, minutes, blockedCount } = sample;
+  const { name, isPaused, workers, minutes, blocked } = sample;
+  const blockedCount = totalOf(blocked);
   const { attempts, dueCount, unhandledNames } = sample.trouble;
   const counts = shownCounts(sample);
   const failingAttempts = failingPeriod([...attempts.values()]);
@@ -118,6 +120,7 @@ export function summaryOf(sample: QueueSample, now: number) {
     isPaused,
     workerCount,
     blockedCount,
+    blocked,
     dueCount,
     unhandledNames,
     /** The recent period in which most attempts have failed. */

@@ -7,7 +7,7 @@ import { defineQueue, FlowProducer, Queue, UnrecoverableError, Worker } from "ec
 import { z } from "zod";
 import { localSentry } from "./local-sentry.mjs";
 
-const { reportDeaths } = await import(process.argv[2]);
+const { reportFailures } = await import(process.argv[2]);
 const items = localSentry();
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const work = defineQueue("work", {
@@ -49,7 +49,7 @@ const handlers = {
   }),
 };
 const run = work.handlers((job, context) => handlers[job.name](job, context));
-const worker = reportDeaths(new Worker(work, run, { crashLimit: 1, logger }), logger);
+const worker = reportFailures(new Worker(work, run, { crashLimit: 1, logger }), logger);
 // Invalid data is retried for half an hour, in case a deploy is in progress.
 worker.on("attempt-failed", (job, { willRetry }) => willRetry && queue.promote(job.id));
 let left = 11;

@@ -1,14 +1,16 @@
 /** An operator recovers from an outage in the dashboard. `ECHOMQ_SCREENSHOTS` names a folder for pictures. */
 
-import { connect, type Handler, Queue, Worker } from "echomq";
+import { connect, type Handler, Queue, Worker, type WorkerOptions } from "echomq";
 import { createDashboard } from "echomq/dashboard";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { withReason } from "../../../support/skip-reason.ts";
 import { whyNoChromium } from "../find-chromium.ts";
 import { controls, expectAccessible, serve, useBrowser } from "./site.ts";
 
+const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
+
 /** A shop whose carrier is down, and that cannot refund Eve. The ledger has each customer's effects. */
-function openShop(handler?: Handler) {
+function openShop(handler?: Handler, options: WorkerOptions = {}) {
   const lease = connect(`memory:${crypto.randomUUID()}`);
   const connection = lease.engine;
   const ledger: Record<string, string[]> = {};
@@ -24,10 +26,12 @@ function openShop(handler?: Handler) {
     await step.run("ship", call("ship", true));
   };
   const queue = new Queue("orders", { connection });
-  const worker = new Worker("orders", handler ?? order, { connection, attempts: 1, removeOnComplete: false }).on(
-    "failed",
-    () => {},
-  );
+  const worker = new Worker("orders", handler ?? order, {
+    connection,
+    attempts: 1,
+    removeOnComplete: false,
+    ...options,
+  }).on("failed", () => {});
   const dashboard = createDashboard({ connection, authorize: () => true, onAction() {} });
   onTestFinished(async () => {
     await Promise.all([dashboard.close(), worker.close(), queue.close()]);
@@ -110,6 +114,43 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     const refunded = ["charge", "refund"];
     const shipped = [...refunded, "charge", "ship"];
     expect(ledger).toEqual({ ada: shipped, bob: shipped, cy: shipped, di: refunded, eve: refunded, fay: refunded });
+  });
+
+  it("resumes the blocked orders of one error, and cancels those of another", async () => {
+    const down = new Set(["carrier", "mail"]);
+    const order: Handler = ({ data }, { step }) =>
+      step.run("send", () => {
+        if (down.has(data as string)) throw new Error(`The ${data as string} service is down`);
+        return data === "odd" ? 1n : 1;
+      });
+    const { queue, dashboard } = openShop(order, { workflows: { order: { ifExhausted: "block" } }, logger: SILENT });
+    for (const data of ["carrier", "carrier", "mail", "odd"]) await queue.add("order", data);
+    await expect.poll(() => queue.getBlockedCount(), { timeout: 30_000 }).toBe(4);
+    const page = await newPage();
+    const { see, press, submit } = controls(page);
+    const pressIn = (cause: string, name: string) => page.locator(".entry", { hasText: cause }).getByText(name).click();
+    async function stage(name: string, ...texts: string[]) {
+      for (const text of texts) await see(text);
+      await expectAccessible(page);
+      const folder = process.env["ECHOMQ_SCREENSHOTS"];
+      if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
+    }
+    await page.goto(`${await serve(dashboard.node)}/#/failures`);
+    await stage("blocked", "Blocked workflows by cause", "tries have stopped for 1");
+
+    await pressIn("BigInt", "Resume group");
+    await stage("late", "may outlive the provider's idempotency key");
+    await press("Close");
+    down.delete("carrier");
+    await pressIn("carrier", "Resume group");
+    await submit("Resume 2 jobs");
+    await pressIn("mail", "Cancel group");
+    await submit("Cancel 1 job");
+    await expect.poll(() => queue.getJobCounts(), { timeout: 30_000 }).toMatchObject({ completed: 2, dead: 1 });
+
+    await pressIn("BigInt", "Open a job");
+    await stage("stopped", "its tries have stopped", "may outlive the provider's idempotency key");
+    expect(await page.getByText("Not called by this code").count()).toBe(0);
   });
 
   it("shows why a parent waits for its children", async () => {

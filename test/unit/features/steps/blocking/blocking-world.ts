@@ -87,6 +87,7 @@ export function blockingWorld(order: Code, first: Release = {}) {
     done,
     notices,
     warnings,
+    stop: () => worker.close(),
     triesOf: (name: string) => tries.filter((each) => each === name).length,
     read: async (id: string) => (await queue.getJob(id))!,
     /** Adds an order, and lets a minute pass. */

@@ -1,0 +1,235 @@
+/** What an operator sees of blocked workflows, and how those of one error are resumed or cancelled. */
+
+/* oxlint-disable typescript/no-unsafe-assignment, typescript/no-unsafe-call */
+/* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
+
+import { Registry } from "prom-client";
+import { expect, it } from "vitest";
+import { metricsText } from "../../../../src/cli/metrics/metrics-text.ts";
+import { readQueue } from "../../../../src/cli/metrics/queue-reading.ts";
+import { sampleBlockedIds } from "../../../../src/features/recovery/retry/blocked-jobs.ts";
+import { type WatchEvent, watchResponse } from "../../../../src/index.ts";
+import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
+import { run } from "../../cli/run.ts";
+import { lasting } from "../../cli/store.ts";
+import { collect } from "../output/watcher.ts";
+import { blockingWorld, type Code, chargeAndShip } from "../steps/blocking/blocking-world.ts";
+
+const LATE = "may outlive the provider's idempotency key";
+
+/** An order ships, and then sends mail. Either can be down. */
+const shipAndMail: Code = async (step, tools) => {
+  await step.version(1);
+  await chargeAndShip(step, tools);
+  await step.run("mail", tools.work("mail"));
+};
+
+function setup(code: Code = shipAndMail, options: Partial<DashboardOptions> = {}) {
+  const site = blockingWorld(code);
+  const { connection } = site.world;
+  async function call(path: string, init?: RequestInit) {
+    const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
+    const response = await dashboard.fetch(new Request(`http://localhost/_api/${path}`, init));
+    const body = await response.json();
+    await dashboard.close();
+    return body;
+  }
+  const headers = { "Content-Type": "application/vnd.echomq+json" };
+  /** The worker is away meanwhile, which saves a day of tries. */
+  async function passDay(): Promise<void> {
+    await site.stop();
+    await site.clock.advance("25h");
+    await site.after(site.deploy());
+  }
+  return {
+    ...site,
+    get: (name: string, input: object = {}) =>
+      call(`${name}?input=${encodeURIComponent(JSON.stringify({ queue: "shop", ...input }))}`),
+    post: (name: string, input: object) =>
+      call(name, { method: "POST", headers, body: JSON.stringify({ queue: "shop", ...input }) }),
+    cli: (...args: string[]) =>
+      run(args, { env: { ECHOMQ_URL: "valkey://store" }, openEngine: ({ logger }) => lasting(connection, logger) }),
+    /** Blocks one order at `mail` until its tries stop, and then two at `ship`. */
+    async twoOutages() {
+      site.down.clear();
+      site.down.add("mail");
+      const mailed = await site.place();
+      await passDay();
+      site.down.add("ship");
+      return { mailed, shipped: [await site.place(), await site.place()] };
+    },
+  };
+}
+
+const group = (cause: string) => ({ state: "scheduled", blocked: true, cause });
+
+it("watch reports the block, and again when the tries stop", async () => {
+  let result: unknown = 1n;
+  const { queue, clock, down, after } = setup((step, { work }) =>
+    step.run("ship", () => {
+      work("ship")();
+      return result;
+    }),
+  );
+  const { id } = await queue.add("order", {});
+  const { events, done } = collect(queue.watch(id));
+  const blocksOf = (all: WatchEvent[]) => all.flatMap((event) => (event.type === "state" && event.blocked) || []);
+  await clock.advance("1m");
+  expect(blocksOf(events)).toEqual([{ reason: "failing", error: "Error: ship is down", stopped: undefined }]);
+  down.clear();
+  await clock.advance("10m");
+  const stopped = { reason: "failing", error: expect.stringContaining("BigInt"), stopped: "unstorable" };
+  expect(blocksOf(events).at(-1)).toEqual(stopped);
+  const late = collect(queue.watch(id));
+  await clock.advance("1m");
+  expect(blocksOf(late.events)).toEqual([stopped]);
+  result = 1;
+  await after(queue.retry(id));
+  expect([(await done).at(-1)?.type, (await late.done).at(-1)?.type]).toEqual(["completed", "completed"]);
+});
+
+it("a browser gets only the first line of a block's error", async () => {
+  const { queue, place, after } = setup((step) => step.run("ship", () => Promise.reject(new Error("down\nsecret"))));
+  const id = await place();
+  const response = watchResponse(queue, id, new Request("http://localhost/"));
+  const text = response.text();
+  await after(Promise.resolve());
+  await after(queue.remove(id));
+  expect(await text).toContain('"blocked":{"reason":"failing","error":"Error: down"}');
+});
+
+it("the counts, the metrics and the Failures page tell the causes apart", async () => {
+  const { world, queue, twoOutages, deploy, after, get } = setup();
+  const { shipped } = await twoOutages();
+  await queue.add("order", {}, { delay: "1d" });
+  expect(await queue.getBlockedCounts()).toEqual({ mismatch: 0, failing: 2, stopped: 1 });
+  await deploy((step) => step.version(1).then(() => step.sleep("other", 1)));
+  await after(queue.retry(shipped[0]!));
+  expect(await queue.getBlockedCounts()).toEqual({ mismatch: 1, failing: 1, stopped: 1 });
+
+  const registry = new Registry();
+  prometheusMetrics({ queues: [queue], registry });
+  const reading = await readQueue(world.connection, "shop", 0);
+  for (const text of [await registry.metrics(), metricsText(new Map([["shop", reading]]))]) {
+    expect(text).toContain('echomq_queue_blocked_jobs{queue="shop"} 3');
+    for (const cause of ["mismatch", "failing", "stopped"])
+      expect(text).toContain(`echomq_queue_blocked_jobs_by_cause{queue="shop",cause="${cause}"} 1`);
+  }
+  const { blocked, retrying } = await get("failures");
+  expect(retrying.groups).toEqual([]);
+  expect(blocked.groups).toMatchObject([
+    { cause: "Error: mail is down", count: 1, stoppedCount: 1, steps: ["mail"] },
+    { cause: "The deployed code does not match the steps", count: 1, stoppedCount: 0 },
+    { cause: "Error: ship is down", count: 1, stoppedCount: 0, steps: ["ship"] },
+  ]);
+  expect(await get("count", group("Error: ship is down"))).toMatchObject({ count: 1 });
+});
+
+it("a parent that waits in children.run is shown and resumed by its child's error", async () => {
+  const { queue, clock, place, down, after, get, post } = setup((_, { context, job }) =>
+    context.children.run({ parcel: job("pack") }),
+  );
+  const id = await place();
+  await clock.advance("25m");
+  const { blocked } = await get("failures");
+  expect(blocked.groups).toMatchObject([{ cause: "Error: ship is down", count: 1, latest: { id } }]);
+  down.clear();
+  await after(post("bulk", { ...group("Error: ship is down"), change: "promote", limit: 1 }));
+  expect(await queue.getState(id)).toBe("completed");
+});
+
+it("a sample of a large index has both of its ends", async () => {
+  const { connection } = setup().world;
+  const ids = Array.from({ length: 105 }, (_, at) => String(1000 + at));
+  await connection.command(["ZADD", "emq:{other}:blocked", ...ids.flatMap((id) => ["0", id])]);
+  const { ids: sample, size } = await sampleBlockedIds(connection, "other", 20);
+  expect({ size, count: new Set(sample).size, first: sample[0], last: sample.at(-1) }).toEqual({
+    size: 105,
+    count: 20,
+    first: "1000",
+    last: "1104",
+  });
+});
+
+it("the dashboard resumes the workflows of one error, and counts those whose tries have stopped", async () => {
+  const { queue, twoOutages, down, after, get, post } = setup();
+  const { mailed, shipped } = await twoOutages();
+  expect(await get("count", group("Error: mail is down"))).toMatchObject({ count: 1, stopped: 1 });
+  expect(await get("count", group("Error: ship is down"))).toMatchObject({ count: 2, stopped: 0 });
+  const resume = { ...group("Error: ship is down"), change: "promote", limit: 10 };
+  const { beganAt } = await after(post("bulk", resume));
+  // They are blocked again, and a later page of the same action must not try them twice.
+  expect(await post("bulk", { ...resume, beganAt })).toMatchObject({ count: 0 });
+  down.clear();
+  expect(await after(post("bulk", resume))).toMatchObject({ count: 2 });
+  const states = await Promise.all([mailed, ...shipped].map((id) => queue.getState(id)));
+  expect(states).toEqual(["scheduled", "completed", "completed"]);
+});
+
+it("the dashboard cancels the workflows of one error", async () => {
+  const { queue, twoOutages, done, after, get, post } = setup();
+  const { mailed, shipped } = await twoOutages();
+  expect(await get("cancelCount", group("Error: ship is down"))).toMatchObject({ count: 2 });
+  expect(await after(post("cancelJobs", group("Error: ship is down")))).toEqual({ count: 2 });
+  const states = await Promise.all([mailed, ...shipped].map((id) => queue.getState(id)));
+  expect(states).toEqual(["scheduled", "dead", "dead"]);
+  expect(done.filter((name) => name === "refund")).toHaveLength(2);
+});
+
+it("a redacting dashboard shows no error of a blocked workflow", async () => {
+  const { place, get } = setup(shipAndMail, { redactText: true });
+  await place();
+  const shown = await get("failures");
+  expect(shown.blocked.groups).toHaveLength(1);
+  expect(JSON.stringify(shown)).not.toContain("is down");
+});
+
+it("the command line resumes or cancels the workflows of one error", async () => {
+  const { queue, twoOutages, down, after, cli } = setup();
+  const { mailed, shipped } = await twoOutages();
+  down.clear();
+  const ofError = (text: string) => ["search", "shop", "--blocked", "--error", text];
+  const resumed = await after(cli(...ofError("ship is down"), "--promote"));
+  expect(resumed).toMatchObject({ out: "2 matching jobs promoted\n", err: expect.not.stringContaining(LATE) });
+  expect((await cli(...ofError("mail is down"), "--promote", "--dry-run")).err).toContain(LATE);
+  await after(cli(...ofError("mail is down"), "--cancel", "--yes"));
+  const states = await Promise.all([mailed, ...shipped].map((id) => queue.getState(id)));
+  expect(states).toEqual(["dead", "completed", "completed"]);
+});
+
+it.each(["retry", "promote"])("echomq %s warns only of a workflow whose tries have stopped", async (command) => {
+  const { queue, twoOutages, down, after, cli } = setup();
+  const { mailed, shipped } = await twoOutages();
+  down.clear();
+  expect(await after(cli(command, "shop", shipped[0]!))).toMatchObject({ code: 0, err: "" });
+  expect(await after(cli(command, "shop", mailed))).toMatchObject({ code: 0, err: expect.stringContaining(LATE) });
+  expect(await queue.getState(mailed)).toBe("completed");
+});
+
+it("the dashboard and the command line say that an undone workflow is over", async () => {
+  const { queue, place, read, after, get, post, cli } = setup();
+  const id = await place();
+  await after(queue.cancel(id));
+  expect(await cli("retry", "shop", id)).toMatchObject({ code: 1, err: expect.stringMatching(/is over.*--from-step/) });
+  const isOver = expect.stringMatching(/is over.*step/);
+  expect(await get("retryPreview", { id })).toMatchObject({ message: isOver });
+  expect(await get("retryPreview", { id, fromStep: "charge" })).toMatchObject([{ kind: "repeats_undone" }]);
+  const edit = { id, payload: '{"new":1}', retry: true, keepResults: true };
+  expect(await post("editJob", edit)).toMatchObject({ message: isOver });
+  expect((await read(id)).data).toEqual({});
+});
+
+it("resumed workflows keep to the queue's limits", async () => {
+  const { queue, clock, down, done } = setup();
+  await queue.addBulk(Array.from({ length: 12 }, () => ({ name: "order", data: {} })));
+  await clock.advance("1m");
+  await queue.setLimits({ rate: { max: 4, duration: "1m" } });
+  down.clear();
+  expect(await queue.promoteJobs({ blocked: true })).toBe(12);
+  const shipped = () => done.filter((name) => name === "ship").length;
+  await clock.advance("10s");
+  expect(shipped()).toBe(4);
+  await clock.advance("3m");
+  expect(shipped()).toBe(12);
+});
