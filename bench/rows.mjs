@@ -23,6 +23,7 @@ const ON_DISK = ["file", "file-always", "aof", "aof-always", "plainjob", "plainj
 
 const SINGLE = { jobs: 2000 };
 const BACKLOG = { isBacklog: true, jobs: 3000 };
+const SLOW = { ...BACKLOG, handlerMs: 200 };
 
 const JOBS = { unit: "jobs/s", isMoreBetter: true };
 const MICROS = { unit: "µs", isMoreBetter: false };
@@ -60,6 +61,17 @@ export const ROWS = [
       { name: "backlog-lanes", title: "backlog in 100 lanes (BullMQ: no lanes)", ...BACKLOG, tenants: 100 },
       { name: "single-defined", title: "single adds, defined job (BullMQ: plain)", ...SINGLE, isDefined: true },
       { name: "backlog-defined", title: "backlog, defined job (BullMQ: plain)", ...BACKLOG, isDefined: true },
+      ...[
+        { name: "slow-200", title: "backlog, 200 ms handlers, 200 slots", ...SLOW, concurrency: 200 },
+        { name: "slow-20", title: "backlog, 200 ms handlers, 20 slots", ...SLOW, jobs: 1000, warmUpJobs: 1500 },
+        { name: "tenant-limits", title: "backlog, a limit for each tenant", ...BACKLOG, hasTenantLimits: true },
+        { name: "single-10", title: "single adds, 10 workers", ...SINGLE, workers: 10 },
+      ].map((row) => ({
+        ...row,
+        name: `${row.name}-defined`,
+        title: `${row.title}, defined job (BullMQ: plain)`,
+        isDefined: true,
+      })),
     ].map((row) => ({ ...row, work: "deployed" })),
     { name: "workers-40", title: "single adds, 40 workers", workers: 40 },
     { name: "queues-10", title: "single adds, 40 workers on 10 queues", workers: 40, queues: 10 },

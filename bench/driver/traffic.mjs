@@ -6,6 +6,9 @@ import { JOB_NAME } from "../rows.mjs";
 /** A limit that is never reached. */
 const RATE = { max: 1_000_000, duration: 1000 };
 
+/** BullMQ has no such limits, and runs without them. */
+const TENANT_LIMITS = { concurrency: 5 };
+
 /**
  * Returns the `traffic` call of a driver. Its `lanes` are ordered. With `tenants`, a bulk is spread over that many
  * lanes without settings, if the library has lanes. With `isDefined`, a library without definitions gets the same data
@@ -13,7 +16,7 @@ const RATE = { max: 1_000_000, duration: 1000 };
  */
 export function trafficOf(library, connection) {
   const { Queue, QueueEvents, Worker } = library;
-  return async (name, { isKept, isLimited, isDefined, tenants = 0, lanes }) => {
+  return async (name, { isKept, isLimited, hasTenantLimits, isDefined, tenants = 0, lanes }) => {
     const backoff = { type: "exponential", delay: 1000 };
     const defaultJobOptions = { attempts: 3, backoff, removeOnComplete: isKept ? 200 : true };
     const definition =
@@ -26,6 +29,7 @@ export function trafficOf(library, connection) {
     const open = isKept ? [queue, new QueueEvents(name, { connection }).on("completed", () => {})] : [queue];
     await Promise.all(open.map((one) => one.waitUntilReady()));
     if (lanes.length > 0) await queue.setLimits({ lanes: { ordered: true } });
+    if (hasTenantLimits) await queue.setLimits?.({ lanes: TENANT_LIMITS });
     if (isLimited) await (queue.setLimits?.({ rate: RATE }) ?? queue.setGlobalRateLimit(RATE.max, RATE.duration));
     const optionsAt = (at) => (tenants > 0 && "lane" in queue ? { lane: `tenant-${at % tenants}` } : undefined);
     return {

@@ -29,7 +29,7 @@ const ALONE = { isAlone: true, jobs: 200 };
 export const WORKER_ROWS = {
   "workers-backlog": {},
   "workers-alone": ALONE,
-  "workers-slow-200-slots": { handlerMs: 200, concurrency: 200, warmUp: 800, jobs: 2000 },
+  "workers-slow-200-slots": { handlerMs: 200, concurrency: 200, warmUp: 600, jobs: 1200 },
   "workers-slow-20-slots": { handlerMs: 200, warmUp: 50, jobs: 400 },
   "workers-limited-lanes": { limits: { lanes: { concurrency: 5 } }, warmUp: 50, jobs: 400 },
   "workers-alone-on-10": { ...ALONE, workers: 10 },

@@ -19,10 +19,10 @@ const POLL_MS = 100;
 
 /** Returns the CPU time per job of the server, and of the producer and the workers together. Adds count. */
 export async function deployed(driver, task) {
-  const { jobs, isBacklog, isKept, isLimited, isDefined, tenants, serverPid } = task;
-  const queue = await driver.traffic(QUEUE, { isKept, isLimited, isDefined, tenants, lanes: [] });
-  const start = () => startWorkerProcess({ ...task, queue: QUEUE, concurrency: CONCURRENCY });
-  const workers = await Promise.all(Array.from({ length: WORKERS }, start));
+  const { jobs, isBacklog, isKept, isLimited, hasTenantLimits, isDefined, tenants, serverPid } = task;
+  const queue = await driver.traffic(QUEUE, { isKept, isLimited, hasTenantLimits, isDefined, tenants, lanes: [] });
+  const start = () => startWorkerProcess({ concurrency: CONCURRENCY, ...task, queue: QUEUE });
+  const workers = await Promise.all(Array.from({ length: task.workers ?? WORKERS }, start));
   const sumOf = async (figure) =>
     (await Promise.all(workers.map((worker) => worker.ask()))).reduce((sum, reply) => sum + reply[figure], 0);
   let added = 0;
@@ -33,7 +33,7 @@ export async function deployed(driver, task) {
     await queue.pruneTags?.();
   };
 
-  await run(addBacklog, Math.min(5 * jobs, WARM_UP_JOBS));
+  await run(addBacklog, Math.min(5 * jobs, task.warmUpJobs ?? WARM_UP_JOBS));
   if (!isBacklog) await run(addSingly, Math.ceil(jobs / 3));
   const workersBefore = await sumOf("cpuUs");
   const stop = startMeter(serverPid);

@@ -44,10 +44,11 @@ export function startWorkerProcess(task) {
 }
 
 if (process.argv[1] === FILE) {
-  const { driver, url, settings, queue, concurrency, isDefined } = JSON.parse(process.argv[2]);
+  const { driver, url, settings, queue, concurrency, isDefined, handlerMs } = JSON.parse(process.argv[2]);
   const traffic = await (await openDriver(driver, url, settings)).traffic(queue, { isDefined, lanes: [] });
   let completed = 0;
-  await traffic.work(ordinaryWait, concurrency, () => completed++);
+  const handler = handlerMs === undefined ? ordinaryWait : () => pause((0.5 + Math.random()) * handlerMs, { ok: true });
+  await traffic.work(handler, concurrency, () => completed++);
   serveParent(() => {
     const { user, system } = process.cpuUsage();
     return { completed, cpuUs: user + system };
