@@ -15,6 +15,7 @@ const WIDTHS: Readonly<Record<string, number>> = {
   l: 3,
   g: 3,
   o: 1,
+  y: 1,
   j: 1,
   u: 2,
   w: 3,

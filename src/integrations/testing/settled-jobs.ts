@@ -7,7 +7,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { turnRuns } from "../../protocol/turn-runs.ts";
 
 /** Letters of argument groups that acknowledge nothing. */
-const NO_SETTLEMENTS = "wvtnpqhseixoj";
+const NO_SETTLEMENTS = "wvtnpqhseiyxoj";
 
 /** A requested acknowledgement. Only the keyspace shows whether it succeeded. */
 export interface RequestedSettlement {

@@ -10,7 +10,13 @@ import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { turnRuns } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
-import { TURN_LETTER_FAIL, TURN_LETTER_MISMATCH } from "../../../transition/spec-names.generated.ts";
+import { GDRAIN_ARG } from "../../../transition/positions.generated.ts";
+import {
+  TURN_LETTER_FAIL,
+  TURN_LETTER_MISMATCH,
+  TURN_LETTER_PREFETCH_LANES,
+  TURN_LETTER_START_WITHIN,
+} from "../../../transition/spec-names.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -37,13 +43,19 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
-  TURN: withoutMismatches,
+  GDRAIN: (args) => (args.length > GDRAIN_ARG.offset ? undefined : args),
+  TURN: withReleasedRuns,
 };
 
-/** On the released server, a schema mismatch uses an attempt like any failure. */
-function withoutMismatches(args: readonly Bytes[]): readonly Bytes[] {
-  const runs = turnRuns(args).filter(({ op }) => op === TURN_LETTER_MISMATCH);
-  return runs.reduce((rewritten, { from }) => rewritten.with(from, TURN_LETTER_FAIL), args);
+/** On the released server, a schema mismatch uses an attempt like any failure, and lanes are not prefetched. */
+const RELEASED_LETTERS: Readonly<Record<string, Bytes>> = {
+  [TURN_LETTER_MISMATCH]: TURN_LETTER_FAIL,
+  [TURN_LETTER_PREFETCH_LANES]: TURN_LETTER_START_WITHIN,
+};
+
+function withReleasedRuns(args: readonly Bytes[]): readonly Bytes[] {
+  const runs = turnRuns(args).filter(({ op }) => op in RELEASED_LETTERS);
+  return runs.reduce((rewritten, { op, from }) => rewritten.with(from, RELEASED_LETTERS[op] ?? op), args);
 }
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */

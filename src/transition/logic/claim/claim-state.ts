@@ -51,6 +51,8 @@ export interface Claim {
   laneBatch: number;
   /** Whether the worker's names must be looked up, for lanes and rate limits to pass over the jobs of other names. */
   needsRouting: boolean;
+  /** Set while the name of the next job that is read decides whether its lane is skipped (routing.ts). */
+  routing: Routing | false;
   /** Whether the lane being served is known to be ordered. */
   isLaneOrdered: boolean;
   /** The rate limits of the queue and of the lane being served. */
@@ -70,6 +72,22 @@ export const JOB_BLOCKED = 2;
 
 /** An ordered lane's head moved to the schedule and blocks the lane. Other lanes can still be served. */
 export const LANE_HELD = 3;
+
+/** The next job of the lane is for other workers, and nothing was claimed from it. */
+export const LANE_SKIPPED = 4;
+
+/** One operation's cache of the worker registry. */
+export interface Routing {
+  readonly base: Bytes;
+  /** The calling worker's entry. */
+  readonly own: Bytes;
+  /** The name that was last found in it. Consecutive jobs often have the same. */
+  lastOwnName: Bytes | false;
+  /** The entry of each live worker in the same form, read when first needed. */
+  readonly listed: Bytes[];
+  /** Whether a live worker handles a name, by its quoted form. */
+  readonly handled: Record<Bytes, boolean>;
+}
 
 /** What a claim did besides leasing jobs. */
 export interface Effects {
@@ -109,6 +127,7 @@ export function startClaim(base: Bytes, features: Features, worker: Bytes, lease
     isLeaving: false,
     laneBatch: 0,
     needsRouting: true,
+    routing: false,
     isLaneOrdered: false,
     queueRate: false,
     laneRate: false,

@@ -28,7 +28,7 @@ import { allowedJobs, endClaim } from "../claim/feature-hooks.generated.ts";
 import { readFeatures } from "../claim/read-features.generated.ts";
 import { emitIfDrained } from "../event/claim-event.ts";
 import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
-import { laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
+import { endLaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 
 /** Claim as many jobs as the lane's weight. */
 export const BY_WEIGHT = 0;
@@ -83,6 +83,7 @@ export function claimLane(s: Server, base: Bytes, leaseMs: number, most: number)
     else if (got > 0 || !isBlocked(claim)) rotateRing(s, base, lane, service.isRingFull);
     turns -= 1;
   }
+  endLaneService(s, base, service);
   if (service.isRingFull) claim.features.lanes = refillAfter(s, base, lanes);
   return finishOwnerless(s, claim, true);
 }

@@ -9,7 +9,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
-import { addAtScore, addMembers } from "../bulk.ts";
+import { addAtScore, addMembers, removeMembers } from "../bulk.ts";
 import { readFields } from "../jobs/job.ts";
 import {
   jobKey,
@@ -208,7 +208,9 @@ export function indexLanes(s: Server, base: Bytes, lanes: Bytes[]): boolean {
   const seen: Record<string, boolean> = {};
   const scores: (Bytes | number)[] = [];
   const added: Bytes[] = [];
-  const shrunk: Bytes[] = [];
+  const emptied: Bytes[] = [];
+  // A job that is added behind others does not change its lane's age.
+  const withNewHead: Bytes[] = [];
   let growth = 0;
   for (const lane of lanes) {
     const key = laneKey(base, lane);
@@ -216,23 +218,27 @@ export function indexLanes(s: Server, base: Bytes, lanes: Bytes[]): boolean {
       seen[key] = true;
       const depth = s.call("ZCARD", key);
       const recorded = indexValue(s, base, lane);
-      if (depth < recorded) shrunk[shrunk.length] = lane;
-      else if (depth > recorded) {
-        growth += depth - recorded;
-        scores[scores.length] = depth;
-        scores[scores.length] = lane;
+      growth += depth - recorded;
+      if (depth !== recorded) {
         if (recorded === 0) added[added.length] = lane;
+        if (recorded === 0 || depth < recorded) withNewHead[withNewHead.length] = lane;
+        if (depth === 0) emptied[emptied.length] = lane;
+        else {
+          scores[scores.length] = depth;
+          scores[scores.length] = lane;
+        }
       }
     }
   }
-  for (const lane of shrunk) indexLane(s, base, lane);
-  if (growth === 0) return shrunk.length > 0;
+  if (scores.length + emptied.length === 0) return false;
   scores[scores.length] = indexValue(s, base, "{total}") + growth;
   scores[scores.length] = "{total}";
+  removeMembers(s, laneDepthsKey(base), emptied);
+  removeMembers(s, laneNamesKey(base), emptied);
   addMembers(s, laneDepthsKey(base), scores);
-  if (added.length === 0) return true;
   addAtScore(s, laneNamesKey(base), 0, added);
-  if (s.holds(laneAgesKey(base)) === "zset") for (const lane of added) indexAge(s, base, lane);
+  if (withNewHead.length > 0 && s.holds(laneAgesKey(base)) === "zset")
+    for (const lane of withNewHead) indexAge(s, base, lane);
   return true;
 }
 

@@ -10,13 +10,19 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument, Server } from "../../server.ts";
 import { addMembers } from "../bulk.ts";
 import { exemptLanesKey, laneKey, laneLimitsKey, orderedLanesKey } from "../keys.ts";
-import { typeCheckCooldowns } from "../limits/cooldowns.ts";
+import { isThrottled, typeCheckCooldowns } from "../limits/cooldowns.ts";
 import { hasSetting } from "../settings.ts";
 import { isServable } from "./lane.ts";
 import { hasInternalName, inheritsOrder } from "./lane-defaults.ts";
 import { hasLaneIndex, indexLane, indexLanes } from "./lane-index.ts";
 import { laneDepth } from "./lane-jobs.ts";
-import { hasOwnOrder, mayHaveBlockedLanes, typeCheckLaneLimit, typeCheckLanePause } from "./lane-settings.ts";
+import {
+  hasOwnOrder,
+  hasPausedOrLimitedLanes,
+  mayHaveBlockedLanes,
+  typeCheckLaneLimit,
+  typeCheckLanePause,
+} from "./lane-settings.ts";
 import { joinRingOf, joinRingTogether, RING_MAX, ringLength } from "./ring.ts";
 
 /** What one call knows about the lanes that it adds to. The records are keyed by `l:<lane>`. */
@@ -31,7 +37,9 @@ export interface Intake {
   readonly isEmpty: Record<string, boolean>;
   /** The length of the ring; -1 before {@link readIntake}. */
   ringLength: number;
+  /** Whether any lane may be paused, limited, in a cooldown or in the overflow, and whether only the last two. */
   mayBeBlocked: boolean;
+  isOnlyThrottled: boolean;
   isIndexed: boolean;
 }
 
@@ -47,6 +55,7 @@ export function startIntake(s: Server, base: Bytes, hasDefaults: boolean): Intak
     isEmpty: {},
     ringLength: -1,
     mayBeBlocked: false,
+    isOnlyThrottled: false,
     isIndexed: false,
   };
 }
@@ -71,6 +80,7 @@ export function readIntake(s: Server, intake: Intake, lane: Bytes): void {
     intake.ringLength = ringLength(s, base);
     intake.isIndexed = hasLaneIndex(s, base);
     intake.mayBeBlocked = mayHaveBlockedLanes(s, base);
+    intake.isOnlyThrottled = intake.ringLength >= RING_MAX && !hasPausedOrLimitedLanes(s, base);
     typeCheckCooldowns(s, base);
     typeCheckLanePause(s, base, lane);
     typeCheckLaneLimit(s, base, lane);
@@ -82,7 +92,8 @@ export function readIntake(s: Server, intake: Intake, lane: Bytes): void {
 function opens(s: Server, intake: Intake, lane: Bytes): boolean {
   const wasEmpty = intake.isEmpty[`l:${lane}`] === true;
   intake.isEmpty[`l:${lane}`] = false;
-  return wasEmpty && (!intake.mayBeBlocked || isServable(s, intake.base, lane));
+  if (!wasEmpty || !intake.mayBeBlocked) return wasEmpty;
+  return intake.isOnlyThrottled ? !isThrottled(s, intake.base, lane) : isServable(s, intake.base, lane);
 }
 
 /** Records the ring's length after lanes have joined. Lanes that wait behind a full ring start the index. */

@@ -11,10 +11,10 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { addMembers, removeMembers } from "../bulk.ts";
-import { laneLimitsKey, pausedLanesKey, restKey } from "../keys.ts";
+import { restKey } from "../keys.ts";
 import { hasLaneIndex, indexLanes, isInIndex } from "./lane-index.ts";
 import { hasLaneJobs } from "./lane-jobs.ts";
-import { isUnderLimit } from "./lane-settings.ts";
+import { hasPausedOrLimitedLanes, isUnderLimit } from "./lane-settings.ts";
 
 /** The score of the first lane in an empty overflow. Each further lane gets the next one. */
 export const FIRST_PLACE = -99999999999999;
@@ -78,7 +78,7 @@ export function takeFromOverflow(s: Server, base: Bytes, most: number): Bytes[] 
   while (hasMore && servable.length < most && taken.length - servable.length < OUTDATED_MAX) {
     const count = most - servable.length;
     const lanes = s.call("ZRANGE", rest, "-inf", "-1", "BYSCORE", "LIMIT", taken.length, count);
-    const mayBeBlocked = lanes.length > 0 && s.call("EXISTS", pausedLanesKey(base), laneLimitsKey(base)) > 0;
+    const mayBeBlocked = lanes.length > 0 && hasPausedOrLimitedLanes(s, base);
     for (const lane of lanes) {
       taken[taken.length] = lane;
       // `EXISTS` cannot raise for a damaged lane, and a claim has already leased its jobs.

@@ -83,6 +83,19 @@ export function rotateRing(s: Server, base: Bytes, lane: Bytes, wasFull: boolean
   } else s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
 }
 
+/**
+ * Moves the last `count` lanes of a ring that was full behind the overflow. A claim rotates the list and then calls
+ * this once, so that an error in between loses no lane. The caller refills the ring.
+ *
+ * @cold
+ */
+export function moveTailBehindRing(s: Server, base: Bytes, count: number): void {
+  if (count === 0) return;
+  const lanes = s.call("LRANGE", ringKey(base), -count, -1);
+  s.call("LTRIM", ringKey(base), 0, -count - 1);
+  joinBehindRing(s, base, lanes, 0);
+}
+
 /** Moves up to `most` lanes from the overflow to the ring, and returns how many. @cold */
 export function refillRing(s: Server, base: Bytes, most: number): number {
   const lanes = takeFromOverflow(s, base, most);

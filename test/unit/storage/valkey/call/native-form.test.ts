@@ -167,3 +167,9 @@ it("a downgrade can replace the keys and the command", () => {
   const operation = { command: "STATE", keys: ["k", "new"], args: ["a"] } as const;
   expect(downgrade(operation)).toEqual({ command: "EXPLAIN", keys: ["k"], args: ["a"] });
 });
+
+it("the released server gets no request about prefetch in lanes", () => {
+  const turn = (letter: string) => ["y", "30000", "1", "r", "1", "id", "1", "y", "q", "1", "2", "0", letter, "1", "5"];
+  expect(downgrade({ command: "TURN", keys: [], args: turn("y") })?.args).toEqual(turn("i"));
+  expect(downgrade({ command: "GDRAIN", keys: [], args: ["a", "1000", "spare", "0"] })).toBeUndefined();
+});
