@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "588ce56f5f13454a";
+export const REVISION: string = "b217d3f57677f041";
