@@ -80,6 +80,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
     ],
   },
   DELAY: { enum: [1] },
+  DTRIM: { type: "array", prefixItems: [{ type: "integer" }, { type: "integer" }] },
   EDIT: {
     type: "array",
     prefixItems: [{ enum: [0, 1] }, { type: "array", items: { type: "array", items: { type: "string" } } }],
@@ -650,6 +651,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
     "EMQSTALE delay token mismatch",
     "EMQSTATE job is not active",
   ],
+  DTRIM: [],
   EDIT: [],
   ENQUEUE: ["EMQKIND job id must be JOB-namespaced"],
   EXTEND: ["EMQSTALE extend token mismatch"],

@@ -484,6 +484,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "schedule",
     "wake",
   ],
+  DTRIM: ["completed", "dead", "expiry", "metrics:failed", "tokens", "ttl"],
   EDIT: [
     "active",
     "awaiting",

@@ -26,6 +26,7 @@ export type Verb =
   | "COMPLETE"
   | "CYCLE"
   | "DELAY"
+  | "DTRIM"
   | "EDIT"
   | "ENQUEUE"
   | "EXTEND"
@@ -1322,6 +1323,40 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "g:<group>:away",
       "gimplicit",
       "gindex:<part>",
+    ],
+  },
+  DTRIM: {
+    plane: "job",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "base", type: "" },
+      { name: "dead", type: "dead" },
+    ],
+    moreKeys: [],
+    args: [{ name: "mode", kind: "word", words: ["spare", "trim", "report"] }],
+    optional: [],
+    uses: [
+      "completed",
+      "de:<dedup>",
+      "dead",
+      "expiry",
+      "gindex:<part>",
+      "job:<id>",
+      "job:<id>:children",
+      "job:<id>:dependencies",
+      "job:<id>:failed",
+      "job:<id>:lock",
+      "job:<id>:logs",
+      "job:<id>:parents",
+      "job:<id>:processed",
+      "job:<id>:sent",
+      "job:<id>:states",
+      "job:<id>:steps",
+      "job:<id>:unsuccessful",
+      "metrics:failed",
+      "tokens",
+      "ttl",
     ],
   },
   EDIT: {

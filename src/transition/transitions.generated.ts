@@ -22,6 +22,7 @@ import { claim } from "./job/claim.ts";
 import { complete } from "./job/complete.ts";
 import { cycle } from "./job/cycle.ts";
 import { delay } from "./job/delay.ts";
+import { dtrim } from "./job/dtrim.ts";
 import { edit } from "./job/edit.ts";
 import { enqueue } from "./job/enqueue.ts";
 import { extend } from "./job/extend.ts";
@@ -151,6 +152,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   COMPLETE: complete,
   CYCLE: cycle,
   DELAY: delay,
+  DTRIM: dtrim,
   EDIT: edit,
   ENQUEUE: enqueue,
   EXTEND: extend,

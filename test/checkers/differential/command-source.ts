@@ -557,6 +557,7 @@ export class CommandSource {
       [2, () => this.#act("ADMIT", this.#run(this.#one(["e", "ge", "gie", "de"])))],
       [1, () => this.#act("ADMIT", this.#run(this.#one(["y", "giy", "dy"])))],
       [1, () => this.#act("HTRIM", this.#someIds())],
+      [1, () => this.#act("DTRIM", [this.#one(["spare", "trim", "report"])])],
       [1, () => this.#act("TPRUNE", [this.#one(["1", "50"])])],
       [1, () => this.#act("SSEND", [this.#id(), "go", this.#text(), "k", this.#one(["any_passive", "keep_passive"])])],
       [2, () => this.#act("OVERDUE", [this.#one(["0", "3"]), "0", ...(this.#chance(0.5) ? this.#someIds() : [])])],

@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { metricsText } from "../../../../src/cli/metrics/metrics-text.ts";
 import { readQueue } from "../../../../src/cli/metrics/queue-reading.ts";
-import { type JobOptions, Queue, Worker, type WorkerOptions } from "../../../../src/index.ts";
+import { type Handler, type JobOptions, Queue, Worker, type WorkerOptions } from "../../../../src/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
 import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
 import { until } from "../../../support/until.ts";
@@ -47,6 +47,21 @@ async function setup(sizes: readonly number[], options: readonly JobOptions[] = 
   };
   return { server, queue, ids, urlOf, watchAt, states: () => Promise.all(ids.map((id) => queue.getState(id))) };
 }
+
+it("a warning names the share of the results that its worker keeps", async () => {
+  const server = await ownServer({ tcp: true });
+  await server.command("CONFIG", "SET", "maxmemory", "20000000");
+  const queue = closing(new Queue("reports", { connection: server.url }));
+  const report = (data: number, opts: JobOptions) => ({ name: "render", data, opts });
+  await queue.addBulk([report(3e6, { keepResult: "1h" }), report(2e6, { keepResult: "1h" }), report(1e6, {})]);
+  await server.command("SETRANGE", "other", "11000000", "x");
+  const { logger } = recordingPorts();
+  const render: Handler = ({ data }, { step }) => step.run("render", () => 1).then(() => "x".repeat(Number(data)));
+  closing(new Worker("reports", render, { connection: server.url, logger, concurrency: 1 }));
+  const warning = () => logger.lines.find(({ fields }) => String(fields["code"]).startsWith("MEMORY"))?.message;
+  await until(() => warning() !== undefined);
+  expect(warning()).toMatch(/This worker's kept results take (?:15|25)%: shorten keepResult/);
+});
 
 describe("the index of the history", () => {
   const INDEX = "emq:{documents}:gindex:history";

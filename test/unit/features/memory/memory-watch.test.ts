@@ -19,7 +19,15 @@ async function setup(usedMb: number, maxMb: number) {
   const engine = { kind: "valkey", state: "ready", command } as unknown as Engine;
   const [clock, { logger }] = [new VirtualClock(), recordingPorts()];
   const onError = (error: unknown) => expect.unreachable(String(error));
-  const watch = new MemoryWatch({ engine, queue: "mail", clock, logger, onError, hasDefaultHistory: false });
+  const watch = new MemoryWatch({
+    engine,
+    queue: "mail",
+    clock,
+    logger,
+    onError,
+    hasDefaultHistory: false,
+    hasDefaultDeadCount: false,
+  });
   onTestFinished(() => watch.stop());
   watch.start();
   await clock.advance(1);
