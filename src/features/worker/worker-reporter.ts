@@ -7,6 +7,7 @@ import { Emitter } from "../../core/support/emitter.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { withoutRejectedValues } from "../../protocol/mismatch-text.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { BlockedState } from "../job/blocked-state.ts";
 import type { AttemptFailure } from "../retry/attempt-failure.ts";
@@ -121,7 +122,8 @@ export class WorkerReporter {
   blocked({ run: { job } }: Attempt, error: unknown, blocked: BlockedState): boolean {
     if (job === undefined) return false;
     const isHandled = this.events.isHandled("blocked");
-    this.events.emit("blocked", job, error, blocked);
+    // Listeners pass the error on to logs and error trackers.
+    this.events.emit("blocked", job, withoutRejectedValues(error), blocked);
     return isHandled;
   }
 

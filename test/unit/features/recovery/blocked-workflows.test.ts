@@ -3,13 +3,15 @@
 /* oxlint-disable typescript/no-unsafe-assignment, typescript/no-unsafe-call */
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
+import { inspect } from "node:util";
 import { Registry } from "prom-client";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { metricsText } from "../../../../src/cli/metrics/metrics-text.ts";
 import { readQueue } from "../../../../src/cli/metrics/queue-reading.ts";
 import { sampleBlockedIds } from "../../../../src/features/recovery/retry/blocked-jobs.ts";
-import { type WatchEvent, watchResponse } from "../../../../src/index.ts";
+import { defineQueue, type WatchEvent, watchResponse } from "../../../../src/index.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
 import { run } from "../../cli/run.ts";
 import { lasting } from "../../cli/store.ts";
@@ -183,6 +185,23 @@ it("a redacting dashboard shows no error of a blocked workflow", async () => {
   const shown = await get("failures");
   expect(shown.blocked.groups).toHaveLength(1);
   expect(JSON.stringify(shown)).not.toContain("is down");
+});
+
+it("a listener's error does not quote the data that a schema has rejected", async () => {
+  const validate = (value: unknown) => ({ issues: [{ message: `${String(value)} is no address` }] });
+  const data = { "~standard": { version: 1, vendor: "test", validate } } as const;
+  const shop = defineQueue("shop", { workflows: { order: { data, ifExhausted: "block" } } });
+  const world = createTestWorld();
+  onTestFinished(() => world.close());
+  const errors: string[] = [];
+  world
+    .worker(shop, shop.handlers({ order() {} }), { heartbeatInterval: "1m" })
+    .on("attempt-failed", () => {})
+    .on("blocked", (_job, error) => errors.push(inspect(error, { depth: 5 })));
+  await world.queue("shop").add("order", "secret");
+  await world.clock.advance("1h");
+  expect(errors).toEqual([expect.stringContaining("does not match its schema")]);
+  expect(errors[0]).not.toContain("secret");
 });
 
 it("the command line resumes or cancels the workflows of one error", async () => {
