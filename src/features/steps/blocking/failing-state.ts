@@ -60,12 +60,13 @@ export function resume(journal: Journal, how: Resumption, now: number): Change[]
 }
 
 function resumedStep(entry: StepEntry, how: Resumption, now: number): StepEntry {
-  const { kind, exhausted, stopped, triesUntil = 0 } = entry;
+  const { kind, exhausted, stopped, triesUntil = Number.POSITIVE_INFINITY } = entry;
   const isDue = stopped === undefined ? awaitsRetry(entry) && (how === "backoff" || exhausted === true) : how === "try";
-  if (!isDue) return entry;
+  const isRenewed = how === "try" && (stopped !== undefined || now >= triesUntil);
+  if (!isDue) return isRenewed ? { ...entry, triesUntil: undefined } : entry;
   // The `failures` of a call make its next run retry the child. Its `dueAt` is its deadline.
   if (kind === "call") return { ...entry, stopped: undefined };
-  if (how === "backoff" || (stopped === undefined && now < triesUntil)) return { ...entry, dueAt: now };
+  if (!isRenewed) return { ...entry, dueAt: now };
   return { ...entry, dueAt: now, stopped: undefined, triesUntil: undefined, crashes: undefined };
 }
 

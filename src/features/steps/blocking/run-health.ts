@@ -17,7 +17,10 @@ export function healthOf({ open, waiting }: RunParts): StepHealth {
   // A job without a version may not store its wait, which can then be of any age.
   const since = calls
     .filter(hasChildren)
-    .reduce((at, { entry, isStored }) => Math.min(at, isStored ? entry.startedAt : 0), Infinity);
+    .reduce(
+      (at, { entry, isStored }) => Math.min(at, isStored || entry.kind === "call" ? entry.startedAt : 0),
+      Infinity,
+    );
   return {
     now: Math.ceil(waiting.now),
     failing: worst && failingOf(worst),

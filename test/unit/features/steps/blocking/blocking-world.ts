@@ -102,6 +102,11 @@ export function blockingWorld(order: Code, first: Release = {}) {
       await clock.advance("1m");
       return result;
     },
+    /** Lets hours pass without their tries. */
+    async skip(hours: number): Promise<void> {
+      clock.shift(hours * 3_600_000);
+      await clock.advance("11m");
+    },
     async deploy(code: Code = order, release: Release = first): Promise<void> {
       await worker.close();
       worker = start(code, release);

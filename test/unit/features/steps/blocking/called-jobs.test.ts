@@ -33,15 +33,41 @@ it.each(Object.keys(CALLS))("%s blocks its parent with its error, until the outa
 });
 
 it.each(Object.keys(CALLS))("the tries of %s stop within a day, and a retry of its parent wakes it", async (kind) => {
-  const { clock, queue, place, after, read, down, done } = callingWorld(CALLS[kind]!);
+  const { clock, skip, queue, place, after, read, down, done } = callingWorld(CALLS[kind]!);
   const id = await place();
-  await clock.advance("23h");
+  await skip(0);
+  await skip(23);
+  await skip(0);
   expect((await read(id)).blocked?.stopped).toBe("expired");
   down.clear();
   await clock.advance("1h");
   expect(done).toEqual(["charge"]);
   await after(queue.retry(id));
   expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
+});
+
+it("a called job stops its own tries if its parent does not", async () => {
+  const { clock, queue, place, triesOf } = callingWorld(CALLS["a plain job"]!);
+  const id = await place();
+  for (let count = 0; count < 140; count++) {
+    const [job] = (await queue.searchJobs({ name: "pack", retrying: true })).jobs;
+    if (job?.dueAt === undefined || job.dueAt > clock.now() + 600_000) break;
+    await queue.promote(job.id);
+    await clock.advance(1);
+  }
+  expect([triesOf("ship"), await queue.getState(id)]).toEqual([133, "scheduled"]);
+});
+
+it("a parent's retry does not repeat a child that is over", async () => {
+  const part: Code = async (step, { charge, work }) => {
+    await charge();
+    await step.run("ship", work("ship"), { attempts: 1 });
+  };
+  const { queue, place, after, read, down, done } = blockingWorld(CALLS["a workflow"]!, { part });
+  const id = await place();
+  down.clear();
+  await after(queue.retry(id));
+  expect([done, (await read(id)).state]).toEqual([["charge", "refund"], "dead"]);
 });
 
 it("a called job dies once no parent waits for it", async () => {
@@ -52,12 +78,13 @@ it("a called job dies once no parent waits for it", async () => {
 });
 
 it("a cancellation ends a called job in a shield, even after its tries have stopped", async () => {
-  const { clock, queue, place, after, done } = blockingWorld(async (step, { charge, job }) => {
+  const { skip, queue, place, after, done } = blockingWorld(async (step, { charge, job }) => {
     await charge();
     await step.shield((step) => step.call("ship", job("pack")));
   });
   const id = await place();
-  await clock.advance("23h");
+  await skip(0);
+  await skip(23);
   await after(queue.cancel(id));
   expect(done).toEqual(["charge", "refund"]);
 });

@@ -23,11 +23,11 @@ it("an error outside steps blocks the job, names UnrecoverableError, and matches
 });
 
 it("those tries stop within a day, and neither a message nor a worker's start resumes them", async () => {
-  const { clock, queue, place, after, deploy, read, down, done, notices, triesOf } = blockingWorld(throwsOutside);
+  const { skip, queue, place, after, deploy, read, down, done, notices, triesOf } = blockingWorld(throwsOutside);
   const id = await place();
-  await clock.advance("23h");
+  await skip(23);
   const tried = triesOf("ship");
-  expect(tried).toBeLessThan(2 + 22 * 12);
+  expect(tried).toBe(2);
   await after(queue.send(id, "hello"));
   await after(deploy());
   expect(triesOf("ship")).toBe(tried);
@@ -82,6 +82,21 @@ it.each(["before", "after"])(
     expect([done, [...versions], (await read(id)).state]).toEqual([["charge"], [3], "completed"]);
   },
 );
+
+it("a step's day begins with its first failure, even if middleware then holds it up", async () => {
+  let isDown = false;
+  const database: Middleware = (_job, _context, next) => (isDown ? Promise.reject(new Error("No database")) : next());
+  const { clock, skip, queue, read } = blockingWorld(chargeAndShip, { use: [database] });
+  const { id } = await queue.add("order", {});
+  await clock.advance(1);
+  isDown = true;
+  await clock.advance("1m");
+  await skip(21);
+  isDown = false;
+  await clock.advance("11m");
+  await skip(2);
+  expect((await read(id)).blocked).toMatchObject({ expected: "ship", stopped: "expired" });
+});
 
 it("reports a mismatch as such, once", async () => {
   const { clock, place, deploy, notices } = blockingWorld((step) => step.sleep("old", "2m"));

@@ -32,12 +32,12 @@ it("tries an exhausted step every five to ten minutes with its key, and hides it
 });
 
 it("stops the tries within a day, says so once, and gives a retry a new day", async () => {
-  const { clock, queue, place, after, read, down, done, notices, triesOf } = blockingWorld(chargeAndShip);
+  const { clock, skip, queue, place, after, read, down, done, notices, triesOf } = blockingWorld(chargeAndShip);
   const id = await place();
-  await clock.advance("20h");
+  await skip(20);
   // A retry before the stop does not extend the day.
   await after(queue.retry(id));
-  await clock.advance("3h");
+  await skip(3);
   const tried = triesOf("ship");
   expect(await after(queue.promoteJobs({ retrying: true }))).toBe(0);
   await clock.advance("1h");
@@ -53,10 +53,10 @@ it("stops the tries within a day, says so once, and gives a retry a new day", as
 });
 
 it("makes no try that a pause has delayed beyond the day, unless an operator asks for it", async () => {
-  const { clock, queue, place, after, read, down, done } = blockingWorld(chargeAndShip);
+  const { skip, queue, place, after, read, down, done } = blockingWorld(chargeAndShip);
   const [left, retried] = [await place(), await place()];
   await queue.pause();
-  await clock.advance("23h");
+  await skip(23);
   down.clear();
   await queue.retry(retried);
   await after(queue.resume());
@@ -129,13 +129,13 @@ it("a retry continues a job that a decision ended without an undo", async () => 
   expect(done).toEqual(["pick", "ship"]);
 });
 
-it.each(["1h", "23h"] as const)("a cancellation after %s undoes a job whose shield keeps failing", async (time) => {
-  const { clock, queue, place, read, done } = blockingWorld(async (step, { charge, work }) => {
+it.each([1, 23])("a cancellation after %i hours undoes a job whose shield keeps failing", async (hours) => {
+  const { clock, skip, queue, place, read, done } = blockingWorld(async (step, { charge, work }) => {
     await charge();
     await step.shield((step) => step.run("ship", work("ship")));
   });
   const id = await place();
-  await clock.advance(time);
+  await skip(hours);
   await queue.cancel(id);
   await clock.advance("11m");
   expect(done).toEqual(["charge", "refund"]);
