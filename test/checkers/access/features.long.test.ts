@@ -5,6 +5,7 @@
 
 import { expect, it } from "vitest";
 import type * as Api from "../../../src/index.ts";
+import type { VirtualClock } from "../../../src/integrations/testing/index.ts";
 import { rulesWith } from "../../servers/integration/connection/access-lines.ts";
 import { currentBuild } from "../../servers/upgrade/release.ts";
 import { useServer } from "../../support/server/use-server.ts";
@@ -14,7 +15,7 @@ import { FEATURES } from "../guarantees/features.ts";
 import { generateProgram } from "../guarantees/generator.ts";
 import { QUEUES, type Step } from "../guarantees/program.ts";
 import { runProgram } from "../guarantees/runner.ts";
-import type { Target } from "../guarantees/target.ts";
+import { SILENT, type Target } from "../guarantees/target.ts";
 import { programFor as limiterProgram } from "../limits/checker.ts";
 import { runProgram as runLimiterProgram } from "../limits/runner.ts";
 import { programFor as workflowProgram } from "../workflows/checker.ts";
@@ -107,6 +108,35 @@ it.each([[], ...Object.keys(SECTIONS).map((section) => [section]), Object.keys(S
 it("random workflows need only the rules for flows, limiters and events", async () => {
   const denied = await deniedIn(["Flows", "Limiters", "Publishing events"], async (target) => {
     for (const seed of randomSeeds(40)) await runWorkflowProgram(workflowProgram(target, seed), target);
+  });
+  expect(denied).toEqual([]);
+});
+
+it("workflows that errors block need only the rules for flows", async () => {
+  const denied = await deniedIn(["Flows"], async ({ build: { api }, open }) => {
+    const { engine: connection } = open(1);
+    const clock = connection.ports.clock as VirtualClock;
+    const fail = () => Promise.reject(new Error("HTTP 503"));
+    const handlers: Api.Handlers = {
+      order: (_, { step }) =>
+        Promise.all(["part", "plain"].map((name) => step.call(name, { queueName: "a", name }, { commit: true }))),
+      part: (_, { step }) => step.run("ship", fail, { undo() {} }),
+      plain: fail,
+    };
+    const options = { connection, logger: SILENT };
+    const workflows = { order: { ifExhausted: "block" } } as const;
+    const worker = new api.Worker("a", handlers, { ...options, workflows, lease: "5m", heartbeatInterval: "1m" });
+    const queue = new api.Queue("a", options);
+    const { id } = await queue.add("order", {});
+    await clock.advance("20m");
+    // The order then stops its plain child, wakes both, and cancels them.
+    clock.shift(23 * 3_600_000);
+    for (const act of [() => queue.explain(id), () => queue.retry(id), () => queue.cancel(id)]) {
+      await act();
+      await clock.advance("20m");
+    }
+    expect(await queue.getState(id)).toBe("dead");
+    await Promise.all([worker.close(), queue.close()]);
   });
   expect(denied).toEqual([]);
 });

@@ -1,0 +1,31 @@
+/** Under `ifExhausted: "block"`, no outage harms a customer. */
+
+import { expect, it } from "vitest";
+import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { rounds } from "../../../support/random/rounds.ts";
+import { randomSeeds } from "../../guarantees/current-build.ts";
+import { checkAll } from "./checker.ts";
+import { generateProgram } from "./generator.ts";
+
+/** Without these, the rules would pass by having nothing to judge. */
+const SITUATIONS = [
+  ["a failing step", "a failing child", "a failing handler", "expired", "resume all", "retry each", "crash"],
+  ["the old worker joins", "the old worker replaces", "completed", "cancelled", "deadline", "failed"],
+  ["refund", "void", "invoice", "notice"],
+].flat();
+
+async function run(count: number, isSandboxed: boolean): Promise<string[]> {
+  const programs = [...randomSeeds(count)].map((seed) => generateProgram(seed, isSandboxed));
+  return await checkAll(programs, { current: currentBuild(), old: await releasedBuild("0.7.0") });
+}
+
+it("with handlers in the worker", { timeout: 7_200_000 }, async () => {
+  const count = Number(process.env["ECHOMQ_PROGRAMS"] ?? rounds(120));
+  const seen = await run(count, false);
+  const wanted = count >= 60 ? SITUATIONS : ["charge"];
+  expect(wanted.filter((situation) => !seen.includes(situation))).toEqual([]);
+});
+
+it("with handlers in sandboxes", { timeout: 7_200_000 }, async () => {
+  expect(await run(rounds(10), true)).toContain("charge");
+});

@@ -1,0 +1,301 @@
+/** Plays a program on virtual time: its outages, customers and faults, and then at most one action of the operator. */
+
+import type * as Api from "../../../../src/index.ts";
+import type { Build } from "../../../servers/upgrade/release.ts";
+import { SimulatedProcess } from "../../guarantees/simulated-process.ts";
+import { SILENT } from "../../guarantees/target.ts";
+import { HOUR, type Order, type Program } from "./generator.ts";
+import { SandboxedShop } from "./sandboxed-shop.ts";
+import { type Books, defineShop, shopHandlers } from "./shop.ts";
+
+const MINUTE_MS = 60_000;
+
+/** The providers' clock moves in steps of at most this. */
+const TICK = 20;
+
+/** What the rules judge. */
+export interface Outcome {
+  readonly books: Books;
+  /** How each order has ended: `completed`, its `deathReason`, or else what `explain` says. */
+  readonly endings: Map<string, string>;
+  /** The jobs that are left in either queue. */
+  readonly unfinished: string[];
+  /** The worker events `blocked`, for an error. */
+  readonly notices: { readonly order: string; readonly stopped: string | undefined; readonly at: number }[];
+  /** The orders whose tries had stopped when the operator came. */
+  readonly stopped: string[];
+  actedAt: number | undefined;
+  /** The situations that the program has met. */
+  readonly seen: Set<string>;
+}
+
+export interface Builds {
+  readonly current: Build;
+  readonly old: Build;
+}
+
+interface Member {
+  readonly workers: Api.Worker[];
+  readonly limiter: Api.Limiter;
+  readonly process: SimulatedProcess;
+  readonly isOld: boolean;
+}
+
+export async function runProgram(program: Program, builds: Builds): Promise<Outcome> {
+  const runner = new Runner(program, builds);
+  try {
+    return await runner.run();
+  } finally {
+    await runner.close();
+  }
+}
+
+class Runner {
+  readonly #program: Program;
+  readonly #builds: Builds;
+  readonly #world: ReturnType<Build["testing"]["createTestWorld"]>;
+  readonly #orders: Api.Queue;
+  readonly #parts: Api.Queue;
+  readonly #sandboxes: SandboxedShop | undefined;
+  readonly #ids = new Map<string, string>();
+  readonly #outcome: Outcome = {
+    books: { now: 0, outages: [], effects: [], keys: {} },
+    endings: new Map(),
+    unfinished: [],
+    notices: [],
+    stopped: [],
+    actedAt: undefined,
+    seen: new Set(),
+  };
+  #members: Member[] = [];
+  #ticks: Api.Queue | undefined;
+  #processCount = 0;
+  /** When the worker of 0.7.0 started. */
+  #oldSince: number | undefined;
+
+  constructor(program: Program, builds: Builds) {
+    this.#program = program;
+    this.#builds = builds;
+    this.#world = builds.current.testing.createTestWorld({ seed: program.seed, patience: "60s" });
+    const { orders, parts } = defineShop(builds.current.api, program);
+    this.#orders = this.#world.queue(orders) as never;
+    this.#parts = this.#world.queue(parts) as never;
+    this.#sandboxes = program.sandbox && new SandboxedShop();
+  }
+
+  async run(): Promise<Outcome> {
+    const { orders, outages, crashes, hasOrderedLanes } = this.#program;
+    const { books } = this.#outcome;
+    if (hasOrderedLanes) await this.#orders.setLimits({ lanes: { ordered: true } });
+    if (this.#sandboxes === undefined) this.#startWorkers();
+    else this.#startSandboxes(this.#sandboxes);
+    const times = [
+      ...orders.flatMap(({ placedAt, review, cancelAt = 0, deadline = 0 }) => [
+        placedAt,
+        review?.at ?? 0,
+        cancelAt,
+        placedAt + deadline,
+      ]),
+      ...outages.flatMap(({ from, until }) => [from, until]),
+      ...crashes.map(({ at }) => at),
+    ];
+    // An hour after the last event, every try that is still made has succeeded.
+    const calmAt = Math.max(...times) + HOUR;
+    while (books.now < calmAt) {
+      const { now } = books;
+      books.outages = outages.filter(({ from, until }) => from <= now && now < until);
+      await this.#pass(Math.min(now + TICK, ...times.filter((at) => at > now)) - now, () => this.#act(now));
+    }
+    for (const { process } of this.#members) process.heal();
+    if (this.#members.every(({ isOld }) => isOld) && this.#sandboxes === undefined) this.#startWorkers();
+    await this.#pass(TICK);
+    await this.#pass(1, () => this.#recover());
+    for (let hours = 0; hours < 24 && (await this.#unfinished()).length > 0; hours++) await this.#pass(HOUR);
+    return await this.#conclude();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#members.map((member) => this.#stop(member)));
+    await this.#world.close();
+    this.#sandboxes?.remove();
+  }
+
+  async #pass(minutes: number, first?: () => Promise<void>): Promise<void> {
+    const { books } = this.#outcome;
+    const work = async () => {
+      await first?.();
+      if (this.#sandboxes === undefined) await this.#world.clock.advance(minutes * MINUTE_MS);
+      else await this.#passWithSandboxes(minutes * MINUTE_MS);
+    };
+    await (this.#sandboxes?.lend(books, work) ?? work());
+    books.now += minutes;
+  }
+
+  /** Unlike the clock, the world waits for running handlers. It needs a job to wait for. */
+  async #passWithSandboxes(delay: number): Promise<void> {
+    const world = this.#world;
+    this.#ticks ??= world.queue("ticks");
+    await world.waitForState(await this.#ticks.add("tick", {}, { delay }), "completed");
+    // An order can be left waiting behind a blocked one in its ordered lane.
+    await world
+      .drain()
+      .catch((error: Error) => (error.message.includes("unprocessed") ? undefined : Promise.reject(error)));
+  }
+
+  async #act(now: number): Promise<void> {
+    for (const order of this.#program.orders) {
+      if (order.placedAt === now) await this.#place(order);
+      const id = this.#ids.get(order.id) ?? "";
+      if (order.review?.at === now) await this.#orders.send(id, order.review.name);
+      if (order.cancelAt === now) await this.#orders.cancel(id, "customer");
+    }
+    for (const { at, afterCalls } of this.#program.crashes) if (at === now) this.#crash(afterCalls);
+    await this.#mixReleases(now);
+  }
+
+  async #place(order: Order): Promise<void> {
+    const options = {
+      ...(order.add === "lane" && { lane: "customer" }),
+      ...(order.add === "deduplication" && { deduplication: { id: order.id } }),
+      ...(order.deadline !== undefined && { deadline: order.deadline * MINUTE_MS }),
+    };
+    const deliveries = Array.from({ length: order.add === "deduplication" ? 2 : 1 }, () =>
+      this.#orders.add("order", order, options),
+    );
+    this.#ids.set(order.id, (await Promise.all(deliveries))[0]!.id);
+  }
+
+  async #mixReleases(now: number): Promise<void> {
+    const { oldWorker, orders } = this.#program;
+    if (
+      oldWorker === "replaces" &&
+      now >= (this.#oldSince ?? Infinity) + HOUR &&
+      this.#members.some(({ isOld }) => isOld)
+    ) {
+      await this.#stopAll();
+      this.#startWorkers();
+    }
+    if (oldWorker === undefined || this.#oldSince !== undefined || this.#ids.size < orders.length) return;
+    const jobs = await Promise.all([...this.#ids.values()].map((id) => this.#orders.getJob(id)));
+    const open = jobs.filter((job) => job !== undefined && job.state !== "completed" && job.state !== "dead");
+    const hasCommitted = ({ data }: Api.StoredJob) =>
+      Object.values(this.#outcome.books.keys).some(
+        ({ order, effect }) => order === (data as Order).id && effect === "invoice",
+      );
+    if (open.length === 0 || !open.every((job) => job!.blocked !== undefined || hasCommitted(job!))) return;
+    this.#oldSince = now;
+    this.#outcome.seen.add(`the old worker ${oldWorker}`);
+    if (oldWorker === "replaces") await this.#stopAll();
+    this.#startWorkers(true);
+  }
+
+  /** The operator looks at the list of blocked orders, and acts only if some wait for that. */
+  async #recover(): Promise<void> {
+    const outcome = this.#outcome;
+    // While the old worker bounces a job, the list says only that it needs a later version.
+    const isMixed = this.#members.some(({ isOld }) => isOld);
+    const isStopped = ({ blocked }: Api.JobSummary) => blocked?.stopped !== undefined || isMixed;
+    const orders = (await this.#orders.searchJobs({ blocked: true })).jobs.filter(isStopped);
+    // An order waits an hour for a cancelled child, and then dies without it.
+    const orphans = (await this.#parts.searchJobs({ blocked: true })).jobs.filter(
+      (job) => job.isCancelled && isStopped(job),
+    );
+    if (orders.length + orphans.length === 0) return;
+    outcome.actedAt = outcome.books.now;
+    const action = isMixed ? "resume all" : this.#program.action;
+    outcome.seen.add(action);
+    for (const [order, id] of this.#ids)
+      if (orders.some((job) => job.id === id && job.blocked?.stopped !== undefined)) outcome.stopped.push(order);
+    if (action === "resume all") await this.#orders.promoteJobs({ blocked: true });
+    else for (const { id } of orders) await this.#orders.retry(id);
+    for (const { id } of orphans) await this.#parts.retry(id);
+  }
+
+  async #unfinished(): Promise<string[]> {
+    const texts: string[] = [];
+    for (const queue of [this.#orders, this.#parts]) {
+      const { jobs } = await queue.searchJobs({ state: ["pending", "active", "scheduled", "awaiting_children"] });
+      for (const { id, name } of jobs) texts.push(`${name}: ${(await queue.explain(id)).text}`);
+    }
+    return texts;
+  }
+
+  async #conclude(): Promise<Outcome> {
+    const outcome = this.#outcome;
+    outcome.unfinished.push(...(await this.#unfinished()));
+    for (const [order, id] of this.#ids) {
+      const job = await this.#orders.getJob(id);
+      outcome.endings.set(order, job?.deathReason ?? job?.state ?? "removed");
+    }
+    return outcome;
+  }
+
+  /** The old release serves only the orders, because called jobs have no fence. */
+  #startWorkers(isOld = false): void {
+    const { api } = isOld ? this.#builds.old : this.#builds.current;
+    const process = new SimulatedProcess({
+      api,
+      engine: this.#world.connection,
+      latencyMs: 0,
+      number: ++this.#processCount,
+    });
+    const { connection } = process;
+    const limiter = new api.Limiter("invoices", { connection, logger: SILENT, rate: { max: 1, duration: "2m" } });
+    const withBooks = (change: (books: Books) => void) => {
+      if (process.isCrashed) throw new Error("The process is gone");
+      change(this.#outcome.books);
+    };
+    const shop = shopHandlers({ api, program: this.#program, withBooks, limiter, isOld });
+    const options = { connection, logger: SILENT, concurrency: 4, lease: "5m", heartbeatInterval: "1m" } as const;
+    const workers = (isOld ? (["orders"] as const) : (["orders", "parts"] as const)).map(
+      (queue) => new api.Worker(shop.definitions[queue] as never, shop[queue] as never, options),
+    );
+    if (!isOld) for (const worker of workers) this.#listen(worker);
+    this.#members.push({ workers, limiter, process, isOld });
+  }
+
+  #startSandboxes(sandboxes: SandboxedShop): void {
+    const { api, folder } = this.#builds.current;
+    const definitions = defineShop(api, this.#program);
+    this.#world.worker("ticks", () => {});
+    for (const queue of ["orders", "parts"] as const) {
+      const module = sandboxes.write(queue, this.#program, folder);
+      const options = { sandbox: "thread", concurrency: 1, logger: SILENT } as const;
+      this.#listen(this.#world.worker(definitions[queue], module as never, options));
+    }
+  }
+
+  #listen(worker: Api.Worker): void {
+    const { notices, books, seen } = this.#outcome;
+    worker.on("blocked", ({ data }, _error, { reason, stopped, expected, child }) => {
+      if (reason !== "failing") return void seen.add(`mismatch: ${reason}`);
+      notices.push({ order: (data as Order).id, stopped, at: books.now });
+      seen.add(stopped ?? `a failing ${child ? "child" : expected === undefined ? "handler" : "step"}`);
+    });
+  }
+
+  #crash(afterCalls: number): void {
+    const member = this.#members.find(({ isOld }) => !isOld);
+    member?.process.crashAfter(afterCalls, () => {
+      this.#outcome.seen.add("crash");
+      if (!this.#members.includes(member)) return;
+      this.#members = this.#members.filter((each) => each !== member);
+      // This only stops timers, because no command reaches the server any more.
+      void this.#stop(member).catch(() => {});
+      this.#startWorkers();
+    });
+  }
+
+  async #stopAll(): Promise<void> {
+    for (const member of this.#members.splice(0)) {
+      member.process.heal();
+      void this.#stop(member).catch(() => {});
+    }
+    await this.#world.clock.settle();
+  }
+
+  async #stop({ workers, limiter }: Member): Promise<void> {
+    await Promise.all(workers.map((worker) => worker.close({ timeout: 0 })));
+    await limiter.close();
+  }
+}
