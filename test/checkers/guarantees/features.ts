@@ -358,6 +358,20 @@ const ADDS: Record<string, Feature> = {
       return { workflow: { ...workflow, run: { ...workflow.run, commit: t.chance() }, hasHook: true } };
     },
   },
+  // Its jobs keep attempts to spare and spawn none that could fail, because a blocked job waits for minutes.
+  // test/checkers/workflows/blocking/ has those outages.
+  "blocking workflow": {
+    since: "0.8.0",
+    roles: ["single", "leaf"],
+    job: (t) => ({
+      ...FEATURES["steps"]!.job!(t),
+      name: "blocking",
+      spawns: [],
+      opts: { attempts: 50, timeout: t.ms(1000) },
+    }),
+    worker: () => ({ options: { workflows: { blocking: { ifExhausted: "block" } } } }),
+    isSingleOnly: true,
+  },
   "step cache": {
     since: "0.5.0",
     covers: "WorkerOptions.stepCacheBytes",

@@ -11,7 +11,7 @@ export const QUEUES = ["a", "b"] as const;
 export type QueueName = (typeof QUEUES)[number];
 
 /** Every queue has handlers for these job names. */
-export const JOB_NAMES = ["plain", "special"] as const;
+export const JOB_NAMES = ["plain", "special", "blocking"] as const;
 
 /** What a handler does instead of succeeding, while its fencing token is at most `times`. */
 export interface Misstep {

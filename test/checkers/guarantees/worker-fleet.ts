@@ -52,7 +52,8 @@ export class WorkerFleet {
     if (program.features?.includes("child schema")) Object.assign(options, { queues: flowQueues });
     if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
-    const isDefined = program.isDefined && step.names === undefined && !("sandbox" in options);
+    const isDefined =
+      program.isDefined && step.names === undefined && !("sandbox" in options || "workflows" in options);
     const limits = program.declaredLimits && { limits: program.declaredLimits };
     const queue = (isDefined ? this.#session.definitionOf(step.queue, limits) : name) as string;
     // A definition's ten attempts would make programs long, and the rules expect three and no history.
