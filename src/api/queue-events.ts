@@ -15,12 +15,18 @@ export type QueueEventsOptions = QueueEventsCoreOptions & Connected;
  * Emits a queue's events, including those caused by other processes.
  *
  * @example
- * const events = new QueueEvents("mail");
+ * const events = new QueueEvents(mail);
  * events.on("completed", ({ id }) => console.log(`${id} is done`));
  * await events.waitUntilReady();
  */
 export class QueueEvents extends QueueEventsCore {
-  /** @throws EchoMQError `invalid_queue`, `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`. */
+  /**
+   * Subscribes to a queue's events, from all processes.
+   *
+   * @throws EchoMQError `invalid_queue`, `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`.
+   * @example
+   * new QueueEvents(mail).on("dead", ({ id }) => console.log(`${id} has failed for good`));
+   */
   constructor(queue: QueueSource, options: QueueEventsOptions = {}) {
     const { lease, keep } = constructorLease(options);
     super(queueNameOf(queue), lease, options);

@@ -15,7 +15,7 @@ export type SchedulerOptions = SchedulerCoreOptions & Connected;
  * Runs job schedulers for queues that have no EchoMQ worker.
  *
  * @example
- * const scheduler = new Scheduler(["mail", "reports"], { connection: "valkey://localhost:6379" });
+ * const scheduler = new Scheduler([mail, reports], { connection: "valkey://localhost:6379" });
  */
 export class Scheduler extends SchedulerCore {
   /** @throws EchoMQError `invalid_queue`, `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`. */

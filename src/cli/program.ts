@@ -120,11 +120,9 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
       doctorCommand,
     ],
   ],
-  [
-    "Manage a server:",
-    [pingCommand, fenceCommand, serveCommand, exportCommand, importCommand, migrateCommand, conformanceCommand],
-  ],
-  ["Without a server:", [demoCommand, fileCommand, keyCommand, idCommand, nativeCommand, completionCommand]],
+  ["Manage a server:", [pingCommand, serveCommand, exportCommand, importCommand, migrateCommand]],
+  ["Without a server:", [demoCommand, fileCommand, completionCommand]],
+  ["Advanced:", [fenceCommand, conformanceCommand, keyCommand, idCommand, nativeCommand]],
 ];
 
 /** Creates the `echomq` program. Output goes through `context.host`, and parse errors throw instead of exiting. */

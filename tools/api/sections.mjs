@@ -1,5 +1,6 @@
 /** Splits the exports of `echomq` into a page for each class, a page for each task, and one for deprecated names. */
 
+import { readFileSync } from "node:fs";
 import { DeclarationReflection, ReflectionGroup, ReflectionKind } from "typedoc";
 
 /** Each section, with a pattern for `<declaring file>#<name>`. The first match wins. */
@@ -27,6 +28,7 @@ export function arrange(project) {
   const placeOf = (child) => `${project.getSymbolIdFromReflection(child)?.packagePath}#${child.name}`;
   // The deprecated re-exports of `echomq/low-level` are on that entry point's page.
   for (const child of main.children.filter((each) => each.isReference())) project.removeReflection(child);
+  groupByTask(main.getChildByName("Queue"));
   moveOut(main, "deprecated", isDeprecated);
   const sectionOf = (child) => SECTIONS.find(([, pattern]) => pattern.test(placeOf(child)))[0];
   const sections = SECTIONS.map(([title]) => {
@@ -42,6 +44,22 @@ export function arrange(project) {
   }
   main.groups = [];
   return sections;
+}
+
+/** Lists the methods of `Queue` in the order of its source, under the section comments there. */
+function groupByTask(queue) {
+  const source = readFileSync(new URL("../../src/features/queue/queue.ts", import.meta.url), "utf8");
+  const left = new Map(queue.children.map((child) => [child.name, child]));
+  const take = (title, names) => {
+    const group = new ReflectionGroup(title, queue);
+    group.children = names.flatMap((name) => left.get(name) ?? []);
+    for (const name of names) left.delete(name);
+    return group;
+  };
+  const tasks = [...source.matchAll(/^ {2}\/\/ (.+)\.\n\n([\s\S]*?)(?=^ {2}\/\/ .+\.\n\n|^\})/gm)].map(
+    ([, title, code]) => take(title, [...new Set(code.match(/(?<=^ {2}(?:async )?)\w+(?=[<(])/gm))]),
+  );
+  queue.groups = [take("Constructors", ["constructor"]), ...tasks, take("Other members", [...left.keys()])];
 }
 
 function hasOwnPage({ kind, name }) {

@@ -21,18 +21,26 @@ export type TagsOf<Data = unknown> = { of(data: Data): readonly string[] | undef
 
 /** Options that apply to the jobs of one queue, whatever adds them. */
 export interface JobRules {
-  /** Default options for every job. `jobOptions` and the options passed to `add` override them. */
+  /**
+   * Default options for every job. `jobOptions` and the options passed to `add` override them. Throws beside a
+   * definition.
+   */
   readonly defaultJobOptions?: SharedJobOptions;
-  /** Default options by job name. The options passed to `add` override them. */
+  /** Default options by job name. The options passed to `add` override them. Throws beside a definition. */
   readonly jobOptions?: Readonly<Record<string, SharedJobOptions>>;
-  /** The only job names that can be added. Others throw `invalid_name`. Default: any name. */
+  /**
+   * The only job names that can be added. Others throw `invalid_name`. Default: any name. Throws beside a definition.
+   */
   readonly jobNames?: readonly string[];
   /**
    * Returns a job's lane, from its data or the output of its schema. A job that names another lane throws
-   * `invalid_lane`. Default: a job has only the lane in its options.
+   * `invalid_lane`. Default: a job has only the lane in its options. Throws beside a definition.
    */
   readonly laneOf?: LaneOf;
-  /** Returns a job's tags, from its data or the output of its schema. The job also keeps those in its options. */
+  /**
+   * Returns a job's tags, from its data or the output of its schema. The job also keeps those in its options. Throws
+   * beside a definition.
+   */
   readonly tagsOf?: TagsOf;
 }
 

@@ -28,8 +28,8 @@ const EXAMPLE = "new WorkerPool({ concurrency: 20 })";
  *
  * @example
  * const pool = new WorkerPool({ concurrency: 20 });
- * new Worker("mail", sendMail, { pool, weight: 3 });
- * new Worker("reports", buildReport, { pool });
+ * new Worker(mail, mailHandlers, { pool, weight: 3 });
+ * new Worker(reports, reportHandlers, { pool });
  */
 export class WorkerPool {
   readonly #state: PoolState;

@@ -29,12 +29,12 @@ export interface QueueOptions<Payloads extends PayloadMap<Payloads> = Record<str
     MessageRules {
   /**
    * Standard Schema validators by job name. They do not transform the stored data. Payload types are inferred from them
-   * unless you pass a payload map.
+   * unless you pass a payload map. Throws beside a definition.
    */
   readonly schemas?: { readonly [Name in keyof Payloads]?: JudgingSchema<Payloads[Name]> };
   /**
    * The payload codec, from `echomq/codec` or your own. In an array, the first encodes and all decode. Default JSON.
-   * Workers need the same codec.
+   * Workers need the same codec. Throws beside a definition.
    */
   readonly codec?: CodecOption;
   /**

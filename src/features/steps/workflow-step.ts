@@ -17,15 +17,7 @@ import type {
 import type { AddedJob } from "../job/job.ts";
 import type { ResultOf, Untagged } from "../job/result-types.ts";
 import type { StorableReturn } from "../payload/storable.ts";
-import type {
-  RaceBranches,
-  RaceResult,
-  Step,
-  StepCallOptions,
-  StepContext,
-  StepMessage,
-  StepRunOptions,
-} from "./step.ts";
+import type { RaceBranches, RaceResult, Step, StepCallOptions, StepContext, StepRunOptions } from "./step.ts";
 import type { KeptBy, MessagesOf, QueuesOf, RepliesOf } from "./workflow-types.ts";
 
 /**
@@ -37,15 +29,21 @@ import type { KeptBy, MessagesOf, QueuesOf, RepliesOf } from "./workflow-types.t
 export interface WorkflowStep<Data>
   extends Omit<Step, "run" | "wait" | "reply" | "call" | "add" | "race" | "shield" | "restart"> {
   /**
-   * See {@link Step.run}. The result must be plain JSON data, or among the workflow's `codecKeeps`. The job from
-   * `queue.add` comes back without its methods. Prefer `step.add`, which adds only once if the step runs again.
+   * A step: runs a function until it succeeds, and stores its result, which must be plain data. A replay gets that
+   * result without running it again. Pass `key` to your provider as the idempotency key.
+   *
+   * @example
+   * await step.run("charge", ({ key }) => charge(key), { undo: ({ stepKey }) => refund(stepKey) });
    */
   run<Result>(
     name: string,
     work: (context: StepContext) => StorableReturn<Result, KeptBy<Data> | NoInfer<AddedIn<Awaited<Result>>>>,
     options?: StepRunOptions<NoInfer<Stored<Awaited<Result>>>>,
   ): Promise<Stored<Awaited<Result>>>;
-  /** See {@link Step.wait}. The reply is one of the messages in `for`, or else the one with the step's name. */
+  /**
+   * Suspends the job until `queue.send` delivers a message in `for`, or else the one with the step's name. Returns
+   * `undefined` after the `timeout`.
+   */
   wait<
     Name extends keyof MessagesOf<Data> & string,
     For extends keyof MessagesOf<Data> & string = never,
@@ -54,33 +52,33 @@ export interface WorkflowStep<Data>
     name: Name | ([For] extends [never] ? never : string),
     options?: { readonly for?: For | readonly For[]; readonly timeout?: Timeout },
   ): Promise<Reply<MessagesOf<Data>, NoInfer<[For] extends [never] ? Name : For>, Timeout>>;
-  /** See {@link Step.reply}. The value must be the reply that the workflow declares for that message. */
+  /** Replies to a message from `queue.ask`, with the type in the workflow's `replies`. See {@link Step.reply}. */
   reply<Name extends keyof RepliesOf<Data> & string>(
     name: string,
     message: { readonly name: Name; readonly data: unknown },
     ...value: NoInfer<Optional<RepliesOf<Data>[Name]>>
   ): Promise<void>;
-  /** See {@link Step.call}. The child must come from `definition.job()`, or be in the workflow's `queues`. */
+  /** Adds a child job from `definition.job()` or the workflow's `queues`, waits for it and returns its result. */
   call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string, Result = never>(
     name: string,
     job: Child<QueuesOf<Data>, Queue, Name> | DefinedChild<Result>,
   ): Promise<NoInfer<Called<Result, QueuesOf<Data>[Queue][Name]>>>;
-  /** The same, with an `undo` or a `deadline`. */
+  /** Adds a child job with options such as `undo` or `deadline`, waits for it and returns its result. */
   call<Queue extends keyof QueuesOf<Data> & string, Name extends keyof QueuesOf<Data>[Queue] & string, Result = never>(
     name: string,
     job: Child<QueuesOf<Data>, Queue, Name> | DefinedChild<Result>,
     options: NoInfer<StepCallOptions<Called<Result, QueuesOf<Data>[Queue][Name]>>> | undefined,
   ): Promise<NoInfer<Called<Result, QueuesOf<Data>[Queue][Name]>>>;
-  /** See {@link Step.add}. The job must come from `definition.job()`, or be in the workflow's `queues`. */
+  /** Adds an independent job from `definition.job()` or the workflow's `queues` once, and returns its ID. */
   add(name: string, job: DefinedJob | FlowNodeLiteral<QueuesOf<Data>>): Promise<string>;
-  /** See {@link Step.race}. */
+  /** Runs the branches together, stores which ends first, and stops the others. See {@link Step.race}. */
   race<Branches extends RaceBranches<WorkflowStep<Data>>>(
     name: string,
     branches: Branches,
   ): Promise<RaceResult<Branches>>;
-  /** See {@link Step.shield}. */
+  /** Runs steps that a cancellation must not interrupt. */
   shield<Result>(work: (step: WorkflowStep<Data>) => Result): Promise<Awaited<Result>>;
-  /** See {@link Step.restart}. */
+  /** Starts the handler over with new data, and without its stored steps and undos. Never resolves. */
   restart(data?: Data): Promise<never>;
 }
 
@@ -109,6 +107,11 @@ type DefinedChild<Result> = Pick<FlowJob, "queueName" | "name" | "children"> & R
 /** The result of a defined child, or else the one that the child's entry in `queues` declares. */
 type Called<Result, Data> = [Result] extends [never] ? ResultOf<Data> : Result;
 
-type Reply<Messages, Name extends keyof Messages, Timeout> =
-  | StepMessage<Pick<Messages, Name>>
-  | ([Timeout] extends [undefined] ? never : undefined);
+/** A conditional type has no name once it is resolved, so editors show the messages themselves. */
+type Reply<Messages, Name extends keyof Messages, Timeout> = [Timeout] extends [undefined]
+  ? MessagesByName<Messages, Name>[Name & string]
+  : MessagesByName<Messages, Name>[Name & string] | undefined;
+
+type MessagesByName<Messages, Name extends keyof Messages> = {
+  [Each in Name & string]: { readonly name: Each; readonly data: Messages[Each] };
+};

@@ -71,7 +71,7 @@ export interface RunningServer extends AsyncDisposable {
  *
  * @example
  * const server = await createServer({ engine: connect("memory:").engine, port: 0 });
- * const mail = new Queue("mail", { connection: server.url });
+ * const queue = new Queue(mail, { connection: server.url });
  * @throws EchoMQError `cannot_listen` if the address is in use, unavailable, or public without a password;
  * `unsupported` if the engine is not embedded; `invalid_option`; `unknown_option`; or any error from opening the
  * engine's folder.

@@ -2,9 +2,8 @@
  * The `echomq/testing` entry point: test queues and handlers with virtual time and seeded randomness.
  * @example
  * await using world = createTestWorld();
- * const mail = world.queue("mail");
- * world.worker("mail", async (job) => send(job.data));
- * await mail.add("welcome", { to: "ada@example.com" }, { delay: "1h" });
+ * world.worker(mail, mail.handlers({ welcome: (job) => send(job.data) }));
+ * await world.queue(mail).add("welcome", { to: "ada@example.com" }, { delay: "1h" });
  * await world.clock.advance("1h");
  */
 

@@ -152,9 +152,8 @@ export type AddedPatternOf<Payloads> = {
  * @throws EchoMQError `unknown_option` or `invalid_option`.
  * @example
  * await using world = createTestWorld();
- * const mail = world.queue<{ welcome: { to: string } }>("mail");
- * world.worker("mail", async (job) => send(job.data));
- * await mail.add("welcome", { to: "ada@example.com" }, { delay: "1h" });
+ * world.worker(mail, mail.handlers({ welcome: (job) => send(job.data) }));
+ * await world.queue(mail).add("welcome", { to: "ada@example.com" }, { delay: "1h" });
  * await world.clock.advance("1h");
  */
 export function createTestWorld(options: TestWorldOptions = {}): TestWorld {

@@ -52,8 +52,8 @@ const RELATIONS: readonly unknown[] = ["child", "link"];
  * @throws EchoMQError `missing_peer` when `@opentelemetry/api` is not installed, `unknown_option`, `invalid_option`.
  * @example
  * const telemetry = openTelemetry();
- * const queue = new Queue("mail", { telemetry });
- * const worker = new Worker("mail", send, { telemetry });
+ * const queue = new Queue(mail, { telemetry });
+ * const worker = new Worker(mail, handlers, { telemetry });
  */
 export function openTelemetry(options: OpenTelemetryOptions = {}): Telemetry {
   assertKnownOptions(options, { owner: "openTelemetry", known: ["relation", "tracerName", "tracerVersion"] });
