@@ -52,7 +52,7 @@ async function clientOf(web: ReturnType<typeof start>) {
 
 it("compiles, and passes its own tests", async () => {
   project.env["NODE_TEST_CONTEXT"] = undefined;
-  expect(await project.run("npm", "test")).toMatch(/^. pass 3\n. fail 0$/m);
+  expect(await project.run("npm", "test")).toMatch(/^. pass 4\n. fail 0$/m);
 });
 
 it("starts with one command and no server", async () => {
