@@ -78,7 +78,32 @@ export async function growthCosts() {
       if (size > row.size) figures[`${name} x${size}: bytes of the largest call`] = largest;
     }
   }
+  for (const size of [24, 240]) figures[`paced permits x${size}: entries a step`] = (await pacedEntries(size)) / size;
   return figures;
+}
+
+/**
+ * Counts how often the functions of parallel steps are entered, when a token bucket resumes the job for each permit.
+ */
+async function pacedEntries(size) {
+  const world = createTestWorld({ seed: 1 });
+  const rate = { max: 55, duration: "1m", algorithm: "bucket", burst: 5 };
+  const provider = new Limiter("provider", { concurrency: 5, rate, connection: world.connection });
+  const counts = { entries: 0, calls: 0 };
+  const call = () => new Promise((resolve) => world.clock.after(800, () => resolve(++counts.calls)));
+  world.worker("flows", async (_job, context) => {
+    const enter = () => {
+      counts.entries += 1;
+      return provider.run(context, call);
+    };
+    await context.step.version(1);
+    await Promise.all(Array.from({ length: size }, (_, at) => context.step.run(`chunk-${at}`, enter)));
+  });
+  await world.queue("flows").add("flow", {});
+  await world.clock.advance(size * 2000);
+  await world.close();
+  if (counts.calls !== size) throw new Error(`${size} paced steps made ${counts.calls} calls.`);
+  return counts.entries;
 }
 
 async function measure(name, size) {
