@@ -41,7 +41,7 @@ export class OutlineCache {
   /** Returns text that changes whenever the job's state or journal does. */
   async readStamp(job: JobPlace): Promise<string> {
     const values = await Promise.all([
-      readFields(this.#engine, job, "state", "attempts", "finished_at", "cancel"),
+      readFields(this.#engine, job, "state", "attempts", "finished_at"),
       new StepCommands(this.#engine, job).readFields(MARKS),
     ]);
     return createHash("sha256").update(JSON.stringify(values)).digest("base64url").slice(0, 22);

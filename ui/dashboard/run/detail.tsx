@@ -179,7 +179,8 @@ function kindOf(line: Line): string {
   return `step.${step.adds ? "add" : step.sends ? "send" : step.kind}`;
 }
 
-function statusOf({ status, step, type }: Line): readonly [label: string, tone: string] {
+function statusOf({ status, step, type, job }: Line): readonly [label: string, tone: string] {
+  if (type === "job" && job.run.isBlocked) return ["Blocked", "bad"];
   if (status !== "waiting" || type !== "step") return STATUSES[status];
   return [step?.limiter ? "Waiting for a permit" : step?.kind === "sleep" ? "Sleeping" : "Waiting", "warn"];
 }
@@ -188,12 +189,11 @@ interface DetailProps {
   line: Line;
   /** Whether it is the stored step that the deployed code did not call. */
   isExpected: boolean;
-  isBlocked: boolean;
   /** Whether it is a call whose child has been deleted. */
   isChildGone: boolean;
 }
 
-export function Detail({ line, isExpected, isBlocked, isChildGone }: DetailProps) {
+export function Detail({ line, isExpected, isChildGone }: DetailProps) {
   const { label, type, step, undo, from, to, job } = line;
   const [status, tone] = statusOf(line);
   const hasStored = (own: Step | undefined): own is Step => !!own?.failures?.length || (!!own?.adds && !!own.to);
@@ -213,7 +213,7 @@ export function Detail({ line, isExpected, isBlocked, isChildGone }: DetailProps
             {kindOf(line)} · {clockTime(from)} · {lasting(to - from)} elapsed
           </small>
         )}
-        <StepActions line={line} isBlocked={isBlocked} />
+        <StepActions line={line} />
       </header>
       {type === "step" ? <Times line={line} /> : <Summary line={line} />}
       {line.segments.some(({ phase }) => phase === "untimed") && (

@@ -156,7 +156,7 @@ export function jobLine(job: Job, readings: Readings, prefix = ""): Line {
     key: `${prefix}{job}`,
     type: "job",
     label: run.name || "(unnamed)",
-    status: JOB_STATUSES[run.state] ?? "waiting",
+    status: JOB_STATUSES[run.state] ?? (run.isBlocked ? "retrying" : "waiting"),
     segments: [],
     // The job's ID can have the time of a producer whose clock is ahead.
     from: run.addedAt + Math.min(0, start),

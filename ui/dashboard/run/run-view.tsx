@@ -113,7 +113,6 @@ function Waterfall({ queue, id, run, now, blocked }: Props & Job & { now: number
   const childId = selected.step?.child?.id ?? "";
   const facts = {
     isExpected: selected.key === expected,
-    isBlocked: blocked !== undefined,
     isChildGone: children.has(childId) && children.get(childId) === undefined,
   };
   const detail = useMemo(() => <Detail line={selected} {...facts} />, [selected, ...Object.values(facts)]);

@@ -5,7 +5,7 @@ import { EndSleepForm, RetryFromStepForm, SendForm } from "../view/step-forms.ts
 import type { Line } from "./line.ts";
 import { isFunction } from "./segments.ts";
 
-function actionOf({ job: { queue, id, run }, step, undo }: Line, isBlocked: boolean) {
+function actionOf({ job: { queue, id, run }, step, undo }: Line) {
   if (step === undefined) return undefined;
   const target = { queue, id, step: step.name };
   if (run.state === "dead" || run.state === "completed") {
@@ -22,13 +22,13 @@ function actionOf({ job: { queue, id, run }, step, undo }: Line, isBlocked: bool
       isPrimary: true,
     };
   // Promoting a blocked job only tries it again.
-  if (run.state !== "scheduled" || isBlocked || !(open.kind === "sleep" || isFunction(open))) return undefined;
+  if (run.state !== "scheduled" || run.isBlocked || !(open.kind === "sleep" || isFunction(open))) return undefined;
   const label = open.kind === "sleep" ? "End sleep" : "End backoff";
   return { label, opens: <EndSleepForm {...target} label={label} /> };
 }
 
-export function StepActions({ line, isBlocked }: { line: Line; isBlocked: boolean }) {
-  const action = actionOf(line, isBlocked);
+export function StepActions({ line }: { line: Line }) {
+  const action = actionOf(line);
   return action ? (
     <Action class={action.isPrimary ? "small primary" : "small"} opens={action.opens}>
       {action.label}

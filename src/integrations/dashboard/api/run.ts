@@ -71,6 +71,7 @@ async function readRun(services: Services, job: JobPlace, stamp: string) {
     /** The start of the latest claim. For a job without steps, that is when its work began. */
     started: since(startedAt),
     finished: state === "dead" || state === "completed" ? since(finishedAt) : undefined,
+    isBlocked: journal.fields.has(FIELD.blocked) && state !== "dead" && state !== "completed",
     /** Whether a retry or a restart has discarded steps. */
     hasDiscarded: journal.fields.has(FIELD.epoch),
     /** From when on its workers have recorded waits. */

@@ -113,7 +113,10 @@ it("opens on the step that ended the job, and not on a failure that was caught",
   const { after, view } = runWorld(({ work }) => async (_, { step }) => {
     const reject = () => work(100).then(() => Promise.reject(new UnrecoverableError("no")));
     await step.run("optional", reject).catch(() => {});
-    await always(step.run("ship", reject), () => step.run("log", reject).catch(() => {}));
+    await always(step.run("ship", reject), async () => {
+      await step.run("release", () => work(100));
+      await step.run("log", reject).catch(() => {});
+    });
   });
   expect(answerOf((await view(await after(5000))).root, undefined).label).toBe("ship");
 });

@@ -2,7 +2,8 @@
 
 import { expect, it } from "vitest";
 import { DelayedError, UnrecoverableError } from "../../../../src/index.ts";
-import { lanesOf } from "../../../../ui/dashboard/run/segments.ts";
+import { answerOf } from "../../../../ui/dashboard/run/line.ts";
+import { isBusy, lanesOf, lengthOf } from "../../../../ui/dashboard/run/segments.ts";
 import { failing, untilAborted } from "../../features/steps/step-world.ts";
 import { runWorld, timesOf } from "./run-world.ts";
 
@@ -165,4 +166,41 @@ it("stores nothing for display in a step that starts at once and succeeds", asyn
       .filter((name) => name !== "delayed")
       .sort(),
   ).toEqual(members);
+});
+
+it("counts the wait for a nested limiter as waiting, although the outer one has given its permit", async () => {
+  const { after, view } = runWorld(({ work, limiter, quota }) => (_, context) => {
+    const call = () => quota.run(context, () => limiter.run(context, () => work(800)));
+    return Promise.all(range(3).map((at) => context.step.run(`call-${at}`, call)));
+  });
+  expect((await view(await after(5000))).times("call-2")).toEqual(["permit 800", "work 800"]);
+});
+
+it("keeps the totals right for an attempt with more waits than it stores", async () => {
+  const { after, view } = runWorld(({ work, limiter }) => (_, context) => {
+    const pages = async () => {
+      for (let page = 0; page < 12; page++) await limiter.run(context, () => work(100));
+    };
+    return Promise.all(range(4).map((at) => context.step.run(`sync${"abcd"[at]}`, pages)));
+  });
+  const { root } = await view(await after(10_000));
+  const worked = root.below.map(({ segments }) => lengthOf(segments.filter(isBusy)));
+  expect(worked).toEqual([1200, 1200, 1200, 1200]);
+  expect(Math.max(...root.below.map(({ segments }) => segments.length))).toBe(9);
+});
+
+it("opens a blocked job on its failing step, and says that the step's earlier attempts are not known", async () => {
+  const { after, view } = runWorld(
+    ({ work }) =>
+      async (_, { step }) => {
+        await step.onFailure("alert", () => {});
+        await step.run("ship", () => work(100), { commit: true });
+        await step.run("mail", () => work(100).then(failing("down")));
+      },
+    { worker: { attempts: 7, backoff: 1000, workflows: { flow: { ifExhausted: "block" } } } },
+  );
+  const { root, line, times } = await view(await after(60_000));
+  expect([root.status, answerOf(root, "mail").label]).toEqual(["retrying", "mail"]);
+  expect([line("alert").step?.isHook, line("ship").step?.isCommit]).toEqual([true, true]);
+  expect([times("mail")[0], times("mail").at(-1)]).toEqual(["unknown 2200", "backoff 53200"]);
 });

@@ -11,17 +11,20 @@ import { stepWorld } from "../../features/steps/step-world.ts";
 export interface Tools {
   /** Takes this much virtual time. */
   readonly work: (ms: number) => Promise<void>;
+  /** These allow two and ten calls at once. */
   readonly limiter: Limiter;
+  readonly quota: Limiter;
 }
 
 export function runWorld(
   workflow: (tools: Tools) => Handler,
   { worker = {}, dashboard: options = {} }: { worker?: WorkerOptions; dashboard?: Partial<DashboardOptions> } = {},
 ) {
-  const site = stepWorld((job, context) => workflow({ work, limiter })(job, context), { worker });
+  const site = stepWorld((job, context) => workflow({ work, limiter, quota })(job, context), { worker });
   const { connection, clock } = site.world;
   const work = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
   const limiter = new Limiter("transcriber", { concurrency: 2, connection });
+  const quota = new Limiter("quota", { concurrency: 10, connection });
   const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
   onTestFinished(() => dashboard.close());
   async function get<Output>(name: string, input: object): Promise<Output> {

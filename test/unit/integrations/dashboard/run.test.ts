@@ -172,3 +172,16 @@ it("suggests a definition's names, with JSON in the shape of each schema that ca
     decision: { approved: false },
   });
 });
+
+it("does not name the child that blocks a workflow, or its error, if the child's queue is not shown", async () => {
+  const { after, get, world, queue } = runWorld(
+    () =>
+      (_, { step }) =>
+        step.call("ship", { queueName: "hidden", name: "box" }),
+    { worker: { workflows: { flow: { ifExhausted: "block" } } }, dashboard: { queues: ["q"] } },
+  );
+  world.worker("hidden", failing("secret"), { attempts: 1 });
+  const id = await after(3_700_000);
+  expect((await queue.getJob(id))?.blocked).toMatchObject({ child: { queueName: "hidden" } });
+  expect(JSON.stringify(await get("job", { id }))).not.toMatch(/secret|hidden/);
+});
