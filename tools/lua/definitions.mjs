@@ -16,7 +16,7 @@ const BUILT_IN = { call: CALL, instant: INSTANT, num: "tonumber", error: "redis.
 /** Names that keep their spelling. Any other free name is a local variable. */
 const RESERVED = new Set(
   `and break do else elseif end false for function if in local nil not or repeat return then true until while
-  ipairs math pcall redis string table tonumber type unpack`.split(/\s+/),
+  error ipairs math pcall redis string table tonumber type unpack`.split(/\s+/),
 );
 
 const TOKEN = /--.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[A-Za-z_]\w*|\d+(?:\.\d+)?(?:e[+-]?\d+)?|\.\.\.?|[=~<>]=|\S/g;

@@ -7,7 +7,7 @@
  */
 
 import { modulePath, snake, textLiteral, valueName } from "./names.mjs";
-import { ABSENT, BOOL, INT, keyOf, list, NEVER, opt, rustType, same, TEXT, VALUE } from "./types.mjs";
+import { ABSENT, BOOL, INT, keyOf, list, NEVER, opt, rustType, same, TEXT, UNIT, VALUE } from "./types.mjs";
 import { ts } from "./typescript.mjs";
 
 const K = ts.SyntaxKind;
@@ -27,6 +27,7 @@ const PRIMITIVES = {
   holds: { type: TEXT, fails: true },
   increment: { type: INT },
   rename: { type: BOOL },
+  demand: { type: UNIT },
   shared: { type: BOOL },
   json: { type: TEXT },
   error: { type: VALUE },

@@ -68,6 +68,8 @@ export async function setEventKeeping({ engine, queue }: RetentionPlace, keeping
   }
   const { bytes, ms } = boundsOf(keeping);
   assertOwnWire(engine, "Keeping events in a stream");
+  // A user that may not store events must fail before the settings change, and this is the permission that it lacks.
+  await engine.command(["PERSIST", listeners]);
   await engine.command(["HSET", meta, "events_bytes", String(bytes), "events_ms", String(ms)]);
   await engine.command(["SET", listeners, "0", "NX"]);
   await engine.command(["PERSIST", listeners]);

@@ -8,6 +8,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { idFromParts } from "../../protocol/id.ts";
 import { encodableMs, NODE_MAX, SEQUENCES } from "../../protocol/id-generator.ts";
 import { ID_COUNTERS_KEY } from "../../protocol/key-names.ts";
@@ -33,7 +34,11 @@ export class OccurrenceIds {
 
   /** Gives a scheduler its suffix ahead of the first occurrence, so that it is as durable as the scheduler. */
   async prepare(scheduler: StoredScheduler): Promise<void> {
-    if (suffixOf(scheduler.record.get("id_suffix")) === undefined) await this.#assign(scheduler, "create");
+    if (suffixOf(scheduler.record.get("id_suffix")) !== undefined) return;
+    await this.#assign(scheduler, "create").catch((error: unknown) => {
+      // The scheduler is stored, and works: a worker assigns the suffix if this user may not reserve IDs.
+      if (!isEchoMQError(error, "permission")) throw error;
+    });
   }
 
   /** Returns the ID of a due occurrence; `undefined` if the caller must generate one. */

@@ -50,6 +50,7 @@ export function createServer(table: CommandTable, keyspace: Keyspace): Server {
     holds: (key) => table.run("TYPE", [key]) as Bytes,
     increment: (key, field, amount) => Number(tryCommand(table, "HINCRBY", [key, field, amount]) ?? 0),
     rename: (from, to) => tryCommand(table, "RENAME", [from, to]) !== undefined,
+    demand: () => {},
     shared: () => false,
     json: jsonText,
     error: (text) => ({ err: text }),

@@ -28,6 +28,7 @@ import { indexJobDeadline } from "../store/jobs/job-deadlines.ts";
 import { leaveToSweep } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
 import { endHold } from "../store/lanes/lane-hold.ts";
+import { demandKill } from "../store/permissions.ts";
 import { isOpen } from "../store/settings.ts";
 import { readJobFields } from "../store/states/acknowledgement.ts";
 import { beginChange, beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
@@ -138,6 +139,7 @@ export function cancel(s: Server, keys: Bytes[], given: Bytes[]): TransitionRepl
     markEnded(s, base, id, row, reason, parents, fields, isIndexed);
     return CANCEL_GONE;
   }
+  if (mode === "force") demandKill(s, base);
   if (findAudience(s, base) > 0)
     emitJobEvent(s, base, "cancelled", id, fields[DEDUP], ["state", state, "reason", reason]);
   const open = state !== "active" && isOpen(s, base);

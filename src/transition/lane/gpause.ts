@@ -16,6 +16,7 @@ import {
   SETTINGS_FULL,
 } from "../store/lanes/lane-settings.ts";
 import { eraseFromRing, leaveRing } from "../store/lanes/ring.ts";
+import { demandLanePause } from "../store/permissions.ts";
 
 /** Keys: paused, ring, optionally base. Arguments: group. Returns 1. */
 export function gpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -24,6 +25,7 @@ export function gpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[GPAUSE_KEY.paused].slice(0, -6);
   if (isLanePaused(s, base, args[GPAUSE_ARG.group])) return 1;
   if (countPausedLanes(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+  demandLanePause(s, base);
   // Both branches start with a deletion, so that the command works at `maxmemory`.
   if (keys.length === GPAUSE_KEY.base) eraseFromRing(s, base, args[GPAUSE_ARG.group]);
   else leaveRing(s, base, args[GPAUSE_ARG.group], 0);

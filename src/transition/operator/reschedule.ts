@@ -16,6 +16,7 @@ import { type Attribute, readFields, replaceField } from "../store/jobs/job.ts";
 import { shiftTtl, typeCheckTtls } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
 import { isListedAsLimited, reindexAsDelayed } from "../store/lanes/away-jobs.ts";
+import { demandTtlChange } from "../store/permissions.ts";
 import { beginSilentChange, endChange, noteDue } from "../store/states/change.ts";
 import { readDueTime, scheduleJob, unscheduleJob } from "../store/states/schedule.ts";
 import { isSuspended, moveSleeps } from "../store/steps/journal.ts";
@@ -68,6 +69,7 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const state = fields[STATE];
   const expires = fields[EXPIRES];
   if (state === false) return RESCHEDULE_GONE;
+  if (expires !== false) demandTtlChange(s, base);
   const ms = s.num(args[RESCHEDULE_ARG.ms]);
   const due = args[RESCHEDULE_ARG.mode] === "in" ? dueIn(s, ms) : ms;
   const keepsTurn = args.length > RESCHEDULE_ARG.turn;

@@ -178,6 +178,9 @@ impl<'a> Server<'a> {
         fence::compare(self)
     }
 
+    /// Does nothing, because the server has checked the caller's ACL against the command as a whole.
+    pub fn demand(&self, _command: Text<'a>, _key: Text<'a>) {}
+
     /// Whether this server speaks protocol 3. An operation has already compared that with the stored version.
     pub fn shared(&self) -> bool {
         fence::own().starts_with(b"echomq:3.")

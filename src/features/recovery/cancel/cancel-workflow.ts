@@ -6,6 +6,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { type CancelManner, type CancelOutcome, cancelJob } from "../../flow/actions/job-actions.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
@@ -39,8 +40,9 @@ export async function cancelWorkflow(
 ): Promise<CancelReport> {
   const outcome = await cancelJob(engine, job, reason, manner);
   const wasDead = outcome === "gone" && manner.isByUser === true && (await readMarks(engine, job)).state === "dead";
-  // A dead job has no next run, so its caller must learn of a failure.
-  if (wasDead) await cancelChildrenOfDead(engine, job, reason);
+  // A dead job has no next run, so its caller must learn of a failure that a repeat can fix. A missing permission is
+  // none: the job has its mark, and the server has listed it for a worker, which stops its children.
+  if (wasDead) await cancelChildrenOfDead(engine, job, reason).catch(unlessForbidden);
   if (outcome === "marked" || outcome === "dead")
     await cancelChildren(engine, job, reason, manner.mode === "force").catch(() => {});
   if (outcome === "dead") await abandonChildren(engine, job).catch(() => {});
@@ -144,6 +146,10 @@ async function cancelChildren(engine: Engine, job: JobPlace, reason: string, for
  * A dead workflow's failed children count too. An operator may have retried one already. One that is still dead gets
  * its own mark, or a bulk retry would run it once the workflow has been removed.
  */
+function unlessForbidden(error: unknown): void {
+  if (!isEchoMQError(error, "permission")) throw error;
+}
+
 async function cancelChildrenOfDead(engine: Engine, job: JobPlace, reason: string): Promise<void> {
   const tree = new CancelledTree(engine, job);
   await readEach(await childrenToCancel(engine, job, ["open", "failed", "ignored"], false), async (child) => {

@@ -6,6 +6,7 @@ import { notifyWorkers } from "../../store/events/events.ts";
 import { hasField, readField, replaceField } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { noteResumed } from "../../store/limits/resumed.ts";
+import { demandResume } from "../../store/permissions.ts";
 import { noteCancel } from "../../store/steps/journal.ts";
 import { isFollower } from "../deduplication/follower.ts";
 import { resumeNow } from "../steps/resume.ts";
@@ -16,13 +17,14 @@ import { resumeNow } from "../steps/resume.ts";
  */
 export function markCancelled(s: Server, base: Bytes, id: Bytes, state: Bytes, reason: Bytes, open: boolean): boolean {
   const row = jobKey(base, id);
+  const isWaiting = state !== "active" && state !== "pending";
+  const mustWait = isWaiting && isFollower(s, base, id);
+  if (isWaiting && !mustWait) demandResume(s, base);
   if (state === "active") notifyWorkers(s, base, "c", id);
   replaceField(s, row, "cancel", reason);
   if (hasField(s, row, "steps")) noteCancel(s, row);
   // Its clean-up must not wait for the rate limit that holds back a step's retry.
   if (state === "pending" && hasField(s, row, "retry_wait")) noteResumed(s, base, id, readField(s, row, "group"));
-  if (state === "active" || state === "pending") return true;
-  if (isFollower(s, base, id)) return false;
-  resumeNow(s, base, id, open);
-  return true;
+  if (isWaiting && !mustWait) resumeNow(s, base, id, open);
+  return !mustWait;
 }

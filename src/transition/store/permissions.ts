@@ -1,0 +1,63 @@
+/**
+ * Checks ACL permissions before a command's first write.
+ *
+ * The server checks each call inside a script as it comes, and does not roll back the earlier ones. A producer may
+ * write a job's hash but not move the job, so its cancellation would leave a mark on a workflow that it cannot resume.
+ * Each function checks what tells the documented users apart (docs/operate/access.md), and only calls that follow.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { Server } from "../server.ts";
+import {
+  activeKey,
+  dependenciesKey,
+  laneLimitsKey,
+  pausedLanesKey,
+  pendingKey,
+  scheduleKey,
+  stepsKey,
+  ttlKey,
+} from "./keys.ts";
+
+/** For resuming a suspended job. */
+export function demandResume(s: Server, base: Bytes): void {
+  s.demand("ZREM", scheduleKey(base));
+}
+
+/** For ending a job in place of its worker. */
+export function demandKill(s: Server, base: Bytes): void {
+  s.demand("ZREM", activeKey(base));
+}
+
+export function demandTtlChange(s: Server, base: Bytes): void {
+  s.demand("ZREM", ttlKey(base));
+}
+
+/** For giving a stored job new data and options. */
+export function demandRewrite(s: Server, base: Bytes, row: Bytes): void {
+  s.demand("HDEL", row);
+  demandTtlChange(s, base);
+}
+
+export function demandDeletion(s: Server, base: Bytes, row: Bytes): void {
+  s.demand("ZREM", pendingKey(base));
+  s.demand("DEL", row);
+}
+
+/** For a job's first message. */
+export function demandJournal(s: Server, row: Bytes): void {
+  s.demand("DEL", stepsKey(row));
+  s.demand("SET", dependenciesKey(row));
+}
+
+export function demandLaneLimit(s: Server, base: Bytes): void {
+  s.demand("HSET", laneLimitsKey(base));
+}
+
+export function demandLanePause(s: Server, base: Bytes): void {
+  s.demand("SADD", pausedLanesKey(base));
+}
+
+export function demandScheduler(s: Server, record: Bytes): void {
+  s.demand("HSET", record);
+}
