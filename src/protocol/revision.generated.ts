@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "e36d68f2c0e18c92";
+export const REVISION: string = "d73ce473df037a41";
