@@ -205,6 +205,7 @@ async function operateQueue(queue: Queue, name: string, usage: Usage): Promise<v
   expect(await queue.topLanes()).toMatchObject([{ lane: "l", depth: 1 }]);
   expect(await queue.getRunnableCount()).toBe(0);
   expect(await queue.getBlockedCount()).toBe(0);
+  expect(await queue.getBlockedCounts()).toEqual({ mismatch: 0, failing: 0, stopped: 0 });
   expect(await queue.getRetryingCount()).toBe(0);
   expect(await queue.getMemory()).toBeUndefined();
   expect(await queue.limiters()).toEqual([]);

@@ -401,6 +401,7 @@ it.each([
     counts: { pending: 0, dead: failed },
     workers: [],
     trouble: { retryingCount: 0, attempts: new Map(), dueCount: 0, unhandledNames: [] },
+    blocked: { mismatch: 0, failing: 0, stopped: 0 },
     minutes: [{ atMs: 0, failed, completed, cancelled: 0, failedCleanUps: 0 }],
   };
   expect(summaryOf(sample as never, 0).concern).toBe(concern);
