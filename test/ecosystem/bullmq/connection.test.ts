@@ -8,6 +8,7 @@ import { createBackend } from "../../../src/integrations/bullmq/index.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { startFaultProxy } from "../../support/server/fault-proxy.ts";
 import { useServer } from "../../support/server/use-server.ts";
+import { until } from "../../support/until.ts";
 import { Application, connectionTo } from "./application.ts";
 
 const server = useServer({ tcp: true });
@@ -121,4 +122,17 @@ it("lists a worker with its process as the address, which Bull Board requires", 
   const app = open("listed", connectionTo(server()));
   await app.worker(null, { name: "sender" }).waitUntilReady();
   expect(await app.queue.getWorkers()).toMatchObject([{ addr: expect.stringMatching(`^[^:]+:${process.pid}$`) }]);
+});
+
+it("disconnects an idle worker without blocking the event loop", async () => {
+  const worker = open("idle", connectionTo(server())).worker(() => Promise.resolve());
+  const backend = worker.getBackend();
+  const waitForJob = backend.waitForJob.bind(backend);
+  let waits = 0;
+  // The test could not even time out in a loop of promises, so this ends such a loop.
+  backend.waitForJob = (seconds) => (++waits > 1000 ? Promise.reject(new Error("Spinning")) : waitForJob(seconds));
+  worker.on("error", () => undefined);
+  await until(async () => waits > 0 && String(await server().command("CLIENT", "LIST")).includes("flags=b"));
+  await worker.disconnect();
+  expect(waits).toBeLessThan(1000);
 });

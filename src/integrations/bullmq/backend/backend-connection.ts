@@ -165,7 +165,9 @@ export class BackendConnection extends EventEmitter {
         });
         if (this.presence?.isPaused !== true) this.#wake.arm();
       }));
-    if (this.store.session.isClosed) throw connectionClosed();
+    // After `worker.disconnect()`, the worker keeps asking. Only an error makes it sleep in between. Otherwise its loop
+    // of promises would block the event loop, and with it the replies that the disconnect waits for.
+    if (this.closing !== undefined || this.store.session.isClosed) throw connectionClosed();
     // The score says when to fetch. A worker that is pausing or closing must not fetch at all.
     if (this.#isInterrupted) return { member: "0", score: Number.POSITIVE_INFINITY };
     if (!isWoken) this.#wake?.disarm();
