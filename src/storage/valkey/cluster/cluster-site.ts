@@ -241,15 +241,16 @@ export class ClusterSite implements Site {
 
   /** Queries a node over a temporary session. */
   #queryUnconnected(client: Client): Promise<Reply> {
-    const { clock } = this.#options.ports;
+    const { ports } = this.#options;
     return new Promise((resolve, reject) => {
       const late = new EchoMQError("timeout", `${client.name} did not answer within ${REFRESH_TIMEOUT_MS} ms.`);
-      const timer = clock.after(REFRESH_TIMEOUT_MS, () => over(() => reject(late)));
+      const timer = ports.clock.after(REFRESH_TIMEOUT_MS, () => over(() => reject(late)));
       const over = (settle: () => void): void => {
         timer.cancel();
         settle();
         session.end("closing");
       };
+      const fail = (error: unknown): void => over(() => reject(notCluster(error, client.name)));
       const session: Session = client.open("command", {
         onOpen: () => {
           this.#runnerFor(
@@ -257,7 +258,8 @@ export class ClusterSite implements Site {
             REFRESH_TIMEOUT_MS,
           )(["CLUSTER", "SLOTS"]).then(
             (reply) => over(() => resolve(reply)),
-            (error: unknown) => over(() => reject(notCluster(session.loginRejection ?? error, client.name))),
+            // A wrong password first appears as missing authentication. The library reports the cause one turn later.
+            (error: unknown) => ports.later(() => fail(session.loginRejection ?? error)),
           );
         },
         onMessage() {},

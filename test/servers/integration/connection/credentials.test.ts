@@ -33,6 +33,12 @@ describe("a rejected login", () => {
     expect(await open("default").command(["PING"])).toBe("PONG");
   });
 
+  it("names it in a cluster's URL too", async () => {
+    const { port } = await startFakeServer(([name]) => (name === "AUTH" ? "-WRONGPASS no\r\n" : "-NOAUTH no\r\n"));
+    const engine = openEngine({ connection: `redis-cluster://s3cret@127.0.0.1:${port}` });
+    await expect(engine.ready()).rejects.toThrow("redis://:PASSWORD@host");
+  });
+
   it.each([undefined, "wrong"])("names sentinelPassword if it is %s", async (sentinelPassword) => {
     const { port } = await startFakeServer(([name]) => (name === "AUTH" ? "-WRONGPASS no\r\n" : "-NOAUTH no\r\n"));
     const sentinels = [{ host: "127.0.0.1", port }];
