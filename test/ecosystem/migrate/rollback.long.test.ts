@@ -282,6 +282,33 @@ describe("after a migration", () => {
     await expectNothingLeft();
   });
 
+  it.each([false, true])(
+    "reports and pauses the copies of jobs that an old worker has run and removed (interrupted: %s)",
+    async (isInterrupted) => {
+      const [moved, old] = [open("echomq"), open("redis")];
+      const opts = { removeOnComplete: true, timestamp: Date.now() - 1000 };
+      await old.add("charged", opts);
+      await old.add("reused", { ...opts, jobId: "order" });
+      await old.add("waits", opts);
+      await old.queue.upsertJobScheduler("yearly", { pattern: "0 0 1 7 *" });
+      await forward();
+      await moved.add("added");
+      expect(await old.work(2)).toEqual(["charged", "reused"]);
+      await old.add("again", { jobId: "order", delay: HOUR });
+      await old.queue.upsertJobScheduler("yearly", { pattern: "0 0 1 8 *" });
+      const jobs = ["1", "order"].map((id) => ({ id, reason: expect.stringContaining("may have run on BullMQ") }));
+      const queues = [{ isPaused: true }];
+      expect(await back({}, previewRollback)).toMatchObject({ queues, problems: jobs });
+      const onProgress = (phase: Phase) => {
+        if (phase === "copying") throw new Error("interrupted");
+      };
+      if (isInterrupted) await expect(back({ onProgress })).rejects.toThrow("interrupted");
+      expect(await back()).toMatchObject({ queues, problems: [...(isInterrupted ? [] : jobs), { id: "paused" }] });
+      expect(await old.work()).toEqual([]);
+      expect((await old.queue.getWaiting()).map(({ name }) => name)).toEqual(["charged", "reused", "waits", "added"]);
+    },
+  );
+
   it("keeps the originals if the migration did not finish", async () => {
     await fillOn("redis");
     const old = open("redis");

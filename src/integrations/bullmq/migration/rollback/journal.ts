@@ -27,6 +27,8 @@ export interface Progress {
   readonly isPaused: boolean;
   /** How many of BullMQ's jobs may have run on EchoMQ. */
   readonly uncertain: number;
+  /** How many of EchoMQ's jobs may have run on BullMQ. */
+  readonly orphaned?: number;
 }
 
 /** A job, or a scheduler if `container` is `repeat`. */

@@ -22,7 +22,8 @@ import { isSchedulerReplaced } from "./write-schedulers.ts";
 /** `uncertain` is kept, although it may have finished on EchoMQ and been removed there. */
 type Fate = "outdated" | "kept" | "uncertain";
 
-export type Fates = Record<Fate, number>;
+/** `isProven` says that the originals are exactly as the migration copied them. */
+export type Fates = Record<Fate, number> & { readonly isProven: boolean };
 
 /** What tells a job of BullMQ's from another job with the same ID. */
 export interface Identity {
@@ -131,7 +132,7 @@ export async function findOutdated(
 ): Promise<Fates> {
   const { source } = queue;
   const copiedUntil = await provenUntil(queue, observer);
-  const fates: Fates = { outdated: 0, kept: 0, uncertain: 0 };
+  const fates: Fates = { outdated: 0, kept: 0, uncertain: 0, isProven: copiedUntil !== undefined };
   for await (const [state, jobs] of jobPages(source)) {
     const decisions = jobs.map(async (job): Promise<Item[]> => {
       const { id, timestamp } = job.json;

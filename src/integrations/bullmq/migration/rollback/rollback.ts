@@ -23,7 +23,7 @@ import { type CountedQueue, countContents } from "./contents.ts";
 import { Journal, type Progress, readProgress } from "./journal.ts";
 import { deleteItem, type Fates, findOutdated } from "./outdated.ts";
 import { removeMovedJob, removeMovedSchedulers } from "./remove-jobs.ts";
-import { findSpentCopies } from "./spent-copies.ts";
+import { findSpentCopies, reportOrphanedCopies } from "./spent-copies.ts";
 import { backendDedupPages, removeDedupKey, writeDedupKey } from "./write-deduplication.ts";
 import { writeFlows } from "./write-flows.ts";
 import { writeJobs } from "./write-jobs.ts";
@@ -52,7 +52,7 @@ function summaryOf(queue: CountedQueue & Findings) {
     jobs,
     schedulers,
     deduplicationKeys,
-    isPaused: progress.isPaused || uncertain > 0,
+    isPaused: progress.isPaused || uncertain + (progress.orphaned ?? 0) > 0,
     outdated,
     kept: kept + uncertain,
     renumbered,
@@ -145,7 +145,14 @@ async function plan(move: Move, observer: Observer): Promise<void> {
     await journal.assertOwner();
     await journal.pushOutdated(items);
   });
-  await save(move, { stage: "copying", uncertain: move.fates.uncertain });
+  const orphaned = await countOrphaned(move, move.fates, observer);
+  await save(move, { stage: "copying", uncertain: move.fates.uncertain, orphaned });
+}
+
+/** From the stage `copying`, the rollback itself deletes originals, so only the first count is valid. */
+async function countOrphaned(queue: CountedQueue & Findings, fates: Fates, observer: Observer): Promise<number> {
+  if (queue.progress.stage !== "planning") return queue.progress.orphaned ?? 0;
+  return fates.isProven ? 0 : await reportOrphanedCopies(queue, observer);
 }
 
 async function* movablePages({ store, journal }: Move): AsyncGenerator<BackendJob[]> {
@@ -199,8 +206,9 @@ async function finish(moves: readonly Move[], { onProblem }: Observer): Promise<
   for (const move of emptied) await removeSettings(move);
   for (const move of moves) {
     const { source, store, progress, journal } = move;
-    if (progress.uncertain > 0) {
-      const reason = `the queue stays paused, because ${progress.uncertain} of its jobs may have run on EchoMQ`;
+    const doubtful = progress.uncertain + (progress.orphaned ?? 0);
+    if (doubtful > 0) {
+      const reason = `the queue stays paused, because ${doubtful} of its jobs may have run already`;
       onProblem({ queue: source.name, kind: "setting", id: "paused", reason });
       move.progress = { ...progress, isPaused: true };
     }
@@ -215,9 +223,9 @@ export async function previewRollback(queues: readonly BackendQueue[], observer:
   const summaries = [];
   for (const queue of await selectWork(queues, observer)) {
     await findSpentCopies(queue, observer);
-    summaries.push(
-      summaryOf({ ...queue, progress: await progressOf(queue), fates: await findOutdated(queue, observer) }),
-    );
+    const [progress, fates] = [await progressOf(queue), await findOutdated(queue, observer)];
+    const orphaned = await countOrphaned({ ...queue, progress }, fates, observer);
+    summaries.push(summaryOf({ ...queue, progress: { ...progress, orphaned }, fates }));
   }
   return { outcome: "dry-run", queues: summaries };
 }
