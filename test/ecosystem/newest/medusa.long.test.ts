@@ -1,6 +1,6 @@
 /** The newest Medusa on the newest BullMQ, switched to the backend as docs/start/from-bullmq.md says. */
 
-import { cpSync } from "node:fs";
+import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { packedOf } from "../../../scripts/release/npm-pack.mjs";
@@ -18,6 +18,9 @@ const folder = suiteFolder();
 async function install(): Promise<ConsumerProject> {
   const project = new ConsumerProject(folder, { url: server().url });
   Object.assign(project.env, { MEDUSA_DISABLE_TELEMETRY: "true", XDG_CONFIG_HOME: join(folder, "config") });
+  // The variable only stops new events. Without this setting, Medusa still starts a detached sender when it exits.
+  mkdirSync(join(folder, "config/medusa"), { recursive: true });
+  project.write("config/medusa/config.json", '{ "telemetry": { "enabled": false } }');
   const { filename } = packedOf(await project.run("npm", "pack", root, "--ignore-scripts", "--json"));
   const add = (...names: string[]) =>
     project.run("npm", "install", "--ignore-scripts", "--prefer-online", "--no-prefer-offline", ...names);
