@@ -21,6 +21,7 @@ export async function startOrderWorkflow(connection: Engine, mail: MailService):
   const work = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
   const fulfil: Handler = async (job, { step }) => {
     const { order, fate } = job.data as Order;
+    await step.version(1);
     await step.run("reserve-stock", () => work(1200).then(() => ({ warehouse: "Rotterdam", items: 1 + (order % 4) })), {
       undo: () => work(800),
     });
@@ -52,7 +53,7 @@ export async function startOrderWorkflow(connection: Engine, mail: MailService):
   const queue = new Queue("orders", { connection });
   await queue.setRetention({ removeOnComplete: 100 });
   const options = { concurrency: 6, attempts: 3, backoff: "30s", heartbeatInterval: "8s", removeOnFail: 100 } as const;
-  const workflows = { "fulfil-order": { version: 1, ifExhausted: "block" } } as const;
+  const workflows = { "fulfil-order": { ifExhausted: "block" } } as const;
   new Worker("orders", fulfil, { connection, ...options, workflows }).on("error", () => {});
   const place = async (order: number) => {
     const fate = FATES[order % FATES.length] ?? "approved";
