@@ -5,11 +5,18 @@ import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
 import { defineQueue, Queue, Worker } from "../../../src/index.ts";
 import { installPackages } from "../../support/install-packages.ts";
-import { root } from "../tidy/repository.ts";
+import { readText, root } from "../tidy/repository.ts";
 
 const COMPILER = join(root, "test/project/types/older-compiler");
 const FILE = join(root, "hovered.mts");
 const CHEAT_SHEET = "node_modules/echomq/docs/start/cheat-sheet.md";
+
+/** The calls in the table "Other calls", each with the call to prefer. */
+const DISCOURAGED = [
+  ...readText("docs/guide/which-api.md")
+    .split("## Other calls")[1]!
+    .matchAll(/^\| (`.+?) \| `(\w+)/gm),
+].flatMap(([, names, preferred]) => names!.match(/\w+/g)!.map((name) => [name, preferred!] as const));
 
 const SOURCE = `
 import { defineQueue, BatchWorker, DelayedError, Queue, QueueEvents, RequeueError, typed, Worker } from "echomq";
@@ -121,6 +128,10 @@ it.each(["new Queue", "new Worker", "new BatchWorker", "new QueueEvents"])(
 
 it.each(["= defineQueue", "new Queue", "new Worker"])("the hover on %s names the cheat sheet", (code) => {
   expect(hover(code).text).toContain(CHEAT_SHEET);
+});
+
+it.each(DISCOURAGED)("the hover on %s starts with the call to prefer, %s", (name, preferred) => {
+  expect(hover(name).text).toMatch(new RegExp(`^Prefer \`${preferred}`));
 });
 
 it.each([
