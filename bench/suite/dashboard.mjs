@@ -110,8 +110,15 @@ async function runWorkflow(steps) {
       });
     for (let at = 0; at < steps; at += 100) await Promise.all(Array.from({ length: 100 }, (_each, n) => part(at + n)));
   };
-  const options = { connection: engine, attempts: 2, backoff: 0, removeOnComplete: false };
+  const options = {
+    connection: engine,
+    attempts: 2,
+    backoff: 0,
+    removeOnComplete: false,
+    silenceWarnings: ["unversioned_workflow"],
+  };
   const [queue, worker] = [new Queue("runs", { connection: engine }), new Worker("runs", handler, options)];
+  worker.on("attempt-failed", () => {});
   const { id } = await queue.add("transcribe", {});
   while ((await queue.getState(id)) !== "completed") await sleep(200);
   await Promise.all([queue.close(), worker.close()]);

@@ -126,7 +126,7 @@ function permitLines(job: Job, now: number, prefix: string): Line[] {
     if (unstored <= 0 || state !== "active") return [];
     const label = `${unstored}${unstored < count ? " more" : ""} waiting for ${limiter}`;
     const line = { key: `${prefix}{permits}${limiter}`, label, segments: [], from: now, to: now, below: [], job };
-    return { ...line, type: "permits", status: "waiting" } as const;
+    return { ...line, type: "permits", status: "waiting", count: unstored } as const;
   });
 }
 

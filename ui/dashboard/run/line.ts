@@ -36,6 +36,8 @@ export interface Line extends Span {
   undo?: Step | undefined;
   /** The branch of a race that it is, or is the only line of. */
   branch?: { name: string; hasWon: boolean };
+  /** How many steps a `permits` line stands for. */
+  count?: number;
   /** Its members, or the steps of a called child once those are loaded. */
   below: Line[];
 }
@@ -49,7 +51,7 @@ export const hasTrouble = ({ status, step, undo }: Line) =>
   step !== undefined && (status === "failed" || !!step.failures?.length || !!undo?.failures?.length);
 
 export const isWaiting = ({ type, status }: Line) =>
-  (type === "step" || type === "permits") && (status === "waiting" || status === "retrying" || status === "running");
+  (type === "step" || type === "permits") && (status === "waiting" || status === "retrying");
 
 /** A line and all those below it, in order. */
 export function linesIn(line: Line, all: Line[] = []): Line[] {

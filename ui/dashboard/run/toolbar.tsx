@@ -48,7 +48,10 @@ export function Toolbar({ lines, selected, canFold, isZoomed, onZoom, params, se
   const { steps: only, search, idle } = params;
   const isFolded = idle !== "shown";
   const counts = useMemo(
-    () => (["failures", "waiting"] as const).map((name) => [name, lines.filter(FILTERS[name]).length] as const),
+    () =>
+      (["failures", "waiting"] as const).map(
+        (name) => [name, lines.filter(FILTERS[name]).reduce((sum, { count = 1 }) => sum + count, 0)] as const,
+      ),
     [lines],
   );
   // The pane of a pending wait has a button of its own.
