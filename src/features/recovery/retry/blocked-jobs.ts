@@ -7,6 +7,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
+import { memberPages } from "../../command/id-page.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import type { BlockedState } from "../../job/blocked-state.ts";
@@ -94,15 +95,11 @@ export async function tryBlockedJob(
 /** Makes every blocked job ready until `isStopped`, and drops the other entries of the index. */
 export async function tryBlockedJobs(engine: Engine, queueName: string, isStopped: () => boolean): Promise<void> {
   const key = new QueueKeys(queueName).blocked;
-  // From the end, because the entries that leave meanwhile would make a forward walk skip others.
-  for (let end = numberReply(await engine.command(["ZCARD", key])); end > 0 && !isStopped(); end -= PAGE_JOBS) {
-    const page = listOf(await engine.command(["ZRANGE", key, String(Math.max(0, end - PAGE_JOBS)), String(end - 1)]));
-    await readEach(
-      page.map((id) => bytesReply(id)),
-      async (id) => {
-        const isBlocked = isValidId(id) && (await tryBlockedJob(engine, { id, queueName }, "worker"));
-        if (!isBlocked) await engine.command(["ZREM", key, id]);
-      },
-    );
+  for await (const page of memberPages(engine, key, { limit: PAGE_JOBS })) {
+    if (isStopped()) return;
+    await readEach(page, async (id) => {
+      const isBlocked = isValidId(id) && (await tryBlockedJob(engine, { id, queueName }, "worker"));
+      if (!isBlocked) await engine.command(["ZREM", key, id]);
+    });
   }
 }
