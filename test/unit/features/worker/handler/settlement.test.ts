@@ -414,7 +414,7 @@ describe("control errors", () => {
   test("reject an invalid time", () => {
     expect(() => snooze(Number.NEGATIVE_INFINITY)).toThrowError(/must be a duration/);
     expect(() => new RateLimitError(Number.NaN)).toThrowError(/must be a duration/);
-    expect(() => new DelayedError(new Date("never"))).toThrowError(/valid date/);
+    expect(() => new DelayedError(new Date("never"))).toThrowError(/invalid Date/);
   });
 });
 
