@@ -1,4 +1,6 @@
-/** Adds up the results that one worker has stored with `keepResult`. No job accounts for them, so no scan finds them. */
+/**
+ * Adds up the results that one worker has stored with `keepResult`. No job accounts for them, so no scan finds them.
+ */
 
 import type { Clock } from "../../core/engine/ports.ts";
 

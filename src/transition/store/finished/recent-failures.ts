@@ -2,8 +2,8 @@
  * What default retention records about failures under a week old, in two fields of `metrics:failed`.
  *
  * A script cannot see the server's memory. So a worker that sees room stores `allowed`, the size to which `dead` may
- * grow before a recent failure is deleted. It is a number and not a switch, so that growth stops if no worker renews it.
- * `lost` counts the recent failures that were deleted, until a worker takes the count for its log.
+ * grow before a recent failure is deleted. It is a number and not a switch, so that growth stops if no worker renews
+ * it. `lost` counts the recent failures that were deleted, until a worker takes the count for its log.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
