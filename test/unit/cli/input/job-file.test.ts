@@ -126,6 +126,11 @@ describe("a CSV file", () => {
     ["random letters", "xKqPmZrTwYbN\nV1StGXR8_Z5j"],
     ["order numbers", "ORD-9\nORD-10"],
     ["SKUs", "sku-a12-xl\nsku-b7-s"],
+    ["short codes", "A100\nB200"],
+    ["codes of different lengths", "AB-1234\nXYZ-98765"],
+    ["IDs of different lengths", "U024BE7LH\nU0G9QF9C6AB"],
+    ["domains", "example.com\nexample.org"],
+    ["paths", "/uploads/a.png\n/uploads/beach.png"],
     ["names with IDs", "Ada,cus_N4f8Kq21\nGrace,cus_P7x2Lm90"],
     ["names with one plan", "Ada,pro\nGrace,pro"],
   ])("warns once that the first of a list of %s is read as the header", async (_, rows) => {
@@ -138,12 +143,18 @@ describe("a CSV file", () => {
   it.each([
     "customer_id\ncus_N4f8Kq2",
     "user_id\nuser_1234",
+    "order_id\norder_12",
+    "sales_2024,price/unit\n1000000.00,1234567.89",
     "address1,sha256\nMainRoad,ab12cd",
     "customerBillingAddressId\n507f191e810c19729de860ea",
     "Größe,Address 2\nklein,Flat 12 B",
     "name,,zip\nAda,,1",
   ])("takes the header of %j without a warning", async (content) => {
     expect(await add("list.csv", content)).toMatchObject({ code: 0, err: expect.not.stringContaining("header") });
+  });
+
+  it("says that a list of one ID is read as the header", async () => {
+    expect((await add("list.csv", "cus_N4f8Kq21\n")).err).toMatch(/row 1 is read as the header.*--columns/);
   });
 
   it("keeps the rows of a pipe before a bad one, however it is chunked", async () => {
