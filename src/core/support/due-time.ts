@@ -27,6 +27,9 @@ export interface Due {
 /** ISO 8601, also as databases print it: the date, the time and the offset. */
 const ISO = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$/i;
 
+/** Text that is meant as a time: it starts with a year, or has a year and a time of day, as `String(date)` has. */
+const MEANT_AS_TIME = /^\s*\d{4}-|\b\d{4},? \d\d?:\d\d/;
+
 /** @throws EchoMQError `invalid_option`. */
 export function checkedDue(value: DueTime<string>, name: string): Due {
   const atMs = timeMs(value, name);
@@ -34,7 +37,7 @@ export function checkedDue(value: DueTime<string>, name: string): Due {
 }
 
 /**
- * Returns the Unix ms of a `Date`, which may come from another realm, or of a string that starts with a year. Returns
+ * Returns the Unix ms of a `Date`, which may come from another realm, or of a string that is meant as a time. Returns
  * `undefined` for any other value.
  *
  * @throws EchoMQError `invalid_option` for an invalid time, and for one without an offset.
@@ -42,7 +45,7 @@ export function checkedDue(value: DueTime<string>, name: string): Due {
 export function timeMs(value: unknown, name: string): number | undefined {
   const invalid = (problem: string) =>
     new EchoMQError("invalid_option", `${name} ${problem}`, { details: { option: name } });
-  if (typeof value === "string" && /^\s*\d{4}-/.test(value)) {
+  if (typeof value === "string" && MEANT_AS_TIME.test(value)) {
     const { ms = Number.NaN, hasOffset = false } = readIso(value) ?? {};
     if (hasOffset && !Number.isNaN(ms) && !hasImpossibleDay(value.trim())) return Math.max(0, ms);
     throw invalid(`needs a valid time with an offset, such as "2026-03-29T06:00:00Z", not ${quote(value)}`);

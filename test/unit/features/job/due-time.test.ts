@@ -65,6 +65,13 @@ describe.each(Object.entries(CALLS))("%s", (_, call) => {
   );
 });
 
+it.each([String(new Date(AT)), new Date(AT).toUTCString(), "1/31/2090, 9:00:00 AM"])(
+  "asks for an ISO time instead of %s",
+  async (time) => {
+    await expect(setup().queue.changeDelay("a", time)).rejects.toThrow("needs a valid time with an offset");
+  },
+);
+
 it.each([
   ["snoozeInStep", "a"],
   ["stepAdd", "order"],
