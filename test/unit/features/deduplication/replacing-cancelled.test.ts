@@ -143,6 +143,15 @@ it("explain says that a failing undo holds the replacement back", async () => {
   expect(text).toMatch(/replaces the cancelled job .* undo of "reserve" keeps failing.*The seat map is down/);
 });
 
+it.for([true, false])("a retry of a failed clean-up warns if the job was replaced: %s", async (isReplaced) => {
+  const { world, queue, bookAndCancel } = openSeats({ failsUndo: true });
+  const old = await bookAndCancel(ALIAS);
+  if (isReplaced) await queue.add("book", "B", ALIAS);
+  await world.clock.advance("1m");
+  expect(await queue.retry(old.id, { cleanUp: true })).toBe("ok");
+  expect(warningsOf(world, "taken its jobId")).toEqual(isReplaced ? [expect.stringContaining(old.id)] : []);
+});
+
 describe("a dropped add", () => {
   it.for(["1s", "1m"] as const)("warns once, %s after the cancellation of the job with its jobId", async (wait) => {
     const { world, queue, bookAndCancel } = openSeats();
