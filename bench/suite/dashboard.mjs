@@ -153,7 +153,10 @@ async function runViews() {
     while (times.length < STARTS) times.push(await withDashboard(open));
     rows.push([`Opening a run of ${steps.toLocaleString("en")} steps`, spread(times)]);
   }
-  await new Queue("runs", { connection: engine }).obliterate();
+  const queue = new Queue("runs", { connection: engine });
+  await queue.pause();
+  await queue.obliterate();
+  await queue.close();
   return rows;
 }
 
