@@ -44,6 +44,21 @@ describe("concurrency", () => {
     expect([calls.length, seen.peak]).toEqual([2, 1]);
   });
 
+  it("keeps a live holder's permit after one renewal has failed", async () => {
+    const { world, names, start, add } = setup({ concurrency: 1, lease: "3s" });
+    await add("holder", 1, 60_000);
+    const holder = start("holder");
+    // The first renewal is due after a third of the lease.
+    await world.advance(900);
+    holder.engine.goDown();
+    await world.advance(300);
+    holder.engine.comeBack();
+    await add("waiter", 1, 0);
+    start("waiter");
+    await world.advance(10_000);
+    expect(names()).toEqual(["holder"]);
+  });
+
   it("frees a crashed holder's permit when its lease expires", async () => {
     const { world, calls, start, add } = setup({ concurrency: 1, lease: "3s" });
     await add("a", 1, 60_000);

@@ -9,6 +9,17 @@ import { setup } from "./limited-world.ts";
 const ONE_A_SECOND = { rate: { max: 1, duration: "1s" } } as const;
 
 describe("a refusal", () => {
+  it("by an inner limiter refunds the whole cost to the outer one", async () => {
+    const { limiterOf } = setup({ rate: { max: 10, duration: "1h" } });
+    const outer = limiterOf();
+    const inner = limiterOf("inner", { rate: { max: 1, duration: "1h" }, maxWait: 0 });
+    const context = { signal: new AbortController().signal };
+    const callInner = () => inner.run(context, () => "called");
+    await outer.run(context, callInner, { cost: 2 });
+    await expect(outer.run(context, callInner, { cost: 7 })).rejects.toThrow("delayed");
+    expect((await outer.status()).remaining).toEqual([8]);
+  });
+
   it.each(["handler", "step"])("makes the job wait if its %s wraps it in other errors", async (scope) => {
     const { world, calls, seen, call, work, add, limiterOf } = setup(ONE_A_SECOND);
     const limiter = limiterOf();

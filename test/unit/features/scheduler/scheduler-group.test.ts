@@ -29,6 +29,13 @@ it("makes a group exactly the list, and leaves other schedulers alone", async ()
   expect(await ids()).toEqual(["backup", "user"]);
 });
 
+it("removes an unlisted scheduler that comes after a full page of others", async () => {
+  const { queue } = setup();
+  await queue.syncJobSchedulers("users", entries(...Array.from({ length: 1000 }, (_, at) => `user-${at}`)));
+  await queue.syncJobSchedulers("app", [{ id: "daily", repeat: { every: "24h" } }]);
+  expect((await queue.syncJobSchedulers("app", [])).removed).toEqual(["daily"]);
+});
+
 it("changes nothing for the same list, and adopts a scheduler with its next run and its pause", async () => {
   const { world, queue } = setup();
   await queue.upsertJobScheduler("old", HOURLY);

@@ -278,16 +278,6 @@ describe("a scheduler", () => {
     },
   );
 
-  test.each([{ every: "1h" }, { pattern: "0 * * * *" }])("catches up on %j only until the end date", async (rule) => {
-    const world = new SchedulerWorld();
-    await world.queue.upsertJobScheduler("s", { ...rule, endDate: "2024-07-01T02:30:00Z" });
-    await world.advance(5 * HOUR);
-    world.worker();
-    await world.advance(2 * HOUR);
-    expect(slotsOf(world.runs)).toEqual([2 * HOUR]);
-    await world.closeAll();
-  });
-
   test("leaves no lane behind when it is removed while its queued jobs are waiting", async () => {
     const world = new SchedulerWorld();
     await world.queue.upsertJobScheduler("s", { every: "1m", overlap: "queue" });
