@@ -254,7 +254,7 @@ describe("obliterate", () => {
   it("shows progress, and can be rerun after Ctrl-C", async () => {
     const { queue, engine, run, openEngine } = setupStore();
     await queue.addBulk(Array.from({ length: 1200 }, (_, n) => ({ name: "welcome", data: n })));
-    const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });
+    const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" }, skipsRedraws: true });
     const breaking = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
     breaking.act = (command, keys, args) => {
       if (command === "OBLITERATE") host.interrupt();
