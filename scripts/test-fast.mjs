@@ -10,6 +10,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { staleWarning } from "./test/stale-generated.mjs";
 import { runVitest } from "./test/vitest.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -53,3 +54,6 @@ async function main(args) {
 }
 
 process.exitCode = await main(process.argv.slice(2));
+// Printed last, where it is seen. Stale files can also be why the build or a test has failed.
+const warning = staleWarning(root);
+if (warning !== undefined) console.log(warning);

@@ -2,13 +2,14 @@
  * Generates types, tables, checks, decoders and reference pages from `spec/`, and the claim path from its list of
  * features. Then runs the generators of the swept keys and of Lua.
  *
- * `--check` writes nothing and exits with 1 if a file is stale.
+ * `--check` changes no generated file, and exits with 1 if one is stale.
  */
 
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { recordGenerated } from "../scripts/test/stale-generated.mjs";
 import { claimModules } from "./claim/modules.mjs";
 import { loadList } from "./claim/read-list.mjs";
 import { checkFile } from "./spec/check.mjs";
@@ -133,7 +134,8 @@ async function main(check) {
     console.log(`${check ? "stale" : "wrote"} ${path}`);
   }
   const areDone = runScript("tools/sweep/build.mjs", check) && runScript("tools/lua/build.mjs", check);
-  process.exitCode = !areDone || (check && stale.length > 0) ? 1 : 0;
+  if (!areDone || (check && stale.length > 0)) process.exitCode = 1;
+  else recordGenerated(root);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await main(process.argv.includes("--check"));
