@@ -1,7 +1,7 @@
 /** Wherever a job can be due at a time, a `Date` and its ISO string work. */
 
 import { describe, expect, it } from "vitest";
-import { type JobOptions, snooze } from "../../../../src/index.ts";
+import { type Job, type JobOptions, snooze } from "../../../../src/index.ts";
 import { createHttpApi } from "../../../../src/integrations/http/index.ts";
 import { setupStore } from "../../cli/store.ts";
 import { stepWorld } from "../steps/step-world.ts";
@@ -79,6 +79,17 @@ it.each([
   const world = setup();
   await world.queue.add(name, new Date(AT).toISOString(), { jobId });
   expect(await dueAt(world)).toBe(AT);
+});
+
+it("a worker's job takes a time in changeDelay", async () => {
+  const world = setup();
+  const worker = world.world.worker("q2", () => Promise.reject(new Error("HTTP 503")), { backoff: "1h" });
+  const failed = new Promise<Job>((resolve) => worker.once("failed", resolve));
+  const queue = world.world.queue("q2");
+  await queue.add("plain", {}, { jobId: "a" });
+  await world.world.clock.advance(10);
+  await (await failed).changeDelay(new Date(AT));
+  expect(await dueAt({ ...world, queue })).toBe(AT);
 });
 
 it("a time in the past makes a delayed job due at once", async () => {

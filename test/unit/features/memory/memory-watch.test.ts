@@ -49,6 +49,15 @@ it("does not say that adds fail only later, because a server counts the request 
   expect(logger.lines[0]?.message).toContain("98% of its maxmemory, and refuses new jobs that do not fit.");
 });
 
+it("names kept results only until they expire", async () => {
+  const { server, clock, watch, logger } = await setup(10, 100);
+  watch.noteKeptResult(60e6, 300_000);
+  server.usedMb = 85;
+  await clock.advance("11m");
+  const shares = logger.lines.map(({ message }) => /kept results take (\d+)%/.exec(message)?.[1]);
+  expect(shares).toEqual(["60", undefined]);
+});
+
 it.each([
   [100, 30],
   [0, 1],

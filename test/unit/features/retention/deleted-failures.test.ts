@@ -44,3 +44,18 @@ it("does not log a failure that is over a week old", async () => {
   await fail(1);
   expect(logged).toEqual([1]);
 });
+
+it("stops sparing failures at the allowance, if no worker renews it", async () => {
+  const { world, fail, logged } = await setup();
+  await world.connection.command(["HSET", "emq:{q}:metrics:failed", "allowed", "10002"]);
+  await fail(5);
+  expect([await world.connection.command(["ZCARD", "emq:{q}:dead"]), logged]).toEqual([10_002, [3]]);
+});
+
+it("keeps 10,000 failures beside the cancelled jobs when it gives up the week", async () => {
+  const { connection } = (await setup()).world;
+  const cancelled = createMinter({ node: 2, clock: Date.now })("JOB");
+  for (const set of ["dead", "gindex:cancelled"])
+    await connection.command(["ZADD", `emq:{q}:${set}`, "9e12", cancelled]);
+  expect(await connection.act("DTRIM", ["emq:{q}:", "emq:{q}:dead"], ["trim"])).toEqual([0, 0]);
+});

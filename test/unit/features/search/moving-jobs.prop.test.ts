@@ -95,6 +95,21 @@ it.each<[string, (at: number) => object, object, (queue: Queue) => Promise<numbe
   expect(await queue.removeJobs({ state, name: "older" }, { dryRun: true })).toBe(0);
 });
 
+it("a bulk action takes no more new jobs than the state had at its start", async () => {
+  const world = createTestWorld();
+  onTestFinished(() => world.close());
+  const queue = world.queue("q");
+  await queue.addBulk(jobsOf("first", 100, () => ({ delay: "30m" })));
+  await queue.addBulk(jobsOf("older", 5, () => ({ delay: "2h" })));
+  let burst: Promise<unknown> | undefined;
+  const arrive = () =>
+    (burst ??= world.clock.advance(1).then(() => queue.addBulk(jobsOf("newer", 300, () => ({ delay: "1h" })))));
+  const operator = new Queue("q", { connection: meddled(world.connection, arrive) });
+  expect(await operator.promoteJobs({})).toBeLessThanOrEqual(110);
+  await operator.close();
+  expect(await queue.removeJobs({ state: "scheduled", name: "older" }, { dryRun: true })).toBe(0);
+});
+
 it("finds every lane while claims rotate more lanes than the ring holds", async () => {
   const world = createTestWorld();
   onTestFinished(() => world.close());

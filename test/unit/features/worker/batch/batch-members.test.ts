@@ -205,6 +205,7 @@ describe("the report", () => {
     ["an undefined result and error", { result: undefined, error: undefined }, "completed", "absent"],
     ["a delay and an undefined error", { delay: 500, error: undefined }, "delayed", "scheduled"],
     ["a delay and an undefined result", { delay: "2s", result: undefined }, "delayed", "scheduled"],
+    ["a Date as delay", { delay: new Date("2090-01-31") }, "delayed", "scheduled"],
     ["an unreadable delay", { delay: "soon" }, "retried", "scheduled"],
     ["null", null, "retried", "scheduled"],
     ["an empty object", {}, "retried", "scheduled"],
