@@ -45,8 +45,14 @@ export class ClaimScene extends RawQueue {
   }
 
   /** The ID and token of a job's latest claim. */
+  leased(label: string) {
+    return { id: this.id(label), token: this.#tokens.get(this.id(label)) ?? 0 };
+  }
+
+  /** The same as a list, for a run of `TURN`. */
   lease(label: string): Value[] {
-    return [this.id(label), this.#tokens.get(this.id(label)) ?? 0];
+    const { id, token } = this.leased(label);
+    return [id, token];
   }
 
   lane(name: string) {
@@ -70,12 +76,12 @@ export class ClaimScene extends RawQueue {
       const shape = used.map(([, letter]) => letter).join("");
       return [shape, 1, this.id(label), added.payload ?? "{}", ...used.map(([option]) => values[option])];
     });
-    const exceptions = await this.act<unknown[]>("ADMIT", ...runs);
+    const exceptions = await this.act<unknown[]>("ADMIT", { rest: runs });
     return list.filter((_, at) => exceptions.includes(at)).join(" ");
   }
 
   async turn(want: number, ...runs: Value[]) {
-    const reply = turnReply(await this.act("TURN", this.worker, LEASE_MS, want, ...runs));
+    const reply = turnReply(await this.act("TURN", { worker: this.worker, lease_ms: LEASE_MS, want, rest: runs }));
     for (const { id, token } of reply.jobs) this.#tokens.set(id, token);
     return { ...reply, claimed: this.labels(reply.jobs.map(({ id }) => id)) };
   }
@@ -99,8 +105,8 @@ export class ClaimScene extends RawQueue {
 
   /** Suspends a claimed job at a step. */
   async sleep(label: string, ms: number): Promise<void> {
-    await this.act("SSAVE", ...this.lease(label), 1, "s:a", "done");
-    await this.act("SPARK", ...this.lease(label), 0, this.clock.now() + ms, 0, "");
+    await this.act("SSAVE", { ...this.leased(label), write: 1, rest: ["s:a", "done"] });
+    await this.act("SPARK", { ...this.leased(label), version: 0, due: this.clock.now() + ms, children: 0 });
   }
 
   /** Lists a worker with its job names, and makes it the one that claims. */
@@ -111,7 +117,7 @@ export class ClaimScene extends RawQueue {
 
   /** The lanes that wait for a turn. */
   async ring(): Promise<string> {
-    return (await this.act<Value[]>("LANES", "", 1000)).slice(1).join(" ");
+    return (await this.act<Value[]>("LANES", { n: 1000 })).slice(1).join(" ");
   }
 }
 

@@ -6,8 +6,9 @@ import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts
 import { idFromParts } from "../../../src/protocol/id.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
+import { type NamedArguments, orderedArguments, type Value } from "./named-arguments.ts";
 
-export type Value = string | number;
+export type { Value };
 
 export const BASE = "emq:{q}:";
 /** The server time at which each test starts. */
@@ -68,10 +69,23 @@ export class RawQueue {
     return [];
   }
 
-  async act<Result = unknown>(verb: Verb, ...values: Value[]): Promise<Result> {
+  /** Sends a command with the argument names of its file in `spec/`, as in `act("ACK", { id: A, token: 1 })`. */
+  act<Result = unknown>(verb: Verb, named?: NamedArguments): Promise<Result>;
+  /** Sends a command with positional arguments. Prefer names. */
+  act<Result = unknown>(verb: Verb, ...values: Value[]): Promise<Result>;
+  async act(verb: Verb, first: NamedArguments | Value = {}, ...others: Value[]): Promise<unknown> {
+    return await this.#send(verb, typeof first === "object" ? orderedArguments(verb, first) : [first, ...others]);
+  }
+
+  /** Sends arguments exactly as given, to test that the command rejects them. */
+  actMalformed(verb: Verb, ...values: Value[]): Promise<unknown> {
+    return this.#send(verb, values);
+  }
+
+  async #send(verb: Verb, values: readonly Value[]): Promise<unknown> {
     const args = values.map(String);
     const keys = callKeys(verb, args, { base: BASE, more: this.moreKeys(verb) });
-    return (await this.engine.act(verb, keys, args)) as Result;
+    return await this.engine.act(verb, keys, args);
   }
 
   /** Runs a basic command on one of the queue's keys. */

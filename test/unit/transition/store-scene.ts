@@ -33,12 +33,12 @@ class StoreScene extends RawQueue {
 
   /** Adds a job with the letters of `ADMIT` and their values. */
   async add(id: string, shape = "", ...values: Value[]): Promise<unknown> {
-    return await this.act("ADMIT", shape, 1, id, "data", ...values);
+    return await this.act("ADMIT", { rest: [shape, 1, id, "data", ...values] });
   }
 
   /** Claims the next job as the worker `w1`. */
   async claim(): Promise<void> {
-    await this.act("TURN", "w1", 60_000, 1);
+    await this.act("TURN", { worker: "w1", lease_ms: 60_000, want: 1 });
   }
 
   /** Adds a job and claims it with token 1. */
@@ -50,17 +50,17 @@ class StoreScene extends RawQueue {
   /** Like `active`, and stores the step `a` as write 1. */
   async started(id: string, shape = "", ...values: Value[]): Promise<void> {
     await this.active(id, shape, ...values);
-    await this.act("SSAVE", id, 1, 1, "s:a", "{}");
+    await this.act("SSAVE", { id, token: 1, write: 1, rest: ["s:a", "{}"] });
   }
 
   /** Fails an active job for good. */
   async kill(id: string, token = 1): Promise<unknown> {
-    return await this.act("RETRY", id, token, 0, 0, "boom");
+    return await this.act("RETRY", { id, token, delay_ms: 0, max_attempts: 0, error: "boom" });
   }
 
   /** Runs one step of `FEDIT`, and returns its reply. */
   async edit(name: string, ...values: Value[]): Promise<unknown> {
-    return (await this.act<unknown[]>("FEDIT", name, values.length, ...values))[0];
+    return (await this.act<unknown[]>("FEDIT", { rest: [name, values.length, ...values] }))[0];
   }
 
   async journal(id: string): Promise<Record<string, string>> {
@@ -69,7 +69,7 @@ class StoreScene extends RawQueue {
 
   /** Returns the data of a job's buffered messages, in order. */
   async mailbox(id: string): Promise<unknown[]> {
-    const reply = await this.act<unknown[]>("SPOLL", id, 0);
+    const reply = await this.act<unknown[]>("SPOLL", { id, seen: 0 });
     return Object.values(recordOf(reply[3])).map((message) => message.split("\0")[2]);
   }
 }

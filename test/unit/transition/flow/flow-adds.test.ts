@@ -6,7 +6,8 @@ import { useStoreScene } from "../store-scene.ts";
 
 const q = useStoreScene();
 
-const child = (id: string, shape = "", ...rest: Value[]) => q.act("CHILD", A, "far", "fp", shape, id, "data", ...rest);
+const child = (id: string, shape = "", ...rest: Value[]) =>
+  q.act("CHILD", { parent_id: A, parent_queue: "far", policy: "fp", shape, id, payload: "data", rest });
 const step = (...values: Value[]) => ["child", values.length, ...values];
 
 /** Adds the parent A. Each child is its policy, shape, ID, payload and values. */
@@ -20,7 +21,7 @@ describe.each([
   [
     "FADD",
     (shape: string, values: Value[]) =>
-      q.act("FADD", ...[B, C].flatMap((id) => step(A, "", "fp", shape, id, "", ...values))),
+      q.act("FADD", { rest: [B, C].flatMap((id) => step(A, "", "fp", shape, id, "", ...values)) }),
   ],
 ])("siblings that %s adds", (_, add) => {
   it.each([
@@ -57,7 +58,7 @@ describe.each([
   });
 
   it("keep both their place and their delay in an ordered lane", async () => {
-    await q.act("GORDER", "acme", "on");
+    await q.act("GORDER", { group: "acme", mode: "on" });
     await add("gi", ["acme", 70]);
     expect(await q.hash(`job:${B}`)).toMatchObject({ state: "pending", due: String(START + 70) });
     await q.claim();
@@ -68,7 +69,7 @@ describe.each([
   });
 
   it("count towards their lane's backlog while they are delayed", async () => {
-    await q.act("GCAP", "acme", 2);
+    await q.act("GCAP", { group: "acme", cap: 2 });
     await add("gi", ["acme", 70]);
     await q.add(D, "g", "acme");
     expect(await q.state(D)).toBeNull();
@@ -96,7 +97,7 @@ it("neighbours in a flow keep their own policy and options", async () => {
 });
 
 it("a flow is refused whole if a later child's lane is full", async () => {
-  await q.act("GCAP", "acme", 1);
+  await q.act("GCAP", { group: "acme", cap: 1 });
   await expect(flow(["fp", "", B, ""], ["fp", "g", C, "", "acme"], ["fp", "g", D, "", "acme"])).rejects.toThrow(
     "no room in lane acme",
   );
@@ -104,7 +105,7 @@ it("a flow is refused whole if a later child's lane is full", async () => {
 });
 
 it("a batch neither overwrites an existing sibling nor adds a repeated one twice", async () => {
-  const add = (...ids: string[]) => q.act("FADD", ...ids.flatMap((id) => step(A, "", "fp", "", id, "new")));
+  const add = (...ids: string[]) => q.act("FADD", { rest: ids.flatMap((id) => step(A, "", "fp", "", id, "new")) });
   await q.add(C);
   expect(await add(B, C)).toEqual([1, 0]);
   expect(await q.field(C, "payload")).toBe("data");
@@ -112,16 +113,15 @@ it("a batch neither overwrites an existing sibling nor adds a repeated one twice
 });
 
 it("siblings in a batch keep their second parent", async () => {
-  await q.act("FADD", ...[B, C].flatMap((id) => step(A, "", "fp", "", id, "", "p", D, "far", "co", "")));
+  await q.act("FADD", { rest: [B, C].flatMap((id) => step(A, "", "fp", "", id, "", "p", D, "far", "co", "")) });
   expect(await q.hash(`job:${C}:parents`)).toEqual({ [D]: "id\0far" });
 });
 
 it("a batch goes on after a step whose substitute would be its own parent", async () => {
   await q.add(A, "j", "cart");
-  expect(await q.act("FADD", ...step(A, "", "fp", "j", B, "", "cart"), ...step(A, "", "fp", "", C, ""))).toEqual([
-    "EMQSTATE job is its own parent",
-    1,
-  ]);
+  expect(
+    await q.act("FADD", { rest: [...step(A, "", "fp", "j", B, "", "cart"), ...step(A, "", "fp", "", C, "")] }),
+  ).toEqual(["EMQSTATE job is its own parent", 1]);
 });
 
 it("a child's deduplication ID expires after its TTL, and its alias does not", async () => {
@@ -134,7 +134,7 @@ it("a child's deduplication ID expires after its TTL, and its alias does not", a
 it("a child with only an alias announces it, and frees it when it is deleted", async () => {
   expect(await q.events(() => child(B, "j", "cart"))).toMatchObject([{ alias: "cart" }]);
   await q.claim();
-  await q.act("COMPLETE", B, 1);
+  await q.act("COMPLETE", { id: B, token: 1 });
   expect(await q.command("GET", "de:cart")).toBeNull();
 });
 
@@ -143,7 +143,7 @@ it.each([
   ["completed", `far\0${A}\0${C}\0yes`],
 ])("a %s job substitutes by alias and signals at once, but not by deduplication ID", async (state, signal) => {
   await q.active(B, "dtj", "once", 400, "cart");
-  await (state === "dead" ? q.kill(B) : q.act("COMPLETE", B, 1, "yes", 9));
+  await (state === "dead" ? q.kill(B) : q.act("COMPLETE", { id: B, token: 1, result: "yes", keep_n: 9 }));
   expect(await q.published("control", () => child(C, "j", "cart"))).toEqual(["f"]);
   expect(await q.list("flow:outbox")).toEqual([signal]);
   expect(await child(D, "d", "once")).toBe(1);
@@ -159,7 +159,7 @@ it.each([
     await child(C, letter, "cart", "new", D, 600, "by-alias", "by-dedup");
     expect(await q.command("GET", `de:${receipt}`)).toBe(B);
     expect(await q.command("PTTL", `de:${receipt}`)).toBe(600);
-    await q.act("COMPLETE", B, 1);
+    await q.act("COMPLETE", { id: B, token: 1 });
     expect(await q.list("flow:outbox")).toEqual([`far\0${A}\0${D}\0${D}`]);
   },
 );
@@ -168,7 +168,7 @@ it("one job that substitutes for two children of a parent reports each once", as
   await child(B, "j", "cart");
   for (const id of [C, C, B]) await child(id, "j", "cart");
   await q.claim();
-  await q.act("COMPLETE", B, 1, "yes");
+  await q.act("COMPLETE", { id: B, token: 1, result: "yes" });
   expect(await q.list("flow:outbox")).toEqual([B, C].map((id) => `far\0${A}\0${id}\0yes`));
 });
 
@@ -181,7 +181,7 @@ it("an existing job gains two parents in one call", async () => {
 
 it("a generated ID is a repeat only for the same parent, queue and known ID", async () => {
   const hold = (parent: string, queue: string, known: string) =>
-    q.act("HOLD", 1, "", B, "", parent, queue, "fp", "new", known, "", "", "");
+    q.act("HOLD", { n: 1, id: B, rest: [parent, queue, "fp", "new", known, "", "", ""] });
   expect(await hold(A, "q", D)).toBe(1);
   expect(await hold(A, "", D)).toBe(0);
   expect(await hold(A, "far", D)).toBe(-1);
@@ -193,7 +193,9 @@ it.each(["HOLD", "CHILD"])(
   "a new job from %s is known to its second parent by the same ID as to its first",
   async (verb) => {
     const clauses = ["p", C, "q", "rm", "", "new", D, "", "", ""];
-    await (verb === "HOLD" ? q.act("HOLD", 1, "", B, "", A, "far", "fp", ...clauses) : child(B, "", ...clauses));
+    await (verb === "HOLD"
+      ? q.act("HOLD", { n: 1, id: B, rest: [A, "far", "fp", ...clauses] })
+      : child(B, "", ...clauses));
     expect(await q.field(B, "parent_as")).toBe(D);
     expect(await q.hash(`job:${B}:parents`)).toEqual({ [`${C}\0${D}`]: "id\0" });
   },
@@ -206,7 +208,7 @@ it.each([
 ])("a link to a %s job signals %j", async (state, signals, parent) => {
   await q.active(B);
   if (state === "dead") await q.kill(B);
-  if (state === "completed") await q.act("COMPLETE", B, 1, "yes", 9);
+  if (state === "completed") await q.act("COMPLETE", { id: B, token: 1, result: "yes", keep_n: 9 });
   expect(await q.edit("link", B, C, A, "far", "fp")).toBe(1);
   expect(await q.list("flow:outbox")).toEqual(signals);
   expect(await q.field(B, "parent")).toEqual(parent);

@@ -22,7 +22,7 @@ it.each<[Options, string, string | number]>([
   [{ lane: "ordered", delay: 60 }, "due", START + 60],
 ])("every kind of add stores %j", async (options, field, value) => {
   const q = new JobScene();
-  await q.act("GORDER", "ordered", "on");
+  await q.act("GORDER", { group: "ordered", mode: "on" });
   await q.add(A, options);
   await q.addBulk([B, options], [C, options]);
   await q.add(D, { ...options, dedup: "d", mode: "keep" });
@@ -48,18 +48,20 @@ it.each([
   expect(await q.addBulk([C, { dedup: "f", alias: "z" }], [B, options])).toEqual([1, verdict]);
 });
 
-it.each(ways({ "by itself": (q) => q.act("GORDER", "a", "on"), "by default": (q) => q.setDefaults({ ordered: 1 }) }))(
-  "a lane that is ordered %s stays first in, first out in a LIFO queue",
-  async (_, order) => {
-    const q = new JobScene();
-    await q.command("HSET", "meta", "order", "lifo");
-    await order(q);
-    await q.add(D, { lane: "a" });
-    await q.add(B, { lane: "a" });
-    await q.addBulk([C, { lane: "a", alias: "x" }], [A, { lane: "a" }]);
-    expect(await q.runAll()).toEqual([[D], [B], [C], [A]]);
-  },
-);
+it.each(
+  ways({
+    "by itself": (q) => q.act("GORDER", { group: "a", mode: "on" }),
+    "by default": (q) => q.setDefaults({ ordered: 1 }),
+  }),
+)("a lane that is ordered %s stays first in, first out in a LIFO queue", async (_, order) => {
+  const q = new JobScene();
+  await q.command("HSET", "meta", "order", "lifo");
+  await order(q);
+  await q.add(D, { lane: "a" });
+  await q.add(B, { lane: "a" });
+  await q.addBulk([C, { lane: "a", alias: "x" }], [A, { lane: "a" }]);
+  expect(await q.runAll()).toEqual([[D], [B], [C], [A]]);
+});
 
 it("a bulk add to a FIFO queue respects each job's priority and `lifo`", async () => {
   const q = new JobScene();
@@ -90,7 +92,7 @@ it("a job that its lane rejects takes no room from the queue", async () => {
 it.each([0, 1, 5])("a lane's own cap of 2 overrides a default of %i", async (laneCap) => {
   const q = new JobScene();
   await q.setDefaults({ laneCap });
-  await q.act("GCAP", "a", 2);
+  await q.act("GCAP", { group: "a", cap: 2 });
   expect(await q.addBulk([A, { lane: "a", delay: 5 }], [B, { lane: "a" }])).toEqual([]);
   expect(await q.add(C, { lane: "a" })).toEqual([ADMIT_BACKLOG_FULL, "lane"]);
 });
@@ -114,7 +116,7 @@ it("a job's lane limit replaces a higher default that the lane already uses", as
 it("an outbox relay is not subject to the cap", async () => {
   const q = new JobScene();
   await q.setDefaults({ queueCap: 1 });
-  await q.act("RELAY", "receipt", 0, 2, 5000, "", 2, A, "data", B, "data");
+  await q.act("RELAY", { receipt: "receipt", from: 0, to: 2, keep_ms: 5000, rest: ["", 2, A, "data", B, "data"] });
   expect(await q.claim()).toEqual([A, B]);
 });
 
@@ -157,5 +159,5 @@ it("pruning drops a replaced job's old tag, even if the new one contains it", as
   const q = new JobScene();
   await q.add(A, { dedup: "d", tags: "user\0" });
   await q.add(B, { dedup: "d", mode: "replace", tags: "superuser\0users\0" });
-  expect(await q.act("TPRUNE", 9)).toEqual([3, 1]);
+  expect(await q.act("TPRUNE", { run_length: 9 })).toEqual([3, 1]);
 });

@@ -5,9 +5,9 @@ import { A, B, C, D, PARENT } from "../raw-queue.ts";
 import { JobScene, LEASE_MS, ways } from "./job-scene.ts";
 
 const completions = ways({
-  COMPLETE: (q) => q.complete(A, "42", 1, 700, 300),
+  COMPLETE: (q) => q.complete(A, { result: "42", keep_n: 1, keep_ms: 700, result_ms: 300 }),
   TURN: (q) => q.turn(0, "t", 1, 1, 700, 9, 5000, 300, "r", 1, A, 1, "42"),
-  ACK: (q) => q.act("ACK", A, 1, "42"),
+  ACK: (q) => q.act("ACK", { id: A, token: 1, result: "42" }),
 });
 const opts = '{"removeOnComplete":{"count":1,"age":700},"keepResult":300}';
 
@@ -33,11 +33,11 @@ it.each(completions)(
   async (_, complete) => {
     const q = new JobScene();
     await q.startWorkflow(B, { alias: "x" });
-    await q.complete(B, "old", 5, 900, 900);
+    await q.complete(B, { result: "old", keep_n: 5, keep_ms: 900, result_ms: 900 });
     await q.advance(1);
     await q.start(A, { opts });
     await complete(q);
-    expect(await q.act("RESULT", B, 0)).toEqual(["absent", "rold"]);
+    expect(await q.act("RESULT", { id: B, wait_ms: 0 })).toEqual(["absent", "rold"]);
     expect(await q.holders("x")).toEqual([null]);
     expect(await q.timeIn("expiry", B)).toEqual(null);
     expect(await q.command("EXISTS", `job:${B}:steps`)).toEqual(0);
@@ -55,7 +55,7 @@ it.each(completions)("%s leaves an expired deduplication ID with its new holder"
 
 it.each(completions)("%s wakes a worker for the slot that it frees in the queue", async (_, complete) => {
   const q = new JobScene();
-  await q.act("LIMITS", 1, 0, 1, "window", 0, "both");
+  await q.act("LIMITS", { concurrency: 1, max: 0, duration: 1, way: "window", burst: 0, part: "both" });
   await q.start(A);
   await q.add(B);
   expect(await q.wakes(() => complete(q))).toEqual(true);
@@ -64,8 +64,8 @@ it.each(completions)("%s wakes a worker for the slot that it frees in the queue"
 it("a stale acknowledgement evicts no retained job", async () => {
   const q = new JobScene();
   await q.start(A);
-  await q.complete(A, "", 1);
-  await q.act("COMPLETE", B, 1, "", 1);
+  await q.complete(A, { keep_n: 1 });
+  await q.act("COMPLETE", { id: B, token: 1, keep_n: 1 });
   await q.turn(0, "n", 1, 1, "c", 1, B, 1);
   expect(await q.states(A)).toEqual(["completed"]);
 });
@@ -90,13 +90,13 @@ it.each(
 )("the call that completes a job claims %s", async (_, prepare) => {
   const q = new JobScene();
   await prepare(q);
-  await q.act("RESULT", A, 900);
+  await q.act("RESULT", { id: A, wait_ms: 900 });
   expect(await q.turn(1, "c", 1, A, 1)).toMatchObject({ ids: [PARENT] });
 });
 
 it("the call that fails a job claims the next one of its lane, and returns the backoff", async () => {
   const q = new JobScene();
-  await q.act("GLIMIT", "a", 1);
+  await q.act("GLIMIT", { group: "a", limit: 1 });
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
   expect(await q.turn(1, "f", 1, A, 1, 70, 9, "e")).toEqual({ verdicts: [], ids: [B], dueIn: 70 });
@@ -126,11 +126,10 @@ it.each([
 ])("a result stays for the longest of the waits %j and a `keepResult` of %i ms", async (waits, keepMs) => {
   const q = new JobScene();
   await q.start(A);
-  for (const ms of waits) await q.act("RESULT", A, ms, "join");
-  expect(await q.published("results", () => q.complete(A, "42", 0, 0, keepMs))).toEqual([
-    `${A} ${waits.length} ${keepMs} r42`,
-    A,
-  ]);
+  for (const ms of waits) await q.act("RESULT", { id: A, wait_ms: ms, join: "join" });
+  expect(
+    await q.published("results", () => q.complete(A, { result: "42", keep_n: 0, keep_ms: 0, result_ms: keepMs })),
+  ).toEqual([`${A} ${waits.length} ${keepMs} r42`, A]);
   expect(await q.command("PTTL", `job:${A}:result`)).toEqual(900);
 });
 
@@ -148,9 +147,9 @@ it.each([
   await q.crash();
   for (const [failure, delay] of delays.entries()) {
     await q.claim();
-    await q.act("NACK", A, failure + 2, "e");
+    await q.act("NACK", { id: A, token: failure + 2, error: "e" });
     expect(await q.timeIn("schedule", A)).toEqual(LEASE_MS + delay);
-    await q.act("RELEASE", A);
+    await q.act("RELEASE", { id: A });
   }
 });
 
@@ -158,7 +157,7 @@ it.each(["true", "1", "1.0"])("a jitter of %s shortens a delay twice as much as 
   const saved = async (jitter: string) => {
     const q = new JobScene();
     await q.start(A, { opts: `{"backoff":{"type":"fixed","delay":2500000,"jitter":${jitter}}}` });
-    await q.act("NACK", A, 1, "e");
+    await q.act("NACK", { id: A, token: 1, error: "e" });
     return 2_500_000 - (await q.timeIn("schedule", A))!;
   };
   const half = await saved("0.5");
@@ -172,8 +171,8 @@ it.each([
 ])("`NACK` of a job that was cancelled with the reason %j stores %j", async (reason, error) => {
   const q = new JobScene();
   await q.start(A);
-  await q.act("CANCEL", A, reason);
-  expect(await q.act("NACK", A, 1, "aborted")).toEqual("dead");
+  await q.act("CANCEL", { id: A, reason });
+  expect(await q.act("NACK", { id: A, token: 1, error: "aborted" })).toEqual("dead");
   expect(await q.field(A, "last_error")).toEqual(error);
 });
 
@@ -184,7 +183,7 @@ it.each(
     "a replacement": (q) => q.add(B, { dedup: "d", mode: "replace" }),
     "the start of a clean-up": async (q) => {
       await q.claim();
-      await q.act("SSAVE", A, 2, 1, "clean_up", "declared");
+      await q.act("SSAVE", { id: A, token: 2, write: 1, rest: ["clean_up", "declared"] });
       await q.kill(A);
     },
   }),
@@ -192,7 +191,7 @@ it.each(
   const q = new JobScene();
   const error = "long ".repeat(40);
   await q.start(A, { dedup: "d" });
-  await q.act("RETRY", A, 1, 0, 9, error);
+  await q.act("RETRY", { id: A, token: 1, delay_ms: 0, max_attempts: 9, error });
   await overwrite(q);
   expect(JSON.parse((await q.field(A, "history:0"))!)).toMatchObject({ attempt: 1, worker: "worker", error });
 });
@@ -200,38 +199,38 @@ it.each(
 it("a retry stops a dead job's output from expiring", async () => {
   const q = new JobScene();
   await q.start(A);
-  await q.act("OWRITE", "worker", 700, A, 1, "g", 1, "b1 part\0text");
+  await q.act("OWRITE", { worker: "worker", keep_ms: 700, rest: [A, 1, "g", 1, "b1 part\0text"] });
   await q.kill(A);
   expect(await q.command("PTTL", `job:${A}:output`)).toEqual(700);
   await q.retry("leaf", A);
   await q.advance(701);
   await q.claim();
-  expect(await q.act("OOPEN", A, 2)).toEqual(["g", 1, "b1 part\0text", ["part"]]);
+  expect(await q.act("OOPEN", { id: A, token: 2 })).toEqual(["g", 1, "b1 part\0text", ["part"]]);
 });
 
 it("a job that reuses an ID does not show the earlier job's output", async () => {
   const q = new JobScene();
   await q.start(A);
-  await q.act("OWRITE", "worker", 700, A, 1, "g", 1, "b1 \0old");
+  await q.act("OWRITE", { worker: "worker", keep_ms: 700, rest: [A, 1, "g", 1, "b1 \0old"] });
   await q.complete(A);
   await q.start(A);
-  expect(await q.act("OWATCH", A, "", 0, 9)).toEqual(["active", "", 0, null, [], "", 0, 0, []]);
-  await q.act("OWRITE", "worker", 700, A, 1, "h", 1, "b1 \0new");
+  expect(await q.act("OWATCH", { id: A, from: 0, count: 9 })).toEqual(["active", "", 0, null, [], "", 0, 0, []]);
+  await q.act("OWRITE", { worker: "worker", keep_ms: 700, rest: [A, 1, "h", 1, "b1 \0new"] });
   expect(await q.command("LRANGE", `job:${A}:output`, 0, -1)).toEqual(["b1 \0new"]);
 });
 
 it.each([
-  ["the same rate", 0, [0, 2, 5000, "window", 0, "rate"]],
-  ["only the concurrency", 0, [7, 0, 1, "window", 0, "concurrency"]],
-  ["a higher rate", 2, [1, 3, 5000, "window", 0, "rate"]],
-  ["another period", 3, [0, 3, 6000, "window", 0, "rate"]],
-  ["no rate", 4, [0, 0, 5000, "window", 0, "rate"]],
+  ["the same rate", 0, { concurrency: 0, max: 2, duration: 5000, part: "rate" }],
+  ["only the concurrency", 0, { concurrency: 7, max: 0, duration: 1, part: "concurrency" }],
+  ["a higher rate", 2, { concurrency: 1, max: 3, duration: 5000, part: "rate" }],
+  ["another period", 3, { concurrency: 0, max: 3, duration: 6000, part: "rate" }],
+  ["no rate", 4, { concurrency: 0, max: 0, duration: 5000, part: "rate" }],
 ])("after a back-off of the queue, setting %s lets %i jobs start", async (_, count, limits) => {
   const q = new JobScene();
-  await q.act("LIMITS", 0, 2, 5000, "window", 0, "both");
+  await q.act("LIMITS", { concurrency: 0, max: 2, duration: 5000, way: "window", burst: 0, part: "both" });
   await q.start(A);
   await q.addBulk([B], [C], [D]);
   await q.turn(0, "l", 1, A, 1, 900);
-  await q.act("LIMITS", ...limits);
+  await q.act("LIMITS", { ...limits, way: "window", burst: 0 });
   expect(await q.claim()).toHaveLength(count);
 });

@@ -6,13 +6,13 @@ import { JobScene, LEASE_MS, ways } from "./job-scene.ts";
 
 async function missDeadline(q: JobScene, deadCount = 10_000, deadMs = 0) {
   await q.advance(40);
-  return await q.act("OVERDUE", deadCount, deadMs);
+  return await q.act("OVERDUE", { dead_n: deadCount, dead_ms: deadMs });
 }
 
 const deaths = ways({
   "its last attempt": (q) => q.kill(A),
   "a crash": (q) => q.crash({ crashLimit: 1 }),
-  "a forced cancellation": (q) => q.act("CANCEL", A, "stop", "fail", "force"),
+  "a forced cancellation": (q) => q.act("CANCEL", { id: A, reason: "stop", parents: "fail", force: "force" }),
   "its deadline": (q) => q.fail(A, 900).then(() => missDeadline(q)),
 });
 
@@ -20,7 +20,7 @@ it.each(deaths)(
   "a job that dies of %s wakes a worker for its ordered lane, and keeps only its alias",
   async (_, die) => {
     const q = new JobScene();
-    await q.act("GORDER", "a", "on");
+    await q.act("GORDER", { group: "a", mode: "on" });
     await q.start(A, { lane: "a", dedup: "d", alias: "x", deadline: 40 });
     await q.add(B, { lane: "a" });
     expect(await q.wakes(() => die(q))).toEqual(true);
@@ -38,13 +38,16 @@ it.each(deaths)("a job that dies of %s notifies its caller and starts its follow
 });
 
 it.each(
-  ways({ fatal: (q) => q.kill(A, 0, 0, 700), stalled: (q) => q.crash({ crashLimit: 1, deadCount: 0, resultMs: 700 }) }),
+  ways({
+    fatal: (q) => q.kill(A, { dead_n: 0, dead_ms: 0, result_ms: 700 }),
+    stalled: (q) => q.crash({ crashLimit: 1, deadCount: 0, resultMs: 700 }),
+  }),
 )("a job that is deleted after %s frees its alias and leaves its error", async (error, die) => {
   const q = new JobScene();
   await q.start(A, { alias: "x" });
   await die(q);
   expect(await q.holders("x")).toEqual([null]);
-  expect(await q.act("RESULT", A, 0)).toEqual(["absent", `k${error}`]);
+  expect(await q.act("RESULT", { id: A, wait_ms: 0 })).toEqual(["absent", `k${error}`]);
   expect(await q.command("PTTL", `job:${A}:result`)).toEqual(700);
 });
 
@@ -57,7 +60,7 @@ it("a crash below the limit leaves a job's names and its caller alone", async ()
 
 it("a late failure after a stall still blocks an ordered lane, and counts as one attempt", async () => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
   await q.crash();
@@ -81,7 +84,7 @@ it("recovering one lane emits a stall for its jobs only", async () => {
   await q.start(A, { lane: "b" });
   await q.start(B, { lane: "a", alias: "x" });
   await q.advance(LEASE_MS);
-  expect(await q.events(() => q.act("GREAP", "a", 9))).toEqual([
+  expect(await q.events(() => q.act("GREAP", { group: "a", limit: 9 }))).toEqual([
     { event: "stalled", job: B, stalled: "1", alias: "x" },
   ]);
 });
@@ -90,7 +93,7 @@ it("`MAINTAIN` applies the caller's crash limit", async () => {
   const q = new JobScene();
   await q.start(A);
   await q.advance(LEASE_MS);
-  await q.act("MAINTAIN", 1);
+  await q.act("MAINTAIN", { max_stalled: 1 });
   expect(await q.states(A)).toEqual(["dead"]);
 });
 
@@ -105,7 +108,7 @@ it.each(
   const q = new JobScene();
   await q.start(A);
   await q.startWorkflow(B);
-  for (const id of [A, B]) await q.act("CANCEL", id, "stop");
+  for (const id of [A, B]) await q.act("CANCEL", { id, reason: "stop" });
   await interrupt(q);
   expect(await q.fields(A, "state", "last_error")).toEqual(["dead", "stop"]);
   expect(await q.claim()).toEqual([B]);
@@ -113,7 +116,7 @@ it.each(
 
 it.each(deaths.slice(0, 2))("a workflow cleans up at the head of its ordered lane after %s", async (_, die) => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.startWorkflow(A, { lane: "a", priority: 5 }, "clean_up", "declared");
   await q.add(B, { lane: "a" });
   await die(q);
@@ -124,11 +127,11 @@ it.each(deaths.slice(0, 2))("a workflow cleans up at the head of its ordered lan
 
 it("a forced cancellation reports the undos that it skips, and unblocks the lane", async () => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.startWorkflow(A, { lane: "a" }, "clean_up", "declared");
   await q.add(B, { lane: "a" });
-  await q.act("SPARK", A, 1, 0, NEVER, 1, "");
-  expect(await q.act("CANCEL", A, "", "fail", "force")).toEqual(3);
+  await q.act("SPARK", { id: A, token: 1, version: 0, due: NEVER, children: 1 });
+  expect(await q.act("CANCEL", { id: A, parents: "fail", force: "force" })).toEqual(3);
   const error = "Clean-up failed: the job was cancelled by force: no reason was given";
   expect(await q.sweep()).toEqual([[A, "cancelled", error, "", "data", "", "a", "running", expect.any(String)]]);
   expect(await q.claim()).toEqual([B]);
@@ -140,7 +143,7 @@ it("even a forced cancellation does not take a retried workflow past its predece
   await q.kill(A);
   await q.start(B, { dedup: "d" });
   await q.retry("leaf", A);
-  expect(await q.act("CANCEL", A, "stop", "fail", "force")).toEqual(1);
+  expect(await q.act("CANCEL", { id: A, reason: "stop", parents: "fail", force: "force" })).toEqual(1);
   expect(await q.claim()).toEqual([]);
 });
 
@@ -151,7 +154,7 @@ it.each([
 ])("cancelling with `spare` leaves a workflow with %s %s the reason %s", async (field, value, reason) => {
   const q = new JobScene();
   await q.startWorkflow(A, {}, field, value);
-  await q.act("CANCEL", A, "second", "withdraw", "spare");
+  await q.act("CANCEL", { id: A, reason: "second", parents: "withdraw", force: "spare" });
   expect(await q.fields(A, "cancel", "withdrawn")).toEqual([reason, "second"]);
 });
 
@@ -168,7 +171,7 @@ it.each([
 it("a deadline leaves a completed job alone, and the reply says when the next is due", async () => {
   const q = new JobScene();
   await q.start(A, { deadline: 40 });
-  await q.complete(A, "", 5);
+  await q.complete(A, { keep_n: 5 });
   await q.add(B, { deadline: 41 });
   expect(await missDeadline(q)).toEqual([[], 1]);
   expect(await q.states(A, B)).toEqual(["completed", "pending"]);
@@ -185,7 +188,7 @@ it("a deadline emits a cancellation", async () => {
 it("a deadline wakes a worker for a suspended workflow", async () => {
   const q = new JobScene();
   await q.startWorkflow(A, { deadline: 40 });
-  await q.act("SPARK", A, 1, 0, NEVER, 0, "go");
+  await q.act("SPARK", { id: A, token: 1, version: 0, due: NEVER, children: 0, messages: "go" });
   expect(await q.wakes(() => missDeadline(q))).toEqual(true);
   expect(await q.claim()).toEqual([A]);
 });
@@ -196,7 +199,7 @@ it("a job that misses its deadline is reported before `removeOnFail` deletes it,
   await q.add(A, { name: "mail", lane: "a", alias: "x", deadline: 40, opts });
   expect(await missDeadline(q)).toEqual([[], 0]);
   expect(await q.sweep()).toEqual([[A, "deadline", "deadline exceeded", "mail", "data", "x", "a", "", opts]]);
-  expect(await q.act("RESULT", A, 0)).toEqual(["absent", "kdeadline exceeded"]);
+  expect(await q.act("RESULT", { id: A, wait_ms: 0 })).toEqual(["absent", "kdeadline exceeded"]);
 });
 
 it.each([
@@ -216,10 +219,10 @@ it.each(["deadline exceeded", "its deadline has passed"])(
     await q.startWorkflow(A, {}, "clean_up", "declared");
     await q.fail(A, 0);
     await q.claim();
-    await q.act("RETRY", A, 2, 0, 0, reason);
+    await q.act("RETRY", { id: A, token: 2, delay_ms: 0, max_attempts: 0, error: reason });
     await q.claim();
-    await q.act("SSAVE", A, 3, 2, "clean_up", "done");
-    await q.act("RETRY", A, 3, 0, 0, reason);
+    await q.act("SSAVE", { id: A, token: 3, write: 2, rest: ["clean_up", "done"] });
+    await q.act("RETRY", { id: A, token: 3, delay_ms: 0, max_attempts: 0, error: reason });
     expect(await q.field(A, "last_error")).toEqual(`${reason}\ncaused by failure`);
   },
 );
@@ -245,7 +248,7 @@ it("a crashed job's own age limit applies under default retention", async () => 
 it("a crash trims the dead jobs, except one whose clean-up has failed", async () => {
   const q = new JobScene();
   await q.startWorkflow(A, {}, "clean_up", "failed");
-  await q.kill(A, 0);
+  await q.kill(A, { dead_n: 0 });
   await q.startWorkflow(B, { alias: "x" }, "clean_up", "done");
   await q.kill(B);
   await q.start(C);
@@ -259,7 +262,7 @@ it("a count does not delete a job whose death has yet to be reported", async () 
   await q.add(A, { deadline: 40 });
   await missDeadline(q);
   await q.start(B);
-  await q.kill(B, 1);
+  await q.kill(B, { dead_n: 1 });
   expect(await q.states(A)).toEqual(["dead"]);
 });
 

@@ -9,10 +9,10 @@ const follower = { dedup: "d", mode: "follow" };
 
 it.each([200, 5000])("a new delay of %i ms moves the TTL of a job in an ordered lane", async (ms) => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.add(A, { lane: "a", delay: 1000, ttl: 70 });
   await q.advance(30);
-  await q.act("RESCHEDULE", A, "in", ms, "keep");
+  await q.act("RESCHEDULE", { id: A, mode: "in", ms, turn: "keep" });
   expect(await q.timeIn("ttl", A)).toEqual(30 + ms + 70);
   await q.advance(ms - 1);
   expect(await q.claim()).toEqual([]);
@@ -24,7 +24,7 @@ it.each([{}, { delay: 400 }])("a postponed follower with %j keeps its whole TTL"
   const q = new JobScene();
   await q.start(A, follower);
   await q.add(B, { ...follower, ...options, ttl: 70 });
-  await q.act("RESCHEDULE", B, "at", START + 900, "keep");
+  await q.act("RESCHEDULE", { id: B, mode: "at", ms: START + 900, turn: "keep" });
   await q.complete(A);
   expect(await q.timeIn("schedule", B)).toEqual(900);
   expect(await q.timeIn("ttl", B)).toEqual(970);
@@ -32,8 +32,8 @@ it.each([{}, { delay: 400 }])("a postponed follower with %j keeps its whole TTL"
 
 it.each(
   ways({
-    "a promotion": (q) => q.act("RELEASE", B, "keep"),
-    "a change of delay": (q) => q.act("RESCHEDULE", B, "in", 0, "keep"),
+    "a promotion": (q) => q.act("RELEASE", { id: B, turn: "keep" }),
+    "a change of delay": (q) => q.act("RESCHEDULE", { id: B, mode: "in", ms: 0, turn: "keep" }),
   }),
 )("a delayed follower still waits for its predecessor after %s", async (_, hurry) => {
   const q = new JobScene();
@@ -48,14 +48,14 @@ it.each(
 it("a job that is delayed for ever is no follower, and can be promoted", async () => {
   const q = new JobScene();
   await q.add(A, { dueAt: NEVER });
-  await q.act("RELEASE", A, "keep");
+  await q.act("RELEASE", { id: A, turn: "keep" });
   expect(await q.claim()).toEqual([A]);
 });
 
 it("a ready job has no delay to change", async () => {
   const q = new JobScene();
   await q.add(A);
-  await expect(q.act("RESCHEDULE", A, "in", 5, "keep")).rejects.toThrow("not scheduled");
+  await expect(q.act("RESCHEDULE", { id: A, mode: "in", ms: 5, turn: "keep" })).rejects.toThrow("not scheduled");
 });
 
 it.each([
@@ -64,8 +64,8 @@ it.each([
 ])("a suspended workflow whose sleep is moved to %i ms resumes at %i ms", async (ms, resumesAt) => {
   const q = new JobScene();
   await q.startWorkflow(A);
-  await q.act("SPARK", A, 1, 0, START + 500, 0, "");
-  await q.act("RESCHEDULE", A, "in", ms, "keep");
+  await q.act("SPARK", { id: A, token: 1, version: 0, due: START + 500, children: 0 });
+  await q.act("RESCHEDULE", { id: A, mode: "in", ms, turn: "keep" });
   expect(await q.timeIn("schedule", A)).toEqual(resumesAt);
   expect(await q.command("HGET", `job:${A}:steps`, "due")).toEqual(String(START + ms));
 });
@@ -74,7 +74,7 @@ it("a workflow's backoff can be extended, which moves none of its sleeps", async
   const q = new JobScene();
   await q.startWorkflow(A);
   await q.fail(A, 500);
-  await q.act("RESCHEDULE", A, "in", 900, "keep");
+  await q.act("RESCHEDULE", { id: A, mode: "in", ms: 900, turn: "keep" });
   expect(await q.timeIn("schedule", A)).toEqual(900);
   expect(await q.command("HGET", `job:${A}:steps`, "due")).toEqual(null);
 });
@@ -84,8 +84,8 @@ it("ending the backoff of an earlier run does not cut a later delay short", asyn
   await q.start(A);
   await q.fail(A, 0);
   await q.claim();
-  await q.act("DELAY", A, 2, "in", 500);
-  await expect(q.act("RELEASE", A, "keep", 1)).rejects.toThrow("not scheduled");
+  await q.act("DELAY", { id: A, token: 2, mode: "in", ms: 500 });
+  await expect(q.act("RELEASE", { id: A, turn: "keep", token: 1 })).rejects.toThrow("not scheduled");
 });
 
 it("a promoted job keeps its lane and priority", async () => {
@@ -95,47 +95,47 @@ it("a promoted job keeps its lane and priority", async () => {
     [B, { lane: "a", priority: 3 }],
     [C, { lane: "a", priority: 9 }],
   );
-  await q.act("RELEASE", A);
+  await q.act("RELEASE", { id: A });
   expect(await q.claim()).toEqual([B, A, C]);
 });
 
 it.each(
   ways({
-    "a requeue": (q) => q.act("GIVEBACK", A, 1),
+    "a requeue": (q) => q.act("GIVEBACK", { id: A, token: 1 }),
     "a crash": (q) => q.crash(),
     "a failure": (q) => q.fail(A, 0),
-    "its backoff": (q) => q.fail(A, 0).then(() => q.act("PROMOTE", 9)),
+    "its backoff": (q) => q.fail(A, 0).then(() => q.act("PROMOTE", { batch: 9 })),
   }),
 )("a job stays first in its ordered lane if its priority changes after %s", async (_, interrupt) => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
   await interrupt(q);
-  await q.act("PRIORITY", A, 7);
+  await q.act("PRIORITY", { id: A, priority: 7 });
   expect(await q.runAll()).toEqual([[A], [B]]);
 });
 
 it("a waiting job in an ordered lane goes to the back of its new priority", async () => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.addBulk([A, { lane: "a" }], [B, { lane: "a", priority: 4 }], [C, { lane: "a", priority: 5 }]);
-  await q.act("PRIORITY", A, 4);
+  await q.act("PRIORITY", { id: A, priority: 4 });
   expect(await q.runAll()).toEqual([[B], [A], [C]]);
 });
 
 it("a change of priority also sets or clears `lifo` for a delayed job", async () => {
   const q = new JobScene();
   await q.addBulk([A, { priority: 4 }], [B, { delay: 5 }], [C, { delay: 5, lifo: 1 }]);
-  await q.act("PRIORITY", B, 4, "lifo");
-  await q.act("PRIORITY", C, 4);
+  await q.act("PRIORITY", { id: B, priority: 4, lifo: "lifo" });
+  await q.act("PRIORITY", { id: C, priority: 4 });
   await q.advance(5);
   expect(await q.claim()).toEqual([B, A, C]);
 });
 
 it.each(
   ways({
-    "a requeue": (q) => q.act("GIVEBACK", A, 1),
+    "a requeue": (q) => q.act("GIVEBACK", { id: A, token: 1 }),
     "a crash": (q) => q.crash(),
     "a backoff": (q) => q.fail(A, 0),
     "a manual retry": (q) => q.kill(A).then(() => q.retry("leaf", A)),
@@ -191,11 +191,11 @@ it.each([
 
 it("`EDIT` unblocks an ordered lane when it moves a job out of its backoff", async () => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
   await q.fail(A, 900);
-  await q.act("EDIT", START, "job", A, "move", "back", 1);
+  await q.act("EDIT", { now: START, rest: ["job", A, "move", "back", 1] });
   expect(await q.runAll()).toEqual([[B], [A]]);
 });
 
@@ -203,7 +203,7 @@ it("a promoted job no longer counts twice towards its lane's cap", async () => {
   const q = new JobScene();
   await q.setDefaults({ laneCap: 2 });
   await q.add(A, { lane: "a", delay: 900 });
-  await q.act("RESCHEDULE", A, "in", 700);
-  await q.act("RELEASE", A);
+  await q.act("RESCHEDULE", { id: A, mode: "in", ms: 700 });
+  await q.act("RELEASE", { id: A });
   expect(await q.addBulk([B, { lane: "a" }], [C, { lane: "a" }])).toEqual([1, [ADMIT_BACKLOG_FULL, "lane"]]);
 });

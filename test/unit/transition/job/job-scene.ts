@@ -3,6 +3,7 @@
 import { expect, onTestFinished } from "vitest";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
+import type { NamedArguments } from "../named-arguments.ts";
 import { A, LETTERS, PARENT, RawQueue, START, type Value } from "../raw-queue.ts";
 
 export const LEASE_MS = 30_000;
@@ -38,7 +39,7 @@ export class JobScene extends RawQueue {
 
   /** Returns the position and verdict of each row that was not simply added. */
   addBulk(...rows: Row[]) {
-    return this.act("ADMIT", ...runsOf(rows));
+    return this.act("ADMIT", { rest: runsOf(rows) });
   }
 
   async add(id: string, options: Options = {}) {
@@ -47,7 +48,7 @@ export class JobScene extends RawQueue {
 
   /** Sends acknowledgements, and claims up to `want` jobs. */
   async turn(want: number, ...runs: Value[]) {
-    const reply = await this.act("TURN", "worker", LEASE_MS, want, ...runs, "p", 1, 0, 0);
+    const reply = await this.act("TURN", { worker: "worker", lease_ms: LEASE_MS, want, rest: [...runs, "p", 1, 0, 0] });
     const [verdicts, dueIn, , jobs] = reply as [Value[], number, number, string[]];
     return { verdicts, dueIn, ids: jobs.filter((_, at) => at % 8 === 0) };
   }
@@ -65,7 +66,7 @@ export class JobScene extends RawQueue {
   /** Starts a job and stores a step, with any further changes to its journal. */
   async startWorkflow(id: string, options: Options = {}, ...changes: string[]) {
     await this.start(id, options);
-    await this.act("SSAVE", id, 1, 1, "s:first", "{}", ...changes);
+    await this.act("SSAVE", { id, token: 1, write: 1, rest: ["s:first", "{}", ...changes] });
   }
 
   async addDead(id: string, options: Options = {}) {
@@ -75,41 +76,48 @@ export class JobScene extends RawQueue {
 
   /** Adds `PARENT` with the required child `A`. */
   async addFlow(lane?: string) {
-    await this.act("HOLD", 1, "", PARENT, "data", "", "", "", "c", A, "", "fp", "");
-    await this.act("CHILD", PARENT, "", "fp", ...(lane === undefined ? ["", A, "data"] : ["g", A, "data", lane]));
+    await this.act("HOLD", { n: 1, id: PARENT, payload: "data", rest: ["", "", "", "c", A, "", "fp", ""] });
+    const inLane = lane === undefined ? {} : { shape: "g", rest: [lane] };
+    await this.act("CHILD", { parent_id: PARENT, policy: "fp", id: A, payload: "data", ...inLane });
   }
 
-  async complete(id: string, ...resultAndRetention: Value[]) {
-    return await this.act("COMPLETE", id, (await this.field(id, "attempts"))!, ...resultAndRetention);
+  async complete(id: string, resultAndRetention: NamedArguments = {}) {
+    return await this.act("COMPLETE", { id, token: (await this.field(id, "attempts"))!, ...resultAndRetention });
   }
 
   async fail(id: string, backoffMs: number, attempts = 9) {
-    return await this.act("RETRY", id, (await this.field(id, "attempts"))!, backoffMs, attempts, "failure");
+    return await this.act("RETRY", {
+      id,
+      token: (await this.field(id, "attempts"))!,
+      delay_ms: backoffMs,
+      max_attempts: attempts,
+      error: "failure",
+    });
   }
 
-  async kill(id: string, ...retention: Value[]) {
-    return await this.act("RETRY", id, (await this.field(id, "attempts"))!, 0, 0, "fatal", ...retention);
+  async kill(id: string, retention: NamedArguments = {}) {
+    const token = (await this.field(id, "attempts"))!;
+    return await this.act("RETRY", { id, token, delay_ms: 0, max_attempts: 0, error: "fatal", ...retention });
   }
 
   /** Retries finished jobs, and returns the outcome of each. */
   async retry(mode: string, ...ids: string[]) {
-    return (await this.act<unknown[]>("FEDIT", "retry", ids.length + 1, mode, ...ids))[0];
+    return (await this.act<unknown[]>("FEDIT", { rest: ["retry", ids.length + 1, mode, ...ids] }))[0];
   }
 
   /** Returns the reports of deaths. */
   async sweep({ crashLimit = 3, deadCount = 10_000, deadMs = 0, resultMs = 0 } = {}) {
-    const reply = await this.act(
-      "SWEEP",
-      crashLimit,
-      25,
-      deadCount,
-      deadMs,
-      resultMs,
-      0,
-      "upkeep",
-      "deadlines",
-      "deaths",
-    );
+    const reply = await this.act("SWEEP", {
+      max_stalled: crashLimit,
+      limit: 25,
+      dead_n: deadCount,
+      dead_ms: deadMs,
+      result_ms: resultMs,
+      horizon_ms: 0,
+      report: "upkeep",
+      watch: "deadlines",
+      describe: "deaths",
+    });
     return (reply as string[][][]).at(-1)!;
   }
 
@@ -130,7 +138,17 @@ export class JobScene extends RawQueue {
   }
 
   async setDefaults({ concurrency = 0, ordered = 0, laneCap = 0, queueCap = 0 }) {
-    await this.act("GDEFAULTS", concurrency, ordered, 0, 1, "window", 0, laneCap, queueCap, "same");
+    await this.act("GDEFAULTS", {
+      concurrency,
+      ordered,
+      max: 0,
+      duration: 1,
+      way: "window",
+      burst: 0,
+      lane_max_waiting: laneCap,
+      max_waiting: queueCap,
+      fairness: "same",
+    });
   }
 
   fields(id: string, ...names: string[]) {
@@ -138,7 +156,7 @@ export class JobScene extends RawQueue {
   }
 
   states(...ids: string[]) {
-    return Promise.all(ids.map((id) => this.act("STATE", id)));
+    return Promise.all(ids.map((id) => this.act("STATE", { id })));
   }
 
   /** The jobs that hold these deduplication IDs or aliases. */

@@ -11,7 +11,7 @@ const singleton = { lane: "a", laneLimit: 1, opts: '{"exclusive":1}' };
 /** Returns the limit of lane `a` after the next check for unused lanes. */
 async function limitAfterCheck(q: JobScene) {
   await q.advance(61_000);
-  await q.act("FEDIT", "unused", 1, 9);
+  await q.act("FEDIT", { rest: ["unused", 1, 9] });
   return await q.command("HGET", "glimit", "a");
 }
 
@@ -25,14 +25,14 @@ it("a retried job gets its released deduplication ID back", async () => {
 it("a rerun of a completed job gets its deduplication ID back, and loses its result and age limit", async () => {
   const q = new JobScene();
   await q.start(A, { dedup: "d" });
-  await q.complete(A, "old", 5, 700, 900);
+  await q.complete(A, { result: "old", keep_n: 5, keep_ms: 700, result_ms: 900 });
   expect(await q.retry("completed", A)).toEqual([1]);
   expect(await q.holders("d")).toEqual([A]);
   expect(await q.timeIn("expiry", A)).toEqual(null);
   expect(await q.field(A, "result")).toEqual(null);
   await q.turn(1);
   await q.turn(0, "c", 1, A, 2);
-  expect(await q.act("RESULT", A, 0)).toEqual(["absent", ""]);
+  expect(await q.act("RESULT", { id: A, wait_ms: 0 })).toEqual(["absent", ""]);
 });
 
 it.each(
@@ -57,7 +57,7 @@ it("removing a job from a line of retries does not let the next one start early"
   for (const id of [A, B]) await q.addDead(id, { dedup: "d" });
   await q.start(C, { dedup: "d" });
   await q.retry("leaf", A, B);
-  await q.act("REMOVE", A, "");
+  await q.act("REMOVE", { id: A });
   expect(await q.claim()).toEqual([]);
   await q.complete(C);
   expect(await q.holders("d")).toEqual([B]);
@@ -87,7 +87,7 @@ it("a retry takes the ID from a throttled job that has finished", async () => {
   const q = new JobScene();
   await q.addDead(A, { dedup: "d" });
   await q.start(B, { dedup: "d", mode: "throttle", dedupMs: 900 });
-  await q.complete(B, "", 5);
+  await q.complete(B, { keep_n: 5 });
   await q.retry("leaf", A);
   expect(await q.claim()).toEqual([A]);
 });
@@ -105,8 +105,8 @@ it("a retry resets crashes, attempts, the cancellation and the deadline", async 
   await q.start(A, { deadline: 90_000 });
   await q.crash();
   await q.claim();
-  await q.act("CANCEL", A, "stop", "withdraw");
-  await q.kill(A, NEVER);
+  await q.act("CANCEL", { id: A, reason: "stop", parents: "withdraw" });
+  await q.kill(A, { dead_n: NEVER });
   await q.retry("leaf", A);
   expect(await q.fields(A, "stalled", "withdrawn", "kept", "finished_at", "retried_after")).toEqual([
     null,
@@ -130,7 +130,7 @@ it.each([
 ])("the mode %s leaves a job that was cancelled after its death %s", async (mode, state) => {
   const q = new JobScene();
   await q.addDead(A);
-  await q.act("CANCEL", A, "", "fail_withdraw");
+  await q.act("CANCEL", { id: A, parents: "fail_withdraw" });
   await q.retry(mode, A);
   expect(await q.states(A)).toEqual([state]);
 });
@@ -140,7 +140,7 @@ it("of the jobs that missed their deadline, a bulk retry skips only workflows", 
   await q.startWorkflow(A, { deadline: 5 });
   await q.start(B, { deadline: 5 });
   await q.advance(5);
-  await q.act("OVERDUE", 9, 0);
+  await q.act("OVERDUE", { dead_n: 9, dead_ms: 0 });
   await q.kill(A);
   await q.kill(B);
   expect(await q.retry("bulk", A, B, C)).toEqual([0, 1, -1]);
@@ -167,7 +167,7 @@ it.each([
 ])("a retry of a cancelled workflow whose clean-up is %s leaves the mark %s", async (cleanUp, mark) => {
   const q = new JobScene();
   await q.startWorkflow(A, {}, "clean_up", cleanUp);
-  await q.act("CANCEL", A, "stop", "withdraw");
+  await q.act("CANCEL", { id: A, reason: "stop", parents: "withdraw" });
   await q.kill(A);
   await q.retry("leaf", A);
   expect(await q.field(A, "withdrawn")).toEqual(mark);
@@ -185,7 +185,7 @@ it("a retried singleton gets its lane's limit back until it has finished", async
 
 it.each([1, 3])("a retried singleton leaves a limit of %i that a user has set", async (limit) => {
   const q = new JobScene();
-  await q.act("GLIMIT", "a", limit);
+  await q.act("GLIMIT", { group: "a", limit });
   await q.addDead(A, singleton);
   await q.retry("leaf", A);
   await q.runAll();
@@ -204,7 +204,7 @@ it.each(
   const q = new JobScene();
   await add(q);
   expect(await limitAfterCheck(q)).toEqual("1");
-  await q.act("REMOVE", A, "");
+  await q.act("REMOVE", { id: A });
   expect(await limitAfterCheck(q)).toEqual(null);
 });
 
@@ -213,7 +213,17 @@ it("a retried singleton's lane stays exempt from the default rate limit", async 
   await q.addDead(A, singleton);
   await q.addDead(B, singleton);
   await limitAfterCheck(q);
-  await q.act("GDEFAULTS", 0, 0, 1, 5000, "window", 0, 0, 0, "same");
+  await q.act("GDEFAULTS", {
+    concurrency: 0,
+    ordered: 0,
+    max: 1,
+    duration: 5000,
+    way: "window",
+    burst: 0,
+    lane_max_waiting: 0,
+    max_waiting: 0,
+    fairness: "same",
+  });
   await q.retry("leaf", A, B);
   expect(await q.runAll()).toEqual([[A], [B]]);
 });
@@ -222,8 +232,10 @@ it("redelivery to a blocked workflow refuses a job that is missing or not blocke
   const q = new JobScene();
   await q.startWorkflow(A);
   await q.fail(A, 50);
-  expect(await q.act("FEDIT", "redeliver", 7, "blocked", A, 1, "first", "s:first", 7, "go")).toEqual([[0]]);
-  expect(await q.act("FEDIT", "redeliver", 7, "blocked", B, 1, "first", "s:first", 7, "go")).toEqual([[-1]]);
+  expect(await q.act("FEDIT", { rest: ["redeliver", 7, "blocked", A, 1, "first", "s:first", 7, "go"] })).toEqual([[0]]);
+  expect(await q.act("FEDIT", { rest: ["redeliver", 7, "blocked", B, 1, "first", "s:first", 7, "go"] })).toEqual([
+    [-1],
+  ]);
 });
 
 it.each([
@@ -253,9 +265,9 @@ it("a parent that is revived without its failed child runs, and one revived afte
   await q.addFlow();
   await q.claim();
   await q.kill(A);
-  expect(await q.act("REVIVE", A, PARENT)).toEqual(2);
+  expect(await q.act("REVIVE", { ids: [A, PARENT] })).toEqual(2);
   expect(await q.claim()).toEqual([A]);
   await q.kill(A);
-  await q.act("REVIVE", PARENT);
+  await q.act("REVIVE", { ids: [PARENT] });
   expect(await q.claim()).toEqual([PARENT]);
 });

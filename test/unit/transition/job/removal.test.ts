@@ -6,9 +6,9 @@ import { JobScene, ways } from "./job-scene.ts";
 
 const removals = (state: string) =>
   ways({
-    REMOVE: (q) => q.act("REMOVE", A, ""),
-    CLEAN: (q) => q.act("CLEAN", state, A),
-    DRAIN: (q) => q.act("DRAIN", 1, 1),
+    REMOVE: (q) => q.act("REMOVE", { id: A }),
+    CLEAN: (q) => q.act("CLEAN", { state, ids: [A] }),
+    DRAIN: (q) => q.act("DRAIN", { budget: 1, lanes: 1 }),
   });
 const waiting = ["pending", "scheduled"].flatMap((state) =>
   removals(state).map(([verb, remove]) => ({ verb, state, remove })),
@@ -33,21 +33,24 @@ it.each(waiting)(
   async ({ state, remove }) => {
     const q = new JobScene();
     await q.start(A, { waitMs: 900 });
-    await q.act("OWRITE", "worker", 700, A, 1, "g", 1, "b1 \0text");
-    await (state === "pending" ? q.act("GIVEBACK", A, 1) : q.fail(A, 50));
+    await q.act("OWRITE", { worker: "worker", keep_ms: 700, rest: [A, 1, "g", 1, "b1 \0text"] });
+    await (state === "pending" ? q.act("GIVEBACK", { id: A, token: 1 }) : q.fail(A, 50));
     expect(await q.published("results", () => remove(q))).toEqual([A]);
     expect(await q.command("EXISTS", `job:${A}:output`)).toEqual(0);
     await q.start(A);
-    await expect(q.act("COMPLETE", A, 1)).rejects.toThrow("token mismatch");
+    await expect(q.act("COMPLETE", { id: A, token: 1 })).rejects.toThrow("token mismatch");
   },
 );
 
 it.each([
   ...removals("scheduled"),
-  ...ways({ CANCEL: (q) => q.act("CANCEL", A, ""), "DRAIN from an offset": (q) => q.act("DRAIN", 9, 0, "spare", 0) }),
+  ...ways({
+    CANCEL: (q) => q.act("CANCEL", { id: A }),
+    "DRAIN from an offset": (q) => q.act("DRAIN", { budget: 9, lanes: 0, parents: "spare", offset: 0 }),
+  }),
 ])("%s of a job in a backoff wakes a worker for its ordered lane", async (_, remove) => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
   await q.fail(A, 50);
@@ -57,36 +60,36 @@ it.each([
 
 it.each(removals("scheduled"))("%s of a suspended workflow unblocks its ordered lane", async (_, remove) => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.startWorkflow(A, { lane: "a" });
   await q.add(B, { lane: "a" });
-  await q.act("SPARK", A, 1, 0, NEVER, 1, "");
+  await q.act("SPARK", { id: A, token: 1, version: 0, due: NEVER, children: 1 });
   await remove(q);
   expect(await q.claim()).toEqual([B]);
 });
 
 it("removing a delayed job frees no slot of its lane", async () => {
   const q = new JobScene();
-  await q.act("GLIMIT", "a", 1);
+  await q.act("GLIMIT", { group: "a", limit: 1 });
   await q.start(A, { lane: "a" });
   await q.addBulk([B, { lane: "a", delay: 5 }], [C, { lane: "a" }]);
-  await q.act("REMOVE", B, "");
+  await q.act("REMOVE", { id: B });
   expect(await q.claim()).toEqual([]);
 });
 
 it.each([
-  ["CLEAN", ["pending", A], "pending"],
-  ["CLEAN", ["pending", A, "fail"], "dead"],
-  ["CLEAN", ["pending", A, "spare"], "dead"],
-  ["DRAIN", [1, 1], "pending"],
-  ["DRAIN", [1, 1, "spare"], "dead"],
-  ["CANCEL", [A, "", "withdraw"], "pending"],
-  ["CANCEL", [A, "", "fail"], "dead"],
-  ["CANCEL", [A, "why", "fail_withdraw"], "dead"],
+  ["CLEAN", { state: "pending", ids: [A] }, "pending"],
+  ["CLEAN", { state: "pending", ids: [A, "fail"] }, "dead"],
+  ["CLEAN", { state: "pending", ids: [A, "spare"] }, "dead"],
+  ["DRAIN", { budget: 1, lanes: 1 }, "pending"],
+  ["DRAIN", { budget: 1, lanes: 1, parents: "spare" }, "dead"],
+  ["CANCEL", { id: A, parents: "withdraw" }, "pending"],
+  ["CANCEL", { id: A, parents: "fail" }, "dead"],
+  ["CANCEL", { id: A, reason: "why", parents: "fail_withdraw" }, "dead"],
 ] as const)("%s %j of a required child leaves its parent %s", async (verb, args, state) => {
   const q = new JobScene();
   await q.addFlow("a");
-  await q.act(verb, ...args);
+  await q.act(verb, args);
   expect(await q.states(A, PARENT)).toEqual(["absent", state]);
 });
 
@@ -95,7 +98,7 @@ it("draining a required child in a backoff fails its parent", async () => {
   await q.addFlow();
   await q.claim();
   await q.fail(A, 50);
-  await q.act("DRAIN", 9, 0, "spare", 0);
+  await q.act("DRAIN", { budget: 9, lanes: 0, parents: "spare", offset: 0 });
   expect(await q.states(PARENT)).toEqual(["dead"]);
 });
 
@@ -104,8 +107,8 @@ it("cleaning spares a workflow only until it has finished", async () => {
   for (const id of [A, B, C]) await q.startWorkflow(id);
   await q.fail(A, 50);
   await q.kill(B);
-  await q.complete(C, "", 5);
-  for (const state of ["scheduled", "dead", "completed"]) await q.act("CLEAN", state, A, B, C, "spare");
+  await q.complete(C, { keep_n: 5 });
+  for (const state of ["scheduled", "dead", "completed"]) await q.act("CLEAN", { state, ids: [A, B, C, "spare"] });
   expect(await q.states(A, B, C)).toEqual(["scheduled", "absent", "absent"]);
 });
 
@@ -116,22 +119,22 @@ it.each([
   const q = new JobScene();
   await q.startWorkflow(A);
   await q.startWorkflow(B);
-  await q.act("SPARK", A, 1, 0, NEVER, 0, "go");
+  await q.act("SPARK", { id: A, token: 1, version: 0, due: NEVER, children: 0, messages: "go" });
   await q.fail(B, 50);
-  await q.act("DRAIN", 9, 0, mode, 0);
+  await q.act("DRAIN", { budget: 9, lanes: 0, parents: mode, offset: 0 });
   expect(await q.states(A, B)).toEqual(["scheduled", state]);
 });
 
 it("draining shares one budget among ready, delayed and lane jobs", async () => {
   const q = new JobScene();
   await q.addBulk([A], [B, { delay: 5 }], [C, { lane: "a" }], [D, { lane: "a" }]);
-  expect(await q.act("DRAIN", 3, 1)).toEqual(3);
+  expect(await q.act("DRAIN", { budget: 3, lanes: 1 })).toEqual(3);
   expect(await q.claim()).toEqual([D]);
 });
 
 const blocks = ways({
-  paused: (q) => q.act("GPAUSE", "a"),
-  "at its limit": (q) => q.act("GLIMIT", "a", 1),
+  paused: (q) => q.act("GPAUSE", { group: "a" }),
+  "at its limit": (q) => q.act("GLIMIT", { group: "a", limit: 1 }),
   "backing off": (q) => q.turn(0, "g", 1, A, 1, 900),
 });
 
@@ -141,7 +144,7 @@ it.each(blocks)("draining reaches a lane that is %s", async (_, block) => {
   await q.start(A, { lane: "a" });
   await q.add(B, { lane: "a" });
   await block(q);
-  await q.act("DRAIN", 9, 1);
+  await q.act("DRAIN", { budget: 9, lanes: 1 });
   expect(await q.states(B)).toEqual(["absent"]);
   expect(await q.addBulk([C], [D])).toEqual([]);
 });
@@ -152,19 +155,27 @@ it.each(blocks)("obliterating reaches a lane that is %s", async (_, block) => {
   await q.add(B, { lane: "a" });
   await block(q);
   await q.act("QPAUSE");
-  await q.act("OBLITERATE", "force", 99);
+  await q.act("OBLITERATE", { force: "force", budget: 99 });
   expect(await q.states(A, B)).toEqual(["absent", "absent"]);
 });
 
 it("obliterating an unfinished child signals its parent in another queue, but a dead one does not signal again", async () => {
   const q = new JobScene();
-  await q.act("CHILD", PARENT, "other", "fp", "", A, "data");
+  await q.act("CHILD", { parent_id: PARENT, parent_queue: "other", policy: "fp", id: A, payload: "data" });
   await q.claim();
   await q.kill(A);
-  await q.act("CHILD", PARENT, "other", "fp", "g", B, "data", "a");
-  await q.act("GPAUSE", "a");
+  await q.act("CHILD", {
+    parent_id: PARENT,
+    parent_queue: "other",
+    policy: "fp",
+    shape: "g",
+    id: B,
+    payload: "data",
+    rest: ["a"],
+  });
+  await q.act("GPAUSE", { group: "a" });
   await q.act("QPAUSE");
-  await q.act("OBLITERATE", "", 99, "fail");
+  await q.act("OBLITERATE", { force: "", budget: 99, parents: "fail" });
   expect(await q.act("MAINTAIN")).toEqual([
     expect.stringContaining(A),
     expect.stringMatching(`${B}.*a required child was removed`),

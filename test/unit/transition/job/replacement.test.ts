@@ -89,7 +89,7 @@ it.each([
   { lane: "b", rounds: [[A, B]] },
 ])("replacing the delayed head of an ordered lane with a job for lane $lane unblocks it", async ({ lane, rounds }) => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.addBulk([A, { ...replace, lane: "a", delay: 50 }], [B, { lane: "a" }]);
   expect(await q.claim()).toEqual([]);
   expect(await q.add(C, { ...replace, lane })).toEqual([ADMIT_REPLACED_WAITING, A]);
@@ -102,7 +102,7 @@ it.each([
   { options: { priority: 2 }, order: [A, C, B] },
 ])("a job in an ordered lane that is replaced with $options runs as $order", async ({ options, order }) => {
   const q = new JobScene();
-  await q.act("GORDER", "a", "on");
+  await q.act("GORDER", { group: "a", mode: "on" });
   await q.addBulk([A, { lane: "a" }], [B, { ...replace, lane: "a" }], [C, { lane: "a" }]);
   await q.add(D, { ...replace, lane: "a", ...options });
   expect(await q.runAll()).toEqual(order.map((id) => [id]));
@@ -110,9 +110,11 @@ it.each([
 
 it.each(
   ways({
-    "during a backoff in an ordered lane": (q) => q.act("GORDER", "a", "on").then(() => q.fail(A, 50)),
+    "during a backoff in an ordered lane": (q) => q.act("GORDER", { group: "a", mode: "on" }).then(() => q.fail(A, 50)),
     "while it is suspended at a step": (q) =>
-      q.act("SSAVE", A, 1, 1, "s:a", "{}").then(() => q.act("SPARK", A, 1, 0, NEVER, 0, "go")),
+      q
+        .act("SSAVE", { id: A, token: 1, write: 1, rest: ["s:a", "{}"] })
+        .then(() => q.act("SPARK", { id: A, token: 1, version: 0, due: NEVER, children: 0, messages: "go" })),
   }),
 )("a job is not replaced %s", async (_, wait) => {
   const q = new JobScene();
@@ -141,7 +143,10 @@ it.each(["keep", "replace"])("the mode %s leaves the follower of a running job u
 });
 
 it.each(
-  ways({ removed: (q) => q.act("REMOVE", B, ""), "given a time of its own": (q) => q.act("RESCHEDULE", B, "in", 900) }),
+  ways({
+    removed: (q) => q.act("REMOVE", { id: B }),
+    "given a time of its own": (q) => q.act("RESCHEDULE", { id: B, mode: "in", ms: 900 }),
+  }),
 )("an add creates a new follower after the last one was %s", async (_, detach) => {
   const q = new JobScene();
   await q.start(A, follow);
@@ -175,7 +180,7 @@ it("a follower gets a shared alias only when its predecessor finishes", async ()
   await q.start(A, { ...follow, alias: "x" });
   await q.add(B, { ...follow, alias: "x" });
   expect(await q.holders("x")).toEqual([A]);
-  await q.complete(A, "", 5);
+  await q.complete(A, { keep_n: 5 });
   expect(await q.holders("x")).toEqual([B]);
 });
 
@@ -216,7 +221,7 @@ it.each([
   ["ordered", "ordered"],
 ])("a new burst in lane %s waits for the running job in lane %s, also after a replacement", async (lane, running) => {
   const q = new JobScene();
-  await q.act("GORDER", "ordered", "on");
+  await q.act("GORDER", { group: "ordered", mode: "on" });
   await q.start(A, { ...debounce, lane: running });
   await q.add(B, { ...debounce, lane });
   expect(await q.add(C, { ...debounce, lane })).toEqual([ADMIT_REPLACED_WAITING, B]);
@@ -270,7 +275,7 @@ it.each([
   await q.kill(A);
   await q.add(B, { reusedAlias: "x" });
   expect(await q.states(A)).toEqual([state]);
-  await q.act("REMOVE", A, "");
+  await q.act("REMOVE", { id: A });
   expect(await q.holders("x")).toEqual([B]);
 });
 
@@ -289,7 +294,7 @@ it.each([{ alias: "x" }, { dedup: "d" }, replace])(
     await q.addBulk([A], [C], [B, { ...options, waitMs: 700 }]);
     await q.claim();
     await q.turn(0, "r", 1, A, 1, "42");
-    expect(await q.act("RESULT", A, 0)).toEqual(["absent", "r42"]);
+    expect(await q.act("RESULT", { id: A, wait_ms: 0 })).toEqual(["absent", "r42"]);
     expect(await q.command("PTTL", `job:${A}:result`)).toEqual(700);
   },
 );
@@ -298,10 +303,10 @@ it("a repair releases a follower only once its predecessor is lost", async () =>
   const q = new JobScene();
   await q.start(A, { ...follow, alias: "x" });
   await q.add(B, { ...follow, alias: "x", delay: 70 });
-  expect(await q.act("REPAIR", "job", B, "", "keep")).toEqual(0);
+  expect(await q.act("REPAIR", { subject: "job", name: B, mode: "keep" })).toEqual(0);
   await q.command("DEL", `job:${A}`);
   await q.command("DEL", "active");
-  await q.act("REPAIR", "job", B, "", "keep");
+  await q.act("REPAIR", { subject: "job", name: B, mode: "keep" });
   expect(await q.holders("d", "x")).toEqual([B, B]);
   expect(await q.timeIn("schedule", B)).toEqual(70);
 });

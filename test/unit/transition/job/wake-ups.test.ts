@@ -8,8 +8,8 @@ const readyAgain = ways({
   "an add": (q) => q.add(D, { priority: 2 }),
   "a bulk add": (q) => q.addBulk([D], [PARENT]),
   "a bulk add to a lane": (q) => q.addBulk([D, { lane: "a" }], [PARENT, { lane: "a", lifo: 1 }]),
-  "a promotion": (q) => q.act("RELEASE", C),
-  "a revival": (q) => q.act("REVIVE", A),
+  "a promotion": (q) => q.act("RELEASE", { id: C }),
+  "a revival": (q) => q.act("REVIVE", { ids: [A] }),
   "a requeue": (q) => q.turn(0, "b", 1, B, 1),
   "a crash": (q) => q.crash(),
 });
@@ -28,8 +28,8 @@ for (const isPaused of [false, true]) {
 it.each(
   Object.entries<(q: JobScene, id: string, ms: number) => Promise<unknown>>({
     "a failure": (q, id, ms) => q.turn(0, "f", 1, id, 1, ms, 9, "e"),
-    "a snooze": (q, id, ms) => q.act("DELAY", id, 1, "at", START + ms),
-    "a change of delay": (q, id, ms) => q.fail(id, 9000).then(() => q.act("RESCHEDULE", id, "in", ms)),
+    "a snooze": (q, id, ms) => q.act("DELAY", { id, token: 1, mode: "at", ms: START + ms }),
+    "a change of delay": (q, id, ms) => q.fail(id, 9000).then(() => q.act("RESCHEDULE", { id, mode: "in", ms })),
   }),
 )("%s wakes a worker only if its job is due first", async (_, schedule) => {
   const q = new JobScene();
@@ -49,17 +49,17 @@ it("a released follower wakes a worker", async () => {
 
 it("an add to a paused lane wakes no worker", async () => {
   const q = new JobScene();
-  await q.act("GPAUSE", "a");
+  await q.act("GPAUSE", { group: "a" });
   expect(await q.wakes(() => q.add(A, { lane: "a" }))).toEqual(false);
   expect(await q.wakes(() => q.add(B, { lane: "a", lifo: 1 }))).toEqual(false);
   expect(await q.claim()).toEqual([]);
 });
 
-it.each(ways({ "the removal": (q) => q.act("REMOVE", A, ""), "the death": (q) => q.kill(A) }))(
+it.each(ways({ "the removal": (q) => q.act("REMOVE", { id: A }), "the death": (q) => q.kill(A) }))(
   "%s of a running job wakes a worker under a concurrency limit",
   async (_, end) => {
     const q = new JobScene();
-    await q.act("LIMITS", 1, 0, 1, "window", 0, "both");
+    await q.act("LIMITS", { concurrency: 1, max: 0, duration: 1, way: "window", burst: 0, part: "both" });
     await q.start(A);
     expect(await q.wakes(() => q.add(B))).toEqual(false);
     expect(await q.wakes(() => end(q))).toEqual(true);
@@ -78,7 +78,19 @@ it("a sweep wakes a worker for a job that is due", async () => {
 it("a BullMQ worker that takes the last ready job leaves the next timer to another", async () => {
   const q = new JobScene();
   await q.addBulk([A], [B, { delay: 900 }]);
-  expect(await q.wakes(() => q.act("CYCLE", START, "worker", LEASE_MS, 0, 0, 0, "take", "lock"))).toEqual(true);
+  expect(
+    await q.wakes(() =>
+      q.act("CYCLE", {
+        now: START,
+        worker: "worker",
+        lease_ms: LEASE_MS,
+        rate_max: 0,
+        rate_ms: 0,
+        points: 0,
+        rest: ["take", "lock"],
+      }),
+    ),
+  ).toEqual(true);
 });
 
 it("a renewal reports a stalled job as lost, and a cancellation without a reason", async () => {
@@ -86,9 +98,17 @@ it("a renewal reports a stalled job as lost, and a cancellation without a reason
   await q.start(B);
   await q.crash();
   await q.start(A);
-  await q.act("CANCEL", A, "");
-  expect(await q.act("EXTENDM", 700, A, 1, B, 1)).toEqual([[B], [A]]);
-  expect(await q.act("EXTEND", A, 1, 700)).toEqual(2);
+  await q.act("CANCEL", { id: A });
+  expect(
+    await q.act("EXTENDM", {
+      lease_ms: 700,
+      rest: [
+        { id: A, token: 1 },
+        { id: B, token: 1 },
+      ],
+    }),
+  ).toEqual([[B], [A]]);
+  expect(await q.act("EXTEND", { id: A, token: 1, lease_ms: 700 })).toEqual(2);
 });
 
 it("a worker that has lost a reply gets the job with its crashes and interruptions", async () => {
@@ -97,9 +117,18 @@ it("a worker that has lost a reply gets the job with its crashes and interruptio
   await q.crash();
   for (const token of [2, 3]) {
     await q.claim();
-    await q.act("GIVEBACK", A, token);
+    await q.act("GIVEBACK", { id: A, token });
   }
   await q.claim();
-  expect(await q.act("OWNED", "worker", 700)).toEqual([A, 4, "data", "mail", "{}", "a", "1", "2"]);
+  expect(await q.act("OWNED", { worker: "worker", lease_ms: 700 })).toEqual([
+    A,
+    4,
+    "data",
+    "mail",
+    "{}",
+    "a",
+    "1",
+    "2",
+  ]);
   expect(await q.timeIn("active", A)).toEqual(LEASE_MS + 700);
 });

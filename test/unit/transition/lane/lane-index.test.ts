@@ -5,9 +5,9 @@ import { type ClaimScene, claimScene } from "../claim-scene.ts";
 import { BASE } from "../raw-queue.ts";
 
 /** Completes the index, and returns its total. */
-async function build(q: ClaimScene, ...args: string[]): Promise<number> {
+async function build(q: ClaimScene, ages?: string): Promise<number> {
   for (let calls = 0; calls < 20; calls++) {
-    const [total, isReady] = await q.act<number[]>("GINDEX", ...args);
+    const [total, isReady] = await q.act<number[]>("GINDEX", { ages });
     if (isReady === 1) return total;
   }
   throw new Error("the index is not ready");

@@ -32,7 +32,7 @@ it.each([2, 4])(
     await q.lane("a").rate(rate);
     expect(await q.lane("a").status()).toMatchObject({ rate, own: { rate }, runnable: max });
     expect(await q.claim()).toBe(jobsOf("a", max));
-    expect(await q.act("SCHARGE", ...q.lease("a1"))).toBe(7000);
+    expect(await q.act("SCHARGE", { ...q.leased("a1") })).toBe(7000);
   },
 );
 
@@ -46,7 +46,7 @@ it("a lane that is exempt from the default rate has none in its status, claims a
     ["a2", 0],
     ["b1", 1000],
   ] as const)
-    expect(await q.act("SCHARGE", ...q.lease(job))).toBe(ms);
+    expect(await q.act("SCHARGE", { ...q.leased(job) })).toBe(ms);
 });
 
 it.each([

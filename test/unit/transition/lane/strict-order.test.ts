@@ -7,11 +7,24 @@ import { type Added, claimScene, EXCLUSIVE } from "../claim-scene.ts";
 async function heldLane({ priority = 0, ttl = 9000 } = {}) {
   const q = await claimScene({ lanes: { ordered: true } }, "a1 a2");
   await q.claim();
-  for (const child of ["a8", "a9"]) await q.act("EXPECT", ...q.lease("a1"), q.id(child), "", "id", "", "");
-  await q.act("CHILD", q.id("a1"), "", "id", "pgx", q.id("a8"), "{}", priority, "a", ttl);
-  await q.act("CHILD", q.id("a1"), "", "id", "g", q.id("a9"), "{}", "a");
-  expect(await q.act("PARK", ...q.lease("a1"), 5000, 100, 0, 0, "hold")).toBe(1);
-  const markChildren = () => q.act("FEDIT", "await", 3, q.id("a1"), q.id("a8"), q.id("a9"));
+  for (const child of ["a8", "a9"])
+    await q.act("EXPECT", {
+      ...q.leased("a1"),
+      rest: [{ id: q.id(child), queue: "", policy: "id", substitute: "", key: "" }],
+    });
+  await q.act("CHILD", {
+    parent_id: q.id("a1"),
+    policy: "id",
+    shape: "pgx",
+    id: q.id("a8"),
+    payload: "{}",
+    rest: [priority, "a", ttl],
+  });
+  await q.act("CHILD", { parent_id: q.id("a1"), policy: "id", shape: "g", id: q.id("a9"), payload: "{}", rest: ["a"] });
+  expect(
+    await q.act("PARK", { ...q.leased("a1"), timeout_ms: 5000, dead_n: 100, dead_ms: 0, result_ms: 0, lane: "hold" }),
+  ).toBe(1);
+  const markChildren = () => q.act("FEDIT", { rest: ["await", 3, q.id("a1"), q.id("a8"), q.id("a9")] });
   return { q, markChildren, heldBy: async () => (await q.lane("a").status()).heldBy };
 }
 
@@ -135,7 +148,7 @@ it.each([
   const q = await claimScene();
   const limitAfterCheck = async () => {
     q.clock.shift(3_600_000);
-    await q.act("FEDIT", "unused", 1, 9);
+    await q.act("FEDIT", { rest: ["unused", 1, 9] });
     return (await q.lane("a").status()).limit;
   };
   if (when === "before") await q.lane("a").limit(1);
@@ -149,5 +162,5 @@ it.each([
 it("draining a held lane removes the children and lets their parent go on", async () => {
   const { q } = await heldLane();
   await q.claim();
-  expect([await q.act("GDRAIN", "a", 9), await q.claim()]).toEqual([3, "a1"]);
+  expect([await q.act("GDRAIN", { group: "a", budget: 9 }), await q.claim()]).toEqual([3, "a1"]);
 });

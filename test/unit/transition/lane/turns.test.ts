@@ -157,9 +157,9 @@ describe("round-robin", () => {
 
   it("keeps a lane-only claim within the queue's limit, and ends cooldowns for it", async () => {
     const q = await claimScene({ concurrency: 5, lanes: { rate: { max: 3, duration: 1000 } } }, jobsOf("a", 7));
-    expect(await q.act("GBCLAIM", LEASE_MS, 0)).toHaveLength(3);
+    expect(await q.act("GBCLAIM", { lease_ms: LEASE_MS, size: 0 })).toHaveLength(3);
     q.clock.shift(1000);
-    expect(await q.act("GBCLAIM", LEASE_MS, 9)).toHaveLength(2);
+    expect(await q.act("GBCLAIM", { lease_ms: LEASE_MS, size: 9 })).toHaveLength(2);
   });
 });
 
@@ -205,12 +205,12 @@ it.each(["jobs", "slots"] as const)("lanes behind a full ring keep their order a
   for (const part of [firsts.slice(0, 1000), firsts.slice(1000)]) await q.add(part.join(" "));
   await q.add("0x2");
   await q.lane("1024x").pause();
-  await q.act("GPAUSE", "1025x");
+  await q.act("GPAUSE", { group: "1025x" });
   await q.queue.remove(q.id("1026x1"));
   await q.lane("1028x").rate({ max: 5, duration: 1000 });
   expect(await q.claim(1)).toBe("0x1");
-  expect(await q.act("LANES", "1022x", 5)).toEqual([1026, "1023x", "1027x", "1028x", "0x", "1x"]);
-  expect(await q.act("LANES", "1028x", 1)).toEqual([1026, "0x"]);
+  expect(await q.act("LANES", { cursor: "1022x", n: 5 })).toEqual([1026, "1023x", "1027x", "1028x", "0x", "1x"]);
+  expect(await q.act("LANES", { cursor: "1028x", n: 1 })).toEqual([1026, "0x"]);
   expect(await q.lane("1028x").status()).toMatchObject({ rateLimitedMs: 0, runnable: 1 });
   expect(await q.queue.count()).toBe(1028);
 });

@@ -8,11 +8,11 @@ import { NEVER } from "../raw-queue.ts";
 async function refuse(
   q: ClaimScene,
   labels: string,
-  { line = "api:", level = 0, cost = 1, latest = NEVER, mode = [] as string[] } = {},
+  { line = "api:", level = 0, cost = 1, latest = NEVER, mode = undefined as string | undefined } = {},
 ) {
   await q.end(labels, "delay", 1000);
   for (const label of labels.split(" "))
-    await q.act("LINEJOIN", ...q.lease(label), line, "api", level, cost, latest, ...mode);
+    await q.act("LINEJOIN", { ...q.leased(label), line, limiter: "api", level, cost, latest, mode });
 }
 
 async function join(q: ClaimScene, labels: string, added: Added = {}, wait: Parameters<typeof refuse>[2] = {}) {
@@ -22,14 +22,13 @@ async function join(q: ClaimScene, labels: string, added: Added = {}, wait: Para
 }
 
 function release(q: ClaimScene, count = 1, { units = 99, batch = 1 } = {}) {
-  return q.act<[released: number, length: number, nextCost: number, isCutShort: number]>(
-    "LINENEXT",
-    "api:",
+  return q.act<[released: number, length: number, nextCost: number, isCutShort: number]>("LINENEXT", {
+    line: "api:",
     count,
     units,
     batch,
-    700,
-  );
+    check_ms: 700,
+  });
 }
 
 /** Releases and claims one job at a time, until none is released. */
@@ -64,8 +63,8 @@ it.each(["job", "queue"])("the newest job of the highest priority goes first if 
 it("a new priority moves a job within its lane", async () => {
   const q = await claimScene();
   await join(q, "a1 a2 a3", { priority: 5 });
-  await q.act("PRIORITY", q.id("a3"), 4);
-  await q.act("PRIORITY", q.id("a1"), 6);
+  await q.act("PRIORITY", { id: q.id("a3"), priority: 4 });
+  await q.act("PRIORITY", { id: q.id("a1"), priority: 6 });
   expect(await orderOf(q)).toBe("a3 a2 a1");
 });
 
@@ -98,8 +97,8 @@ it("a batch is one turn of its lane, even if it is not full", async () => {
 });
 
 it.each([
-  [[], "a1 b1"],
-  [["served"], "b1 a1"],
+  [undefined, "a1 b1"],
+  ["served", "b1 a1"],
 ])("a released job that rejoins with the mode %j gives the order %s", async (mode, order) => {
   const q = await claimScene();
   await join(q, "a1 b1");
@@ -194,10 +193,10 @@ it.each([
   const q = await claimScene();
   await q.add("1", { ttl: 300 });
   await q.claim();
-  if (hasStep) await q.act("SSAVE", ...q.lease("1"), 1, "s:a", "done");
+  if (hasStep) await q.act("SSAVE", { ...q.leased("1"), write: 1, rest: ["s:a", "done"] });
   await refuse(q, "1", { level });
   q.clock.shift(300);
-  await q.act("SWEEP", 3, 100, 100, 0, 0);
+  await q.act("SWEEP", { max_stalled: 3, limit: 100, dead_n: 100, dead_ms: 0, result_ms: 0 });
   expect(await q.state("1")).toBe(state);
 });
 
@@ -223,12 +222,15 @@ it("a job that is active or ready again joins no line", async () => {
   const q = await claimScene({}, "1 2");
   await q.claim();
   await q.end("2", "requeue");
-  for (const job of "12") expect(await q.act("LINEJOIN", ...q.lease(job), "api:", "api", 0, 1, NEVER)).toBe(0);
+  for (const job of "12")
+    expect(
+      await q.act("LINEJOIN", { ...q.leased(job), line: "api:", limiter: "api", level: 0, cost: 1, latest: NEVER }),
+    ).toBe(0);
 });
 
 it("a cancelled workflow can wait in line for its clean-up", async () => {
   const q = await claimScene({}, "1");
-  await q.act("SSAVE", ...q.lease(await q.claim()), 1, "s:a", "done");
+  await q.act("SSAVE", { ...q.leased(await q.claim()), write: 1, rest: ["s:a", "done"] });
   await q.queue.cancel(q.id("1"));
   await refuse(q, "1", { level: 1 });
   expect(await orderOf(q)).toBe("1");
@@ -239,7 +241,7 @@ it("a line is checked by one worker at its planned time, or later by one that wa
   await join(q, "1");
   await release(q, 0);
   q.clock.shift(700);
-  expect(await q.act("LINEDUE", 200)).toEqual([200, 1, []]);
-  expect(await q.act("LINEDUE", 0)).toEqual([1000, 1, ["api:"]]);
-  expect(await q.act("LINEDUE", 0)).toEqual([1000, 1, []]);
+  expect(await q.act("LINEDUE", { overdue_ms: 200 })).toEqual([200, 1, []]);
+  expect(await q.act("LINEDUE", { overdue_ms: 0 })).toEqual([1000, 1, ["api:"]]);
+  expect(await q.act("LINEDUE", { overdue_ms: 0 })).toEqual([1000, 1, []]);
 });

@@ -24,24 +24,31 @@ function limiter(rates: Rates, concurrency = 0) {
     patience = "bounded",
   } = {}) => {
     const usesOffer = Number(rank === "offered");
-    return q.act<[string, number]>(
-      "PTAKE",
-      name,
+    return q.act<[string, number]>("PTAKE", {
+      permit: name,
       queue,
       lane,
       rank,
-      usesOffer,
+      offer: usesOffer,
       cost,
       concurrency,
-      5000,
-      waitMs,
+      lease_ms: 5000,
+      wait_ms: waitMs,
       patience,
-      ...rates,
-    );
+      rate: rates,
+    });
   };
   const poll = (queue: string, waiting: number, { cost = 1, unused = 0, pollMs = 9000 } = {}) =>
-    q.act<[number, number, string]>("POFFER", queue, waiting, cost, unused, concurrency, pollMs, ...rates);
-  const status = () => q.act<Status>("PSTATUS", ...rates);
+    q.act<[number, number, string]>("POFFER", {
+      queue,
+      waiting,
+      cost,
+      unused,
+      concurrency,
+      poll_ms: pollMs,
+      rate: rates,
+    });
+  const status = () => q.act<Status>("PSTATUS", { rate: rates });
   return {
     q,
     ask,
@@ -50,8 +57,8 @@ function limiter(rates: Rates, concurrency = 0) {
     take: async (...request: Parameters<typeof ask>) => (await ask(...request))[0],
     offer: async (...request: Parameters<typeof poll>) => (await poll(...request))[0],
     left: async () => (await status())[3],
-    pause: (ms: number) => q.act("PADJUST", ms, 0, 0, ...rates),
-    release: (name: string) => q.act("PERMIT", name, 0, 10),
+    pause: (ms: number) => q.act("PADJUST", { pause_ms: ms, refund: 0, charged_at: 0, rate: rates }),
+    release: (name: string) => q.act("PERMIT", { permit: name, lease_ms: 0, held_ms: 10 }),
   };
 }
 
@@ -139,7 +146,7 @@ describe("rate limits", () => {
     const [, chargedAt] = await ask({ cost: 4 });
     q.clock.shift(ms);
     await take({ cost: 3 });
-    await q.act("PADJUST", 0, 4, chargedAt, ...rates);
+    await q.act("PADJUST", { pause_ms: 0, refund: 4, charged_at: chargedAt, rate: rates });
     expect(await left()).toEqual([7]);
   });
 
@@ -166,8 +173,8 @@ it("a pause stops started work and offers, and only a longer one replaces it", a
 it("a permit ends with its lease, unless it is renewed", async () => {
   const { q, take, release } = limiter([], 2);
   for (const name of "ab") await take({ name });
-  await q.act("PERMIT", "a", 9000, 0);
-  await q.act("PERMIT", "b", 3000, 0);
+  await q.act("PERMIT", { permit: "a", lease_ms: 9000, held_ms: 0 });
+  await q.act("PERMIT", { permit: "b", lease_ms: 3000, held_ms: 0 });
   q.clock.shift(2999);
   expect(await take()).toBe("later");
   q.clock.shift(1);

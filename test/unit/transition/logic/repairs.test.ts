@@ -7,7 +7,7 @@ import { useStoreScene } from "../store-scene.ts";
 const q = useStoreScene();
 
 const repair = (subject: string, name: string, ...more: string[]) =>
-  q.act("REPAIR", subject, name, "", "keep", ...more);
+  q.act("REPAIR", { subject, name, mode: "keep", more });
 /** Writes the hash of job A, without listing it anywhere. */
 const write = (...fields: Value[]) => q.command("HSET", `job:${A}`, "payload", "data", "attempts", 1, ...fields);
 
@@ -47,11 +47,11 @@ it.each([
   const strays = ["pending", "expiry", "g:other:pending"];
   await write("state", "pending", "group", "acme", ...fields);
   for (const key of strays) await q.command("ZADD", key, 0, A);
-  await q.act("REPAIR", "job", A, "other", "keep");
+  await q.act("REPAIR", { subject: "job", name: A, lane: "other", mode: "keep" });
   for (const key of strays) expect(await q.members(key)).toEqual([]);
   expect(await q.score("g:acme:pending", A)).toEqual(score);
   expect(await q.list("ring")).toEqual(["acme"]);
-  expect(await q.act("REPAIR", "job", A, "acme", "keep")).toBe(0);
+  expect(await q.act("REPAIR", { subject: "job", name: A, lane: "acme", mode: "keep" })).toBe(0);
 });
 
 it("a job that has not begun loses the head of its lane", async () => {
@@ -79,20 +79,19 @@ it.each([
 
 it("a waiting parent keeps its timeout, and counts only its open children", async () => {
   await q.active(A);
-  await q.act(
-    "EXPECT",
-    A,
-    1,
-    ...[
+  await q.act("EXPECT", {
+    id: A,
+    token: 1,
+    rest: [
       [B, "fp"],
       [C, "id"],
       [D, "rm"],
       [E, "fp"],
     ].flatMap(([id = "", policy = ""]) => [id, "", policy, "", ""]),
-  );
-  await q.act("PARK", A, 1, 800);
-  await q.act("FDELIVER", B, 7, A);
-  for (const id of [C, D]) await q.act("FFAIL", id, "boom", "id", A);
+  });
+  await q.act("PARK", { id: A, token: 1, timeout_ms: 800 });
+  await q.act("FDELIVER", { child_id: B, result: 7, parent_id: A });
+  for (const id of [C, D]) await q.act("FFAIL", { child_id: id, error: "boom", policy: "id", parent_id: A });
   expect(await repair("job", A)).toBe(0);
   await q.command("SET", `job:${A}:dependencies`, 0);
   expect(await repair("job", A)).toBe(1);
@@ -122,7 +121,7 @@ it("named fields go only with `destroy`, and never the initial ones", async () =
   await q.add(A);
   await write("odd", 1);
   expect(await repair("job", A, "odd")).toBe(0);
-  await q.act("REPAIR", "job", A, "", "destroy", "odd", "state", "attempts", "payload");
+  await q.act("REPAIR", { subject: "job", name: A, mode: "destroy", more: ["odd", "state", "attempts", "payload"] });
   expect(await q.hash(`job:${A}`)).toEqual({ state: "pending", attempts: "1", payload: "data" });
 });
 
@@ -152,7 +151,7 @@ it("destroying a job without a payload takes it out of both lanes", async () => 
   await q.command("HDEL", `job:${A}`, "payload");
   await q.command("ZADD", "g:other:pending", 0, A);
   expect(await repair("job", A)).toBe(2);
-  await q.act("REPAIR", "job", A, "other", "destroy");
+  await q.act("REPAIR", { subject: "job", name: A, lane: "other", mode: "destroy" });
   expect(await q.members("g:acme:pending")).toEqual([]);
   expect(await q.members("g:other:pending")).toEqual([]);
 });
@@ -177,7 +176,7 @@ it("a lane keeps its count when there are too many leases to examine", async () 
 });
 
 it("a busy ordered lane gets its limit of 1 back, and stays off the ring", async () => {
-  await q.act("GORDER", "acme", "on");
+  await q.act("GORDER", { group: "acme", mode: "on" });
   await q.active(A, "g", "acme");
   await q.add(B, "g", "acme");
   await q.command("HSET", "glimit", "acme", 5);
@@ -187,11 +186,26 @@ it("a busy ordered lane gets its limit of 1 back, and stays off the ring", async
 });
 
 it.each([
-  ["its own rate", [], () => q.act("GRATE", "acme", 1, 900, "window", 0)],
-  ["a default rate", [], () => q.act("GDEFAULTS", 0, 0, 1, 900, "window", 0, 0, 0, "same")],
+  ["its own rate", [], () => q.act("GRATE", { group: "acme", max: 1, duration: 900, way: "window", burst: 0 })],
+  [
+    "a default rate",
+    [],
+    () =>
+      q.act("GDEFAULTS", {
+        concurrency: 0,
+        ordered: 0,
+        max: 1,
+        duration: 900,
+        way: "window",
+        burst: 0,
+        lane_max_waiting: 0,
+        max_waiting: 0,
+        fairness: "same",
+      }),
+  ],
   ["a back-off", [], () => q.command("ZADD", "gbackoff", START + 900, "acme")],
-  ["a pause", [], () => q.act("GPAUSE", "acme")],
-  ["only a concurrency limit", ["acme"], () => q.act("GLIMIT", "acme", 2)],
+  ["a pause", [], () => q.act("GPAUSE", { group: "acme" })],
+  ["only a concurrency limit", ["acme"], () => q.act("GLIMIT", { group: "acme", limit: 2 })],
 ])("a lane in cooldown with %s leaves the ring at %j", async (_, ring, prepare) => {
   await prepare();
   await q.add(A, "g", "acme");
@@ -216,10 +230,10 @@ it.each(["concurrency", "max", "duration", "burst", "keep_n", "keep_ms"])(
   "the setting %s is deleted only if it is malformed, and only with `destroy`",
   async (name) => {
     await q.command("HSET", "meta", name, 0);
-    expect(await q.act("REPAIR", "setting", name, "", "destroy")).toBe(0);
+    expect(await q.act("REPAIR", { subject: "setting", name, mode: "destroy" })).toBe(0);
     await q.command("HSET", "meta", name, "x");
     expect(await repair("setting", name)).toBe(2);
-    await q.act("REPAIR", "setting", name, "", "destroy");
+    await q.act("REPAIR", { subject: "setting", name, mode: "destroy" });
     expect(await q.hash("meta")).toEqual({});
   },
 );
@@ -234,9 +248,9 @@ it.each(["repeat", "cron"])(
   async (kind) => {
     await q.command("HSET", `${kind}:sync`, "template", "");
     await q.command("ZADD", kind, NEVER, "sync");
-    expect(await q.act("REPAIR", "repeat", "sync", kind, "keep")).toBe(0);
+    expect(await q.act("REPAIR", { subject: "repeat", name: "sync", lane: kind, mode: "keep" })).toBe(0);
     await q.command("ZADD", kind, 1.5, "sync");
-    expect(await q.act("REPAIR", "repeat", "sync", kind, "keep")).toBe(1);
+    expect(await q.act("REPAIR", { subject: "repeat", name: "sync", lane: kind, mode: "keep" })).toBe(1);
     expect(await q.score(kind, "sync")).toBe(0);
   },
 );
@@ -251,8 +265,12 @@ it.each(["paused", "concurrency"])("a queue with the setting %s needs no wake-up
 
 it("one examination counts the children of parents up to 1000 in all", async () => {
   for (const id of [A, B])
-    await q.act("HOLD", 501, "", id, "", "", "", "", ...manyIds(501).flatMap((child) => ["c", child, "", "fp", ""]));
-  const [, , , jobs] = await q.act<unknown[][][]>("EXAMINE", "", "", 0, A, B);
+    await q.act("HOLD", {
+      n: 501,
+      id,
+      rest: ["", "", "", ...manyIds(501).flatMap((child) => ["c", child, "", "fp", ""])],
+    });
+  const [, , , jobs] = await q.act<unknown[][][]>("EXAMINE", { count: 0, id: [A, B] });
   expect(jobs?.map((job) => job[5])).toEqual([
     ["501", 501, 501],
     ["501", -1, 501],

@@ -6,10 +6,22 @@ import { useStoreScene } from "../store-scene.ts";
 
 const q = useStoreScene();
 
-const register = (worker: string, names = "null") => q.act("TURN", worker, 900, 0, "w", 1, 2000, 5, names);
+const register = (worker: string, names = "null") =>
+  q.act("TURN", { worker, lease_ms: 900, want: 0, rest: ["w", 1, 2000, 5, names] });
 
 async function sweep() {
-  const reply = await q.act<unknown[]>("SWEEP", 1, 10, 9, 0, 0, 5000, "upkeep", "deadlines", "deaths", "tags");
+  const reply = await q.act<unknown[]>("SWEEP", {
+    max_stalled: 1,
+    limit: 10,
+    dead_n: 9,
+    dead_ms: 0,
+    result_ms: 0,
+    horizon_ms: 5000,
+    report: "upkeep",
+    watch: "deadlines",
+    describe: "deaths",
+    index: "tags",
+  });
   return {
     signals: reply[7],
     schedulerMs: reply[8],
@@ -27,8 +39,8 @@ it.each([
   ["on", 3_600_001, 0],
 ])("a worker with its pause %s that is silent for %i ms is listed: %i", async (pause, ms, listed) => {
   await register("w1");
-  await q.act("WPAUSE", "w1", "on");
-  await q.act("WPAUSE", "w1", pause);
+  await q.act("WPAUSE", { worker: "w1", paused: "on" });
+  await q.act("WPAUSE", { worker: "w1", paused: pause });
   await q.advance(ms);
   await register("w2");
   expect(await q.command("HEXISTS", "workers", "w1")).toEqual(listed);
@@ -48,7 +60,7 @@ it("a full registry lists no new worker, but still renews its own", async () => 
   await register("w1");
   expect(await q.command("HEXISTS", "workers", "w2")).toBe(0);
   expect(await q.command("HGET", "workers", "w1")).toContain(`"askedAt":${START + 5}`);
-  expect(await q.act("REPAIR", "workers", "", "", "keep")).toBe(0);
+  expect(await q.act("REPAIR", { subject: "workers", mode: "keep" })).toBe(0);
 });
 
 it.each([
@@ -97,7 +109,7 @@ it("a sweep reports each kind of upkeep apart from the others", async () => {
   await q.add(A, "y", "red\0");
   await q.command("ZADD", "gimplicit", 1, "acme");
   expect(await sweep()).toMatchObject({ tags: 1, deadlines: 0, signals: 0, upkeep: 2 });
-  await q.act("HOLD", 1, "e", B, "", 900);
+  await q.act("HOLD", { n: 1, shape: "e", id: B, rest: [900] });
   expect(await sweep()).toMatchObject({ tags: 1, deadlines: 1, signals: 0, upkeep: 3 });
   await q.command("RPUSH", "flow:outbox", "signal");
   await q.command("DEL", "gindex:tags");

@@ -59,7 +59,7 @@ it("a claim reports an expired job and the next one each with its own alias", as
   await q.add("a1", { alias: "x", ttl: 300 });
   await q.add("a2", { alias: "y" });
   q.clock.shift(300);
-  await q.act("GCLAIM", 1000);
+  await q.act("GCLAIM", { lease_ms: 1000 });
   expect(await heard()).toEqual([
     { event: "expired", job: q.id("a1"), alias: "x" },
     { event: "dead", job: q.id("a1"), error: "expired", alias: "x" },

@@ -6,7 +6,17 @@ import { BASE } from "../../raw-queue.ts";
 
 /** Sweeps, and returns the label and reason of each reported death. */
 async function sweep(q: ClaimScene, deadCount = 100): Promise<string[]> {
-  const reply = await q.act<string[][][]>("SWEEP", 3, 100, deadCount, 0, 0, 0, "upkeep", "deadlines", "deaths");
+  const reply = await q.act<string[][][]>("SWEEP", {
+    max_stalled: 3,
+    limit: 100,
+    dead_n: deadCount,
+    dead_ms: 0,
+    result_ms: 0,
+    horizon_ms: 0,
+    report: "upkeep",
+    watch: "deadlines",
+    describe: "deaths",
+  });
   return reply[13].map(([id, reason]) => `${q.labels([id])} ${reason}`);
 }
 

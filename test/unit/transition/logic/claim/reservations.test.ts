@@ -115,7 +115,7 @@ it.each([
 ])("an undo after the deadline (drained: %s) leaves the job %s", async (isDrained, state) => {
   const q = await reserved({ deadline: 100 });
   q.clock.shift(100);
-  await q.act("OVERDUE", 100, 0);
+  await q.act("OVERDUE", { dead_n: 100, dead_ms: 0 });
   if (isDrained) await q.queue.drain();
   await q.end("2", "undo");
   expect((await q.job("2"))?.state).toBe(state);
@@ -129,7 +129,7 @@ it.each([
   const q = await claimScene({}, "a1");
   await q.claim();
   q.clock.shift(LEASE_MS + 1);
-  await q.act("SWEEP", 3, 100);
+  await q.act("SWEEP", { max_stalled: 3, limit: 100 });
   expect((await q.turn(1, "p", 1, 0, suspectAt)).jobs).toMatchObject([{ token: 2, stalled: 1, deferred: 0 }]);
   await q.turn(0, "u", 1, ...q.lease("a1"));
   expect(await q.state("a1")).toBe(state);
@@ -137,11 +137,11 @@ it.each([
 
 it.each(["cancelled", "drained"])("an undo keeps a suspect with a finished step that was %s", async (how) => {
   const q = await claimScene({}, "1");
-  await q.act("SSAVE", ...q.lease(await q.claim()), 1, "s:a", "done");
+  await q.act("SSAVE", { ...q.leased(await q.claim()), write: 1, rest: ["s:a", "done"] });
   q.clock.shift(LEASE_MS + 1);
-  await q.act("SWEEP", 3, 100);
+  await q.act("SWEEP", { max_stalled: 3, limit: 100 });
   await q.claim(1, "p", 1, 0, 1);
-  await (how === "drained" ? q.act("DRAIN", 100, 1, "spare") : q.queue.cancel(q.id("1")));
+  await (how === "drained" ? q.act("DRAIN", { budget: 100, lanes: 1, parents: "spare" }) : q.queue.cancel(q.id("1")));
   await q.end("1", "undo");
   expect(await q.claim()).toBe("1");
 });

@@ -72,7 +72,7 @@ describe.each(["queue", "lane", "lane default"])("the rate of a %s", (owner) => 
     const q = await rated(ONE, "a1 a2");
     await q.sleep(await q.claim(), 100);
     q.clock.shift(100);
-    expect(await q.wakes(() => q.act("PROMOTE", 10))).toBe(true);
+    expect(await q.wakes(() => q.act("PROMOTE", { batch: 10 }))).toBe(true);
     expect(await q.turn(5)).toMatchObject({ claimed: "a1", dueMs: 900 });
     expect(await q.lane("a").status()).toMatchObject({ active: 1, depth: 1 });
     await q.end("a1", "fail", 5, 3, "no");
@@ -84,7 +84,7 @@ describe.each(["queue", "lane", "lane default"])("the rate of a %s", (owner) => 
     const q = await rated(rate, jobsOf("a", 7));
     await q.claim();
     q.clock.shift(-3_600_000);
-    await q.act("SWEEP", 3, 100, 100, 0, 0);
+    await q.act("SWEEP", { max_stalled: 3, limit: 100, dead_n: 100, dead_ms: 0, result_ms: 0 });
     await q.claim(1);
     q.clock.shift(400);
     expect(await q.claim(1)).toBe("a6");
@@ -240,7 +240,7 @@ it.each([
   "a workflow that resumes for a step's retry pays for it unless it is cancelled (%s)",
   async (isCancelled, claimed) => {
     const q = await claimScene({ rate: ONE }, "1");
-    await q.act("SCHARGE", ...q.lease(await q.claim()));
+    await q.act("SCHARGE", { ...q.leased(await q.claim()) });
     await q.sleep("1", 100);
     if (isCancelled) await q.queue.cancel(q.id("1"));
     q.clock.shift(100);
@@ -262,7 +262,15 @@ it("a resumed workflow passes the used-up rate of its ordered lane, even after a
   await q.sleep(await q.claim(), 100);
   q.clock.shift(100);
   await q.turn(0);
-  await q.act("SWEEP", 3, 100, 100, 0, 0, 0, "upkeep");
+  await q.act("SWEEP", {
+    max_stalled: 3,
+    limit: 100,
+    dead_n: 100,
+    dead_ms: 0,
+    result_ms: 0,
+    horizon_ms: 0,
+    report: "upkeep",
+  });
   expect(await q.claim()).toBe("a1");
 });
 
@@ -273,6 +281,6 @@ it.each([
   const q = await claimScene({ rate: WINDOW, lanes: { rate: WINDOW } }, "a1 a2");
   await q.end(await q.claim(1), ending, 5000);
   q.clock.shift(ms);
-  await q.act("SWEEP", 3, 100, 100, 0, 0);
+  await q.act("SWEEP", { max_stalled: 3, limit: 100, dead_n: 100, dead_ms: 0, result_ms: 0 });
   expect(await q.claim()).toBe("");
 });
