@@ -7,7 +7,6 @@
 
 import { withAliases } from "../../core/support/renamed.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
-import type { StateAnswer as JobState } from "../../protocol/registry.generated.ts";
 import { aliasText, dedupText } from "../deduplication/dedup-name.ts";
 
 /** Fields common to all job events. */
@@ -23,7 +22,7 @@ export interface QueueEventMap {
   /** A job was added, either waiting or delayed. */
   added: [
     event: JobEvent & {
-      readonly state: JobState;
+      readonly state: string;
       readonly name: string;
       readonly lane: string | undefined;
     },
@@ -64,9 +63,9 @@ export interface QueueEventMap {
   /** A job's lease expired, for the `stalled`th time. It is requeued, or `dead` follows. */
   stalled: [event: JobEvent & { readonly stalled: number }];
   /** A job was cancelled: removed if waiting, or asked to stop if active. */
-  cancelled: [event: JobEvent & { readonly state: JobState; readonly reason: string }];
+  cancelled: [event: JobEvent & { readonly state: string; readonly reason: string }];
   /** A job was removed manually. Includes its previous state. */
-  removed: [event: JobEvent & { readonly state: JobState }];
+  removed: [event: JobEvent & { readonly state: string }];
   /** The last available job was claimed. */
   drained: [];
   /** A scheduler skipped occurrences. */
@@ -181,8 +180,8 @@ const READERS: Readonly<Record<Exclude<QueueEventName, "drained" | "skipped">, (
   expired: () => ({}),
   dead: ({ error = "", cleanUp }) => (cleanUp === "done" || cleanUp === "failed" ? { error, cleanUp } : { error }),
   stalled: ({ stalled }) => ({ stalled: numberOf(stalled) }),
-  cancelled: ({ state = "unknown", reason = "" }) => ({ state, reason }),
-  removed: ({ state = "unknown" }) => ({ state }),
+  cancelled: ({ state = "", reason = "" }) => ({ state, reason }),
+  removed: ({ state = "" }) => ({ state }),
   deduplicated: ({ refused = "", dedup, how = "held" }) => ({
     refused,
     deduplicationId: dedup === undefined ? undefined : dedupText(bytesOf(dedup)),

@@ -20,8 +20,7 @@ export interface SkippedSlots {
   readonly count: number;
   /** The last skipped occurrence. */
   readonly lastAt: Date | undefined;
-  /** The reason for that one, as in the queue event `skipped`. */
-  readonly why: "missed" | "overlap" | "dedup" | "backlog" | "dst" | "hand" | undefined;
+  readonly why: string | undefined;
 }
 
 /** A scheduler's settings and statistics. */

@@ -7,7 +7,7 @@ import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import type { Draft } from "../job/job-draft.ts";
 import type { FiringPolicy } from "./firing-plan.ts";
-import type { JobSchedulerInfo, SkippedSlots } from "./job-scheduler.ts";
+import type { JobSchedulerInfo } from "./job-scheduler.ts";
 import { Recurrence, type RecurrenceRule } from "./recurrence.ts";
 import { ENDED_AT, wholeOf } from "./repeat-commands.ts";
 import type { OverlapPolicy, RepeatPlan } from "./scheduler-options.ts";
@@ -57,11 +57,7 @@ export function storedInfo(
     fired: number("fired") ?? 0,
     lastSlotAt: dateOf(number("last_slot")),
     lastJobId: text("last"),
-    skipped: {
-      count: number("skipped") ?? 0,
-      lastAt: dateOf(number("skip_slot")),
-      why: text("skip_why") as SkippedSlots["why"],
-    },
+    skipped: { count: number("skipped") ?? 0, lastAt: dateOf(number("skip_slot")), why: text("skip_why") },
   };
 }
 

@@ -21,7 +21,7 @@ export interface AddedJobRecord<Data = unknown, Name extends string = string> {
   /** The delay in ms on the store's clock; 0 if the job was ready immediately. */
   readonly delayMs: number;
   /** The initial state: `pending`, `scheduled` or `awaiting_children`. */
-  readonly state: StoredJob["state"];
+  readonly state: string;
   readonly priority: number;
   readonly lane: string | undefined;
   readonly jobId: string | undefined;

@@ -8,12 +8,14 @@ import {
   type Context,
   checkReplay,
   defineQueue,
+  type ExistingJob,
   FlowProducer,
   type JobState,
   type JobsOf,
   Limiter,
   type Middleware,
   Queue,
+  type QueueEventMap,
   QueueEvents,
   type Step,
   typed,
@@ -257,11 +259,20 @@ test("any defined queue can be passed as a Queue", () => {
   void erase(dated);
 });
 
-test("states and reasons are unions", async () => {
-  const queue = new Queue(mail);
-  expectTypeOf((await queue.getJob("a"))!.state).toEqualTypeOf<JobState>();
-  expectTypeOf((await queue.add("send", { tenantId: "acme" })).existing!.state).toEqualTypeOf<JobState>();
-  new QueueEvents(mail).on("removed", ({ state }) => expectTypeOf(state).toEqualTypeOf<JobState>());
-  const { why } = (await queue.getJobScheduler("daily"))!.info.skipped;
-  expectTypeOf<"later">().not.toExtend<typeof why>();
+test("a stored job's state is a union that widens to a string", async () => {
+  const job = (await new Queue(mail).getJob("a"))!;
+  expectTypeOf<typeof job.state>().toEqualTypeOf<JobState>();
+  // @ts-expect-error The state is called dead.
+  void (job.state === "failed");
+  let label = job.state;
+  if (job.attempts > 3) label = "late";
+  const row = { label, state: job.state };
+  row.state = "late";
+  void new Set([job.state]).has(row.label);
+});
+
+test("a test double with a plain string fits the interfaces that have a state", () => {
+  const double = { id: "a", state: "pending" };
+  expectTypeOf(double).toExtend<ExistingJob>();
+  expectTypeOf(double).toExtend<Pick<QueueEventMap["removed"][0], "state">>();
 });

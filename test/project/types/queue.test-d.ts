@@ -10,7 +10,6 @@ import type { StandardSchema } from "../../../src/features/payload/schema.ts";
 import type { QueueCore } from "../../../src/features/queue/queue.ts";
 import type { QueueOptions } from "../../../src/features/queue/queue-options.ts";
 import type { Backoff, JobBackoff } from "../../../src/features/retry/backoff.ts";
-import type { JobState } from "../../../src/index.ts";
 
 interface Mails {
   welcome: { to: string };
@@ -43,7 +42,7 @@ describe("add", () => {
 
   it("types the outcome", () => {
     expectTypeOf<AddedJob["outcome"]>().toEqualTypeOf<"added" | "duplicate" | "deduplicated" | "replaced">();
-    expectTypeOf<AddedJob["existing"]>().toEqualTypeOf<{ readonly id: string; readonly state: JobState } | undefined>();
+    expectTypeOf<AddedJob["existing"]>().toEqualTypeOf<{ readonly id: string; readonly state: string } | undefined>();
   });
 });
 
