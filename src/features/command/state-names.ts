@@ -111,7 +111,7 @@ export function assertListedState(word: unknown, withLanes = SEARCH_PENDING): as
 }
 
 /** `pending` alone would find nothing in a queue whose jobs all have a lane. */
-function adviceFor(better: string, withLanes: string): string {
+export function adviceFor(better: string, withLanes: string): string {
   return better === "pending" && withLanes !== "" ? `use pending, or ${withLanes} to include lanes` : `use ${better}`;
 }
 

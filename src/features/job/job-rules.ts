@@ -4,11 +4,7 @@ import { assertLane, assertName, invalidOption, nearestName } from "../../core/s
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import {
-  ADMIT_LETTER_LANE,
-  ADMIT_LETTER_LANE_LIMIT,
-  ADMIT_LETTER_TAGS,
-} from "../../transition/spec-names.generated.ts";
+import { ADMIT_LETTER_LANE, ADMIT_LETTER_TAGS } from "../../transition/spec-names.generated.ts";
 import type { JobPlan, SharedJobOptions } from "./job-options.ts";
 import { checkedTags, decodeTags, encodeTags } from "./job-tags.ts";
 import { withLetter } from "./with-letter.ts";
@@ -113,8 +109,6 @@ export function jobOptionEntries<Options>(option: Readonly<Record<string, Option
  * @throws EchoMQError `invalid_lane` if `laneOf` fails, or the job's options name another lane.
  */
 export function withImpliedLane(plan: JobPlan, laneOf: LaneOf, data: unknown): JobPlan {
-  // The policies `singleton` and `stately` work through a lane of their own, and a job can have only one.
-  if (plan.shape.includes(ADMIT_LETTER_LANE_LIMIT)) return plan;
   const lane = impliedLane(laneOf, data);
   if (lane === undefined) return plan;
   const given = plan.values[plan.shape.indexOf(ADMIT_LETTER_LANE)];

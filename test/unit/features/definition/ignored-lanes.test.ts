@@ -79,5 +79,17 @@ it("the error for another library's word names a call that includes lanes", asyn
   await expect(queue.getJobs(state)).rejects.toThrow('searchJobs({ state: "pending" }) to include lanes');
   await expect(queue.listJobs(state)).rejects.toThrow("searchJobs");
   await expect(queue.getJobCounts(state)).rejects.toThrow("getOverview() to include lanes");
+  await expect(queue.clean({ state })).rejects.toThrow("use pending, or removeJobs to include lanes");
   await expect(queue.searchJobs({ state })).rejects.toThrow(/use pending$/);
+});
+
+it("the advice for a deletion keeps its conditions", async () => {
+  await using world = createTestWorld();
+  const queue = world.queue(shop);
+  await queue.clean({ state: "pending", olderThan: "1h" });
+  await queue.drain({ scheduled: true });
+  expect(world.logger.messages("warn")).toEqual([
+    expect.stringContaining("removeJobs, where until takes the place of olderThan"),
+    expect.stringContaining("Add the option lanes: true"),
+  ]);
 });
