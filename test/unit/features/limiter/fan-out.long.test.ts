@@ -118,10 +118,13 @@ it("under maxWait, they share a refusal that came without a wait", async () => {
   const limits = { rate: { max: 5, duration: 5000 }, maxWait: 1000 };
   const { world, begin, seen, count } = importer(limits, (_, pages) => pages(30, 10));
   const act = vi.spyOn(world.engine, "act");
+  const requests = () => act.mock.calls.filter(([command]) => command === "PTAKE").length;
   await begin();
+  expect(requests()).toBe(6);
   await world.advance(26_000);
   expect([count("page"), seen.completed]).toEqual([30, 1]);
-  expect(act.mock.calls.filter(([command]) => command === "PTAKE").length).toBeLessThan(45);
+  // Each later permit starts two steps again, of which one may be refused.
+  expect(requests()).toBeLessThan(2 * 30);
 });
 
 it.each(["runAll", "nested", "outside"] as const)(

@@ -45,6 +45,13 @@ it("enters each step a few times, and makes the calls in order", async () => {
   expect(entered()).toBeLessThanOrEqual(4 * STEPS);
 });
 
+it.each([0, 500])("also with a maxWait of %i ms", async (maxWait) => {
+  const { clock, calls, entered } = await start({ ...BUCKET, maxWait });
+  await clock.advance("70s");
+  expect(calls).toHaveLength(STEPS);
+  expect(entered()).toBeLessThanOrEqual(4 * STEPS);
+});
+
 it("starts them all at once when the permits are back", async () => {
   const { clock, provider, calls } = await start({ concurrency: STEPS }, (_, entry) => (entry === 1 ? 50 : 0));
   await provider.pauseFor("10s");
