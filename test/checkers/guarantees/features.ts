@@ -250,6 +250,20 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
     needs: ["definition", "concurrency", "bulk"],
     program: (t) => ({ declaredLimits: { concurrency: t.int(1, 2), ...(t.chance() && { rate: rate(t) }) } }),
   },
+  "declared order": option("", ({ int }) => ({ lane: `tenant-${int(1, 2)}` }), {
+    since: "0.8.0",
+    needs: ["definition"],
+    program: () => ({ declaredLimits: { lanes: { ordered: true } } }),
+    // Order is promised once a worker has stored it.
+    setup: ({ queue, call }) => {
+      const worker = `first-${queue}`;
+      return [
+        { do: "work", worker, queue },
+        { ...call("waitUntilReady"), worker },
+        { ...call("close"), worker },
+      ];
+    },
+  }),
   "child schema": {
     since: "0.3.0",
     covers: "WorkerOptions.queues",

@@ -25,7 +25,9 @@ function groupsOf(facts: Facts, run: Run): string[] {
 function laneDefault(facts: Facts, queue: string, lane: unknown, setting: string): unknown {
   if (!String(lane).startsWith("tenant-")) return undefined;
   const calls = facts.callsTo("setLimits").filter(({ step }) => step.do === "call" && step.queue === queue);
-  const values = calls.map(({ args: [change] }) => ((change as Options)["lanes"] as Options | undefined)?.[setting]);
+  const isStored = facts.program.isDefined && facts.callsTo("waitUntilReady").some((call) => call.queue === queue);
+  const changes = [isStored ? facts.program.declaredLimits : undefined, ...calls.map(({ args: [change] }) => change)];
+  const values = changes.map((change) => (change as { lanes?: Options } | undefined)?.lanes?.[setting]);
   return values.findLast((value) => value !== undefined);
 }
 
@@ -135,7 +137,7 @@ function countBeside(run: Run, runs: readonly Run[]): number {
 /** A declared limit binds the workers that have the definition from their first claim, unless another was stored. */
 function* declaredConcurrencyHolds(facts: Facts, running: readonly Run[]): Iterable<string> {
   const { isDefined, declaredLimits } = facts.program;
-  if (!isDefined || declaredLimits === undefined) return;
+  if (!isDefined || declaredLimits?.["concurrency"] === undefined) return;
   const limit = Number(declaredLimits["concurrency"]);
   const stored = facts.callsTo("setLimits").filter(({ args: [change] }) => "concurrency" in (change as Options));
   const bound = running.filter((run) => {
