@@ -147,6 +147,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       const [id, other] = await fail(["first", "second"]);
       await open("jobs");
       await press("Add job");
+      await see("Nothing is checked");
       await submit("Add job", { name: "big", payload: '{"n": 12345678901234567891}', delay: "1h" });
       for (const text of ["12345678901234567891", "Why this job is not running", "delayed until"]) await see(text);
       await press("Run now");
@@ -157,6 +158,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await open("job", { id });
       await see(`root ${HOSTILE}`);
       await press("Edit and retry");
+      await see("Nothing is checked");
       await page.locator("textarea").fill("{oops");
       await press("Save and retry");
       await see("not valid JSON");
@@ -385,6 +387,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await row(HOSTILE).click();
       await see("Accepts");
       await press("Send message");
+      await see("Nothing is checked");
       await submit("Send", { payload: JSON.stringify(HOSTILE) });
       await row("ship").click();
       await see("Attempt 1 failed");

@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import { defineQueue, type Queue, type WarningCode } from "../../../../src/index.ts";
+import { Outbox } from "../../../../src/integrations/outbox/index.ts";
 import { createTestWorld, type TestWorld } from "../../../../src/integrations/testing/index.ts";
 
 type Call = (queue: Queue, world: TestWorld, options: object) => Promise<unknown>;
@@ -54,6 +55,13 @@ it.each<[WarningCode[], number]>([
   world.worker(orders, handlers, { silenceWarnings });
   await world.queue(orders).addAndWait("order", {});
   expect(world.logger.messages("warn")).toHaveLength(count);
+});
+
+it("an outbox warns once of a singleton job", async () => {
+  await using world = createTestWorld();
+  const outbox = new Outbox(shop, { logger: world.logger });
+  for (const data of [acme, acme]) await outbox.add({ query: async () => {} }, "sync", data, policy("singleton"));
+  expect(world.logger.lines.map(({ fields }) => fields["code"])).toEqual(["ignored_lanes"]);
 });
 
 it.each<[string, Call]>([
