@@ -129,6 +129,7 @@ describe("a CSV file", () => {
     ["short codes", "A100\nB200"],
     ["codes of different lengths", "AB-1234\nXYZ-98765"],
     ["IDs of different lengths", "U024BE7LH\nU0G9QF9C6AB"],
+    ["prefixed IDs of different lengths", "cus_N4fKq\ncus_Px2Lm9zab"],
     ["domains", "example.com\nexample.org"],
     ["paths", "/uploads/a.png\n/uploads/beach.png"],
     ["names with IDs", "Ada,cus_N4f8Kq21\nGrace,cus_P7x2Lm90"],
