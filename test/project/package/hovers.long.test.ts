@@ -103,10 +103,10 @@ it("the hovered program compiles", () => {
 
 // The compiler prints the user's own types twice for `defineQueue`, and three times for `add`.
 it.each([
-  ["= defineQueue", 650],
+  ["= defineQueue", 625],
   ["const shop", 450],
-  ["queue.add", 550],
-  ["step.run", 300],
+  ["queue.add", 490],
+  ["step.run", 270],
   ["const reply", 200],
 ])("the hover on %s shows no internal tag, and a type of under %i characters", (code, length) => {
   const { type, text } = hover(code);
