@@ -7,10 +7,9 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
-import { PARKED_AT } from "../../../protocol/score.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { endBackoff } from "../../flow/actions/job-actions.ts";
+import { endBackoff, isParked } from "../../flow/actions/job-actions.ts";
 import { readChildrenIn, readFirstChildren } from "../../flow/read/child-pages.ts";
 import { type Child, placeOf } from "../../flow/read/flow-children.ts";
 import { isCalled, readOverrides } from "../../job/stored-options.ts";
@@ -78,8 +77,7 @@ async function failureOf(
   if (isWorkflow || lastError === undefined || !(isRetrying || state === "active")) return undefined;
   const [opts = ""] = await readFields(engine, place, "opts");
   if (!isCalled(opts) || readOverrides(opts).attempts !== undefined) return undefined;
-  const dueAt = await engine.command(["ZSCORE", new QueueKeys(place.queueName).schedule, place.id]);
-  return { error: lastError, stopped: Number(dueAt) >= PARKED_AT ? "expired" : undefined };
+  return { error: lastError, stopped: (await isParked(engine, place)) ? "expired" : undefined };
 }
 
 /** A child may be in a queue that the worker's ACL does not let it read. */

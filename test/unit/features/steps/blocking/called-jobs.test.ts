@@ -40,6 +40,7 @@ it.each(Object.keys(CALLS))("the tries of %s stop within a day, and a retry of i
   await skip(0);
   expect((await read(id)).blocked?.stopped).toBe("expired");
   down.clear();
+  expect(await queue.promoteJobs({ retrying: true })).toBe(0);
   await clock.advance("1h");
   expect(done).toEqual(["charge"]);
   await after(queue.retry(id));

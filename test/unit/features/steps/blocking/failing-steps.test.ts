@@ -64,6 +64,24 @@ it("makes no try that a pause has delayed beyond the day, unless an operator ask
   expect((await read(left)).blocked?.stopped).toBe("expired");
 });
 
+it("makes no such try either if the pause began before the step had used its attempts", async () => {
+  const { skip, queue, place, after, read, triesOf } = blockingWorld(chargeAndShip);
+  const id = await place({ attempts: 5, backoff: "1h" });
+  await queue.pause();
+  await skip(23);
+  await queue.promoteJobs({ retrying: true });
+  await after(queue.resume());
+  expect([triesOf("ship"), (await read(id)).blocked?.stopped]).toEqual([1, "expired"]);
+});
+
+it("keeps a backoff that is longer than the day", async () => {
+  const { skip, place, down, done } = blockingWorld(chargeAndShip);
+  await place({ backoff: "30h" });
+  down.clear();
+  await skip(30);
+  expect(done).toEqual(["charge", "ship"]);
+});
+
 it("is no longer listed as blocked while the next step runs", async () => {
   const { clock, queue, place, after, down } = blockingWorld(async (step, tools) => {
     await chargeAndShip(step, tools);
