@@ -46,7 +46,10 @@ async function fulfil({ data }, { step }) {
   });
   await step.run("charge", ({ key }) => charge(key, data.cents), { undo: ({ stepKey }) => refund(stepKey) });
   await step.wait("packed");
-  await step.run("ship", () => console.log(`shipped the ${data.item}`), { commit: true });
+  await step.run("ship", () => console.log(`shipped the ${data.item}`), {
+    commit: true,
+    undo: () => console.log(`recalled the ${data.item}, if it had left`),
+  });
 }
 
 const queue = new Queue(orders);

@@ -37,7 +37,10 @@ async function fulfil(job, { step }) {
     await step.rollback("rejected");
     return "refunded";
   }
-  const parcel = await step.call("ship", warehouse.job("ship", job.data), { commit: true });
+  const parcel = await step.call("ship", warehouse.job("ship", job.data), {
+    commit: true,
+    undo: () => console.log("recalling the parcel, if it has left"),
+  });
   return `${parcel}, approved by ${reply.data.by}`;
 }
 

@@ -16,6 +16,7 @@ export const database = {
   listTenants: async () => TENANTS,
   findTenant: async (id: string | undefined) => TENANTS.find((tenant) => tenant.id === id),
   activate: async (tenant: Tenant, email: string) => log.info(`Activated ${email} at ${tenant.id}`),
+  deactivate: async (tenantId: string, email: string) => log.info(`Deactivated ${email} at ${tenantId}`),
 };
 
 export const mailer = {

@@ -50,6 +50,13 @@ it("every sample with an undo marks its commit", () => {
   expect(withUndo.filter(({ code }) => !code.includes("commit: true")).map(({ place }) => place)).toEqual([]);
 });
 
+it("a commit step has an undo for a lost reply, unless it always rejects its order", () => {
+  const isUncovered = ([, work = "", options = ""]: string[]) =>
+    options.includes("commit: true") && !/\bundo\b/.test(options) && !work.includes("Promise.reject");
+  const uncovered = samples.filter(({ code }) => itemsAfter(/step\.(?:run|call)\(/g, code).some(isUncovered));
+  expect(uncovered.map(({ place }) => place)).toEqual([]);
+});
+
 it("a step has attempts only where it must give up", () => {
   const limited = samples.filter(({ code }) => stepOptionsIn(code).some((options) => /attempts\b/i.test(options)));
   expect(limited.map(({ path }) => path)).toEqual(GIVES_UP);

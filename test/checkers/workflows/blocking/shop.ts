@@ -120,8 +120,8 @@ export function shopHandlers({ api, program, withBooks, limiter, isOld = false }
     if (order.ship === "run") return await send(step);
     if (order.ship === "shield") return await step.shield(send);
     if (order.ship === "workflow") return await step.call("ship", parts.job("ship", order), commit);
+    if (order.ship === "job") return await step.call("ship", parts.job("parcel", order), { ...commit, undo });
     await step.run("label", doing("label", order), { undo });
-    if (order.ship === "job") return await step.call("ship", parts.job("parcel", order), commit);
     await children.run({ parcel: parts.job("parcel", order) });
     return await step.run("shipped", () => {}, commit);
   }

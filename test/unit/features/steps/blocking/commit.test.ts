@@ -1,6 +1,7 @@
 /** `commit` marks the point of no return. */
 
 import { expect, it } from "vitest";
+import { UnrecoverableError } from "../../../../../src/index.ts";
 import { blockingWorld, type Code } from "./blocking-world.ts";
 
 const order =
@@ -33,6 +34,62 @@ it("a commit step that has not returned is undone with the others", async () => 
   down.add("send");
   await after(queue.cancel(await place()));
   expect(done).toEqual(["charge", "recall", "refund"]);
+});
+
+it("the undo of a commit call also runs if its job has not completed", async () => {
+  const { queue, place, after, read, done } = blockingWorld(async (step, { charge, work, job }) => {
+    await charge();
+    await step.call("ship", job("pack"), { commit: true, undo: work("recall") });
+  });
+  const id = await place();
+  await after(queue.cancel(id));
+  expect([done, (await read(id)).cleanUp]).toEqual([["charge", "recall", "refund"], "done"]);
+});
+
+const commit = true;
+const hang = ({ signal }: { signal: AbortSignal }) => new Promise((_, fail) => signal.addEventListener("abort", fail));
+const reject = () => Promise.reject(new UnrecoverableError("No such address"));
+
+/** Charges, runs `ship`, and cancels the order. The job `part` has an undo. */
+async function cancelDuring(ship: Code, { isRejected = false, partCommits = false }) {
+  const part: Code = async (step, { work }) => {
+    await step.run("label", () => {}, { undo: () => {}, commit: partCommits });
+    await step.run("ship", work("ship"));
+  };
+  const code: Code = (step, tools) => tools.charge().then(() => ship(step, tools));
+  const world = blockingWorld(code, { part, ...(isRejected && { pack: reject }) });
+  const id = await world.place();
+  if ((await world.read(id)).state !== "dead") await world.queue.cancel(id);
+  await world.clock.advance("11m");
+  expect(world.done.at(-1)).toBe("refund");
+  return { ...world, id };
+}
+
+it.each<[string, Code]>([
+  ["is blocked", (step, { work }) => step.run("ship", work("ship"), { commit })],
+  ["is running", (step) => step.run("ship", hang as never, { commit })],
+  ["fails in a shield", (step, { work }) => step.shield((step) => step.run("ship", work("ship"), { commit }))],
+  ["has used its attempts", (step, { work }) => step.run("ship", work("ship"), { commit, attempts: 1 })],
+  ["waits for a plain job", (step, { job }) => step.call("ship", job("pack"), { commit })],
+  ["waits for a workflow past its commit", (step, { job }) => step.call("ship", job("part"), { commit })],
+])("a refund while a commit step without an undo %s is a failed clean-up, until that is retried", async (_, ship) => {
+  const { queue, after, read, done, id } = await cancelDuring(ship, { partCommits: true });
+  const lastError = expect.stringContaining('Step "ship" may have had its effect');
+  expect(await read(id)).toMatchObject({ state: "dead", cleanUp: "failed", lastError });
+  await after(queue.retry(id, { cleanUp: true }));
+  expect(await read(id)).toMatchObject({ state: "dead", cleanUp: "done" });
+  expect(done).toEqual(["charge", "refund"]);
+});
+
+it.each<[string, Code]>([
+  ["has an undo", (step, { work }) => step.run("ship", work("ship"), { commit, undo: work("recall") })],
+  ["has not started", (step) => step.sleep("later", "1h").then(() => step.run("ship", reject, { commit }))],
+  ["was rejected", (step) => step.run("ship", reject, { commit })],
+  ["has called a job that was rejected", (step, { job }) => step.call("ship", job("pack"), { commit })],
+  ["has called a workflow that undoes its work", (step, { job }) => step.call("ship", job("part"), { commit })],
+])("the clean-up succeeds if the commit step %s", async (_, ship) => {
+  const { read, id } = await cancelDuring(ship, { isRejected: true });
+  expect(await read(id)).toMatchObject({ state: "dead", cleanUp: "done" });
 });
 
 it("a function that returns after the cancellation, or with an unstorable result, has committed", async () => {
