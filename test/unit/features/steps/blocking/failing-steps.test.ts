@@ -1,7 +1,7 @@
 /** Under `ifExhausted: "block"`, a step that keeps failing blocks its job, and only a decision ends it. */
 
 import { expect, it } from "vitest";
-import { defineQueue, type StepContext, UnrecoverableError } from "../../../../../src/index.ts";
+import { defineQueue, Limiter, type StepContext, UnrecoverableError } from "../../../../../src/index.ts";
 import { blockingWorld, type Code, chargeAndShip } from "./blocking-world.ts";
 
 it("tries an exhausted step every five to ten minutes with its key, and hides its error from the handler", async () => {
@@ -80,6 +80,18 @@ it("keeps a backoff that is longer than the day", async () => {
   down.clear();
   await skip(30);
   expect(done).toEqual(["charge", "ship"]);
+});
+
+it("stays blocked while a try waits for a permit, and that wait does not extend the day", async () => {
+  const { world, clock, skip, queue, place, notices, triesOf } = blockingWorld((step, { work, context }) =>
+    step.run("ship", () => carrier.run(context, work("ship"))),
+  );
+  const carrier: Limiter = new Limiter("carrier", { rate: { max: 1, duration: "20m" }, connection: world.connection });
+  await place();
+  await clock.advance("75m");
+  expect([triesOf("ship"), notices.length, await queue.getBlockedCount()]).toEqual([4, 1, 1]);
+  await skip(23);
+  expect([triesOf("ship"), notices.at(-1)?.blocked.stopped]).toEqual([4, "expired"]);
 });
 
 it("is no longer listed as blocked while the next step runs", async () => {
