@@ -1,6 +1,7 @@
 /** Under `ifExhausted: "block"`, a called job that keeps failing blocks its parent. */
 
 import { expect, it } from "vitest";
+import { UnrecoverableError } from "../../../../../src/index.ts";
 import { blockingWorld, type Code, type Tools } from "./blocking-world.ts";
 
 const CALLS: Record<string, Code> = {
@@ -69,6 +70,20 @@ it("a parent's retry does not repeat a child that is over", async () => {
   down.clear();
   await after(queue.retry(id));
   expect([done, (await read(id)).state]).toEqual([["charge", "refund"], "dead"]);
+});
+
+it("a job of children.run that is rejected ends its parent", async () => {
+  const reject = () => Promise.reject(new UnrecoverableError("No such address"));
+  const { place, read, done } = callingWorld(CALLS["a job of children.run"]!, reject);
+  expect([(await read(await place())).state, done.at(-1)]).toEqual(["dead", "refund"]);
+});
+
+it("a called job that is using its own attempts does not block its parent", async () => {
+  const opts = { attempts: 20, backoff: "5m" } as const;
+  const { clock, place, notices } = callingWorld((step, { job }) => step.call("ship", job("pack", opts)));
+  await place();
+  await clock.advance("25m");
+  expect(notices).toEqual([]);
 });
 
 it("a called job dies once no parent waits for it", async () => {

@@ -132,6 +132,22 @@ it("covers an undo that a later deploy gives to an earlier step", async () => {
   expect(done).toEqual(["charge", "send"]);
 });
 
+it("a commit that a deploy adds does not leave a rollback half done", async () => {
+  const code =
+    (commit: boolean): Code =>
+    async (step, { charge, work }) => {
+      await charge();
+      await step.run("send", work("send"), { commit, undo: work("ship"), backoff: "5m" });
+      await step.rollback("back");
+    };
+  const { clock, place, deploy, down, done } = blockingWorld(code(false));
+  await place();
+  await deploy(code(true));
+  down.clear();
+  await clock.advance("10m");
+  expect(done).toEqual(["charge", "send", "ship", "refund"]);
+});
+
 it("removing a job warns of lost undos only if one is left", async () => {
   const { queue, place, deploy, warnings } = blockingWorld(async (step, { charge, work }) => {
     await charge();

@@ -11,7 +11,7 @@ type Code = (context: api.Context, crash: () => Promise<void>) => Promise<unknow
 const PDF = { queueName: "shop", name: "pdf" };
 
 /** `crash` kills its worker until the repair, and another one starts. The plain job `pdf` calls it. */
-async function crashingWorld(code: Code, removeOnFail = false) {
+async function crashingWorld(code: Code, removeOnFail = false, setting = (): "block" | "dead" => "block") {
   const world = createTestWorld();
   const queue = world.queue("shop");
   const state = { isRepaired: false, crashes: 0, done: [] as string[], stops: [] as unknown[] };
@@ -31,7 +31,7 @@ async function crashingWorld(code: Code, removeOnFail = false) {
       await code(context, crash).catch(() => state.done.push("catch"));
       if (state.done.includes("reject")) throw new api.UnrecoverableError("No such address");
     };
-    const workflows = { order: { ifExhausted: "block" } } as const;
+    const workflows = { order: { ifExhausted: setting() } };
     const options = { connection: process.connection, logger: SILENT, lease: "20s", heartbeatInterval: "5s" } as const;
     worker = new api.Worker("shop", { order, pdf: crash }, { ...options, workflows, removeOnFail });
     worker.on("blocked", (_job, _error, { stopped }) => void state.stops.push(stopped));
@@ -80,4 +80,20 @@ it("a cancellation undoes a job that crashes have stopped", async () => {
   await queue.cancel(id);
   await clock.advance("1m");
   expect(state).toMatchObject({ crashes: 3, done: ["charge", "catch", "refund"] });
+});
+
+it("a job that began its undos before a deploy set block finishes them", async () => {
+  let isDeployed = false;
+  const code: Code = async ({ step }, crash) => {
+    const undo = async () => {
+      if (isDeployed) return;
+      isDeployed = true;
+      await crash();
+    };
+    await step.run("reserve", () => {}, { undo });
+    await step.run("pdf", crash);
+  };
+  const { clock, state } = await crashingWorld(code, false, () => (isDeployed ? "block" : "dead"));
+  await clock.advance("20m");
+  expect(state).toMatchObject({ done: ["charge", "refund"], stops: [] });
 });

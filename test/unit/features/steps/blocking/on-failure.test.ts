@@ -45,6 +45,16 @@ it("no rollback or commit uses it up, and it gets the cancellation", async () =>
   expect(calls).toMatchObject([{ code: "cancelled", message: "The job was cancelled: customer" }]);
 });
 
+it("a lost race does not run it", async () => {
+  const { place, read, done } = blockingWorld((step, { work }) =>
+    step.race("first", {
+      slow: (step) => step.onFailure("notice", work("notice")).then(() => step.sleep("long", "1h")),
+      fast: (step) => step.sleep("short", "1s"),
+    }),
+  );
+  expect([(await read(await place())).state, done]).toEqual(["completed", []]);
+});
+
 it("it outlasts an outage of its own, and does not keep a bulk retry from a rejected job", async () => {
   const { clock, queue, place, down, calls } = hookedWorld(() => {
     throw new UnrecoverableError("No such address");
