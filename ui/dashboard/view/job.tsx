@@ -54,6 +54,7 @@ const isBlocked = ({ reasons }: Job): boolean => reasons.some(({ kind }) => kind
 
 function headlineOf(job: Job): string {
   if (job.cleanUp === "failed") return "This workflow may have left work behind";
+  if (job.isOver) return "This workflow has ended, and was undone";
   if (job.cleanUp === "running") return "This workflow is cleaning up";
   if (job.isRetrying) return job.stepError ? "A step has failed and waits for a retry" : "This job waits for a retry";
   if (job.hasFailingChildren) return "This job waits for children that are failing";
@@ -177,11 +178,12 @@ function DeadActions({ job, ...place }: Place & { job: Job }) {
           Cancel job
         </Action>
       )}
-      {job.cleanUp === "failed" ? (
+      {job.cleanUp === "failed" && (
         <Action class="primary" run={run("retryCleanUp")} done="The clean-up was requeued.">
           Retry clean-up
         </Action>
-      ) : (
+      )}
+      {job.cleanUp !== "failed" && !job.isOver && (
         <>
           {isParent && <Action opens={form("retryAlone")}>Retry alone</Action>}
           <Action class={isInFlow ? "" : "primary"} {...retry}>

@@ -78,7 +78,8 @@ describe.skipIf(whyNoChromium())(withReason("the demo's runs", whyNoChromium()),
 
   it("opens a refunded run on the step that ended it", async () => {
     const { page, row, selected, check } = await open("board-meeting");
-    await check("UnrecoverableError: The audio is corrupt");
+    await check("UnrecoverableError: The audio is corrupt", "It is over");
+    expect(await page.getByRole("button", { name: /^Retry/ }).allTextContents()).toEqual(["Retry from here"]);
     expect(await selected()).toBe("chunk-7");
     await row("charge").getByRole("img", { name: "Undone" }).waitFor();
     expect(await page.locator(".facts").textContent()).not.toMatch(/Attempts\d|Runs/);

@@ -37,6 +37,7 @@ it.each([
   const { reasons, text } = await queue.explain(id);
   expect(reasons).toMatchObject([{ kind: "dead", cause: "cancelled", cleanUp }]);
   expect(text).toContain(words);
+  expect(text).not.toContain("It is over");
   expect((await queue.searchJobs({ cleanUp })).jobs).toMatchObject([{ id, cleanUp, isCancelled: true }]);
   expect((await queue.searchJobs({ cleanUp: "running" })).jobs).toEqual([]);
 });

@@ -1,0 +1,18 @@
+/** `explain` does not suggest a retry that would throw. */
+
+import { expect, it } from "vitest";
+import { UnrecoverableError } from "../../../../../src/index.ts";
+import { blockingWorld } from "./blocking-world.ts";
+
+it.each([
+  [true, true, "Its work was undone. It is over: add a new job, or retry it from a step to repeat its work."],
+  [false, undefined, "Retry it manually to run it again."],
+])("says whether a dead workflow is over (it has charged: %s)", async (hasCharged, isOver, advice) => {
+  const { queue, place } = blockingWorld(async (step, { charge }) => {
+    if (hasCharged) await charge();
+    await step.run("ship", () => Promise.reject(new UnrecoverableError("No address")));
+  });
+  const { reasons, text } = await queue.explain(await place());
+  expect(reasons.map((reason) => reason.kind === "dead" && reason.isOver)).toEqual([isOver]);
+  expect(text).toContain(advice);
+});
