@@ -4,7 +4,7 @@ import { useMemo } from "preact/hooks";
 import { lasting } from "../format.ts";
 import type { Axis } from "./axis.ts";
 import type { Line } from "./line.ts";
-import { GROUP_PX } from "./rows.ts";
+import { GROUP_PX, hasLanes } from "./rows.ts";
 import { flattened, isBusy, lanesOf, NOISE_MS, PHASES, type Segment, type Span } from "./segments.ts";
 
 const LANES_SHOWN_MAX = 8;
@@ -52,7 +52,7 @@ function pathsOf(lanes: Segment[][], idle: Segment[], axis: Axis, height: number
 }
 
 function Paths({ line, flat, axis }: { line: Line; flat: Segment[]; axis: Axis }) {
-  const isGroup = line.type === "group" && line.segments.some(isBusy);
+  const isGroup = hasLanes(line);
   const height = isGroup ? GROUP_PX - 14 : LANE_PX_MAX;
   const paths = useMemo(() => {
     const lanes = isGroup ? lanesOf(line.segments) : [flat.filter(isBusy)];
@@ -94,6 +94,7 @@ function captionOf({ type, step, status, from, to, below }: Line): string | unde
   const isOpen = status === "waiting";
   if (step?.kind === "sleep") return `${isOpen ? "asleep for" : "slept"} ${length}`;
   if (step?.kind !== "wait") return undefined;
+  if (status === "timed_out") return `timed out after ${length}`;
   return `${isOpen ? "waiting" : "waited"} ${length} for ${step.message ?? step.for?.join(" or ")}`;
 }
 
@@ -134,7 +135,7 @@ export function Bars({ line, axis }: { line: Line; axis: Axis }) {
   return (
     <span class="run-track" aria-hidden="true">
       {undo && !step?.isHook && <span class="run-thread" style={between(line.to, job.run.addedAt + undo.from)} />}
-      {type === "group" || flat.length > BARS_MAX ? <Paths line={line} flat={flat} axis={axis} /> : flat.map(bar)}
+      {hasLanes(line) || flat.length > BARS_MAX ? <Paths line={line} flat={flat} axis={axis} /> : flat.map(bar)}
       <Caption line={line} axis={axis} />
       {step?.message !== undefined && hasEnd && (
         <span class="run-arrival" style={{ left: axis.x(line.to) }} title={`Received ${step.message}`} />

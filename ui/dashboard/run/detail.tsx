@@ -179,7 +179,8 @@ function kindOf(line: Line): string {
   return `step.${step.adds ? "add" : step.sends ? "send" : step.kind}`;
 }
 
-function statusOf({ status, step, type, job }: Line): readonly [label: string, tone: string] {
+function statusOf({ status, step, undo, type, job }: Line): readonly [label: string, tone: string] {
+  if (undo?.state === "failed" && !step?.isHook) return ["Undo failed", "bad"];
   if (type === "job" && job.run.isBlocked) return ["Blocked", "bad"];
   if (status !== "waiting" || type !== "step") return STATUSES[status];
   return [step?.limiter ? "Waiting for a permit" : step?.kind === "sleep" ? "Sleeping" : "Waiting", "warn"];

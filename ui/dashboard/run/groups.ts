@@ -6,6 +6,9 @@ import { NOISE_MS } from "./segments.ts";
 const GROUP_MIN = 4;
 const TURNS_MIN = 3;
 
+/** About as many characters as fit in a member's row. */
+const LABEL_MAX = 18;
+
 /** A UUID, a long word that mixes letters and digits, or a number. */
 const VARIABLE = /[\da-f]{8}-[\da-f-]{27}|(?<![a-z\d])(?=[a-z]*\d+[a-z])[a-z\d]{8,}|\d+/gi;
 
@@ -13,6 +16,12 @@ const VARIABLE = /[\da-f]{8}-[\da-f-]{27}|(?<![a-z\d])(?=[a-z]*\d+[a-z])[a-z\d]{
 function patternOf({ label }: Line): string {
   const pattern = label.replace(VARIABLE, "*");
   return pattern === label ? label.replace(/([:/])[^:/]+$/, "$1*") : pattern;
+}
+
+/** Leaves out the start of a long name, which its group shows. Otherwise its row would cut off the part that differs. */
+export function memberLabel(line: Line): string {
+  const start = patternOf(line).indexOf("*");
+  return line.label.length > LABEL_MAX && start > 1 ? `…${line.label.slice(start)}` : line.label;
 }
 
 const numberOf = ({ label }: Line) => /\d+/.exec(label)?.[0];

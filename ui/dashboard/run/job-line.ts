@@ -3,7 +3,16 @@
 import { firstAt } from "./axis.ts";
 import { grouped } from "./groups.ts";
 import { CHILD_SEPARATOR, isFinished, type Job, type Line, parentOf, type Status } from "./line.ts";
-import { flattened, isFunction, type Run, type Segment, type Step, segmentsBefore, segmentsOf } from "./segments.ts";
+import {
+  flattened,
+  isFunction,
+  type Run,
+  type Segment,
+  type Span,
+  type Step,
+  segmentsBefore,
+  segmentsOf,
+} from "./segments.ts";
 
 /** What the page has read. */
 export interface Readings {
@@ -11,6 +20,9 @@ export interface Readings {
   /** The children whose calls are open, by ID. */
   children: ReadonlyMap<string, Run | undefined>;
 }
+
+/** A running function is reported only after about a second, so a shorter gap says nothing. */
+const GAP_MS_MIN = 2000;
 
 const UNDO = "{undo}";
 const LABELS: Partial<Record<Step["kind"], string>> = { children: "Wait for children", restart: "Restart" };
@@ -147,6 +159,14 @@ function plainSegments(run: Run, end: number): Segment[] {
   return [...before, { from, to: run.addedAt + end, phase }];
 }
 
+/** Marks long stretches that no step explains, such as discarded steps or the backoff of an error outside steps. */
+function withUnknown(flat: Segment[], { from, to }: Span): Segment[] {
+  const gap = (start: number, end: number): Segment[] =>
+    end - start >= GAP_MS_MIN ? [{ from: start, to: end, phase: "unknown" }] : [];
+  const between = flat.flatMap((segment, at) => [...gap(flat[at - 1]?.to ?? from, segment.from), segment]);
+  return [...between, ...gap(flat.at(-1)?.to ?? from, to)];
+}
+
 export function jobLine(job: Job, readings: Readings, prefix = ""): Line {
   const { run } = job;
   const lines = stepLines(job, readings, prefix);
@@ -165,5 +185,5 @@ export function jobLine(job: Job, readings: Readings, prefix = ""): Line {
     job,
   };
   const own = lines.length > 0 || run.permits.length > 0 ? segmentsBefore(run, start) : plainSegments(run, end);
-  return { ...root, segments: flattened(allSegments(root, own)) };
+  return { ...root, segments: withUnknown(flattened(allSegments(root, own)), root) };
 }

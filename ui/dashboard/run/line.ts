@@ -91,7 +91,9 @@ export function answerOf(root: Line, expected: string | undefined): Line {
     const lastStart = steps.reduce((last, { from }) => Math.max(last, from), 0);
     const ended = [...having("failed"), ...having("cancelled"), ...having("unfinished")];
     const failedUndo = steps.find(({ undo }) => undo?.state === "failed");
-    return named(run.cause) ?? failedUndo ?? ended.find(({ to }) => to >= lastStart) ?? ended[0] ?? root;
+    // Clean-up steps can follow the step that a cancellation stopped. A race's loser is cancelled too.
+    const stopped = ended.find(({ status, step }) => status !== "failed" && step?.branch === undefined);
+    return failedUndo ?? named(run.cause) ?? ended.find(({ to }) => to >= lastStart) ?? stopped ?? root;
   }
   const waiting = having("waiting");
   const message = waiting.find(({ step }) => step?.kind === "wait");

@@ -32,6 +32,9 @@ const TROUBLED_MAX = 5;
 const OPEN_CALLS_MAX = 2;
 const OPEN_TURNS_MAX = 12;
 
+/** A group of steps that do no work themselves, such as calls, is drawn like a single one. */
+export const hasLanes = ({ type, segments }: Line) => type === "group" && segments.some(isBusy);
+
 export const FILTERS = { failures: hasTrouble, waiting: isWaiting };
 
 /** Matches the steps that pass the filter `only`, and have `search` in their name or in an error. */
@@ -73,7 +76,7 @@ export function rowsOf(root: Line, { toggled, selected, filter }: Choices): Row[
     if (matching && !matching.has(line)) return;
     const canOpen = line.below.length > 0 || line.step?.child !== undefined;
     const isOpen = canOpen ? (toggled.get(line.key) ?? isOpenAtFirst(line)) : undefined;
-    const height = line.type === "group" && line.segments.some(isBusy) ? GROUP_PX : ROW_PX;
+    const height = hasLanes(line) ? GROUP_PX : ROW_PX;
     push({ line, parent, depth, height, isOpen });
     if (isOpen) for (const next of line.below) add(next, line, depth + 1);
     if (isOpen === false && line.type !== "step") addTroubled(line, depth + 1);

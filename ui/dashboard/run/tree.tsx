@@ -17,6 +17,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { lasting, number, plural } from "../format.ts";
 import { type Axis, firstAt } from "./axis.ts";
 import { Bars } from "./bars.tsx";
+import { memberLabel } from "./groups.ts";
 import { hasTrouble, type Line, STATUSES, stepsIn } from "./line.ts";
 import type { Row } from "./rows.ts";
 import { flattened, isBusy, lengthOf } from "./segments.ts";
@@ -41,8 +42,13 @@ const OVERSCAN_PX = 90;
 
 type Tag = [text: string, tone?: string];
 
+function undoTag({ undo, status }: Line): Tag {
+  if (undo?.state === "completed") return ["undone", STATUSES.undone[1]];
+  return [status === "failed" ? "undo failed" : "undo", STATUSES[status][1]];
+}
+
 function tagsOf(line: Line, expected: string | undefined): Tag[] {
-  const { type, step, undo, status, branch, below } = line;
+  const { type, step, undo, branch, below } = line;
   const tries = (step?.failed ?? 0) + Number(step?.state === "completed");
   const troubled = type === "group" ? stepsIn(line).filter(hasTrouble) : [];
   const failed = troubled.filter((member) => member.status === "failed").length;
@@ -55,12 +61,8 @@ function tagsOf(line: Line, expected: string | undefined): Tag[] {
     type === "race" && ["race"],
     branch?.hasWon && ["won", "good"],
     tries > 1 && [`×${number(tries)}`, "bad"],
-    step?.isHook
-      ? ["on failure"]
-      : undo && [
-          undo.state === "completed" ? "undone" : "undo",
-          STATUSES[undo.state === "completed" ? "undone" : status][1],
-        ],
+    step?.kind === "rollback" && ["rollback", STATUSES.undone[1]],
+    step?.isHook ? ["on failure"] : undo && undoTag(line),
     step?.isCommit && ["commit", "pending"],
     queue !== undefined && [step?.child ? queue : `→ ${queue}`],
   ];
@@ -68,12 +70,17 @@ function tagsOf(line: Line, expected: string | undefined): Tag[] {
 }
 
 /** The time during which it worked. Waiting never counts, and a step's undo does not. */
-function workOf({ type, segments, below }: Line): string {
+function workOf({ type, segments, below, undo, job }: Line): string {
   const isCall = type === "step" && below.length > 0;
-  if (isCall) return workOf({ ...(below[0] as Line), type: "group", segments: below.flatMap((next) => next.segments) });
-  const own = segments.filter(
-    (one) => one.phase === "untimed" || (isBusy(one) && !(type === "step" && one.phase === "undo")),
-  );
+  if (isCall)
+    return workOf({
+      ...(below[0] as Line),
+      type: "group",
+      undo: undefined,
+      segments: below.flatMap((next) => next.segments),
+    });
+  const undoFrom = job.run.addedAt + (undo?.from ?? Number.POSITIVE_INFINITY);
+  const own = segments.filter((one) => (isBusy(one) || one.phase === "untimed") && one.from < undoFrom);
   if (own.length === 0) return "";
   const length = lasting(lengthOf(type === "step" || type === "job" ? own : flattened(own)));
   return own.every(isBusy) ? length : `≤ ${length}`;
@@ -90,7 +97,7 @@ function Cells({ row, axis, expected }: { row: Row; axis: Axis; expected: string
         {isOpen !== undefined && <ChevronRight class="run-twist" />}
         <Icon class={`toned ${tone}`} role="img" aria-label={status} />
         <span class="run-label" title={line.label}>
-          {line.label}
+          {row.parent?.type === "group" ? memberLabel(line) : line.label}
         </span>
         {tags.map(([text, own = ""]) => (
           <small key={text} class={`run-tag ${own}`}>

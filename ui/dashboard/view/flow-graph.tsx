@@ -55,7 +55,7 @@ function Drawing({ flow, id, badge }: { flow: Flow; id: string; badge: Component
               </strong>
               <span class="row spread">
                 <small class="clip">
-                  {node.queue} {optionalDuration(node.durationMs)}
+                  {node.queue} {!(node.id === id && badge) && optionalDuration(node.durationMs)}
                 </small>
                 {(node.id === id && badge) || <StateBadge state={node.state} />}
               </span>

@@ -43,6 +43,8 @@ export function ErrorTree({
 
 /** A workflow's number of runs includes every wait, which means nothing to its reader. */
 export function Timeline({ history, error, createdAt, isWorkflow }: Details & { isWorkflow: boolean }) {
+  // It would only repeat when the job was added.
+  if (isWorkflow && history.length === 0 && !error) return null;
   return (
     <Card title="Timeline">
       <ol class="timeline">

@@ -1,5 +1,6 @@
 /** The run view under a user's hands: the keyboard, the URL, polls, large runs, children and the forms. */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type Handler, Queue, Worker } from "echomq";
 import { createDashboard, type DashboardOptions } from "echomq/dashboard";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -108,6 +109,35 @@ describe.skipIf(whyNoChromium())(withReason("the run view", whyNoChromium()), ()
     expect(await page.locator("body img").count()).toBe(0);
   });
 
+  it("opens on an undo that has failed, and does not count it as its step's work", async () => {
+    const workflow: Handler = async (_, { step }) => {
+      await step.run("charge", () => 1, { undo: () => sleep(1000).then(() => Promise.reject(new Error("Bank down"))) });
+      await step.run("ship", () => Promise.reject(new Error("No address")));
+    };
+    const { see, row, selected } = await setup(workflow, "dead");
+    for (const text of [/^undo failed$/, /^Undo failed$/]) await see(text);
+    expect(await selected()).toBe("charge");
+    expect(await row("charge").locator(".run-work").textContent()).toMatch(/^(\d+ms|1(\.\d)?s)$/);
+  });
+
+  it("tells apart long names in a group, a timeout and a rollback, and draws grouped calls as calls", async () => {
+    const workflow: Handler = async ({ name }, { step }) => {
+      if (name === "pdf") return await sleep(200);
+      const render = (at: number) => step.call(`render-customer-invoice-${at}`, { queueName: "q", name: "pdf" });
+      await Promise.all([1, 2, 3, 4].map(render));
+      await step.wait("approval", { timeout: 200 }).catch(() => {});
+      return await step.rollback("rejected");
+    };
+    const { page, see, row, labels } = await setup(workflow, "completed");
+    const group = row("render-customer-invoice-1…4");
+    await group.locator(".run-bar.is-child").first().waitFor();
+    await group.locator(".run-label").click();
+    await eventually(async () => (await labels()).slice(2, 6).sort()).toEqual(["…1", "…2", "…3", "…4"]);
+    for (const text of ["timed out after", /^rollback$/]) await see(text);
+    // The duration of a workflow's last claim is not that of its run.
+    expect(await page.locator(".node[aria-current=true] small.clip").textContent()).toBe("q ");
+  });
+
   it("offers the known names in its forms, and starts from the last data", async () => {
     const workflow: Handler = async (_, { step }) => {
       await step.wait("first", { for: ["approve", "reject"] });
@@ -115,6 +145,8 @@ describe.skipIf(whyNoChromium())(withReason("the run view", whyNoChromium()), ()
     };
     const { page, see, press, submit, queue, id } = await setup(workflow, "scheduled");
     await press("Send message");
+    await see("Nothing is checked");
+    expect(await page.getByRole("heading", { name: "Timeline" }).count()).toBe(0);
     await press("approve");
     await submit("Send", { payload: '{"by":"ada"}' });
     await runControls(page).row("second").click();

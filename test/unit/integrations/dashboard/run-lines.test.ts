@@ -121,6 +121,22 @@ it("opens on the step that ended the job, and not on a failure that was caught",
   expect(answerOf((await view(await after(5000))).root, undefined).label).toBe("ship");
 });
 
+it("opens on the job if an error outside steps ended it, and marks the time that no step explains", async () => {
+  const { after, view } = runWorld(
+    ({ work }) =>
+      async (_, { step }) => {
+        await step.run("optional", () => Promise.reject(new UnrecoverableError("no"))).catch(() => {});
+        await work(100);
+        await step.run("save", () => work(300));
+        throw new TypeError("A bug");
+      },
+    { worker: { attempts: 2, backoff: 5000 } },
+  );
+  const { root, times } = await view(await after(60_000));
+  expect([root.status, answerOf(root, undefined).label]).toEqual(["failed", "flow"]);
+  expect(times("flow")).toEqual(["work 300", expect.stringMatching(/^unknown \d{4}$/)]);
+});
+
 it("folds days of waiting, so that a second of work keeps most of the axis", async () => {
   const { after, view, queue, clock } = runWorld(({ work }) => async (_, { step }) => {
     await step.run("ask", () => work(1000));
