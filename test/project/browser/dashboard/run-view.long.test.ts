@@ -111,7 +111,9 @@ describe.skipIf(whyNoChromium())(withReason("the run view", whyNoChromium()), ()
 
   it("opens on an undo that has failed, and does not count it as its step's work", async () => {
     const workflow: Handler = async (_, { step }) => {
-      await step.run("charge", () => 1, { undo: () => sleep(1000).then(() => Promise.reject(new Error("Bank down"))) });
+      await step.run("charge", () => sleep(20), {
+        undo: () => sleep(1000).then(() => Promise.reject(new Error("Bank down"))),
+      });
       await step.run("ship", () => Promise.reject(new Error("No address")));
     };
     const { see, row, selected } = await setup(workflow, "dead");
