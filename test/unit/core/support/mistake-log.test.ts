@@ -145,7 +145,9 @@ it("a repeated bulk reads at most 100 names, and a failed read does not fail it"
   await queue.add("b", {});
   const command = vi.spyOn(world.connection, "command").mockRejectedValue(new Error("NOPERM"));
   expect(await queue.addBulk(items)).toHaveLength(150);
-  expect(command.mock.calls.filter(([[name]]) => name === "HMGET")).toHaveLength(100);
+  const reads = command.mock.calls.map(([parts]) => parts).filter(([name]) => name === "HMGET");
+  // As many reads look for a holder that is dead or cancelled.
+  expect([reads.filter((parts) => parts.includes("name")).length, reads.length]).toEqual([100, 200]);
   command.mockRestore();
 });
 
