@@ -17,6 +17,9 @@ import type { QueueKeys } from "./queue-keys.ts";
 /** Entries of the ring per page. It exceeds the 1,024 of a full ring, which rotates and so must be read at once. */
 const RING_PAGE = 1100;
 
+/** The names that a snapshot first reads from each place. A queue that has more also has the lane index. */
+const BATCH_LANES = 1001;
+
 /** Pages through the lanes with a rate limit. Each appears at least once. */
 export async function* ratedLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
   for await (const fields of namePages(engine, ratesKey(keys.base), "hash")) {
@@ -32,18 +35,20 @@ export function laneNamePages(engine: Engine, keys: QueueKeys): AsyncGenerator<B
 /**
  * Like {@link laneNamePages}, for callers that must reach every lane, and may empty them.
  *
- * Workers move a lane between the ring and `rest` as it reaches its limit or waits for room on the ring, so it can be
- * in the other one at each read. Both are therefore also read in one batch, which the server runs back to back. That
- * covers a thousand lanes, and the index has the names of a queue with more.
+ * Workers move a lane between the ring and `rest` as it reaches its limit or waits for room on the ring, so it could be
+ * in the other one at each read. Both are therefore read in one batch, which the server runs back to back. That covers
+ * a thousand lanes, and the index has the names of a queue with more.
  */
 export async function* laneNameSnapshot(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
   const batch = await Promise.all([
-    engine.command(["LRANGE", ringKey(keys.base), "0", String(RING_PAGE - 1)]),
-    engine.command(["ZRANGE", restKey(keys.base), "0", String(RING_PAGE - 1)]),
+    engine.command(["LRANGE", ringKey(keys.base), "0", String(BATCH_LANES - 1)]),
+    engine.command(["ZRANGE", restKey(keys.base), "0", String(BATCH_LANES - 1)]),
   ]);
   const pages = batch.map((reply) => listOf(reply).map((name) => bytesReply(name)));
-  for await (const page of listedLanePages(engine, keys)) pages.push(page);
-  for await (const page of indexedLanes(engine, keys, "")) pages.push(page);
+  const sources = pages.some((page) => page.length === BATCH_LANES)
+    ? [listedLanePages(engine, keys), indexedLanes(engine, keys, "")]
+    : [configuredLanePages(engine, keys)];
+  for (const source of sources) for await (const page of source) pages.push(page);
   yield* distinct(pages);
 }
 
@@ -53,10 +58,15 @@ async function* listedLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator
     yield entries.map((entry) => bytesReply(entry));
     isFull = entries.length === RING_PAGE;
   }
+  yield* configuredLanePages(engine, keys);
+  yield* memberPages(engine, restKey(keys.base));
+}
+
+/** The lanes that have a pause or a limit of their own, wherever they are. */
+async function* configuredLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
   yield* namePages(engine, pausedLanesKey(keys.base), "set");
   yield* namePages(engine, laneLimitsKey(keys.base), "hash");
   yield* ratedLanePages(engine, keys);
-  yield* memberPages(engine, restKey(keys.base));
 }
 
 async function* distinct(pages: AsyncIterable<Bytes[]> | Iterable<Bytes[]>): AsyncGenerator<Bytes[]> {
