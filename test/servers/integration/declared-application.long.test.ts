@@ -56,7 +56,8 @@ export function startWorkers({ connection, now, sleep, report }) {
 const WORKER = `
 import { setTimeout as sleep } from "node:timers/promises";
 import { startWorkers } from "./application.mjs";
-const workers = startWorkers({ connection: process.argv[2], now: Date.now, sleep, report: (call) => process.send(call) });
+const report = (call) => process.send(call);
+const workers = startWorkers({ connection: process.argv[2], now: Date.now, sleep, report });
 await Promise.all(workers.map((worker) => worker.waitUntilReady()));
 process.send("ready");`;
 
