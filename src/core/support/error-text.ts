@@ -196,7 +196,7 @@ function cut(text: string, characters: number): string {
 }
 
 /** Truncates UTF-8 at a character boundary. */
-function cutBytes(bytes: Bytes, max: number): Bytes {
+export function cutBytes(bytes: Bytes, max: number): Bytes {
   if (bytes.length <= max) return bytes;
   let end = max;
   // Step back over continuation bytes (0x80 to 0xbf) to the start of the character.

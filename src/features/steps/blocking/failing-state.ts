@@ -15,7 +15,7 @@ export interface FailingState {
   /** `handler`: the error was thrown outside steps. */
   readonly of: "step" | "child" | "handler";
   readonly since: number;
-  /** When the tries of the handler or of called jobs stop. Steps have their own time. */
+  /** When the tries of the handler stop. Steps and called jobs have their own time. */
   readonly until?: number | undefined;
   readonly stopped?: TriesStopped | undefined;
 }

@@ -6,13 +6,11 @@
  * sandbox can crash, data can be unreadable, and middleware can throw after the handler has ended.
  */
 
-import { MS_MAX } from "../../../core/support/defaults.ts";
 import { errorText } from "../../../core/support/error-text.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
 import { type JobPlace, readEach } from "../../command/job-place.ts";
-import { delayJob } from "../../flow/actions/job-actions.ts";
 import { type Child, placeOf } from "../../flow/read/flow-children.ts";
 import { type BlockedState, blockedOf, type TriesStopped } from "../../job/blocked-state.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
@@ -20,6 +18,7 @@ import { errorLine } from "../../job/error-line.ts";
 import { RetrySender, retryJob } from "../../recovery/retry/flow-retry.ts";
 import {
   type Failing,
+  listedError,
   type StepHealth,
   TRIES_MS,
   TRY_MS_MAX,
@@ -40,8 +39,6 @@ import type { StepsSource } from "./steps-source.ts";
 
 /** A job that waits for healthy children looks at them at intervals that grow from {@link TRY_MS_MAX} to this. */
 const LOOK_MS_MAX = 3_600_000;
-
-const ERROR_CHARACTERS_MAX = 1000;
 
 /** What the server reports of a job that has reached the crash limit. */
 const CRASHES = "stalled";
@@ -137,8 +134,7 @@ export class AttemptBlocking {
     const before = failingStateOf(this.#journal);
     const waitedMs = now - (childrenSince ?? now);
     const looks = childrenSince !== undefined && (before !== undefined || waitedMs >= TRY_MS_MAX);
-    const child =
-      this.#crashedChild ?? (looks ? await this.#findFailingChild(now >= (before?.until ?? Infinity)) : undefined);
+    const child = this.#crashedChild ?? (looks ? await this.#findFailingChild() : undefined);
     const failing = step === undefined || (step.stopped === undefined && child?.stopped !== undefined) ? child : step;
     const pauseMs =
       child === undefined ? Math.min(Math.max(waitedMs / 4, TRY_MS_MAX), LOOK_MS_MAX) : this.#tryDelayMs();
@@ -158,23 +154,17 @@ export class AttemptBlocking {
     return child && { subject: `The called job ${child.id}`, error: CRASHES, child, stopped: "crashed" };
   }
 
-  /**
-   * A plain job only counts its tries, which a backlog or a pause can stretch over days. So once the day `isOver`, it
-   * is stopped from here. After a cancellation, only the children of shields are left, and they must not hold it up.
-   */
-  async #findFailingChild(isOver: boolean): Promise<Failing | undefined> {
+  /** After a cancellation, only the children of shields are left, and they must not hold it up. */
+  async #findFailingChild(): Promise<Failing | undefined> {
     const { engine, settings } = this.#source;
     const { attempt, children } = this.#owner;
     const found = await this.#call(() => findFailingJobs(engine, this.#job, settings.attempts));
     const reason = attempt.workflow?.cancelReason?.details["reason"];
-    const failing = await readEach(found, async (each): Promise<Failing> => {
-      if (typeof reason === "string" && each.job.isCancelled !== true)
-        await children.cancel({ ...each.root, key: each.root.key ?? "" }, reason);
-      if (!isOver || each.job.isWorkflow || each.stopped !== undefined) return each;
-      const outcome = await this.#call(() => delayJob(engine, each.child, { mode: "in", ms: MS_MAX }));
-      return outcome === "ok" ? { ...each, stopped: "expired" } : each;
+    await readEach(found, async ({ job, root }) => {
+      if (typeof reason === "string" && job.isCancelled !== true)
+        await children.cancel({ ...root, key: root.key ?? "" }, reason);
     });
-    return failing.find(({ stopped }) => stopped !== undefined) ?? failing[0];
+    return found.find(({ stopped }) => stopped !== undefined) ?? found[0];
   }
 
   #holdHandler(failure: Pick<Failing, "error" | "stopped">, marks: Change[] = [], thrown?: unknown): Promise<boolean> {
@@ -205,7 +195,7 @@ export class AttemptBlocking {
       message: `${subject} ${stopped === undefined ? "keeps failing" : STOPPED[stopped]}: ${errorLine(error)}${advice}`,
       since,
       retryAt: stopped === undefined ? dueAt : PARKED_AT,
-      error: error.replaceAll(/\n[ |]+at .*/g, "").slice(0, ERROR_CHARACTERS_MAX),
+      error: listedError(error),
       child,
       stopped,
     };

@@ -8,6 +8,7 @@
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import type { Attempt } from "../attempt.ts";
+import type { Failure } from "../settlement/settlement.ts";
 
 /** The workflows of one worker. A method whose name begins with `take` returns whether it will end the attempt. */
 export interface Workflows {
@@ -17,10 +18,10 @@ export interface Workflows {
   decodeAgain(attempt: Attempt, error: unknown): Promise<unknown> | undefined;
   /** Takes a versioned job whose data cannot be decoded or, with `isInvalid`, fails its schema. */
   takeUnusableData(attempt: Attempt, error: unknown, isInvalid: boolean): boolean;
-  /** Takes a job that this worker's handler may not match. If a read shows that it does, `carryOn` gets it back. */
+  /** Takes a job that the handler may not match, or whose tries may be over. If it can run, `carryOn` gets it back. */
   takeDeclined(attempt: Attempt, carryOn: (attempt: Attempt) => void): boolean;
   /** Takes a failed attempt of a job that must not die of it: a workflow that errors block, or a job that one calls. */
-  takeFailure(attempt: Attempt, failure: { readonly error: unknown; readonly attempts: number }): boolean;
+  takeFailure(attempt: Attempt, failure: Failure): boolean;
   /** Creates the worker's side of the steps that a sandbox runs. */
   hostOf(attempt: Attempt): StepHost;
 }

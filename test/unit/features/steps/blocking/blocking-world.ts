@@ -3,6 +3,7 @@
 import { expect, onTestFinished } from "vitest";
 import {
   type BlockedState,
+  type Codec,
   type Context,
   defineQueue,
   type FlowJob,
@@ -31,6 +32,7 @@ export interface Release {
   readonly ifExhausted?: "block" | "dead" | null;
   readonly part?: Code;
   readonly pack?: (tools: Tools) => unknown;
+  readonly codec?: Codec;
   readonly use?: Middleware[];
   readonly worker?: WorkerOptions;
   /** The worker has no `blocked` listener. */
@@ -58,10 +60,11 @@ export function blockingWorld(order: Code, first: Release = {}) {
     job: (name, opts = {}) => ({ queueName: "shop", name, opts }),
     context,
   });
-  function start(code: Code, { ifExhausted = "block", part, pack, use = [], worker, isSilent }: Release) {
+  function start(code: Code, { ifExhausted = "block", part, pack, use = [], codec, worker, isSilent }: Release) {
     const shop = defineQueue("shop", {
       workflows: { order: ifExhausted === null ? {} : { ifExhausted }, part: {} },
       jobs: { pack: {} },
+      ...(codec && { codec }),
     });
     const run = (each: Code | undefined) => (_: unknown, context: object) =>
       each?.((context as Context).step, toolsOf(context as Context));

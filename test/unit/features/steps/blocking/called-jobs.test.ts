@@ -48,16 +48,50 @@ it.each(Object.keys(CALLS))("the tries of %s stop within a day, and a retry of i
   expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
 });
 
-it("a called job stops its own tries if its parent does not", async () => {
-  const { clock, queue, place, triesOf } = callingWorld(CALLS["a plain job"]!);
+it.each([
+  ["its first attempt", 1],
+  ["a dozen tries", "2h"],
+] as const)("a called job that is paused for a day after %s runs again only on a retry", async (_, before) => {
+  const { clock, skip, queue, after, read, down, done, notices, triesOf } = callingWorld(CALLS["a plain job"]!);
+  const { id } = await queue.add("order", {});
+  await clock.advance(before);
+  await queue.pause();
+  await skip(23);
+  const tried = triesOf("ship");
+  await queue.resume();
+  await clock.advance("1h");
+  expect(triesOf("ship")).toBe(tried);
+  expect(notices.at(-1)?.blocked).toMatchObject({ error: "Error: ship is down", stopped: "expired" });
+  // The retry starts another day.
+  await after(queue.retry(id));
+  await skip(21);
+  down.clear();
+  await clock.advance("10m");
+  expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
+});
+
+it("a called job's day begins with its first failure, and its later ones do not extend it", async () => {
+  const tooLong = ({ work }: Tools) =>
+    Promise.resolve()
+      .then(work("ship"))
+      .catch(() => Promise.reject(new Error("é".repeat(5000))));
+  const { clock, skip, queue, read, triesOf } = callingWorld(CALLS["a plain job"]!, tooLong);
+  const { id } = await queue.add("order", {});
+  await clock.advance(1);
+  await skip(21);
+  const tried = triesOf("ship");
+  await skip(1);
+  await skip(0);
+  expect([tried > 2, triesOf("ship"), (await read(id)).blocked?.stopped]).toEqual([true, tried, "expired"]);
+});
+
+it("a called job that no parent waits for dies instead of being tried after its day", async () => {
+  const { skip, queue, place, after, down, done } = callingWorld(CALLS["a plain job"]!);
   const id = await place();
-  for (let count = 0; count < 140; count++) {
-    const [job] = (await queue.searchJobs({ name: "pack", retrying: true })).jobs;
-    if (job?.dueAt === undefined || job.dueAt > clock.now() + 600_000) break;
-    await queue.promote(job.id);
-    await clock.advance(1);
-  }
-  expect([triesOf("ship"), await queue.getState(id)]).toEqual([133, "scheduled"]);
+  await after(queue.remove(id));
+  down.clear();
+  await skip(23);
+  expect([done, await queue.getJobCounts("scheduled")]).toEqual([["charge"], { scheduled: 0 }]);
 });
 
 it("a parent's retry does not repeat a child that is over", async () => {

@@ -82,6 +82,26 @@ it("a cancellation undoes a job that crashes have stopped", async () => {
   expect(state).toMatchObject({ crashes: 3, done: ["charge", "catch", "refund"] });
 });
 
+it.each([
+  [true, "failed"],
+  [false, "done"],
+])("after a crash in a step with commit: %s, a cancellation's clean-up is %s", async (commit, cleanUp) => {
+  const { clock, queue, id, state } = await crashingWorld(({ step }, crash) => step.run("pdf", crash, { commit }));
+  await clock.advance("1s");
+  await queue.cancel(id);
+  await clock.advance("5m");
+  expect([state.crashes, await queue.getJob(id)]).toMatchObject([1, { state: "dead", cleanUp }]);
+});
+
+it("a commit step that has only asked for a delay is not in doubt", async () => {
+  const later = () => Promise.reject(api.snooze("1h"));
+  const { clock, queue, id } = await crashingWorld(({ step }) => step.run("pdf", later, { commit: true }));
+  await clock.advance("1m");
+  await queue.cancel(id);
+  await clock.advance("1m");
+  expect(await queue.getJob(id)).toMatchObject({ state: "dead", cleanUp: "done" });
+});
+
 it("a job that began its undos before a deploy set block finishes them", async () => {
   let isDeployed = false;
   const code: Code = async ({ step }, crash) => {

@@ -1,8 +1,8 @@
 /** Under `ifExhausted: "block"`, errors outside steps and crashes block a job too. */
 
 import { expect, it } from "vitest";
-import type { Middleware } from "../../../../../src/index.ts";
-import { blockingWorld, type Code, chargeAndShip } from "./blocking-world.ts";
+import type { Codec, Middleware } from "../../../../../src/index.ts";
+import { blockingWorld, type Code, chargeAndShip, type Release } from "./blocking-world.ts";
 
 const throwsOutside: Code = async (_, { charge, work }) => {
   await charge();
@@ -96,6 +96,57 @@ it("a step's day begins with its first failure, even if middleware then holds it
   await clock.advance("11m");
   await skip(2);
   expect((await read(id)).blocked).toMatchObject({ expected: "ship", stopped: "expired" });
+});
+
+const CODEC: Codec = {
+  name: "sealed",
+  encode: (value) => JSON.stringify(value),
+  decode: (bytes) => JSON.parse(new TextDecoder().decode(bytes)) as unknown,
+};
+
+it.each<[string, Release]>([
+  ["throws", { codec: { ...CODEC, decode: () => JSON.parse("{") as unknown } }],
+  ["rejects", { codec: { ...CODEC, decode: () => Promise.reject(new Error("The key service is down")) } }],
+  ["is missing", {}],
+])("reports a new, a started and a cancelled job whose data's codec %s", async (_, broken) => {
+  const code: Code = async (step, { charge }) => {
+    await charge();
+    await step.sleep("review", "5m");
+  };
+  const { world, clock, deploy, done, notices } = blockingWorld(code, { codec: CODEC });
+  const queue = world.queue("shop", { codec: CODEC });
+  await queue.add("order", {});
+  const { id } = await queue.add("order", {});
+  await clock.advance("1m");
+  await deploy(code, broken);
+  await queue.add("order", {});
+  await queue.cancel(id);
+  await clock.advance("30m");
+  const notice = { name: "order", error: expect.any(Error), blocked: { reason: "failing" } };
+  expect([done, notices]).toMatchObject([
+    ["charge", "charge"],
+    [notice, notice, notice],
+  ]);
+});
+
+it("reports a cancelled job whose middleware throws as failing, once, and undoes it after the outage", async () => {
+  let isDown = false;
+  const database: Middleware = (_job, _context, next) => (isDown ? Promise.reject(new Error("No database")) : next());
+  const code: Code = async (step, { charge }) => {
+    await charge();
+    await step.sleep("review", "7d");
+  };
+  const { clock, queue, place, read, done, notices } = blockingWorld(code, { use: [database] });
+  const id = await place();
+  isDown = true;
+  await queue.cancel(id);
+  await clock.advance("1h");
+  const blocked = { reason: "failing", error: "Error: No database" };
+  expect(notices).toMatchObject([{ error: { message: "No database" }, blocked }]);
+  isDown = false;
+  expect(await queue.promoteJobs({ blocked: true, error: "No database" })).toBe(1);
+  await clock.advance("1m");
+  expect([done, await read(id)]).toMatchObject([["charge", "refund"], { state: "dead", cleanUp: "done" }]);
 });
 
 it("reports a mismatch as such, once", async () => {

@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import { defineQueue, Limiter, type StepContext, UnrecoverableError } from "../../../../../src/index.ts";
+import { writeAnswer } from "../../../../../src/integrations/ai/index.ts";
 import { blockingWorld, type Code, chargeAndShip } from "./blocking-world.ts";
 
 it("tries an exhausted step every five to ten minutes with its key, and hides its error from the handler", async () => {
@@ -270,4 +271,14 @@ it("rejects another value, and the setting on a plain job", () => {
   const define = (config: object) => () => defineQueue("q", config);
   expect(define({ workflows: { order: { ifExhausted: "wait" } } })).toThrow('"block" or "dead"');
   expect(define({ jobs: { mail: { ifExhausted: "block" } } })).toThrow("only a workflow can be blocked");
+});
+
+it("a model error that is not retryable, such as an expired API key, is a decision", async () => {
+  const error = Object.assign(new Error("Expired API key"), { isRetryable: false });
+  const { place, read, done, notices } = blockingWorld(async (step, { charge, context }) => {
+    await charge();
+    const stream = new ReadableStream<{ type: string }>({ start: (parts) => parts.error(error) });
+    await step.run("model", () => writeAnswer(context.output, stream, (source) => source.stream));
+  });
+  expect([(await read(await place())).state, done, notices]).toEqual(["dead", ["charge", "refund"], []]);
 });
