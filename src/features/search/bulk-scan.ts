@@ -50,7 +50,9 @@ export class BulkScan {
 
   /** Yields in queue order every job that stays in the state, and ends even if jobs keep arriving. */
   async *inState(state: ListedState): MatchPages {
-    yield* this.#upTo(this.#start(state), await this.#sizeOf(state));
+    // Finished jobs are sorted by their finish time, so a new one never sorts before an older one.
+    const isByArrival = state === "dead" || state === "completed";
+    yield* this.#upTo(this.#start(state), await this.#sizeOf(state), isByArrival);
   }
 
   /** Like {@link inState}, for the pending jobs of one lane. An empty name means those without a lane. */
@@ -121,10 +123,11 @@ export class BulkScan {
    * A job that arrives meanwhile can sort before older ones, for example with a shorter delay. It then takes the place
    * of one of them in that count.
    */
-  async *#upTo(scan: JobScan, most: number): MatchPages {
+  async *#upTo(scan: JobScan, most: number, isByArrival = false): MatchPages {
     if (most === 0) return;
     const startedAt = this.#source.engine.ports.clock.now();
     for (let left = most; scan.cursor !== undefined; ) {
+      if (left <= 0 && isByArrival) return;
       if (left <= 0) scan.skipNewerThan(startedAt);
       const page = this.#unseen(await scan.step(left > 0 ? left : scan.jobsPerStep));
       left -= page.length;
