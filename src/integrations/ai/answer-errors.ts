@@ -4,7 +4,13 @@ import { controlOf, restoreControl } from "../../features/retry/control-error.ts
 import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 
+/**
+ * The provider refuses the account, as after an expired key or an unpaid bill. Every request fails until that is fixed.
+ */
+const ACCOUNT_STATUSES: readonly unknown[] = [401, 402, 403];
+
 interface ModelError {
+  readonly statusCode?: unknown;
   readonly isRetryable?: unknown;
   /** The SDK wraps an error that follows its own retries. */
   readonly lastError?: ModelError;
@@ -22,10 +28,13 @@ export function isForWorker(error: unknown): boolean {
  */
 export function modelFailure(cause: unknown, maskedText = "An error occurred."): unknown {
   if (isForWorker(cause)) return cause;
-  const { isRetryable, lastError, message } = (cause ?? {}) as ModelError;
+  const { isRetryable, statusCode, lastError, message } = (cause ?? {}) as ModelError;
   const realText = typeof message === "string" ? message : causeText(cause);
   const error = new Error(`The answer failed: ${maskedText}\n${realText}`, { cause });
-  return (isRetryable ?? lastError?.isRetryable) === false ? withoutRetry(error) : error;
+  if ((isRetryable ?? lastError?.isRetryable) !== false) return error;
+  if (ACCOUNT_STATUSES.includes(statusCode ?? lastError?.statusCode))
+    restoreControl(error, { kind: "unrecoverable", isOutage: true });
+  return withoutRetry(error);
 }
 
 /** Returns the error for a chunk that was not stored. An answer that does not fit would not fit the next time. */

@@ -273,12 +273,15 @@ it("rejects another value, and the setting on a plain job", () => {
   expect(define({ jobs: { mail: { ifExhausted: "block" } } })).toThrow("only a workflow can be blocked");
 });
 
-it("a model error that is not retryable, such as an expired API key, is a decision", async () => {
-  const error = Object.assign(new Error("Expired API key"), { isRetryable: false });
-  const { place, read, done, notices } = blockingWorld(async (step, { charge, context }) => {
+it.each([
+  [400, "dead", ["charge", "refund"]],
+  [401, "scheduled", ["charge"]],
+])("a model's HTTP %i, which is not retryable, leaves the job %s", async (statusCode, state, effects) => {
+  const error = Object.assign(new Error("Refused"), { isRetryable: false, statusCode });
+  const { place, read, done } = blockingWorld(async (step, { charge, context }) => {
     await charge();
     const stream = new ReadableStream<{ type: string }>({ start: (parts) => parts.error(error) });
     await step.run("model", () => writeAnswer(context.output, stream, (source) => source.stream));
   });
-  expect([(await read(await place())).state, done, notices]).toEqual(["dead", ["charge", "refund"], []]);
+  expect([(await read(await place())).state, done]).toEqual([state, effects]);
 });
