@@ -137,7 +137,7 @@ describe("storing a job", () => {
     await queue.upsertJobScheduler("b", { every: "1h", limit: 1, overlap: "queue" }, { name: "send", data: ACME });
     await world.clock.advance("2h");
     expect(lanes).toEqual(new Set(["only", "acme", "repeat:b"]));
-    expect(world.logger.messages("warn")).toEqual([]);
+    expect(world.logger.messages("warn")).toEqual([expect.stringContaining('"ignored_lanes"')]);
   });
 
   it("applies to each job of a flow, and to literals of a listed definition", async () => {
