@@ -204,7 +204,8 @@ export class ExpressionWriter {
       case K.PropertyAccessExpression:
         return this.property(node, isRaw);
       case K.ElementAccessExpression:
-        return this.element(node, isRaw);
+        // A record's entry can be missing although its type says otherwise, so an optional target takes it as it is.
+        return this.element(node, isRaw || (wanted?.kind === "opt" && this.isLookup(node)));
       case K.CallExpression:
         return this.call(node);
       case K.BinaryExpression:
