@@ -57,7 +57,11 @@ export function* onlyHandlersUseAttempts(facts: Facts): Iterable<string> {
     // A child's failure, a cancellation or an expiry ends a job without a handler.
     const isParent = facts.edges.some(({ parent }) => parent.label === label);
     const isEnded = "deathReason" in rest && (rest.deathReason !== "failed" || isParent);
-    if (failures > failed + (isEnded ? 1 : 0))
+    // After a timeout, a hook needs one more run, whose end is the job's death and counts like a failure.
+    const hasHook = facts.jobs.get(label)?.workflow?.hasHook === true;
+    const diedInCleanUp =
+      "deathReason" in rest && hasHook && facts.runsOf(id).some(({ abort }) => abort?.code === "job_timeout");
+    if (failures > failed + (isEnded || diedInCleanUp ? 1 : 0))
       yield `${nameOf({ id, label })} has ${failures} failures, but its handler failed ${failed} times`;
     else if ("deathReason" in rest && rest.deathReason === "failed" && !isParent && failed === 0) {
       yield `${nameOf({ id, label })} died although its handler never failed`;
