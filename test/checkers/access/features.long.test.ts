@@ -32,7 +32,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   Flows: ["flow", "chain", "graph", "batch callback", "spawn", "spawn timeout", "child schema"],
   "Cron jobs": ["scheduler", "overlap skip", "overlap queue", "missed runs"],
   Limiters: ["limiter", "limiterCost"],
-  Tenants: ["default lane limit", "default lane rate", "ordered by default", "slot fairness"],
+  Tenants: ["default lane limit", "default lane rate", "ordered by default", "declared order", "slot fairness"],
   Streams: ["stream writers"],
   "Stored events": ["stored events"],
 };
