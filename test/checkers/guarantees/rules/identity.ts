@@ -35,8 +35,14 @@ export function* tokensAreUnique(facts: Facts): Iterable<string> {
   for (const run of facts.runs) {
     // A resent add stores a new job if the first has completed and gone, as the guide on errors says.
     const before = facts.runsOf(run.id).filter(({ start }) => start.order < run.start.order);
+    // The late acknowledgement of an earlier copy has the same token, so it can complete a run that is still going.
+    const wasCompleted = ({ start }: typeof run) =>
+      facts
+        .eventsOf("completed")
+        .some(({ id, order }) => id === run.id && order > start.order && order < run.start.order);
     const earlier = before.slice(
-      before.findLastIndex((other) => mayHaveCompleted(other) && mayBeResent(facts, other)) + 1,
+      before.findLastIndex((other) => (mayHaveCompleted(other) || wasCompleted(other)) && mayBeResent(facts, other)) +
+        1,
     );
     // A run that has lost its lease may start late.
     const clash = earlier.find(({ token }) => token === run.token || (token > run.token && !run.isCutOff));
