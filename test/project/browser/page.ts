@@ -101,7 +101,8 @@ async function repeats(): Promise<unknown> {
     },
     { connection },
   );
-  await queue.upsertJobScheduler("tick", { every: 100 }, { name: "tick" });
+  // A busy machine can hold up the page for several occurrences, and skipping them would log a warning.
+  await queue.upsertJobScheduler("tick", { every: 100, missed: { all: 100 } }, { name: "tick" });
   await third.value;
   await queue.removeJobScheduler("tick");
   await worker.close();

@@ -107,7 +107,8 @@ export class FaultWorld {
       this.tokens.push(job.token);
       return await handler?.(job, context);
     };
-    this.worker = new WorkerCore("mail", run, lease, options.worker ?? {});
+    // The first job would start the five-minute timer of `warnAfter`, which `expectFootprint` would count as a leak.
+    this.worker = new WorkerCore("mail", run, lease, { warnAfter: 0, ...options.worker });
     this.worker.on("completed", (job) => void this.completed.push(job.id));
     onTestFinished(async () => {
       await this.worker.close({ timeout: 0 });
