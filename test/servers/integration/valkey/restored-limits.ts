@@ -36,5 +36,5 @@ export async function startLimitedWorker(url: string, { name = "calls", operator
     await until(() => queue.limits().then(Boolean, () => false));
   }
   expect(await limitAtNextJob()).toBe(2);
-  return { queue, worker, logger: ports.logger, limitAtNextJob, survive };
+  return { queue, worker, logger: ports.logger, limitsSeen, limitAtNextJob, survive };
 }
