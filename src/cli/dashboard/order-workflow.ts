@@ -48,7 +48,7 @@ export async function startOrderWorkflow(connection: Engine, mail: MailService):
         throw Object.assign(new Error("The courier's API did not respond"), { code: "ETIMEDOUT" });
       return { tracking: `NL${order}` };
     };
-    return await step.run("book-courier", book, { commit: true });
+    return await step.run("book-courier", book, { commit: true, undo: () => work(1000) });
   };
   const queue = new Queue("orders", { connection });
   await queue.setRetention({ removeOnComplete: 100 });

@@ -44,7 +44,7 @@ function handlersOf(connection: Engine) {
       if (fate === "offline") throw Object.assign(new Error("The CDN did not respond"), { code: "ETIMEDOUT" });
       return { url: "https://video.example.com/all-hands" };
     };
-    await step.run("publish", upload, { commit: true });
+    await step.run("publish", upload, { commit: true, undo: () => work(600) });
     await step.add("notify-team", { queueName: "media", name: "announce", data: {} });
   };
   const cut: Handler = async (_, { step }) => {
