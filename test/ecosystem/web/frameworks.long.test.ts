@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { chromium, type Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Queue } from "../../../src/index.ts";
+import { Queue, Worker } from "../../../src/index.ts";
 import { createDashboard } from "../../../src/integrations/dashboard/index.ts";
 import { createHttpApi } from "../../../src/integrations/http/index.ts";
 import { findChromium, whyNoChromium } from "../../project/browser/find-chromium.ts";
@@ -87,6 +87,33 @@ describe.each(Object.keys(signedIn))("%s", (framework) => {
     expect(seen).toEqual(Array.from({ length: 3 }, () => ["acme", "acme", null, "sales"]));
     const head = await fetch(`${url}/api/openapi.json`, { method: "HEAD" });
     expect([head.status, head.headers.get("content-type")]).toEqual([200, "application/json"]);
+  });
+
+  it("compresses a run, unless the framework gets the response to do that itself", async () => {
+    const connection = `memory:run-${framework}`;
+    const queue = new Queue("q", { connection });
+    const worker = new Worker(
+      "q",
+      (_, { step }) => Promise.all(Array.from({ length: 50 }, (_each, at) => step.run(`part-${at}`, () => at))),
+      { connection, removeOnComplete: false, silenceWarnings: ["unversioned_workflow"] },
+    );
+    const dashboard = createDashboard({ connection, authorize: () => true });
+    const { closable, url } = await signedIn[framework]!(rowOf("docs/operate/dashboard.md")[1]!, { dashboard });
+    onTestFinished(
+      async () => void (await Promise.all([closable, dashboard, worker, queue].map((one) => one.close()))),
+    );
+    const { id } = await queue.add("import", {});
+    await expect.poll(() => queue.getState(id), { timeout: 30_000 }).toBe("completed");
+    for (const accepted of ["gzip", "identity"]) {
+      const input = JSON.stringify({ queue: "q", id });
+      const response = await fetch(`${url}/queues/_api/run?input=${input}`, {
+        headers: { "Accept-Encoding": accepted },
+      });
+      expect(response.headers.get("Content-Encoding")).toBe(
+        accepted === "gzip" && framework !== "Hono" ? "gzip" : null,
+      );
+      expect(await response.json()).toMatchObject({ run: { steps: { length: 50 } } });
+    }
   });
 
   it("runs its recipe, and finishes a job on SIGTERM", async () => {

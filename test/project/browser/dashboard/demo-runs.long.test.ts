@@ -76,6 +76,13 @@ describe.skipIf(whyNoChromium())(withReason("the demo's runs", whyNoChromium()),
     await page.getByRole("heading", { name: "announce" }).waitFor();
   });
 
+  it("sends a run compressed", async () => {
+    const page = await newPage();
+    const response = page.waitForResponse(/_api\/run\?/);
+    await page.goto(`${url}#/job?queue=meetings&id=all-hands`);
+    expect((await response).headers()["content-encoding"]).toBe("gzip");
+  });
+
   it("opens a refunded run on the step that ended it", async () => {
     const { page, row, selected, check } = await open("board-meeting");
     await check("UnrecoverableError: The audio is corrupt", "It is over");
