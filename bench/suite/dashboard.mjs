@@ -99,30 +99,31 @@ async function firstView(url) {
   return seen;
 }
 
-/** Runs a workflow of `steps` steps in batches of 100, one in 200 of which fails once. Returns its ID. */
-async function runWorkflow(steps) {
-  const handler = async (_, { step }) => {
-    const part = (n) =>
-      step.run(`chunk-${n}`, async ({ attempt }) => {
-        await sleep(n % 20);
-        if (n % 200 === 7 && attempt === 1) throw new Error("The transcriber returned 503");
-        return { words: n };
-      });
-    for (let at = 0; at < steps; at += 100) await Promise.all(Array.from({ length: 100 }, (_each, n) => part(at + n)));
-  };
-  const options = {
+/** Runs its steps in batches of 100, and one in 200 fails once. The last step waits for an approval. */
+async function transcribe({ data: { steps } }, { step }) {
+  const part = (n) =>
+    step.run(`chunk-${n}`, async ({ attempt }) => {
+      await sleep(n % 20);
+      if (n % 200 === 7 && attempt === 1) throw new Error("The transcriber returned 503");
+      return { words: n };
+    });
+  for (let at = 0; at < steps - 1; at += 100)
+    await Promise.all(Array.from({ length: Math.min(100, steps - 1 - at) }, (_each, n) => part(at + n)));
+  await step.wait("approval");
+}
+
+/** Runs a worker until the job has this state. */
+async function runUntil(queue, id, state) {
+  const worker = new Worker(queue.name, transcribe, {
     connection: engine,
     attempts: 2,
     backoff: 0,
     removeOnComplete: false,
     silenceWarnings: ["unversioned_workflow"],
-  };
-  const [queue, worker] = [new Queue("runs", { connection: engine }), new Worker("runs", handler, options)];
+  });
   worker.on("attempt-failed", () => {});
-  const { id } = await queue.add("transcribe", {});
-  while ((await queue.getState(id)) !== "completed") await sleep(200);
-  await Promise.all([queue.close(), worker.close()]);
-  return id;
+  while ((await queue.getState(id)) !== state) await sleep(200);
+  await worker.close();
 }
 
 /** Runs in the page. Follows a link, and resolves with the time until the run's rows have been drawn. */
@@ -137,23 +138,35 @@ function timeToOpen(link) {
   });
 }
 
-/** Opens each run from its queue's list. Every start has a new dashboard, which has not read the steps yet. */
+/** Opens a run from its queue's list. Every start has a new dashboard, which has not read the steps yet. */
+async function timesToOpen(id, { state, steps }) {
+  const open = async (url) => {
+    await page.goto(`${url}#/jobs?queue=runs&state=${state}`);
+    await page.locator("[data-row]").first().waitFor();
+    const ms = await page.evaluate(timeToOpen, `#/job?queue=runs&id=${id}`);
+    const headline = await page.locator(".run .card-head").textContent();
+    if (!headline.includes(`${steps} steps`)) throw new Error(`The page says: ${headline}`);
+    await page.goto("about:blank");
+    return ms;
+  };
+  const times = [];
+  while (times.length < STARTS) times.push(await withDashboard(open));
+  return spread(times);
+}
+
+/** A waiting run costs more than a finished one, because its page also explains what it waits for. */
 async function runViews() {
-  const rows = [];
-  for (const steps of RUN_STEPS) {
-    const id = await runWorkflow(steps);
-    const open = async (url) => {
-      await page.goto(`${url}#/jobs?queue=runs&state=completed`);
-      await page.locator("[data-row]").first().waitFor();
-      const ms = await page.evaluate(timeToOpen, `#/job?queue=runs&id=${id}`);
-      await page.goto("about:blank");
-      return ms;
-    };
-    const times = [];
-    while (times.length < STARTS) times.push(await withDashboard(open));
-    rows.push([`Opening a run of ${steps.toLocaleString("en")} steps`, spread(times)]);
-  }
   const queue = new Queue("runs", { connection: engine });
+  const rows = [];
+  for (const count of RUN_STEPS) {
+    const steps = count.toLocaleString("en");
+    const { id } = await queue.add("transcribe", { steps: count });
+    await runUntil(queue, id, "scheduled");
+    rows.push([`Opening a waiting run of ${steps} steps`, await timesToOpen(id, { state: "scheduled", steps })]);
+    await queue.send(id, "approval");
+    await runUntil(queue, id, "completed");
+    rows.push([`Opening a completed run of ${steps} steps`, await timesToOpen(id, { state: "completed", steps })]);
+  }
   await queue.pause();
   await queue.obliterate();
   await queue.close();
