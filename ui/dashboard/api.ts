@@ -1,6 +1,6 @@
 /** The typed client of the dashboard's API, and the state that all views share. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import type { ACTIONS, READS } from "../../src/integrations/dashboard/api/endpoints.ts";
 import type { Viewer } from "../../src/integrations/dashboard/http/guard.ts";
 import { Store, useStore } from "../component/store.ts";
@@ -79,7 +79,8 @@ export function useRead<Name extends keyof Reads>(
   const key = urlOf(name, input);
   const [state, setState] = useState<Reading<Output<Name>> & { key?: string }>({});
   const version = useStore(revision);
-  useEffect(() => {
+  // A plain effect would send the request only after the next frame.
+  useLayoutEffect(() => {
     let isCurrent = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const schedule = (ms = pollMs || POLL_MS) => {

@@ -88,8 +88,10 @@ export const clockTime: (at: number) => string = new Intl.DateTimeFormat(undefin
   hourCycle: "h23",
 }).format;
 
+const DATE_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
+
 export function dateTime(at: number): string {
-  return new Date(at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
+  return Number.isNaN(new Date(at).getTime()) ? "Invalid Date" : DATE_TIME.format(at);
 }
 
 export function byteSize(bytes: number): string {

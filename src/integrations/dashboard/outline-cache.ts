@@ -33,6 +33,8 @@ export class OutlineCache {
   readonly #engine: Engine;
   /** The least recently used comes first. */
   readonly #entries = new Map<string, { readonly stamp: string; readonly outline: StoredJournal }>();
+  /** The reads in flight, by job and stamp. A page sends several requests at once that need the same steps. */
+  readonly #reads = new Map<string, Promise<Outline>>();
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -52,11 +54,7 @@ export class OutlineCache {
     const stamp = knownStamp ?? (await this.readStamp(job));
     const key = `${job.id}:${job.queueName}`;
     const known = this.#entries.get(key);
-    const commands = new StepCommands(this.#engine, job);
-    const outline =
-      known?.stamp === stamp
-        ? known.outline
-        : await withOutlineReader(undefined, () => readOutline(commands, "headers"));
+    const outline = known?.stamp === stamp ? known.outline : await this.#readOnce(job, `${stamp}:${key}`);
     this.#entries.delete(key);
     if (outline === "gone") return outline;
     this.#entries.set(key, { stamp, outline });
@@ -69,6 +67,13 @@ export class OutlineCache {
   /** Runs `read` so that the library's own reads of outlines, such as those of `explain`, use this cache. */
   during<Result>(read: () => Result): Result {
     return withOutlineReader((job) => this.read(job), read);
+  }
+
+  #readOnce(job: JobPlace, key: string): Promise<Outline> {
+    const start = () => readOutline(new StepCommands(this.#engine, job), "headers");
+    const read = this.#reads.get(key) ?? withOutlineReader(undefined, start).finally(() => this.#reads.delete(key));
+    this.#reads.set(key, read);
+    return read;
   }
 
   #trim(): void {

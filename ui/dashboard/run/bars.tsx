@@ -42,7 +42,7 @@ function pathsOf(lanes: Segment[][], idle: Segment[], axis: Axis, height: number
   const pitch = Math.min(LANE_PX_MAX + GAP_PX, (height + GAP_PX) / shown);
   for (let row = 0; row < shown; row++) {
     const top = (height + GAP_PX - pitch * shown) / 2 + row * pitch;
-    const own = lanes.filter((_, at) => at % shown === row).flat();
+    const own = ([] as Segment[]).concat(...lanes.filter((_, at) => at % shown === row));
     for (const [phase, marks] of marksOf(own, axis, height > LANE_PX_MAX ? GAP_PX : 0))
       for (const [left, right] of marks)
         draw(phase, `M${left.toFixed(1)} ${top}H${right.toFixed(1)}v${pitch - GAP_PX}H${left.toFixed(1)}z`);

@@ -61,8 +61,19 @@ export function linesIn(line: Line, all: Line[] = []): Line[] {
 }
 
 /** The steps that a group, a loop or a race consists of, without those of their children. */
-export function stepsIn(line: Line): Line[] {
-  return line.below.flatMap((next) => (next.type === "step" ? next : stepsIn(next)));
+export function stepsIn(line: Line, all: Line[] = []): Line[] {
+  for (const next of line.below) {
+    if (next.type === "step") all.push(next);
+    else stepsIn(next, all);
+  }
+  return all;
+}
+
+/** The segments of these lines. For 25,000 lines, `flatMap` takes several times as long. */
+export function segmentsIn(lines: readonly Line[]): Segment[] {
+  const all: Segment[] = [];
+  for (const { segments } of lines) for (const segment of segments) all.push(segment);
+  return all;
 }
 
 /** The line that stands for `below`, which must not be empty. */
@@ -71,7 +82,7 @@ export function parentOf(below: Line[], own: Pick<Line, "key" | "type" | "label"
   return {
     ...own,
     status: (Object.keys(STATUSES) as Status[]).find((status) => statuses.has(status)) ?? "done",
-    segments: below.flatMap(({ segments }) => segments),
+    segments: segmentsIn(below),
     from: below.reduce((first, { from }) => Math.min(first, from), Number.POSITIVE_INFINITY),
     to: below.reduce((last, { to }) => Math.max(last, to), 0),
     job: (below[0] as Line).job,

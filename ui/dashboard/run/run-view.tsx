@@ -27,7 +27,7 @@ type OnChild = (id: string, run: Run | undefined) => void;
 
 /** Reads a called child while its line is open. */
 function ChildReader({ queueName, id, onRead }: { queueName: string; id: string; onRead: OnChild }) {
-  const { data } = useRun(queueName, id);
+  const { data } = useRun({ queue: queueName, id });
   useEffect(() => data && onRead(id, data.run), [data?.stamp]);
   return null;
 }
@@ -154,10 +154,6 @@ function Waterfall({ queue, id, run, now, blocked }: Props & Job & { now: number
   );
 }
 
-/** `onPollMs` receives the interval that suits the size of the journal. */
-export function RunView({ onPollMs, ...props }: Props & { onPollMs: (ms: number) => void }) {
-  const reading = useRun(props.queue, props.id);
-  const pollMs = reading.data?.run?.pollMs;
-  useEffect(() => void (pollMs && onPollMs(pollMs)), [pollMs]);
+export function RunView({ reading, ...props }: Props & { reading: ReturnType<typeof useRun> }) {
   return <Loaded of={reading}>{({ run, now }) => run && <Waterfall {...props} run={run} now={now} />}</Loaded>;
 }

@@ -37,8 +37,8 @@ export interface Span {
 export interface Segment extends Span {
   phase: Phase;
   /** The number of its attempt. Attempts before the latest manual retry have one below 1. */
-  attempt?: number;
-  error?: string;
+  attempt?: number | undefined;
+  error?: string | undefined;
 }
 
 /** What a step's times depend on, besides its own record. Like those, these count from the job's `addedAt`. */
@@ -71,9 +71,9 @@ class Track {
     this.at = at;
   }
 
-  until(to: number, phase: Phase, more?: Partial<Segment>): void {
+  until(to: number, phase: Phase, { attempt, error }: Partial<Segment> = {}): void {
     const { addedAt } = this.#run;
-    const segment = { from: addedAt + this.at, to: addedAt + Math.max(this.at, to), phase, ...more };
+    const segment = { from: addedAt + this.at, to: addedAt + Math.max(this.at, to), phase, attempt, error };
     if (to - this.at >= NOISE_MS || isBusy(segment)) this.segments.push(segment);
     this.at = Math.max(this.at, to);
   }
@@ -97,24 +97,23 @@ interface Attempt extends Pick<Segment, "phase" | "attempt" | "error"> {
 
 function attemptsOf(step: Step, { run, end }: Setting): Attempt[] {
   const { failures = [], failed = 0, aborted, running } = step;
-  const timed = (from: number, to: number, work: readonly number[] | undefined) => {
+  const timed = (phase: Phase, attempt: number, { from, to, work }: Span & Pick<Step, "work">): Attempt => {
     const isTimed = to - from <= NOISE_MS + 1 || to >= (run.timedFrom ?? Number.POSITIVE_INFINITY) - STORING_MS_MAX;
-    return work || isTimed ? { to, work: work ?? [to - from] } : { to, work: [0], untimedFrom: from };
+    if (work || isTimed) return { phase, attempt, to, work: work ?? [to - from] };
+    return { phase, attempt, to, work: [0], untimedFrom: from };
   };
   const attempts = failures.map(
-    ({ from, to, work, backoffMs, error }, at): Attempt => ({
-      ...timed(from, to, work),
-      backoffMs,
-      phase: "failed",
-      attempt: failed - failures.length + at + 1,
-      error: run.errors[error],
+    (failure, at): Attempt => ({
+      ...timed("failed", failed - failures.length + at + 1, failure),
+      backoffMs: failure.backoffMs,
+      error: run.errors[failure.error],
     }),
   );
   if (aborted) attempts.push({ ...aborted, phase: "stopped" });
-  const last = { phase: step.kind === "undo" ? "undo" : "work", attempt: failed + 1 } as const;
-  if (running !== undefined) attempts.push({ ...last, to: end, work: [Math.max(0, end - running)] });
+  const phase = step.kind === "undo" ? "undo" : "work";
+  if (running !== undefined) attempts.push({ phase, attempt: failed + 1, to: end, work: [Math.max(0, end - running)] });
   if (step.state === "completed")
-    attempts.push({ ...last, ...timed(failures.at(-1)?.to ?? step.from, end, step.work) });
+    attempts.push(timed(phase, failed + 1, { from: failures.at(-1)?.to ?? step.from, to: end, work: step.work }));
   return attempts.sort((a, b) => a.to - b.to);
 }
 
@@ -134,14 +133,14 @@ function functionSegments(step: Step, setting: Setting): Segment[] {
     track.until(to, hasLimiter ? "permit" : "queued");
   };
   for (const attempt of attemptsOf(step, setting)) {
-    const { to, work, untimedFrom, backoffMs: _, ...segment } = attempt;
+    const { to, work, untimedFrom, phase } = attempt;
     let at = to - sum(work);
     idleUntil(untimedFrom ?? at, untimedFrom === undefined);
     if (untimedFrom !== undefined) track.until(to, "untimed");
     for (const [index, ms] of work.entries()) {
       at += ms;
       if (index % 2 === 1) track.until(at, "permit");
-      else if (untimedFrom === undefined || segment.phase === "failed") track.until(at, segment.phase, segment);
+      else if (untimedFrom === undefined || phase === "failed") track.until(at, phase, attempt);
     }
     previous = attempt;
   }
@@ -185,9 +184,18 @@ export function segmentsBefore(run: Run, start: number): Segment[] {
 export function flattened(segments: readonly Segment[]): Segment[] {
   const open = ORDER.map(() => 0);
   const edges: { at: number; change: number; index: number }[] = [];
+  // The steps of a fan-out overlap. Joining each to the one before it leaves few edges to sort.
+  const latest = new Map<Phase, { from: number; end: { at: number } }>();
   for (const { from, to, phase } of segments) {
+    const known = latest.get(phase);
+    if (known && from >= known.from && from <= known.end.at) {
+      known.end.at = Math.max(known.end.at, to);
+      continue;
+    }
     const index = ORDER.indexOf(phase);
-    edges.push({ at: from, change: 1, index }, { at: to, change: -1, index });
+    const end = { at: to, change: -1, index };
+    edges.push({ at: from, change: 1, index }, end);
+    latest.set(phase, { from, end });
   }
   const flat: Segment[] = [];
   let from = 0;
@@ -214,13 +222,16 @@ export const LANES_MAX = 100;
 /** Puts each attempt in the first free lane, so the number of lanes is the most that ran at once. */
 export function lanesOf(segments: readonly Segment[]): Segment[][] {
   const lanes: Segment[][] = [];
+  const ends: number[] = [];
   for (const segment of segments.filter(isBusy).sort((a, b) => a.from - b.from)) {
     // A step is stored a little after it has returned its permit, and the next one's short wait is not stored at all.
     const slack = Math.min(NOISE_MS, (segment.to - segment.from) / 2);
-    const free = lanes.find((lane) => (lane.at(-1)?.to ?? 0) <= segment.from + slack);
-    if (free) free.push(segment);
-    else if (lanes.length < LANES_MAX) lanes.push([segment]);
-    else lanes.at(-1)?.push(segment);
+    const freeBy = segment.from + slack;
+    const free = ends.findIndex((end) => end <= freeBy);
+    const at = free >= 0 ? free : Math.min(lanes.length, LANES_MAX - 1);
+    if (at === lanes.length) lanes.push([]);
+    lanes[at]?.push(segment);
+    ends[at] = segment.to;
   }
   return lanes;
 }

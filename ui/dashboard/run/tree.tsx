@@ -18,7 +18,7 @@ import { lasting, number, plural } from "../format.ts";
 import { type Axis, firstAt } from "./axis.ts";
 import { Bars } from "./bars.tsx";
 import { memberLabel } from "./groups.ts";
-import { hasTrouble, type Line, STATUSES, stepsIn } from "./line.ts";
+import { hasTrouble, type Line, STATUSES, segmentsIn, stepsIn } from "./line.ts";
 import type { Row } from "./rows.ts";
 import { flattened, isBusy, lengthOf } from "./segments.ts";
 import { handleClick, handleKey, type TreeActions } from "./tree-input.ts";
@@ -77,7 +77,7 @@ function workOf({ type, segments, below, undo, job }: Line): string {
       ...(below[0] as Line),
       type: "group",
       undo: undefined,
-      segments: below.flatMap((next) => next.segments),
+      segments: segmentsIn(below),
     });
   const undoFrom = job.run.addedAt + (undo?.from ?? Number.POSITIVE_INFINITY);
   const own = segments.filter((one) => (isBusy(one) || one.phase === "untimed") && one.from < undoFrom);
@@ -106,7 +106,7 @@ function Cells({ row, axis, expected }: { row: Row; axis: Axis; expected: string
         ))}
       </span>
       {work && <small class="run-work">{work}</small>}
-      <Bars line={line} axis={axis} />
+      {axis.width > 0 && <Bars line={line} axis={axis} />}
     </>
   );
 }

@@ -1,17 +1,21 @@
 /** Polls a job's run. The server sends the steps only when they have changed. */
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useStore } from "../../component/store.ts";
 import { isLive, type Output, type Reading, read, revision } from "../api.ts";
 
 const POLL_MS = 2000;
 
 /** `run` is undefined once the job is gone. It stays the same object while the job is unchanged. */
-export function useRun(queue: string, id: string): Reading<Output<"run">> {
+export function useRun(
+  { queue, id }: { queue: string; id: string },
+  { isPaused = false } = {},
+): Reading<Output<"run">> {
   const [state, setState] = useState<Reading<Output<"run">>>({});
   const latest = useRef<Output<"run">>();
   const version = useStore(revision);
-  useEffect(() => {
+  useLayoutEffect(() => {
+    if (isPaused) return undefined;
     let isCurrent = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const schedule = (ms: number) => {
@@ -35,6 +39,6 @@ export function useRun(queue: string, id: string): Reading<Output<"run">> {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [queue, id, version]);
+  }, [queue, id, version, isPaused]);
   return state;
 }

@@ -1,6 +1,6 @@
 /** One job: why it is in its state, its data and its history. */
 
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { Badge, Card, ExplainState, Heading, Notice } from "../../component/surfaces.tsx";
 import { type Input, type Output, perform, useRead } from "../api.ts";
 import { Consequences, RetryForm } from "../consequences.tsx";
@@ -9,6 +9,7 @@ import { dateTime, optionalDuration } from "../format.ts";
 import { Loaded, StateBadge } from "../parts.tsx";
 import { href } from "../route.ts";
 import { RunView } from "../run/run-view.tsx";
+import { useRun } from "../run/use-run.ts";
 import { BlockedNotice } from "./blocked-notice.tsx";
 import { FlowGraph } from "./flow-graph.tsx";
 import { Content } from "./job-content.tsx";
@@ -330,6 +331,10 @@ export function JobPage(place: Place) {
   const { queue, id } = place;
   // Explaining a suspended job reads its whole journal too, so both reads slow down with its size.
   const [pollMs, setPollMs] = useState<number>();
+  const reading = useRead("job", place, pollMs);
+  // The first read of the run does not wait to learn whether the job has one.
+  const run = useRun(place, { isPaused: reading.data?.hasJournal === false });
+  useEffect(() => setPollMs(run.data?.run?.pollMs), [run.data?.run?.pollMs]);
   return (
     <>
       <nav class="row muted" aria-label="Breadcrumb">
@@ -338,7 +343,7 @@ export function JobPage(place: Place) {
         </a>
         /<code>{id}</code>
       </nav>
-      <Loaded of={useRead("job", place, pollMs)}>
+      <Loaded of={reading}>
         {(job) => (
           <>
             <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} job={job} />}>
@@ -350,7 +355,7 @@ export function JobPage(place: Place) {
             {job.blocked && <BlockedNotice queue={queue} {...job.blocked} />}
             {job.state !== "completed" && <Explanation queue={queue} job={job} />}
             {job.state === "absent" && <RetentionHint queue={queue} />}
-            {job.hasJournal && <RunView {...place} blocked={job.blocked} onPollMs={setPollMs} />}
+            {job.hasJournal && <RunView {...place} blocked={job.blocked} reading={run} />}
             <JobOutput {...place} isRunning={job.state === "active"} />
             {job.isInFlow && !job.isWorkflow && <FlowGraph {...place} />}
             {job.details && (

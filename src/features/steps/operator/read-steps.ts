@@ -83,7 +83,6 @@ function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
     startedAt,
     finishedAt,
     dueAt: state === "waiting" && entry.limiter === undefined ? entry.dueAt : undefined,
-    ...(state === "waiting" && entry.limiter !== undefined && { limiter: entry.limiter }),
     attempts: failed + Number(state === "completed" || state === "timed_out"),
     failures: failures.map(({ startedAt, finishedAt, error }) => ({ startedAt, finishedAt, error })),
     result: entry.result,
@@ -92,5 +91,7 @@ function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
     message,
     winner: entry.winner,
     child: child && { id: child.substituteId ?? child.id, queueName: child.queueName },
+    // Members after a spread are slow to add (bench/suite/dashboard.mjs).
+    ...(state === "waiting" && entry.limiter !== undefined && { limiter: entry.limiter }),
   };
 }

@@ -84,6 +84,12 @@ it("reads no steps for any poll of the page while the run is unchanged, and noti
   expect((await read(id, { stamp })).run.messages).toMatchObject([{ name: "other" }]);
 });
 
+it("reads the steps once for the requests with which the page opens", async () => {
+  const { id, sent, read, get } = await largeRun();
+  await Promise.all([get("job", { id }), read(id)]);
+  expect(sent().filter((call) => call === "SREAD")).toHaveLength(1);
+});
+
 it("shows the same steps to a second viewer of a job whose retry is pending", async () => {
   const { after, read, queue } = runWorld(
     () =>
