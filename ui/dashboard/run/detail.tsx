@@ -8,7 +8,8 @@ import { Time } from "../parts.tsx";
 import { href } from "../route.ts";
 import { Content } from "../view/job-content.tsx";
 import { ErrorTree } from "../view/job-history.tsx";
-import { isFinished, type Job, type Line, STATUSES, stepsIn } from "./line.ts";
+import { countOf, errorsOf } from "./errors.ts";
+import { isFinished, type Job, type Line, STATUSES, segmentsIn, stepsIn } from "./line.ts";
 import {
   flattened,
   isFunction,
@@ -22,7 +23,7 @@ import {
 } from "./segments.ts";
 import { StepActions } from "./step-actions.tsx";
 
-/** The most distinct errors that a group lists. */
+/** The most errors that a group lists. It counts the others. */
 const ERRORS_MAX = 5;
 
 /** A later due time means that the step has none. */
@@ -143,16 +144,13 @@ function Summary({ line }: { line: Line }) {
     const count = steps.filter((step) => step.status === status).length;
     return count > 0 && [label, plural(count, "step")];
   });
-  const all = steps.flatMap((step) => step.segments);
-  const times = steps.map((step) => lengthOf(step.segments.filter(({ phase }) => phase === "work")));
+  const all = segmentsIn(steps);
+  const workOf = (step: Line) => lengthOf(step.segments.filter(({ phase }) => phase === "work"));
+  const times = type === "group" ? steps.map(workOf) : [];
   const worked = times.filter((ms) => ms > 0).sort((a, b) => a - b);
   const lanes = lanesOf(all.filter(({ from, to }) => to > from)).length;
-  const errors = new Map<string, number>();
-  for (const { step } of steps) {
-    const texts = (step?.failures ?? []).map(({ error }) => line.job.run.errors[error] ?? "");
-    for (const text of texts) errors.set(text, (errors.get(text) ?? 0) + 1);
-  }
-  const common = [...errors].sort(([, a], [, b]) => b - a).slice(0, ERRORS_MAX);
+  const errors = errorsOf(steps, line.job.run);
+  const others = errors.slice(ERRORS_MAX);
   return (
     <>
       <Facts of={totals(flattened(segments)).map(([phase, ms]) => [PHASES[phase], lasting(ms), phase])} />
@@ -160,11 +158,16 @@ function Summary({ line }: { line: Line }) {
         of={[
           ...counts,
           lanes > 1 && ["Most at once", lanes < LANES_MAX ? number(lanes) : `${lanes} or more`],
-          type === "group" && worked.length > 0 && ["Median work", lasting(worked[worked.length >> 1] ?? 0)],
-          type === "group" && worked.length > 0 && ["Longest work", lasting(worked.at(-1) ?? 0)],
+          worked.length > 0 && ["Median work", lasting(worked[worked.length >> 1] ?? 0)],
+          worked.length > 0 && ["Longest work", lasting(worked.at(-1) ?? 0)],
         ]}
       />
-      <Facts of={common.map(([text, count]) => [text, `×${number(count)}`, "failed"])} />
+      <Facts
+        of={[
+          ...errors.slice(0, ERRORS_MAX).map(({ text, count }): Fact => [text, `×${number(count)}`, "failed"]),
+          others.length > 0 && [plural(others.length, "other error"), `×${number(countOf(others))}`, "failed"],
+        ]}
+      />
     </>
   );
 }
@@ -198,6 +201,13 @@ export function Detail({ line, isExpected, isChildGone }: DetailProps) {
   const { label, type, step, undo, from, to, job } = line;
   const [status, tone] = statusOf(line);
   const hasStored = (own: Step | undefined): own is Step => !!own?.failures?.length || (!!own?.adds && !!own.to);
+  const stored = [undo, step]
+    .filter(hasStored)
+    .map((own) => (
+      <Stored key={`${line.key} ${own.name} ${own.failures?.at(-1)?.to} ${own.to}`} job={job} step={own} />
+    ));
+  // The error of a step that still fails is what the reader came for.
+  const isFailing = line.status === "failed" || line.status === "retrying";
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: Keyboard users need focus to scroll.
     <section class="run-detail" aria-label="Selected step" tabIndex={0}>
@@ -216,14 +226,17 @@ export function Detail({ line, isExpected, isChildGone }: DetailProps) {
         )}
         <StepActions line={line} />
       </header>
+      {isFailing && stored}
       {type === "step" ? <Times line={line} /> : <Summary line={line} />}
       {line.segments.some(({ phase }) => phase === "untimed") && (
-        <section class="muted">A worker of an earlier release did not record how much of this time was work.</section>
+        <section class="muted">
+          {job.run.steps.length === 0
+            ? "A job without steps does not record whether it waited for a permit."
+            : "A job without steps, or a worker of an earlier release, did not record how much of this time was work."}
+        </section>
       )}
       {step && <Relations line={{ ...line, step }} isGone={isChildGone} />}
-      {[undo, step].filter(hasStored).map((own) => (
-        <Stored key={`${line.key} ${own.name} ${own.failures?.at(-1)?.to} ${own.to}`} job={job} step={own} />
-      ))}
+      {!isFailing && stored}
       {type === "step" && step?.state === "completed" && !step.name.startsWith("{") && (
         <Content
           key={`${line.key} ${to}`}

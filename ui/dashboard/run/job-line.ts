@@ -6,6 +6,7 @@ import { CHILD_SEPARATOR, isFinished, type Job, type Line, parentOf, type Status
 import {
   flattened,
   isFunction,
+  NOISE_MS,
   type Run,
   type Segment,
   type Span,
@@ -45,19 +46,23 @@ function stepLines(job: Job, readings: Readings, prefix: string): Line[] {
   const { run } = job;
   const { addedAt, steps } = run;
   const jobEnd = run.finished ?? readings.now - addedAt;
-  const byName = new Map(steps.map((step) => [step.name, step]));
-  const ends = steps.flatMap(({ to }) => to ?? []).sort((a, b) => a - b);
-  const deathAt = isFinished(run) ? byName.get(run.cause ?? "")?.to : undefined;
+  const undos = new Map(
+    steps.filter(({ kind }) => kind === "undo").map((undo) => [undo.name.slice(UNDO.length), undo]),
+  );
+  const undone = new Set(steps.filter(({ name }) => undos.has(name)).map(({ name }) => UNDO + name));
+  const hasLosers = steps.some(({ state }) => state === "cancelled");
+  const ends = hasLosers ? steps.flatMap(({ to }) => to ?? []).sort((a, b) => a - b) : [];
+  const deathAt = isFinished(run) ? steps.find(({ name }) => name === run.cause)?.to : undefined;
   const endOf = ({ from, to, state, kind }: Step) => {
     // A wait that has lost a `Promise.race` has no end of its own. The next outcome won that race.
     const lostAt = state === "cancelled" ? ends[firstAt(ends, (end) => end > from)] : undefined;
     return Math.max(from, to ?? lostAt ?? (kind === "undo" ? undefined : deathAt) ?? jobEnd);
   };
   const timed = (step: Step) => segmentsOf(step, { run, end: endOf(step) });
-  const hasLine = ({ kind, name }: Step) => kind !== "undo" || !byName.has(name.slice(UNDO.length));
+  const hasLine = ({ kind, name }: Step) => kind !== "undo" || !undone.has(name);
   return steps.filter(hasLine).map((step) => {
     const { name, kind, child } = step;
-    const undo = byName.get(UNDO + name);
+    const undo = undos.get(name);
     const key = prefix + name;
     const childRun = child && readings.children.get(child.id);
     const called =
@@ -69,7 +74,7 @@ function stepLines(job: Job, readings: Readings, prefix: string): Line[] {
     return {
       key,
       type: "step",
-      label: LABELS[kind] ?? name.replace(UNDO, "Undo "),
+      label: kind === "undo" ? name.replace(UNDO, "Undo ") : (LABELS[kind] ?? name),
       status: statusOf(step, undo, run),
       segments: undo ? [...own, ...timed(undo)] : own,
       from: addedAt + step.from,
@@ -91,8 +96,9 @@ function withRaces(lines: Line[], prefix: string): Line[] {
   type Item = Line | string;
   const top: Item[] = [];
   const races = new Map<string, Map<string, Item[]>>();
-  const decided = new Map(lines.flatMap((line) => (line.step?.kind === "race" ? [[line.step.name, line]] : [])));
-  const place = (item: Item, branch = "") => {
+  const decided = new Map(lines.filter(({ step }) => step?.kind === "race").map((line) => [line.step?.name, line]));
+  const place = (item: Item, branch: string | undefined) => {
+    if (branch === undefined) return void top.push(item);
     const [, race, name = ""] = /^\{([^}]*)\}(.*)$/s.exec(branch) ?? [];
     const branches = race === undefined ? undefined : branchesOf(race);
     if (branches?.has(name) === false) branches.set(name, []);
@@ -149,14 +155,15 @@ function allSegments(line: Line, all: Segment[] = []): Segment[] {
   return all;
 }
 
-/** A job without steps has only the times of its latest claim. */
+/** A job without steps has only the times of its latest claim, during which it may have waited for a permit. */
 function plainSegments(run: Run, end: number): Segment[] {
   const hasRun = run.started !== undefined && (isFinished(run) || run.state === "active");
   if (!hasRun) return run.started === undefined ? segmentsBefore(run, end) : [];
   const from = run.addedAt + (run.started ?? 0);
-  const phase = run.state === "dead" ? "failed" : "work";
+  const to = run.addedAt + end;
   const before = segmentsBefore({ ...run, hasDiscarded: run.hasDiscarded || run.claims > 1 }, run.started ?? 0);
-  return [...before, { from, to: run.addedAt + end, phase }];
+  if (to - from < NOISE_MS) return [...before, { from, to, phase: run.state === "dead" ? "failed" : "work" }];
+  return [...before, { from, to, phase: "untimed" }];
 }
 
 /** Marks long stretches that no step explains, such as discarded steps or the backoff of an error outside steps. */

@@ -18,7 +18,7 @@ function Headline({ root }: { root: Line }) {
   const { steps, permits, state } = root.job.run;
   const running = steps.filter((step) => step.running !== undefined).length;
   const parts = [
-    `${plural(steps.filter(({ kind }) => kind !== "undo").length, "step")} in ${lasting(root.to - root.from)}`,
+    `${plural(steps.filter(({ kind }) => kind !== "undo" && kind !== "race").length, "step")} in ${lasting(root.to - root.from)}`,
     running > 0 && `${number(running)}${running < RUNNING_LISTED_MAX ? "" : " or more"} running`,
     ...permits.map(({ limiter, count }) => `${number(count)} waiting for ${limiter}`),
   ];
@@ -56,7 +56,7 @@ export function Toolbar({ lines, selected, canFold, isZoomed, onZoom, params, se
   );
   // The pane of a pending wait has a button of its own.
   const canSend = !isFinished(run) && !(selected.step?.kind === "wait" && selected.status === "waiting");
-  const awaited = run.steps.flatMap((step) => (step.state === "waiting" && step.for) || []);
+  const awaited = run.steps.filter(({ state }) => state === "waiting").flatMap((step) => step.for ?? []);
   return (
     <div class="card-head row spread">
       <Headline root={root} />

@@ -3,7 +3,8 @@
 import { expect, it } from "vitest";
 import { UnrecoverableError } from "../../../../src/index.ts";
 import { axisOf, idleGaps } from "../../../../ui/dashboard/run/axis.ts";
-import { answerOf, type Line } from "../../../../ui/dashboard/run/line.ts";
+import { errorsOf } from "../../../../ui/dashboard/run/errors.ts";
+import { answerOf, type Line, stepsIn } from "../../../../ui/dashboard/run/line.ts";
 import { filterOf, rowsOf } from "../../../../ui/dashboard/run/rows.ts";
 import { always, failing } from "../../features/steps/step-world.ts";
 import { outlineOf, runWorld } from "./run-world.ts";
@@ -152,4 +153,19 @@ it("folds days of waiting, so that a second of work keeps most of the axis", asy
   const widths = ["ask", "approval", "publish"].map((name) => axis.x(line(name).to) - axis.x(line(name).from));
   expect(widths.map(Math.round)).toEqual([264, 72, 264]);
   expect(axis.timeAt(axis.x(line("publish").from + 500))).toBeCloseTo(line("publish").from + 500, 0);
+});
+
+it("counts a group's errors, also those of undos, and joins the ones that differ only in a number", async () => {
+  const { after, view } = runWorld(() => async (_, { step }) => {
+    const errors = ["No row 17", "No row 4", "No row 4", "HTTP 503", "HTTP 404", "HTTP 404", "HTTP 404", "HTTP 404"];
+    await step.run("row-8", () => {}, { undo: failing("No row 9"), attempts: 1 });
+    await Promise.allSettled(errors.map((error, at) => step.run(`row-${at}`, failing(error), { attempts: 1 })));
+    throw new UnrecoverableError("Stop");
+  });
+  const { root } = await view(await after(60_000));
+  expect(errorsOf(stepsIn(root), root.job.run)).toEqual([
+    { text: "No row …", count: 4 },
+    { text: "HTTP 404", count: 4 },
+    { text: "HTTP 503", count: 1 },
+  ]);
 });

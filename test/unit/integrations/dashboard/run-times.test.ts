@@ -155,6 +155,24 @@ it("does not call an earlier release's time work, because it may include waits",
   expect(root.below.map(timesOf)).toEqual([["work 10"], ["untimed 42000"], ["failed 0", "untimed 2500"]]);
 });
 
+it("does not call the time of a child without steps work, because it may wait for a permit", async () => {
+  const { after, view } = runWorld(
+    ({ work, limiter }) =>
+      ({ name }, context) => {
+        if (name === "plain") return limiter.run(context, () => work(800));
+        return Promise.all(range(3).map((at) => context.step.call(`call-${at}`, { queueName: "q", name: "plain" })));
+      },
+    { worker: { concurrency: 4 } },
+  );
+  const { root } = await view(await after(5000));
+  expect(root.below.flatMap(({ below }) => below.flatMap(timesOf))).toEqual([
+    "untimed 800",
+    "untimed 800",
+    "unknown 800",
+    "untimed 800",
+  ]);
+});
+
 it("stores nothing for display in a step that starts at once and succeeds", async () => {
   const { after, connection } = runWorld(({ work, limiter }) => (_, context) => {
     return context.step.run("only", () => limiter.run(context, () => work(800)));
