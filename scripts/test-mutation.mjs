@@ -22,16 +22,16 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 /** Version 10 needs Node.js 22. */
 const VERSION = "9.6.1";
 const PREFIX = join(root, `node_modules/.cache/echomq/stryker-${VERSION}`);
-const PACKAGES = join(PREFIX, "node_modules/@stryker-mutator");
+const STRYKER = join(PREFIX, "node_modules/@stryker-mutator/core/bin/stryker.js");
 const REPORT = join(root, "coverage/mutation");
 
 function installStryker() {
   const stamp = join(PREFIX, "installed");
   if (existsSync(stamp)) return;
-  // Without its peer dependencies, the runner finds the project's own Vitest further up.
-  const flags = ["--legacy-peer-deps", "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier"];
-  const names = ["core", "vitest-runner"].map((name) => `@stryker-mutator/${name}@${VERSION}`);
-  execFileSync("npm", ["install", `--prefix=${PREFIX}`, ...flags, ...names], { stdio: "inherit" });
+  const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier"];
+  execFileSync("npm", ["install", `--prefix=${PREFIX}`, ...flags, `@stryker-mutator/core@${VERSION}`], {
+    stdio: "inherit",
+  });
   writeFileSync(stamp, "");
 }
 
@@ -60,14 +60,13 @@ function writeConfigs(folder, mutate, include) {
   const vitest = `export default { ...base, test: { ...base.test, ...${JSON.stringify(test)} } };`;
   writeFileSync(join(folder, "vitest.mutation.ts"), `import base from "./vitest.config.ts";\n${vitest}\n`);
   const stryker = {
-    plugins: [join(PACKAGES, "vitest-runner/dist/src/index.js")],
-    testRunner: "vitest",
-    vitest: { configFile: "vitest.mutation.ts", related: false },
+    plugins: [join(folder, "scripts/mutation/stryker-plugin.mjs")],
+    testRunner: "resident-vitest",
     mutate: [...mutate, "!**/*.generated.ts"],
     mutator: { excludedMutations: ["StringLiteral"] },
     inPlace: true,
     disableTypeChecks: false,
-    // Each mutant loads the code again, which takes a tenth of the time if it is compiled.
+    // Each new worker loads the code again, which takes a tenth of the time if it is compiled.
     buildCommand: "tsc -b src --noCheck",
     // A timeout counts as a detected fault, so a busy machine must not cause one.
     timeoutMS: 15_000,
@@ -103,7 +102,7 @@ try {
   copyCheckout(folder);
   writeConfigs(folder, mutate, include);
   const env = { ...process.env, ECHOMQ_BUILT: "1" };
-  const command = [join(PACKAGES, "core/bin/stryker.js"), "run", ...strykerFlags];
+  const command = [STRYKER, "run", ...strykerFlags];
   process.exitCode = spawnSync(process.execPath, command, { cwd: folder, stdio: "inherit", env }).status ?? 1;
 } finally {
   rmSync(folder, { recursive: true, force: true });

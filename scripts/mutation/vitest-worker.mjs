@@ -1,0 +1,130 @@
+/**
+ * The Vitest runner behind stryker-plugin.mjs. Instead of running one file and ending, it stays in its worker thread
+ * and runs the tests that the plugin asks for, so that the source is loaded only once.
+ */
+
+/* oxlint-disable import/no-default-export, no-underscore-dangle -- Vitest and Stryker require these names */
+/* oxlint-disable unicorn/require-post-message-target-origin -- a channel has no origin */
+
+import { clearInterval, setInterval } from "node:timers";
+import { BroadcastChannel } from "node:worker_threads";
+import { startTests } from "@vitest/runner";
+import { TestRunner, vi } from "vitest";
+
+/** Through this object, Stryker's instrumented code reads the active mutant and records coverage. */
+const stryker = {};
+globalThis.__stryker__ = stryker;
+
+/** How long the hooks of an aborted test may take. */
+const CLEAN_UP_MS = 500;
+
+const { eventLoopUtilization } = performance;
+
+/** Counts time spent computing or idle, in ms. It leaves out waits for a core, so a busy machine causes no timeout. */
+function ownTime() {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000 + eventLoopUtilization().idle;
+}
+
+/** Runs tests of one file, up to the first failure. */
+class FileRun extends TestRunner {
+  tests = [];
+  failure;
+  #startedAt = 0;
+
+  /** Fails a test that waits too long. Resolves to true if something hangs that only the worker's end can stop. */
+  start(specification, timeoutMs) {
+    let watchdog;
+    return new Promise((resolve) => {
+      this.onBeforeRunFiles = () => {
+        const startedAt = ownTime();
+        let load = eventLoopUtilization();
+        watchdog = setInterval(() => {
+          const isWaiting = eventLoopUtilization(load).utilization < 0.5;
+          load = eventLoopUtilization();
+          const lateMs = ownTime() - startedAt - timeoutMs;
+          if (lateMs < 0) return;
+          if (isWaiting && lateMs < CLEAN_UP_MS) this.#abort();
+          else resolve(true);
+        }, 100);
+      };
+      void startTests([specification], this).then(() => resolve(false));
+    }).finally(() => clearInterval(watchdog));
+  }
+
+  #abort() {
+    this.failure ??= { testId: stryker.currentTestId, message: "The test did not end" };
+    this.cancel("test-failure");
+  }
+
+  importFile(path, source) {
+    // Evaluating the file again gives its tests new state.
+    const modules = this.workerState.evaluatedModules;
+    const loaded = modules.getModuleById(path);
+    if (loaded !== undefined) modules.invalidateModule(loaded);
+    return super.importFile(path, source);
+  }
+
+  onBeforeRunTask(test) {
+    stryker.currentTestId = test.id;
+    this.#startedAt = ownTime();
+    return super.onBeforeRunTask(test);
+  }
+
+  onAfterRunTask(test) {
+    stryker.currentTestId = undefined;
+    const { id, fullTestName: name, file, location } = test;
+    const startPosition = location && { line: location.line - 1, column: 0 };
+    this.tests.push({ id, name, fileName: file.filepath, startPosition, timeSpentMs: ownTime() - this.#startedAt });
+    this.#noteFailure(test);
+    super.onAfterRunTask(test);
+  }
+
+  onAfterRunSuite(suite) {
+    this.#noteFailure(suite);
+    return super.onAfterRunSuite(suite);
+  }
+
+  onAfterRunFiles([file]) {
+    this.#noteFailure(file);
+    super.onAfterRunFiles();
+  }
+
+  #noteFailure({ id, type, name, result }) {
+    if (result?.state !== "fail") return;
+    this.failure ??= { testId: type === "test" ? id : undefined, message: `${name}: ${result.errors?.[0]?.message}` };
+    this.cancelRun = true;
+  }
+}
+
+// biome-ignore lint/style/noDefaultExport: Vitest loads a runner from the default export.
+export default class ResidentRunner extends TestRunner {
+  /** Vitest calls it before its first file. It serves requests until the plugin sends `null`. */
+  async onBeforeCollect() {
+    // These may come from a previous mutant's leftovers, so they must not count against the current one.
+    for (const event of ["unhandledRejection", "uncaughtException"]) process.on(event, () => {});
+    const channel = new BroadcastChannel("mutation");
+    await new Promise((resolve) => {
+      channel.onmessage = ({ data }) => {
+        if (data === null) resolve();
+        else void this.#run(data).then((outcome) => channel.postMessage(outcome));
+      };
+      channel.postMessage("ready");
+    });
+    channel.close();
+  }
+
+  importFile() {}
+
+  async #run({ file, testIds, mutant, hitLimit, timeoutMs = Infinity }) {
+    const isDryRun = testIds === undefined;
+    Object.assign(stryker, { activeMutant: mutant, hitLimit, hitCount: hitLimit === undefined ? undefined : 0 });
+    const run = new FileRun({ ...this.config, includeTaskLocation: isDryRun });
+    Object.assign(run, { moduleRunner: this.moduleRunner, _otel: this._otel });
+    this.workerState.filepath = file;
+    const hangs = await run.start({ filepath: file, testIds }, timeoutMs);
+    vi.useRealTimers().restoreAllMocks();
+    const outcome = { hangs, loops: stryker.hitCount > hitLimit, failure: run.failure, tests: run.tests };
+    return isDryRun ? { ...outcome, coverage: stryker.mutantCoverage } : outcome;
+  }
+}
