@@ -85,15 +85,15 @@ function decideFromStep({ marks, isBlocked, journal }: RetriedJob, fromStep: str
  * undone and would run again, because it follows a step that was.
  */
 function stepInDoubt(journal: Journal, fromStep: string): string | undefined {
-  if (!journal.entries.has(fromStep)) return undefined;
-  const discardedFrom = journal.entries.get(fromStep)?.order ?? Number.POSITIVE_INFINITY;
+  const target = journal.entries.get(fromStep);
+  if (target === undefined) return undefined;
   const redone = discarded(journal, (_, name) => name === fromStep || wasUndoneAtDeath(journal, name));
-  discardRolledBack(journal, redone, Number.POSITIVE_INFINITY);
+  discardRolledBack(journal, redone);
   for (const [name, { after }] of journal.entries) {
     const undo = undoOf(journal, name);
     if (!journal.fields.has(FIELD.dying) && (undo === undefined || !isForRollback(journal, undo))) continue;
     const isInDoubt = undo?.state === "waiting" || (redone.has(name) && owesUndo(journal, name));
-    if (name !== fromStep && after < discardedFrom && isInDoubt) return name;
+    if (name !== fromStep && after < (target.order ?? Number.POSITIVE_INFINITY) && isInDoubt) return name;
   }
   return undefined;
 }

@@ -9,6 +9,8 @@ import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts"
 import { awaitsRetry } from "../../steps/journal/step-retry.ts";
 import { applyOverride, applyRetry } from "./retry-changes.ts";
 
+const RETRY_TIMES_KEPT = 5;
+
 /** Updates `journal`, and returns the changes to store in groups that must each be atomic. */
 export function applyOperatorChanges(journal: Journal): Change[][] {
   const { fields } = journal;
@@ -18,6 +20,18 @@ export function applyOperatorChanges(journal: Journal): Change[][] {
   // A wait keeps its timeout, because ending it would decide the workflow.
   const isTimed = ({ kind }: StepEntry) => kind === "sleep" || kind === "run" || kind === "undo";
   return [...moveWaits(journal, FIELD.due, isTimed), ...moveWaits(journal, FIELD.backoffEnd, awaitsRetry)];
+}
+
+/** The server times of an operator's latest retries, oldest first, for display. */
+export function retryTimesOf({ fields }: Journal): number[] {
+  return fields.get(FIELD.retriedAt)?.split(" ").map(Number) ?? [];
+}
+
+/** Updates `journal`, and returns the change to store. A run that repeats an interrupted one adds nothing. */
+export function noteRetryTime(journal: Journal, at: number): Change {
+  const value = [...new Set([...retryTimesOf(journal), at])].slice(-RETRY_TIMES_KEPT).join(" ");
+  journal.fields.set(FIELD.retriedAt, value);
+  return [FIELD.retriedAt, value];
 }
 
 /** Counts an operator's try of a blocked job, so that every worker sees it. A promotion is no more than such a try. */

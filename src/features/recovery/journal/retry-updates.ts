@@ -2,7 +2,8 @@
 
 import { internalName, type Journal, publicName, type StepEntry } from "../../steps/journal/journal.ts";
 
-const NEVER = Number.POSITIVE_INFINITY;
+/** The `order` of a step that has not ended. */
+export const NEVER: number = Number.POSITIVE_INFINITY;
 
 export type Named = readonly [name: string, entry: StepEntry];
 
@@ -12,22 +13,19 @@ export type Updates = Map<string, StepEntry | undefined>;
 /** Discards some steps, those that started after one of them had ended, and the undos of them all. */
 export function discarded(journal: Journal, isStart: (entry: StepEntry, name: string) => boolean): Updates {
   const steps = [...journal.entries].filter(([, { kind }]) => kind !== "undo");
-  const starts = new Set(steps.filter(([name, entry]) => isStart(entry, name)).map(([, entry]) => entry));
-  const first = [...starts].reduce((order, entry) => Math.min(order, entry.order ?? NEVER), NEVER);
-  const updates: Updates = new Map();
-  for (const [name, entry] of steps) if (starts.has(entry) || entry.after >= first) updates.set(name, undefined);
-  return updates;
+  const first = firstOrder(steps.filter(([name, entry]) => isStart(entry, name)));
+  const dropped = steps.filter(([name, entry]) => isStart(entry, name) || entry.after >= first);
+  return new Map(dropped.map(([name]) => [name, undefined]));
 }
 
 /**
  * No retry goes on over an undone step. If it discards a rollback, or reopens the outcome `reopenedAt` before one, the
  * steps which that rollback undid run again. A step whose undo has not succeeded keeps its result, and owes the undo.
  */
-export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt: number): void {
+export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt: number = NEVER): void {
   const { entries } = journal;
-  const firstOrder = (names: string[]) =>
-    names.reduce((order, name) => Math.min(order, entries.get(name)?.order ?? NEVER), NEVER);
-  const first = Math.min(firstOrder([...updates.keys()]), reopenedAt);
+  const changed = [...entries].filter(([name]) => updates.has(name));
+  const first = Math.min(firstOrder(changed), reopenedAt);
   const redone = new Set<string>();
   for (const name of entries.keys()) {
     const { lostTo = "" } = undoOf(journal, name) ?? {};
@@ -35,7 +33,7 @@ export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt
     if (kind === "rollback" && order >= first && isUndone(journal, name)) redone.add(name).add(lostTo);
   }
   // A parallel rollback that stayed would not cover the new effects of these steps.
-  const firstEffect = firstOrder([...updates.keys()].filter((name) => entries.get(name)?.undo === true));
+  const firstEffect = firstOrder(changed.filter(([, { undo }]) => undo === true));
   const isRedone = ({ kind, order = 0 }: StepEntry, name: string) =>
     redone.has(name) || (kind === "rollback" && order > firstEffect);
   const count = updates.size;
@@ -55,11 +53,9 @@ export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt
  * the replay does come to the others (rule C15).
  */
 export function releaseFollowersOfUndos({ entries }: Journal, updates: Updates): void {
-  let first = NEVER;
-  for (const name of updates.keys()) {
-    const { kind, state, lostTo, order = NEVER } = entries.get(name) ?? {};
-    if (kind === "undo" && state === "failed" && lostTo !== undefined) first = Math.min(first, order);
-  }
+  const isRepeatedUndo = ([name, { kind, state, lostTo }]: Named) =>
+    updates.has(name) && kind === "undo" && state === "failed" && lostTo !== undefined;
+  const first = firstOrder([...entries].filter(isRepeatedUndo));
   for (const [name, stored] of entries) {
     const entry = updates.has(name) ? updates.get(name) : stored;
     if (entry !== undefined && entry.after >= first) updates.set(name, { ...entry, optional: true });
@@ -133,6 +129,11 @@ export function reopened(journal: Journal, name: string, entry: StepEntry): Step
     return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };
   const received = { message: undefined, messageNumber: undefined, sentAt: undefined, redelivered: undefined };
   return entry.dueAt === undefined ? undefined : { ...open, failed: undefined, failures: undefined, ...received };
+}
+
+/** When the first of these steps ended. */
+export function firstOrder(steps: readonly Named[]): number {
+  return steps.reduce((first, [, { order = NEVER }]) => Math.min(first, order), NEVER);
 }
 
 export function undoOf({ entries }: Journal, name: string): StepEntry | undefined {

@@ -3,7 +3,7 @@
 import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
 import { readOverrides } from "../../../features/job/stored-options.ts";
-import { retryTimesOf } from "../../../features/recovery/journal/retry-times.ts";
+import { retryTimesOf } from "../../../features/recovery/journal/operator-changes.ts";
 import { entryField, internalName, parseEntry, type StepEntry } from "../../../features/steps/journal/journal.ts";
 import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
