@@ -6,7 +6,7 @@ import { type Command, Option } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { RetryFlowOptions } from "../../features/job/job-arguments.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
-import { readRedoneSteps } from "../../features/recovery/retry/redone-steps.ts";
+import { readRedoneSteps } from "../../features/recovery/retry/retry-effects.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { CliError } from "../cli-error.ts";

@@ -12,7 +12,7 @@ import { countByStep } from "../../features/search/step-counts.ts";
 import { readJournal } from "../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../features/steps/operator/read-steps.ts";
-import { readRunning, withRunning } from "../../features/steps/operator/running-steps.ts";
+import { readActivity, withRunning } from "../../features/steps/operator/running-steps.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -74,7 +74,7 @@ async function readReport(core: QueueCore, engine: Engine, id: string): Promise<
   const place = { id: job.id, queueName: core.name };
   const read = await readJournal(new StepCommands(engine, place));
   if (read === "gone") return undefined;
-  const steps = withRunning(listSteps(read.journal), await readRunning(engine, place, read)).map(stepReport);
+  const steps = withRunning(listSteps(read.journal), (await readActivity(engine, place, read)).running).map(stepReport);
   const unread = [...new Set(read.journal.messages.map(({ name }) => name))];
   const { jobId, state, cleanUp, blocked } = job;
   return { id: job.id, jobId, state, cleanUp, blocked, steps, unread, readAt: read.now };

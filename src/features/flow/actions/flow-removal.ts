@@ -13,7 +13,7 @@ import { assertQueueName } from "../../../protocol/key.ts";
 import { dependenciesKey } from "../../../transition/store/keys.ts";
 import { findId } from "../../command/id-lookup.ts";
 import { Jobs } from "../../command/job-commands.ts";
-import { keyOf, readEach } from "../../command/job-place.ts";
+import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { CLEANED_STATES } from "../../command/operator-commands.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { Consequences } from "../../job/consequences.ts";
@@ -24,17 +24,11 @@ import { isOwnChild } from "../read/own-child.ts";
 import { flushSignals } from "../relay/flow-delivery.ts";
 import { discardJobs } from "./job-actions.ts";
 
-/** Identifies a job in a flow. */
-interface Place {
-  readonly id: string;
-  readonly queueName: string;
-}
-
 /** The result of removing a flow. */
 export interface FlowRemoval {
-  readonly removed: readonly Place[];
+  readonly removed: readonly JobPlace[];
   /** Locked jobs. Their descendants stay as well. */
-  readonly kept: readonly Place[];
+  readonly kept: readonly JobPlace[];
 }
 
 /**
@@ -42,7 +36,7 @@ export interface FlowRemoval {
  *
  * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`.
  */
-export async function removeFlow(engine: Engine, place: Place, logger: Logger): Promise<FlowRemoval> {
+export async function removeFlow(engine: Engine, place: JobPlace, logger: Logger): Promise<FlowRemoval> {
   assertKnownOptions(place, { owner: "removeFlow", known: ["id", "queueName"] });
   assertQueueName(place.queueName);
   return await Consequences.logged(logger, (consequences) => removeLevels(engine, place, FLOW_JOBS_MAX, consequences));
@@ -51,7 +45,7 @@ export async function removeFlow(engine: Engine, place: Place, logger: Logger): 
 /** Removes a job, which releases its parents. With `removeChildren`, also removes the descendants that it created. */
 export async function removeJob(
   engine: Engine,
-  place: Place,
+  place: JobPlace,
   removeChildren: boolean,
   logger: Logger,
 ): Promise<"ok" | "gone" | "locked"> {
@@ -72,24 +66,24 @@ export async function removeJob(
 }
 
 /** A stored job of the flow. */
-interface Member extends Place {
+interface Member extends JobPlace {
   readonly state: string | undefined;
-  readonly children: readonly Place[];
+  readonly children: readonly JobPlace[];
 }
 
 async function removeLevels(
   engine: Engine,
-  root: Place,
+  root: JobPlace,
   removedMax: number,
   consequences: Consequences,
 ): Promise<FlowRemoval> {
   const jobs = new Jobs(engine);
-  const removed: Place[] = [];
-  const kept: Place[] = [];
+  const removed: JobPlace[] = [];
+  const kept: JobPlace[] = [];
   const gone = new Set<string>();
-  let level: Place[] = [{ id: await findId(jobs, root.queueName, root.id), queueName: root.queueName }];
+  let level: JobPlace[] = [{ id: await findId(jobs, root.queueName, root.id), queueName: root.queueName }];
   while (level.length > 0 && removed.length < removedMax) {
-    const next = new Map<string, Place>();
+    const next = new Map<string, JobPlace>();
     for (const [queueName, batch] of batchesByQueue(level)) {
       const isRoot = gone.size === 0;
       const free = await readEach(batch, async (job) =>
@@ -137,7 +131,7 @@ async function removeBatch(
   });
 }
 
-async function readMember(engine: Engine, job: Place): Promise<Member> {
+async function readMember(engine: Engine, job: JobPlace): Promise<Member> {
   const hasChildren = engine.command(["EXISTS", dependenciesKey(new QueueKeys(job.queueName).row(job.id))]);
   const [state, isParent] = await Promise.all([rowState(engine, job), hasChildren]);
   const children = isParent === 1 ? await readChildStates(engine, job.queueName, job.id) : [];
@@ -146,7 +140,7 @@ async function readMember(engine: Engine, job: Place): Promise<Member> {
 }
 
 /** Whether a parent outside the removed ones needs this job, now or when it is retried. */
-async function isNeeded(engine: Engine, job: Place, removed: ReadonlySet<string>): Promise<boolean> {
+async function isNeeded(engine: Engine, job: JobPlace, removed: ReadonlySet<string>): Promise<boolean> {
   const parents = (await readParents(engine, job.queueName, job.id)).filter((parent) => !removed.has(keyOf(parent)));
   const states = await Promise.all(parents.map((parent) => rowState(engine, parent)));
   return states.some((state) => state !== undefined && state !== "completed");

@@ -7,11 +7,11 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
-import { isUnfinished, type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
+import { isUnfinished, type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { type CancelManner, type CancelOutcome, cancelJob } from "../../flow/actions/job-actions.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { type Child, placeOf } from "../../flow/read/flow-children.ts";
-import { hasWaitingParent, readLinks } from "../../flow/read/flow-parents.ts";
+import { hasWaitingParent, readLinks, rowState } from "../../flow/read/flow-parents.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
 import { isStepChild } from "../../flow/read/step-child.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
@@ -54,13 +54,10 @@ export async function cancelWorkflow(
  * Returns whether any has yet to end. Otherwise the child's outcome, if it has one, has reached the workflow.
  */
 export async function cancelChild(tree: CancelledTree, child: Child, reason: string): Promise<boolean> {
-  const { engine, workflow } = tree;
   const place = placeOf(child);
-  const [state] = await readFields(engine, place, "state");
-  const mayCancel =
-    isUnfinished(state) && (await isOwnChild(engine, child)) && !(await hasWaitingParent(engine, place, workflow));
+  const mayCancel = isUnfinished(await rowState(tree.engine, place)) && (await belongsToWorkflow(tree, child));
   if (await (mayCancel ? cancelDownFrom(tree, place, reason) : continueCancel(tree, place))) return true;
-  await flushSignals(engine, place.queueName);
+  await flushSignals(tree.engine, place.queueName);
   return false;
 }
 
@@ -71,6 +68,11 @@ export async function continueCancel(tree: CancelledTree, child: JobPlace): Prom
   const { state, stopReason } = await readMarks(tree.engine, child);
   const wasRetried = isUnfinished(state) && stopReason === undefined;
   return !wasRetried && (await cancelDownFrom(tree, child, record.reason));
+}
+
+/** Whether the workflow has added this child, and no other job waits for it. */
+async function belongsToWorkflow({ engine, workflow }: CancelledTree, child: Child): Promise<boolean> {
+  return (await isOwnChild(engine, child)) && !(await hasWaitingParent(engine, placeOf(child), workflow));
 }
 
 /** Parents go first, because the end of a child could start them. A shared job goes with its last parent. */
@@ -98,8 +100,7 @@ async function goesWithParent(engine: Engine, job: JobPlace, parent: JobPlace): 
   const links = await readLinks(engine, job);
   if (links.some((link) => keyOf(link) === keyOf(parent))) return !(await hasWaitingParent(engine, job, parent));
   // Either the job is gone and may have a record, or an unrelated one has its ID.
-  const [state] = await readFields(engine, job, "state");
-  return state === undefined;
+  return (await rowState(engine, job)) === undefined;
 }
 
 /** Cancels one job. Returns whether it has yet to end, and its children unless it cancels them itself. */
@@ -139,46 +140,40 @@ export async function cancelChildrenOfOverdue(engine: Engine, job: JobPlace): Pr
 /** Cancels the children of a cancelled job with steps, except those that must finish. */
 async function cancelChildren(engine: Engine, job: JobPlace, reason: string, force: boolean): Promise<void> {
   const tree = new CancelledTree(engine, job);
-  await readEach(await childrenToCancel(engine, job, ["open"], force), (child) => cancelChild(tree, child, reason));
+  await readEach(await childrenToCancel(tree, ["open"], force), (child) => cancelChild(tree, child, reason));
 }
 
 /**
  * A dead workflow's failed children count too. An operator may have retried one already. One that is still dead gets
  * its own mark, or a bulk retry would run it once the workflow has been removed.
  */
-function unlessForbidden(error: unknown): void {
-  if (!isEchoMQError(error, "permission")) throw error;
-}
-
 async function cancelChildrenOfDead(engine: Engine, job: JobPlace, reason: string): Promise<void> {
   const tree = new CancelledTree(engine, job);
-  await readEach(await childrenToCancel(engine, job, ["open", "failed", "ignored"], false), async (child) => {
-    const place = placeOf(child);
-    const [state] = await readFields(engine, place, "state");
+  await readEach(await childrenToCancel(tree, ["open", "failed", "ignored"], false), async (child) => {
+    const state = await rowState(engine, placeOf(child));
     if (child.state === "open" || isUnfinished(state)) await cancelChild(tree, child, reason);
-    if (state === "dead" && (await isOwnChild(engine, child)) && !(await hasWaitingParent(engine, place, job)))
-      await cancelWorkflow(engine, place, reason, { isByUser: true });
+    if (state === "dead" && (await belongsToWorkflow(tree, child)))
+      await cancelWorkflow(engine, placeOf(child), reason, { isByUser: true });
   });
 }
 
-async function childrenToCancel(
-  engine: Engine,
-  job: JobPlace,
-  states: readonly Child["state"][],
-  force: boolean,
-): Promise<Child[]> {
-  if (!(await readMarks(engine, job)).hasSteps) return [];
-  const children = await readChildrenIn(engine, job, ...states);
-  const read = children.length === 0 ? "gone" : await readEntries(new StepCommands(engine, job));
+async function childrenToCancel(tree: CancelledTree, states: Child["state"][], force: boolean): Promise<Child[]> {
+  const { engine, workflow } = tree;
+  if (!(await readMarks(engine, workflow)).hasSteps) return [];
+  const children = await readChildrenIn(engine, workflow, ...states);
+  const read = children.length === 0 ? "gone" : await readEntries(new StepCommands(engine, workflow));
   if (read === "gone") return [];
+  if (force) return children;
   // Once the job is cleaning up, its children must finish. So must those in a shield.
-  if (!force && cancelMarksOf(read.journal).thrownReason !== undefined) return [];
+  if (cancelMarksOf(read.journal).thrownReason !== undefined) return [];
   const shielded = [...read.journal.entries.values()].filter((entry) => entry.shielded === true);
   const isSpared = (child: Child): boolean =>
-    shielded.some(
-      (entry) =>
-        (entry.state === "waiting" || child.state !== "open") &&
-        (isStepChild(child) ? entry.child?.id === child.id : entry.kind === "children"),
-    );
-  return children.filter((child) => force || !isSpared(child));
+    shielded
+      .filter((entry) => entry.state === "waiting" || child.state !== "open")
+      .some((entry) => (isStepChild(child) ? entry.child?.id === child.id : entry.kind === "children"));
+  return children.filter((child) => !isSpared(child));
+}
+
+function unlessForbidden(error: unknown): void {
+  if (!isEchoMQError(error, "permission")) throw error;
 }

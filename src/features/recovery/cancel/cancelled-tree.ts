@@ -6,13 +6,16 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isServerFull } from "../../../core/support/server-trouble.ts";
-import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { childrenKey, stepsKey } from "../../../transition/store/keys.ts";
-import { bytesReply, listOf, pairsOf } from "../../command/command-reply.ts";
+import { pairsOf } from "../../command/command-reply.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { childOf, placeOf } from "../../flow/read/flow-children.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
+import type { Change } from "../../steps/journal/journal.ts";
+import { PREFIX } from "../../steps/journal/journal-fields.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
 
 /** What is recorded of one cancelled job. */
 export interface CancelledJob {
@@ -22,37 +25,30 @@ export interface CancelledJob {
   readonly lastError?: string | undefined;
 }
 
-/** Writes a field of the workflow's journal. The caller's `save` checks the prefix against the table of its fields. */
-type SaveField = (field: `${typeof PREFIX}${string}`, value: Bytes) => Promise<void>;
-
-const PREFIX = "w:below:";
-
 const NO_OUTCOME = { done: undefined, failed: undefined, ignored: undefined };
 
 /** Reads and writes the records of one workflow. */
 export class CancelledTree {
   readonly engine: Engine;
   readonly workflow: JobPlace;
-  readonly #key: Bytes;
-  readonly #save: SaveField;
+  readonly #save: (change: Change) => Promise<void>;
 
   /** The workflow's own run passes `save`, whose writes a full server accepts. */
-  constructor(engine: Engine, workflow: JobPlace, save?: SaveField) {
+  constructor(engine: Engine, workflow: JobPlace, save?: (change: Change) => Promise<void>) {
     this.engine = engine;
     this.workflow = workflow;
-    this.#key = stepsKey(new QueueKeys(workflow.queueName).row(workflow.id));
-    this.#save = save ?? ((field, value) => this.#saveWithoutLease(field, value));
+    this.#save = save ?? ((change) => this.#saveWithoutLease(change));
   }
 
   async read({ id }: JobPlace): Promise<CancelledJob | undefined> {
-    const stored = await this.engine.command(["HGET", this.#key, PREFIX + id]);
-    return stored === null ? undefined : (JSON.parse(textOf(bytesReply(stored))) as CancelledJob);
+    const [stored] = await new StepCommands(this.engine, this.workflow).readFields([PREFIX.below + id]);
+    return stored === undefined ? undefined : (JSON.parse(textOf(stored)) as CancelledJob);
   }
 
   /** The IDs of the jobs that have a record. */
   async readIds(): Promise<Set<string>> {
-    const fields = listOf(await this.engine.command(["HKEYS", this.#key])).map((field) => bytesReply(field));
-    return new Set(fields.filter((field) => field.startsWith(PREFIX)).map((field) => field.slice(PREFIX.length)));
+    const fields = await new StepCommands(this.engine, this.workflow).listFields();
+    return new Set(fields.flatMap((field) => (field.startsWith(PREFIX.below) ? field.slice(PREFIX.below.length) : [])));
   }
 
   /** A job and its recorded descendants. */
@@ -71,10 +67,8 @@ export class CancelledTree {
     const error = lastError ?? record?.lastError;
     const all = [...new Map([...(known ?? []), ...children].map((child) => [keyOf(child), child])).values()];
     if (all.length > (known?.length ?? 0) || (isRunning && known === undefined) || error !== record?.lastError) {
-      await this.#save(
-        `${PREFIX}${job.id}`,
-        bytesOf(JSON.stringify({ reason, children: all, lastError: error })),
-      ).catch((error: unknown) => {
+      const value = bytesOf(JSON.stringify({ reason, children: all, lastError: error }));
+      await this.#save([`${PREFIX.below}${job.id}`, value]).catch((error: unknown) => {
         // A full server must not keep a job without children from being cancelled.
         if (all.length > 0 || !isServerFull(error)) throw error;
       });
@@ -82,11 +76,12 @@ export class CancelledTree {
     return all;
   }
 
-  async #saveWithoutLease(field: Bytes, value: Bytes): Promise<void> {
-    await this.engine.command(["HSET", this.#key, field, value]);
+  async #saveWithoutLease([field, value]: Change): Promise<void> {
+    const key = stepsKey(new QueueKeys(this.workflow.queueName).row(this.workflow.id));
+    await this.engine.command(["HSET", key, field, value]);
     // The write must not leave a journal behind for a workflow that has just been deleted.
     const [steps] = await readFields(this.engine, this.workflow, "steps");
-    if (steps === undefined) await this.engine.command(["HDEL", this.#key, field]);
+    if (steps === undefined) await this.engine.command(["HDEL", key, field]);
   }
 }
 
@@ -94,7 +89,6 @@ export class CancelledTree {
 export async function readAddedChildren(engine: Engine, { id, queueName }: JobPlace): Promise<JobPlace[]> {
   const entries = pairsOf(await engine.command(["HGETALL", childrenKey(new QueueKeys(queueName).row(id))]));
   const children = [...entries].map(([child, entry]) => childOf(queueName, child, entry, NO_OUTCOME));
-  return (
-    await readEach(children, async (child) => ((await isOwnChild(engine, child)) ? [placeOf(child)] : []))
-  ).flat();
+  const own = await readEach(children, async (child) => ((await isOwnChild(engine, child)) ? placeOf(child) : []));
+  return own.flat();
 }

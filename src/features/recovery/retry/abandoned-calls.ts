@@ -11,12 +11,24 @@ import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { batchesByQueue, editFlow } from "../../flow/commands/flow-steps.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
+import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
 import { hasUndos, type Journal, type StepEntry } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { readOwnChildren } from "../../steps/journal/step-commands.ts";
 import { applyRetry } from "../journal/retry-changes.ts";
 
-/** Returns those children. It applies a pending retry to `journal`. */
-export function abandonedCalls(journal: Journal, isCompleted: boolean): JobPlace[] {
+/** The children that must not run now, of a workflow in a `state` other than `dead`. */
+export async function readUnwantedChildren(engine: Engine, job: JobPlace, state?: string): Promise<JobPlace[]> {
+  const journal = await readIntactJournal(engine, job);
+  if (journal === undefined) return [];
+  const calls = abandonedCalls(journal, state === "completed");
+  // After a retry that redoes its steps, it retries the children of `context.children` itself when it reaches them.
+  const isRedoing = journal.fields.has(FIELD.baseEpoch) && state !== "awaiting_children";
+  return isRedoing ? [...calls, ...(await readOwnChildren(engine, job, "open")).map(placeOf)] : calls;
+}
+
+/** Those of its calls. It applies a pending retry to `journal`. */
+function abandonedCalls(journal: Journal, isCompleted: boolean): JobPlace[] {
   const stored = [...journal.entries];
   const isRetried = journal.fields.has(FIELD.retry);
   if (isRetried) applyRetry(journal);

@@ -10,8 +10,7 @@ import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts"
 import { memberPages } from "../../command/id-page.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import type { BlockedState } from "../../job/blocked-state.ts";
-import { blockedOf } from "../../job/blocked-state.ts";
+import { type BlockedState, blockedOf } from "../../job/blocked-state.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
 
 const PAGE_JOBS = 200;

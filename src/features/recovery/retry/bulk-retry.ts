@@ -9,7 +9,6 @@ import { checkedFlowRetry, type RetryFlowOptions } from "../../job/job-arguments
 import { StepCommands } from "../../steps/journal/step-commands.ts";
 import { type RetriedQueue, warnOfHeld } from "../../steps/messages/held-retries.ts";
 import { MessageOrder } from "../../steps/messages/message-order.ts";
-import { retryWithDescendants } from "./flow-retry.ts";
 import { OperatorRetry } from "./operator-retry.ts";
 import type { Skipping } from "./retry-plan.ts";
 import { type RetrySkip, RetrySkips } from "./retry-skips.ts";
@@ -30,25 +29,20 @@ export class BulkRetry {
   readonly #onSkip: BulkRetryOptions["onSkip"];
   readonly #parents = new Set<string>();
   readonly #order: MessageOrder;
-  readonly #sender: OperatorRetry;
-  readonly #consequences: Consequences;
+  readonly #retrier: OperatorRetry;
   #hasWarned = false;
   #outOfOrderCount = 0;
 
   /** @throws EchoMQError `invalid_option`. */
-  constructor(
-    source: RetriedQueue,
-    { skipFailedChildren, messages, onSkip }: BulkRetryOptions,
-    consequences: Consequences,
-  ) {
+  constructor(source: RetriedQueue, options: BulkRetryOptions, consequences: Consequences) {
+    const { skipFailedChildren, messages, onSkip } = options;
     if (onSkip !== undefined && typeof onSkip !== "function") {
       throw new EchoMQError("invalid_option", "onSkip must be a function", { details: { option: "onSkip" } });
     }
     this.#source = source;
     this.#skipping = checkedFlowRetry({ skipFailedChildren, messages }).skipFailedChildren ? "gone" : "none";
     this.#onSkip = onSkip;
-    this.#consequences = consequences;
-    this.#sender = new OperatorRetry(source.engine, consequences, messages, ({ id, queueName }) =>
+    this.#retrier = new OperatorRetry(source.engine, consequences, messages, ({ id, queueName }) =>
       this.#skip([{ id, reason: "mailbox_full", cause: undefined }], queueName),
     );
     this.#order = new MessageOrder(source.engine, source.queue);
@@ -62,8 +56,8 @@ export class BulkRetry {
   /** Counts the jobs that would not be skipped, and changes nothing. */
   async preview(ids: readonly string[]): Promise<number> {
     const jobs = (await this.#withoutSkipped(ids, true)).map((id) => ({ id, queueName: this.#source.queue }));
-    const retried = (await readEach(jobs, async (job) => ((await this.#sender.hasRoom(job)) ? [job] : []))).flat();
-    await this.#sender.preview(retried);
+    const retried = (await readEach(jobs, async (job) => ((await this.#retrier.hasRoom(job)) ? [job] : []))).flat();
+    await this.#retrier.preview(retried);
     return retried.length;
   }
 
@@ -72,7 +66,7 @@ export class BulkRetry {
     let retried = 0;
     for (let at = 0; at < ids.length; at += JOBS_PER_CALL) {
       const batch = await this.#withoutSkipped(ids.slice(at, at + JOBS_PER_CALL), false);
-      const outcomes = await this.#sender.send(this.#source.queue, "bulk", batch);
+      const outcomes = await this.#retrier.send(this.#source.queue, "bulk", batch);
       for (const [index, id] of batch.entries()) if (outcomes[index] === "has_children") this.#parents.add(id);
       retried += outcomes.filter((outcome) => outcome === "ok").length;
       if (!this.#hasWarned) this.#hasWarned = await warnOfHeld(this.#source, batch);
@@ -86,7 +80,7 @@ export class BulkRetry {
     for (const id of this.#parents) {
       if ((await this.#withoutSkipped([id], true)).length === 0) continue;
       const parent = { id, queueName: this.#source.queue };
-      const { retried } = await retryWithDescendants(this.#sender, [parent], this.#skipping, "bulk_");
+      const { retried } = await this.#retrier.retryWithDescendants([parent], this.#skipping, "bulk_");
       for (const job of retried) if (job.queueName === this.#source.queue && this.#parents.delete(job.id)) count += 1;
       onProgress?.(count);
     }
@@ -115,7 +109,7 @@ export class BulkRetry {
       this.#onSkip?.(skip);
       const job = { id: skip.id, queueName };
       const unread = await new StepCommands(this.#source.engine, job).hasUnreadRequest();
-      if (unread || skip.reason === "mailbox_full") this.#consequences.add("skips_unread", job);
+      if (unread || skip.reason === "mailbox_full") this.#retrier.consequences.add("skips_unread", job);
     });
   }
 }

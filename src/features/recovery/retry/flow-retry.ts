@@ -18,7 +18,7 @@ import { placeOf } from "../../flow/read/flow-children.ts";
 import { readParents, rowState } from "../../flow/read/flow-parents.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
 import { findStranded, resolveStranded } from "../../flow/relay/stranded-children.ts";
-import type { RetryOutcome, RetryRequest } from "../../job/job-arguments.ts";
+import type { RetryOutcome } from "../../job/job-arguments.ts";
 import { isRequired, type PlannedRetry, RetryPlan, type Skipping } from "./retry-plan.ts";
 
 /** The result of `retryFlow`. */
@@ -31,50 +31,57 @@ export interface FlowRetry {
   readonly missing: readonly { readonly id: string; readonly queueName: string }[];
 }
 
-/** The modes of the `retry` step. Those that start with `bulk` leave a cancelled job dead. */
+/**
+ * The modes of the `retry` step. If the job has unfinished children, `leaf` leaves it alone, `wait` makes it wait for
+ * them, and `run` queues it anyway. Those that start with `bulk` leave a cancelled job dead.
+ */
 export type RetryMode = "leaf" | "wait" | "run" | "completed" | "bulk" | "bulk_wait" | "bulk_run";
 
 export type StepOutcome = FeditRetry[number];
 
-/** Sends `retry` steps. */
-export class RetrySender {
+/** Retries jobs together with the relatives that they need. A worker uses it as it is, and users `OperatorRetry`. */
+export class FlowRetrier {
   readonly engine: Engine;
 
   constructor(engine: Engine) {
     this.engine = engine;
   }
 
-  /** Takes up to {@link JOBS_PER_CALL} jobs, and returns the outcome for each. */
+  /** Sends one `retry` step. Takes up to {@link JOBS_PER_CALL} jobs, and returns the outcome for each. */
   async send(queue: string, mode: RetryMode, ids: readonly string[]): Promise<readonly StepOutcome[]> {
     return decodeFeditRetry(await editFlow(this.engine, queue, ["retry", mode, ...ids.map((id) => assertValidId(id))]));
   }
-}
 
-/** Retries one job, after its dead required descendants. */
-export async function retryJob(sender: RetrySender, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
-  const [outcome = "gone"] = await sender.send(job.queueName, request.state === "completed" ? "completed" : "leaf", [
-    job.id,
-  ]);
-  if (outcome === "ok" || outcome === "gone") return outcome;
-  if (outcome !== "has_children") return `not_${request.state}`;
-  return (await retryWithDescendants(sender, [job], request.skipFailedChildren ? "failed" : "none")).outcome;
-}
+  /** Retries one job. In the mode `leaf`, its dead required descendants go first. */
+  async retryJob(job: JobPlace, mode: RetryMode = "leaf", skipping: Skipping = "none"): Promise<RetryOutcome> {
+    const [outcome = "gone"] = await this.send(job.queueName, mode, [job.id]);
+    if (outcome === "has_children") return (await this.retryWithDescendants([job], skipping)).outcome;
+    if (outcome === "ok" || outcome === "gone") return outcome;
+    return mode === "completed" ? "not_completed" : "not_dead";
+  }
 
-/** Queues a dead job at once, whatever has become of its children. */
-export async function retryWithoutChildren(sender: RetrySender, job: JobPlace): Promise<RetryOutcome> {
-  const [outcome] = await sender.send(job.queueName, "run", [job.id]);
-  return outcome === "ok" ? outcome : outcome === "wrong_state" ? "not_dead" : "gone";
-}
-
-/** Retries a job's dead ancestors, the job itself, and all their dead required descendants. */
-export async function retryFlow(sender: RetrySender, job: JobPlace, skipFailedChildren: boolean): Promise<FlowRetry> {
-  // A failure that is still climbing would kill an ancestor after the retry.
-  await flushSignals(sender.engine, job.queueName);
-  return await retryWithDescendants(
-    sender,
-    await withAncestors(sender.engine, job),
-    skipFailedChildren ? "gone" : "none",
-  );
+  /** Retries jobs after their dead required descendants. The first job decides between `gone` and `not_dead`. */
+  async retryWithDescendants(jobs: JobPlace[], skipping: Skipping, modePrefix: "" | "bulk_" = ""): Promise<FlowRetry> {
+    const plan = new RetryPlan(this.engine, skipping);
+    const states: (string | undefined)[] = [];
+    for (const job of jobs) states.push(await plan.add(job));
+    if (plan.missing.length > 0) return { outcome: "child_missing", retried: [], missing: plan.missing };
+    for (const retry of plan.retries) await prepare(this.engine, retry);
+    const retried: JobPlace[] = [];
+    for (const height of [...new Set(plan.retries.map((retry) => retry.height))].sort((a, b) => a - b)) {
+      const level = plan.retries.filter((retry) => retry.height === height);
+      for (const mode of ["wait", "run"] as const) {
+        for (const [queueName, batch] of batchesByQueue(level.filter((retry) => retry.mode === mode))) {
+          const ids = batch.map(({ id }) => id);
+          const outcomes = await this.send(queueName, `${modePrefix}${mode}`, ids);
+          retried.push(...ids.filter((_, at) => outcomes[at] === "ok").map((id) => ({ id, queueName })));
+        }
+      }
+      if (height > 0) await readEach(level, (parent) => recheck(this.engine, parent));
+    }
+    const outcome = retried.length > 0 ? "ok" : states[0] === undefined ? "gone" : "not_dead";
+    return { outcome, retried, missing: [] };
+  }
 }
 
 /** Returns a job, and its ancestors as far as they are dead or wait for children. */
@@ -88,35 +95,6 @@ export async function withAncestors(engine: Engine, job: JobPlace): Promise<JobP
     }
   }
   return [...family.values()];
-}
-
-/** Retries jobs after their dead required descendants. The first job decides between `gone` and `not_dead`. */
-export async function retryWithDescendants(
-  sender: RetrySender,
-  jobs: readonly JobPlace[],
-  skipping: Skipping,
-  modePrefix: "" | "bulk_" = "",
-): Promise<FlowRetry> {
-  const { engine } = sender;
-  const plan = new RetryPlan(engine, skipping);
-  const states: (string | undefined)[] = [];
-  for (const job of jobs) states.push(await plan.add(job));
-  if (plan.missing.length > 0) return { outcome: "child_missing", retried: [], missing: plan.missing };
-  for (const retry of plan.retries) await prepare(engine, retry);
-  const retried: JobPlace[] = [];
-  for (const height of [...new Set(plan.retries.map((retry) => retry.height))].sort((a, b) => a - b)) {
-    const level = plan.retries.filter((retry) => retry.height === height);
-    for (const mode of ["wait", "run"] as const) {
-      for (const [queueName, batch] of batchesByQueue(level.filter((retry) => retry.mode === mode))) {
-        const ids = batch.map(({ id }) => id);
-        const outcomes = await sender.send(queueName, `${modePrefix}${mode}`, ids);
-        retried.push(...ids.filter((_, at) => outcomes[at] === "ok").map((id) => ({ id, queueName })));
-      }
-    }
-    if (height > 0) await readEach(level, (parent) => recheck(engine, parent));
-  }
-  const outcome = retried.length > 0 ? "ok" : states[0] === undefined ? "gone" : "not_dead";
-  return { outcome, retried, missing: [] };
 }
 
 /** Records skipped children in a parent, and links the other children to it. */
@@ -136,16 +114,14 @@ async function prepare(engine: Engine, { id, queueName, height, skipped }: Plann
  */
 async function linkChildren(engine: Engine, { id, queueName }: JobPlace): Promise<void> {
   const children = await readChildrenIn(engine, { id, queueName }, "open", "failed");
-  await readEach(
-    children.filter((child) => child.state === "open" || isRequired(child)),
-    async (child) => {
-      const place = placeOf(child);
-      const [firstParent] = await readFields(engine, place, "parent");
-      if (place.id === id || (firstParent === id && child.substituteId === undefined)) return;
-      const link = [id, bytesOf(queueName), POLICY_WORDS[child.policy]];
-      await editFlow(engine, child.queueName, ["link", place.id, child.id, ...link]);
-    },
-  );
+  const unfinished = children.filter((child) => child.state === "open" || isRequired(child));
+  await readEach(unfinished, async (child) => {
+    const place = placeOf(child);
+    const [firstParent] = await readFields(engine, place, "parent");
+    if (place.id === id || (firstParent === id && child.substituteId === undefined)) return;
+    const link = [id, bytesOf(queueName), POLICY_WORDS[child.policy]];
+    await editFlow(engine, child.queueName, ["link", place.id, child.id, ...link]);
+  });
 }
 
 /** Delivers the outcomes that reached a parent while it was still dead, which its retry has erased. */

@@ -6,16 +6,23 @@ import { SSEND_BUFFERED_BYTES_MAX, SSEND_BUFFERED_MAX } from "../../../transitio
 import type { JobPlace } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import { counterOf, type Journal, type StepEntry, type StepState } from "../../steps/journal/journal.ts";
+import { counterOf, type Journal, publicName, type StepEntry, type StepState } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { readEntries } from "../../steps/journal/journal-reader.ts";
 import { isStale, storedMessageOf } from "../../steps/journal/stale-steps.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { invalidStep } from "../../steps/step-errors.ts";
 import { readMarks } from "../job-marks.ts";
 import { applyOperatorChanges } from "../journal/operator-changes.ts";
 import { mayHaveRolledBack } from "../journal/retry-changes.ts";
 import { isUndone, type Named } from "../journal/retry-updates.ts";
 
+/** The kinds of step that have an effect outside the job. */
+const WORK_KINDS = ["run", "call", "children"];
+
 /** What the retry of one workflow does. */
 export interface RetryEffects {
+  readonly job: JobPlace;
   /** The job's fencing token and the step to run again, on which the rest depends. */
   readonly token: Bytes;
   readonly from: Bytes;
@@ -42,13 +49,7 @@ export async function readRetryEffects(
   job: JobPlace,
   fromStep?: string,
 ): Promise<RetryEffects | undefined> {
-  const {
-    state,
-    hasSteps,
-    stopReason,
-    attempts: token = "0",
-    blocked,
-  } = await readMarks(engine, job, "attempts", "blocked");
+  const { state, hasSteps, stopReason, attempts, blocked } = await readMarks(engine, job, "attempts", "blocked");
   const isFinished = state === "dead" || state === "completed";
   if (!hasSteps || (!isFinished && blocked === undefined)) return undefined;
   const journal = await readIntactJournal(engine, job);
@@ -61,9 +62,7 @@ export async function readRetryEffects(
   const before = [...entries].sort(([, a], [, b]) => (a.order ?? 0) - (b.order ?? 0));
   const undone = before.filter(([name]) => isUndone(journal, name));
   const failedAt = before.find(([, entry]) => entry.state === "failed")?.[1].order ?? 0;
-  const work = before.filter(
-    ([, { kind, state }]) => state === "completed" && ["run", "call", "children"].includes(kind),
-  );
+  const work = before.filter(([, step]) => step.state === "completed" && WORK_KINDS.includes(step.kind));
   const hasReacted =
     state === "dead" && from === "" && mayHaveRolledBack(journal) && work.some(([, { after }]) => after >= failedAt);
   applyOperatorChanges(journal);
@@ -75,23 +74,45 @@ export async function readRetryEffects(
   const waits = holding.filter(([name]) => entries.get(name)?.message === undefined);
   const undecided = [...entries.values()].filter((entry) => entry.message !== undefined && isAtRisk(entry));
   const returned = [...waits.map(([, entry]) => entry), ...undecided];
+  const count = counterOf(journal, FIELD.buffered) + returned.length;
   const bytes = returned.reduce(
     (sum, wait) => sum + storedMessageOf(wait).length,
     counterOf(journal, FIELD.bufferedBytes),
   );
   return {
-    token,
+    job,
+    token: attempts ?? "0",
     from,
     repeatsUndone: undone.some(([name]) => !entries.has(name)),
     keepsReversed: hasReacted && work.some(([name, { after }]) => after < failedAt && entries.has(name)),
     waits,
     undecided,
-    fits:
-      counterOf(journal, FIELD.buffered) + returned.length <= SSEND_BUFFERED_MAX && bytes <= SSEND_BUFFERED_BYTES_MAX,
+    fits: count <= SSEND_BUFFERED_MAX && bytes <= SSEND_BUFFERED_BYTES_MAX,
     doubledWait: before.find(([name]) => entries.get(name)?.redelivered !== undefined)?.[0],
     redoesCall: before.some(([name, { child }]) => child !== undefined && !entries.has(name)),
     calls: childrenIn(journal, "waiting"),
   };
+}
+
+/**
+ * Returns the steps that a retry with `fromStep` would discard or reopen, in the order in which they started, or
+ * `undefined` unless the job is finished or blocked.
+ *
+ * @throws EchoMQError `invalid_step` if the job has no such step.
+ */
+export async function readRedoneSteps(engine: Engine, job: JobPlace, fromStep: string): Promise<string[] | undefined> {
+  const read = await readEntries(new StepCommands(engine, job));
+  if (read === "gone") return undefined;
+  const { journal, state } = read;
+  if (state === "dead" || state === "completed") journal.fields.set(FIELD.retry, state);
+  else if (!journal.fields.has(FIELD.blocked)) return undefined;
+  if (!journal.entries.has(fromStep))
+    throw invalidStep(fromStep, `is not a step of job ${job.id}. List them with getSteps.`);
+  const before = [...journal.entries].sort(([, a], [, b]) => a.after - b.after || a.index - b.index);
+  journal.fields.set(FIELD.from, bytesOf(fromStep));
+  applyOperatorChanges(journal);
+  const changed = before.filter(([name, { state }]) => journal.entries.get(name)?.state !== state);
+  return changed.filter(([, { kind }]) => kind !== "undo").map(([name]) => publicName(name));
 }
 
 /** The children of the calls in one state. */

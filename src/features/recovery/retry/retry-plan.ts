@@ -31,6 +31,8 @@ interface Snapshot extends JobPlace {
   readonly hasRun: boolean;
   readonly diedWaiting: boolean;
   readonly openCount: number;
+  /** Its handler recorded a descendant and stopped before storing it. Its next run stores it. */
+  wasInterrupted?: true;
 }
 
 /** The retry of one or more related jobs. Planning only delivers pending signals. */
@@ -40,10 +42,8 @@ export class RetryPlan {
   readonly missing: JobPlace[] = [];
   readonly #engine: Engine;
   readonly #skipping: Skipping;
-  /** Heights of the visited jobs; `undefined` while a job's descendants are being visited. */
-  readonly #heights = new Map<string, number | undefined>();
-  /** The jobs whose handlers recorded a descendant and stopped before storing it. Their next run stores it. */
-  readonly #interrupted = new Set<Snapshot>();
+  /** Heights of the visited jobs; `visiting` while a job's descendants are being visited. */
+  readonly #heights = new Map<string, number | "visiting">();
 
   constructor(engine: Engine, skipping: Skipping) {
     this.#engine = engine;
@@ -74,15 +74,17 @@ export class RetryPlan {
   async #visit(job: Snapshot, addedBy?: Snapshot): Promise<number> {
     const { id, queueName, state } = job;
     if (state !== "dead" && state !== "awaiting_children") return 0;
-    if (this.#heights.has(keyOf(job))) return this.#heights.get(keyOf(job)) ?? 0;
-    this.#heights.set(keyOf(job), undefined);
+    const known = this.#heights.get(keyOf(job));
+    if (typeof known === "number") return known;
+    this.#heights.set(keyOf(job), "visiting");
     const skipped: Child[] = [];
     const awaited: Child[] = [];
     let height = job.openCount > 0 ? 1 : 0;
     for (const [child, below] of await this.#requiredOf(job)) {
-      const isGone = this.#isGone(below);
+      // A job that waits for its own ancestor counts as gone.
+      const isGone = below.state === undefined || this.#heights.get(keyOf(below)) === "visiting";
       const adder = adderOf(child, job, addedBy);
-      if (below.state === undefined && child.state === "open" && adder !== undefined) this.#interrupted.add(adder);
+      if (below.state === undefined && child.state === "open" && adder !== undefined) adder.wasInterrupted = true;
       else if (isGone && this.#skipping === "none") this.missing.push(placeOf(child));
       else if (isGone || (below.state === "dead" && this.#skipping === "failed")) skipped.push(child);
       else {
@@ -92,32 +94,23 @@ export class RetryPlan {
       }
     }
     this.#heights.set(keyOf(job), height);
-    const mode = !this.#interrupted.has(job) && (job.diedWaiting || awaited.length > 0) ? "wait" : "run";
+    const mode = !job.wasInterrupted && (job.diedWaiting || awaited.length > 0) ? "wait" : "run";
     const substitutes = awaited.filter(({ substituteId }) => substituteId !== undefined);
     if (state === "dead") this.retries.push({ id, queueName, height, mode, skipped, substitutes });
     return height;
-  }
-
-  /** A job that waits for its own ancestor counts as gone. */
-  #isGone(job: Snapshot): boolean {
-    const isCycle = this.#heights.has(keyOf(job)) && this.#heights.get(keyOf(job)) === undefined;
-    return job.state === undefined || isCycle;
   }
 
   /**
    * Reads the required children that have not completed. Their signal lists are delivered in between, so that a
    * completed child is not taken for a missing one, and an old failure cannot arrive after the retry.
    */
-  async #requiredOf({ id, queueName, openCount }: Snapshot): Promise<[Child, Snapshot][]> {
-    if (openCount === 0) return [];
-    const read = async () =>
-      (await readChildrenIn(this.#engine, { id, queueName }, "open", "failed")).filter(isRequired);
-    const before = await read();
-    const jobs = new Map(
-      await readEach(before, async (child) => [child.id, await this.#read(placeOf(child))] as const),
-    );
+  async #requiredOf(parent: Snapshot): Promise<[Child, Snapshot][]> {
+    if (parent.openCount === 0) return [];
+    const before = await readRequired(this.#engine, parent);
+    const snapshots = await readEach(before, (child) => this.#read(placeOf(child)));
     for (const queue of new Set(before.map((child) => child.queueName))) await flushSignals(this.#engine, queue);
-    return (await read()).flatMap((child): [Child, Snapshot][] => {
+    const jobs = new Map(before.map(({ id }, at) => [id, snapshots[at]]));
+    return (await readRequired(this.#engine, parent)).flatMap((child): [Child, Snapshot][] => {
       const job = jobs.get(child.id);
       return job === undefined ? [] : [[child, job]];
     });
@@ -133,4 +126,20 @@ function adderOf(child: Child, parent: Snapshot, addedBy: Snapshot | undefined):
 /** Whether a child is required and has not completed. */
 export function isRequired({ policy, state }: Child): boolean {
   return policy === "fail-parent" && (state === "open" || state === "failed");
+}
+
+/** The required children of a job that have not completed. A job without any costs one read. */
+export async function requiredChildren(engine: Engine, job: JobPlace): Promise<JobPlace[]> {
+  return (await openChildren(engine, job.queueName, job.id)) === 0
+    ? []
+    : (await readRequired(engine, job)).map(placeOf);
+}
+
+/** Returns the jobs that a walk has not reached yet, and adds them to `seen`. */
+export function unseen(jobs: readonly JobPlace[], seen: Set<string>): JobPlace[] {
+  return jobs.filter((job) => !seen.has(keyOf(job)) && seen.add(keyOf(job)));
+}
+
+async function readRequired(engine: Engine, job: JobPlace): Promise<Child[]> {
+  return (await readChildrenIn(engine, job, "open", "failed")).filter(isRequired);
 }

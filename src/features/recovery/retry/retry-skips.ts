@@ -8,19 +8,16 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
-import { readChildrenIn } from "../../flow/read/child-pages.ts";
-import { openChildren, placeOf } from "../../flow/read/flow-children.ts";
+import { placeOf } from "../../flow/read/flow-children.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
 import type { Journal } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
-import { readOwnChildren, StepCommands } from "../../steps/journal/step-commands.ts";
 import { decideRetry } from "../decide-retry.ts";
 import { type JobMarks, readMarks, readUserCancelledAt } from "../job-marks.ts";
 import { applyRetry } from "../journal/retry-changes.ts";
-import { abandonedCalls } from "./abandoned-calls.ts";
-import type { Cancellations } from "./retry-children.ts";
+import { readUnwantedChildren } from "./abandoned-calls.ts";
 import { childrenIn } from "./retry-effects.ts";
-import { isRequired } from "./retry-plan.ts";
+import { requiredChildren, unseen } from "./retry-plan.ts";
 import { supersededChildren } from "./superseded-children.ts";
 
 /**
@@ -50,17 +47,16 @@ export interface RetrySkip {
   readonly cause: { readonly id: string; readonly queueName: string } | undefined;
 }
 
-/** The job that keeps a bulk retry from going ahead. */
-interface SkipCause {
-  readonly reason: RetrySkipReason;
-  readonly job: JobPlace;
-}
+/** The job that keeps a bulk retry from going ahead, if there is one. */
+type SkipCause = { readonly reason: RetrySkipReason; readonly job: JobPlace } | undefined;
 
 /** A job as a member of its flow. */
 interface Member {
+  readonly job: JobPlace;
   readonly marks: JobMarks;
   /** Why a bulk retry skips it for its own sake. The fields below are absent then. */
   readonly reason?: RetrySkipReason | undefined;
+  /** Only a dead job has this and `successor`, so a search for relatives ends at any other. */
   readonly parent?: JobPlace | undefined;
   /** The next job with its `jobId`. */
   readonly successor?: string | undefined;
@@ -84,42 +80,42 @@ export class RetrySkips {
 
   /** Checks a job, its calls and its parents. With `isParent`, also its required children. */
   async find(job: JobPlace, isParent: boolean): Promise<RetrySkip | undefined> {
-    if ((await this.#read(job)).marks.state !== "dead") return undefined;
-    const found = (await this.#findInDescendants(job, isParent, new Set())) ?? (await this.#findInAncestors(job));
-    return (
-      found && { id: job.id, reason: found.reason, cause: keyOf(found.job) === keyOf(job) ? undefined : found.job }
-    );
+    const member = await this.#read(job);
+    if (member.marks.state !== "dead") return undefined;
+    const found =
+      (await this.#findInDescendants(member, isParent, new Set([keyOf(job)]))) ??
+      (await this.#findInAncestors(member, new Set([keyOf(job)])));
+    if (found === undefined) return undefined;
+    return { id: job.id, reason: found.reason, cause: keyOf(found.job) === keyOf(job) ? undefined : found.job };
   }
 
-  async #findInDescendants(job: JobPlace, isParent: boolean, seen: Set<string>): Promise<SkipCause | undefined> {
-    if (seen.has(keyOf(job))) return undefined;
-    seen.add(keyOf(job));
-    const { marks, reason, calls = [], replaced = [] } = await this.#read(job);
-    const { state, cleanUp } = marks;
+  async #findInDescendants(member: Member, isParent: boolean, seen: Set<string>): Promise<SkipCause> {
+    const { job, marks, reason, calls = [], replaced = [] } = member;
     if (reason !== undefined) return { reason, job };
-    if (state !== "dead" && state !== "awaiting_children") return undefined;
-    const later = await this.#findInSuccessors(job);
+    if (marks.state !== "dead" && marks.state !== "awaiting_children") return undefined;
+    const later = await this.#findInSuccessors(member);
     if (later !== undefined) return later;
     const children = isParent ? [...calls, ...(await requiredChildren(this.#engine, job))] : calls;
-    const found = (await readEach(children, (child) => this.#findInDescendants(child, true, seen))).find(
-      (each) => each !== undefined,
+    const found = await readEach(unseen(children, seen), async (child) =>
+      this.#findInDescendants(await this.#read(child), true, seen),
     );
     // A retry adds the missing child of a call again, and after a clean-up any missing child.
-    return found ?? (await this.cancelledAmong([...replaced, ...(cleanUp === undefined ? calls : children)]));
+    const addedAgain = marks.cleanUp === undefined ? calls : children;
+    return found.find(Boolean) ?? (await this.cancelledAmong([...replaced, ...addedAgain], "none"));
   }
 
   /**
-   * Finds a user's cancellation, later than the time `after`, of these dead or deleted jobs or below them. A refunded
-   * order gets a new shipment job when it is retried, so the old job's other obstacles do not matter. The new one must
-   * not do what was cancelled, though.
+   * Finds a user's cancellation of these dead or deleted jobs or below them, unless their parent's retry `overrides` it.
+   * A refunded order gets a new shipment job when it is retried, so the old job's other obstacles do not matter. The
+   * new one must not do what was cancelled, though.
    */
   async cancelledAmong(
-    jobs: readonly JobPlace[],
-    after = 0,
+    jobs: JobPlace[],
+    overrides: number | "none",
     seen: Set<string> = new Set(),
-  ): Promise<SkipCause | undefined> {
-    const unseen = jobs.filter((job) => !seen.has(keyOf(job)) && seen.add(keyOf(job)));
-    const found = await readEach(unseen, async (job): Promise<SkipCause | undefined> => {
+  ): Promise<SkipCause> {
+    const after = overrides === "none" ? 0 : overrides;
+    const found = await readEach(unseen(jobs, seen), async (job): Promise<SkipCause> => {
       const { state, userReason } = await readMarks(this.#engine, job);
       if (state !== "dead" && state !== undefined) return undefined;
       const isMarked = userReason !== undefined;
@@ -128,62 +124,47 @@ export class RetrySkips {
         return { reason: "cancelled", job };
       if (state === undefined) return undefined;
       const { calls = [], replaced = [] } = await this.#read(job);
-      return await this.cancelledAmong(
-        [...calls, ...replaced, ...(await requiredChildren(this.#engine, job))],
-        after,
-        seen,
-      );
+      const below = [...calls, ...replaced, ...(await requiredChildren(this.#engine, job))];
+      return await this.cancelledAmong(below, overrides, seen);
     });
-    return found.find((each) => each !== undefined);
+    return found.find(Boolean);
   }
 
-  /** A child's work must not happen once its parent has given back what came before it. */
-  async #findInAncestors(job: JobPlace): Promise<SkipCause | undefined> {
-    const seen = new Set([keyOf(job)]);
-    let child = await this.#read(job);
-    while (child.parent !== undefined && !seen.has(keyOf(child.parent))) {
-      const { parent } = child;
-      seen.add(keyOf(parent));
-      const member = await this.#read(parent);
-      const reason = await this.#reasonOfParent(parent, member, child.marks, seen);
-      if (reason !== undefined) return { reason, job: parent };
-      if (member.marks.state !== "dead") return undefined;
-      const later = await this.#findInSuccessors(parent);
-      if (later !== undefined) return later;
-      child = member;
-    }
-    return undefined;
+  /**
+   * A child's work must not happen once its parent has given back what came before it. `line` holds the keys of the
+   * jobs from the retried one up to `child`.
+   */
+  async #findInAncestors(child: Member, line: Set<string>): Promise<SkipCause> {
+    if (child.parent === undefined || line.has(keyOf(child.parent))) return undefined;
+    const parent = await this.#read(child.parent);
+    line.add(keyOf(parent.job));
+    const reason = parent.reason ?? (await this.#reasonOfParent(parent, child, line));
+    if (reason !== undefined) return { reason, job: parent.job };
+    return (await this.#findInSuccessors(parent)) ?? (await this.#findInAncestors(parent, line));
   }
 
-  /** `line` holds the keys of the jobs from the retried one up to this parent. */
-  async #reasonOfParent(
-    parent: JobPlace,
-    { marks, reason, caught = [] }: Member,
-    child: JobMarks,
-    line: ReadonlySet<string>,
-  ): Promise<RetrySkipReason | undefined> {
-    if (reason !== undefined) return reason;
+  async #reasonOfParent(parent: Member, child: Member, line: Set<string>): Promise<RetrySkipReason | undefined> {
+    const { job, marks, caught = [] } = parent;
     if (marks.status === "gone") {
-      if ((await readUserCancelledAt(this.#engine, parent)) > 0) return "cancelled";
+      if ((await readUserCancelledAt(this.#engine, job)) > 0) return "cancelled";
       // While the parent exists, its own retry can want the child again.
-      return child.isAbandoned ? "rolled_back" : undefined;
+      return child.marks.isAbandoned ? "rolled_back" : undefined;
     }
     if (marks.userReason !== undefined && (marks.stopReason ?? marks.cleanUp) !== undefined) return "cancelled";
     return marks.cleanUp !== undefined || caught.some((each) => line.has(keyOf(each))) ? "rolled_back" : undefined;
   }
 
   /** A cancellation by `jobId` marks only the latest job, but is meant for the earlier ones too. */
-  async #findInSuccessors(first: JobPlace): Promise<SkipCause | undefined> {
+  async #findInSuccessors(first: Member): Promise<SkipCause> {
     const seen = new Set<string>();
-    let { successor = "" } = await this.#read(first);
-    while (isValidId(successor) && !seen.has(successor)) {
-      seen.add(successor);
-      const job = { id: successor, queueName: first.queueName };
+    for (let id = first.successor ?? ""; isValidId(id) && !seen.has(id); ) {
+      seen.add(id);
+      const job = { id, queueName: first.job.queueName };
       const link = this.#links.get(keyOf(job)) ?? readMarks(this.#engine, job, "successor");
       this.#links.set(keyOf(job), link);
-      const { successor: next = "", userReason } = await link;
+      const { successor = "", userReason } = await link;
       if (userReason !== undefined) return { reason: "cancelled", job };
-      successor = next;
+      id = successor;
     }
     return undefined;
   }
@@ -195,55 +176,27 @@ export class RetrySkips {
   }
 }
 
-/** The required children of a job that have not completed. */
-export async function requiredChildren(engine: Engine, job: JobPlace): Promise<JobPlace[]> {
-  if ((await openChildren(engine, job.queueName, job.id)) === 0) return [];
-  return (await readChildrenIn(engine, job, "open", "failed")).filter(isRequired).map(placeOf);
-}
-
-/** The children that must not run now, of a workflow that is not dead. */
-async function unwantedChildren(engine: Engine, job: JobPlace, state: string | undefined): Promise<JobPlace[]> {
-  const journal = await readIntactJournal(engine, job);
-  if (journal === undefined) return [];
-  const calls = abandonedCalls(journal, state === "completed");
-  // After a retry that redoes its steps, it retries the children of `context.children` itself when it reaches them.
-  const isRedoing = journal.fields.has(FIELD.baseEpoch) && state !== "awaiting_children";
-  return isRedoing ? [...calls, ...(await readOwnChildren(engine, job, "open")).map(placeOf)] : calls;
-}
-
 async function readMember(engine: Engine, job: JobPlace): Promise<Member> {
   const marks = await readMarks(engine, job, "parent", "parent_queue", "successor");
   const { state, status, hasSteps, parent: id = "", parent_queue: queue = "", successor } = marks;
-  if (state !== "dead") return { marks, caught: hasSteps ? await unwantedChildren(engine, job, state) : [] };
+  if (state !== "dead") return { job, marks, caught: hasSteps ? await readUnwantedChildren(engine, job, state) : [] };
   const needsJournal = hasSteps && (status === "failed" || status === "undone");
   const journal = needsJournal ? await readIntactJournal(engine, job) : undefined;
   const decision = decideRetry({ marks, isBlocked: false, journal }, "bulk");
-  if (decision.action === "skip") return { marks, reason: decision.reason };
+  if (decision.action === "skip") return { job, marks, reason: decision.reason };
   const parent = isValidId(id) ? { id, queueName: textOf(queue) || job.queueName } : undefined;
-  return { marks, parent, successor, ...(journal && childrenAfterRetry(journal)) };
+  return { job, marks, parent, successor, ...(journal && childrenAfterRetry(journal)) };
 }
 
 /** Predicts which children of its calls a dead job's retry waits for again, replaces, or leaves as caught failures. */
 export function childrenAfterRetry(stored: Journal): Record<"calls" | "replaced" | "caught", JobPlace[]> {
-  const journal = {
-    ...stored,
-    entries: new Map(stored.entries),
-    fields: new Map(stored.fields).set(FIELD.retry, "dead"),
-  };
+  const journal = { ...stored, entries: new Map(stored.entries), fields: new Map(stored.fields) };
+  journal.fields.set(FIELD.retry, "dead");
   const before = new Map([...stored.entries].filter(([, { state }]) => state !== "completed"));
   applyRetry(journal);
   return {
     calls: childrenIn(journal, "waiting"),
     replaced: supersededChildren(before, journal.entries).map(placeOf),
     caught: childrenIn(journal, "failed"),
-  };
-}
-
-/** Reads which cancellations of its children a workflow's latest retry has left in force. */
-export async function readCancellations(engine: Engine, job: JobPlace): Promise<Cancellations> {
-  const { overridesChildren: until } = await new StepCommands(engine, job).readCancelMarks();
-  return {
-    isBulk: until === "none",
-    find: async (jobs) => (await new RetrySkips(engine).cancelledAmong(jobs, until === "none" ? 0 : until))?.job,
   };
 }

@@ -3,6 +3,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../command/job-place.ts";
+import { placeOf } from "../../flow/read/flow-children.ts";
 import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
 import {
   counterOf,
@@ -17,7 +18,7 @@ import { FIELD } from "../journal/journal-fields.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { awaitsRetry } from "../journal/step-retry.ts";
-import { isSameStep, type RunningFunction, readRunning } from "./running-steps.ts";
+import { isSameStep, type RunningFunction, readActivity } from "./running-steps.ts";
 
 /** A step that a workflow is at. */
 export interface CurrentStep {
@@ -68,8 +69,8 @@ export async function readCurrentSteps(
       (sum, { data }) => sum + data.length,
       journal.bytes + counterOf(journal, FIELD.omitted),
     );
-    const stored = currentSteps(journal, state === "dead");
-    return { steps: runningFirst(stored, await readRunning(engine, job, read)), retry: nextRetry(journal), bytes };
+    const { running } = await readActivity(engine, job, read);
+    return { steps: runningFirst(currentSteps(journal, state === "dead"), running), retry: nextRetry(journal), bytes };
   } catch (error) {
     if (isEchoMQError(error, "invalid_step")) return { steps: [], bytes: 0 };
     throw error;
@@ -81,9 +82,7 @@ export async function readCalledJobs(engine: Engine, job: JobPlace): Promise<Job
   const read = await readOutline(new StepCommands(engine, job), "headers");
   if (read === "gone") return [];
   return [...read.journal.entries.values()].flatMap(({ kind, state, child }) =>
-    kind === "call" && state === "waiting" && child !== undefined
-      ? { id: child.substituteId ?? child.id, queueName: child.queueName }
-      : [],
+    kind === "call" && state === "waiting" && child !== undefined ? placeOf(child) : [],
   );
 }
 

@@ -32,23 +32,17 @@ const UNSTORED = {
   child: undefined,
 } as const;
 
-/** How many of a job's steps wait for a permit of one limiter. */
-export interface PermitWaiters {
-  readonly limiter: string;
-  readonly count: number;
+/** What a job is doing right now. */
+export interface Activity {
+  /** Up to 20 functions that have run for about a second, oldest first. */
+  readonly running: RunningFunction[];
+  /** How many of its steps wait for a permit of each limiter, whether in the worker or as stored steps. */
+  readonly permits: { readonly limiter: string; readonly count: number }[];
 }
 
-/** Returns up to 20 functions that have run for about a second, oldest first. */
-export async function readRunning(engine: Engine, job: JobPlace, read: StoredJournal): Promise<RunningFunction[]> {
-  return (await readActivity(engine, job, read)).running;
-}
-
-/** Like {@link readRunning}, and counts the steps that wait for permits, whether in the worker or as stored steps. */
-export async function readActivity(
-  engine: Engine,
-  job: JobPlace,
-  { state, journal }: StoredJournal,
-): Promise<{ running: RunningFunction[]; permits: PermitWaiters[] }> {
+/** Costs one read if the job's worker has left a note of its running steps, and otherwise none. */
+export async function readActivity(engine: Engine, job: JobPlace, read: StoredJournal): Promise<Activity> {
+  const { state, journal } = read;
   const stored = state === "active" ? journal.fields.get(FIELD.running) : undefined;
   const [token] = stored === undefined ? [] : await readFields(engine, job, "attempts");
   const note = stored === undefined ? undefined : parseRunningNote(stored, Number(token));

@@ -15,7 +15,7 @@ import { type Child, placeOf } from "../../flow/read/flow-children.ts";
 import { type BlockedState, blockedOf, type TriesStopped } from "../../job/blocked-state.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
 import { errorLine } from "../../job/error-line.ts";
-import { RetrySender, retryJob } from "../../recovery/retry/flow-retry.ts";
+import { FlowRetrier } from "../../recovery/retry/flow-retry.ts";
 import {
   type Failing,
   listedError,
@@ -215,9 +215,9 @@ export class AttemptBlocking {
 
   /** Retrying such a child also makes its parent wait for it again. */
   async #retryCrashedChildren(): Promise<void> {
-    const sender = new RetrySender(this.#source.engine);
+    const retrier = new FlowRetrier(this.#source.engine);
     await readEach((await this.#readFailedChildren()).filter(hasCrashed), (child) =>
-      this.#call(() => retryJob(sender, placeOf(child), { state: "dead", skipFailedChildren: false })),
+      this.#call(() => retrier.retryJob(placeOf(child))),
     );
   }
 

@@ -9,7 +9,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { endBackoff, isParked } from "../../flow/actions/job-actions.ts";
+import { isParked, promoteJob } from "../../flow/actions/job-actions.ts";
 import { readChildrenIn, readFirstChildren } from "../../flow/read/child-pages.ts";
 import { type Child, placeOf } from "../../flow/read/flow-children.ts";
 import { isCalled, readOverrides } from "../../job/stored-options.ts";
@@ -38,7 +38,7 @@ export async function findFailingJobs(engine: Engine, parent: JobPlace, attempts
 export async function wakeFailingJobs(engine: Engine, parent: JobPlace, how: Resumption): Promise<void> {
   await readEach(await readFailingJobs(engine, parent, Infinity), async ({ child, job, stopped }) => {
     if (how === "try" && job.isWorkflow) await tryBlockedJob(engine, child);
-    else if (how === "try" || stopped === undefined) await endBackoff(engine, child, job.attempts);
+    else if (how === "try" || stopped === undefined) await promoteJob(engine, child, job.attempts);
   });
 }
 

@@ -3,13 +3,13 @@
 import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
-import { readRedoneSteps } from "../../../features/recovery/retry/redone-steps.ts";
+import { readRedoneSteps } from "../../../features/recovery/retry/retry-effects.ts";
 import { entryField, parseEntry, type StepError } from "../../../features/steps/journal/journal.ts";
 import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
-import { type LiveStep, readRunning, withRunning } from "../../../features/steps/operator/running-steps.ts";
+import { type LiveStep, readActivity, withRunning } from "../../../features/steps/operator/running-steps.ts";
 import type { JobError } from "../../../index.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -52,7 +52,8 @@ export const steps = queueEndpoint(
   async ({ name: queueName }, { id, only = "all", search = "", offset = Number.POSITIVE_INFINITY }, services) => {
     const read = await readJournal(services, queueName, id);
     const { state, journal, now } = read;
-    const all = withRunning(listSteps(journal), await readRunning(services.engine, { id, queueName }, read));
+    const { running } = await readActivity(services.engine, { id, queueName }, read);
+    const all = withRunning(listSteps(journal), running);
     const text = search.trim().toLowerCase();
     const found = all.filter(FILTERS[only]).filter(({ name }) => name.toLowerCase().includes(text));
     const start = offset < found.length ? offset : Math.max(0, found.length - PAGE_STEPS);

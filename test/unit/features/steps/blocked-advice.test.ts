@@ -1,7 +1,7 @@
 /** What operators are told to do with a blocked workflow does no harm. */
 
 import { expect, it } from "vitest";
-import { readRedoneSteps } from "../../../../src/features/recovery/retry/redone-steps.ts";
+import { readRedoneSteps } from "../../../../src/features/recovery/retry/retry-effects.ts";
 import { type Handler, Queue } from "../../../../src/index.ts";
 import { effectLog, failing, stepWorld } from "./step-world.ts";
 

@@ -2,11 +2,11 @@
 
 import { describe, expect, it } from "vitest";
 import { QueueKeys } from "../../../../../src/features/command/queue-keys.ts";
-import { readRedoneSteps } from "../../../../../src/features/recovery/retry/redone-steps.ts";
+import { readRedoneSteps } from "../../../../../src/features/recovery/retry/retry-effects.ts";
 import { readEntries } from "../../../../../src/features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../../../src/features/steps/journal/step-commands.ts";
 import { readCalledJobs, readCurrentSteps } from "../../../../../src/features/steps/operator/current-steps.ts";
-import { readRunning, withRunning } from "../../../../../src/features/steps/operator/running-steps.ts";
+import { readActivity, withRunning } from "../../../../../src/features/steps/operator/running-steps.ts";
 import { countWorkflows } from "../../../../../src/features/steps/operator/suspended-jobs.ts";
 import { type Code, child, loggedWorld } from "../logged-world.ts";
 import { failing } from "../step-world.ts";
@@ -172,7 +172,7 @@ describe("a running function", () => {
     await world.clock.advance(2200);
     const read = await readEntries(new StepCommands(engine, job));
     if (read === "gone") expect.unreachable();
-    const all = withRunning(await site.steps(job.id), await readRunning(engine, job, read));
+    const all = withRunning(await site.steps(job.id), (await readActivity(engine, job, read)).running);
     const { steps } = await readCurrentSteps(engine, job);
     await world.clock.advance(2000);
     return { all, current: steps.map(({ kind, name }) => `${kind} ${name}`), startedAt };
