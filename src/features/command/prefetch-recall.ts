@@ -40,7 +40,7 @@ export async function countLeases(engine: Engine, keys: QueueKeys): Promise<numb
 }
 
 /** Whether a lane has an active job, as it does while one is prefetched. */
-export async function isLaneBusy(engine: Engine, keys: QueueKeys, lane: Bytes): Promise<boolean> {
+async function isLaneBusy(engine: Engine, keys: QueueKeys, lane: Bytes): Promise<boolean> {
   return (await engine.command(["HGET", activeCountsKey(keys.base), lane])) !== null;
 }
 

@@ -20,6 +20,7 @@ import { deleteOutputs } from "../store/jobs/output.ts";
 import { lastToken, rememberTokens } from "../store/jobs/tokens.ts";
 import { typeCheckTtls, unindexTtls } from "../store/jobs/ttl.ts";
 import { jobKey } from "../store/keys.ts";
+import { isLaneBusy } from "../store/lanes/active-counts.ts";
 import { laneChanged } from "../store/lanes/lane-index.ts";
 import { firstInLane, laneDepth } from "../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../store/lanes/lane-settings.ts";
@@ -52,6 +53,7 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const base = keys[GDRAIN_KEY.base];
   if (args.length <= GDRAIN_ARG.offset) return removeWaiting(s, base, args);
+  if (!isLaneBusy(s, base, args[GDRAIN_ARG.group])) return 0;
   const leased = listNewestLeases(s, base, s.num(args[GDRAIN_ARG.offset]), s.num(args[GDRAIN_ARG.budget]));
   return markLaneDrained(s, base, args[GDRAIN_ARG.group], leased, args[GDRAIN_ARG.parents] === "spare");
 }

@@ -148,7 +148,8 @@ describe("a lane", () => {
     const act = engine.act.bind(engine);
     engine.act = async (command, keys, args) => {
       const reply = await act(command, keys, args);
-      if (command === "GDRAIN") await fill("a", 300);
+      // With a fourth argument, the call only marks prefetched jobs.
+      if (command === "GDRAIN" && args.length < 4) await fill("a", 300);
       return reply;
     };
     expect(await queue.lane("a").drain()).toBe(500);
