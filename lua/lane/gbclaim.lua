@@ -100,7 +100,8 @@ f=function(a,b,c)if c<1024 then S("RPUSH",a.."ring",b)else s[8](a,{b},0)end end 
 f=function(a,b)return string.find(a,"["..b..",",nil,true)~=nil or string.find(a,"["..b.."]",nil,true)~=nil or(string.find(a,","..b..",",nil,true)~=nil or string.find(a,","..b.."]",nil,true)~=nil)end else if k<=57 then
 f=function(a,b,c,d)local e=a.."job:"..b local f=string.sub(a,6,-3)local g=S("HMGET",e,"parent_queue","parent_policy","parent_as")local h=S("HGETALL",e..":parents")local i={nil,nil,nil,nil}a=not g[3]and b or g[3]e=g[2]=="id"and"id"or"fp"g=(not g[1]or g[1]=="")and f or g[1]d=d and g==f if s[33](c)and c~=b and not d then i[1]=g i[2]=c i[3]=a i[4]=e end for j=1,#h,2 do g=h[j]local k=h[j+1]local l=#i i[l+1]=#k>3 and string.sub(k,4)or f i[l+2]=string.sub(g,1,14)i[l+3]=#g>14 and string.sub(g,16)or b i[l+4]=string.sub(k,1,2)=="id"and"id"or"fp"end return{[1]=d and s[33](c)and c~=b and c or"",[3]=a,[2]=e,[4]=i}end else
 f=function(a,b)if b[1]then return end b[1]=true if S("LLEN",a.."flow:outbox")==0 then S("PUBLISH",a.."control","f")end end end end end else if k<=60 then if k<=59 then
-f=function(a,b,c)local d=a.."ring"local e=S("LLEN",d)local f=e>=1024 if f then local g=S("ZSCORE",a.."rest",b)f=g and string.sub(g,1,1)=="-"and S("ZREM",a.."rest",b)==1 end if f and c>0 then return end local g=S("LREM",d,c,b)if e==1024 then s[11](a,g)end end else
+f=function(a,b,c)local d=a.."ring"local e=S("LLEN",d)if e>=1024 and (
+function(a,b)local c=S("ZSCORE",a.."rest",b)return c and string.sub(c,1,1)=="-"and S("ZREM",a.."rest",b)==1 end)(a,b)and c>0 then return end local f=S("LREM",d,c,b)if e==1024 then s[11](a,f)end end else
 f=function(a,b,c)if b and(c or a=="lifo")then return 1 end return a==""and 0 or 2 end end else if k<=61 then
 f=function(a,b,c,d,e)if e~=0 then (
 function(a,b,c,d,e)local f=s[21](a,c)local g=c and S("ZCARD",f)==0;(

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "d73ce473df037a41";
+export const REVISION: string = "a2716e61253db743";

@@ -89,6 +89,16 @@ export const prefetchScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "prefetch_lane_undo",
+    contract: "Undoing prefetched claims gives their lanes the next turns, in the same order.",
+    async run(t) {
+      const [first = "", second = ""] = await addToLanes(t, ["a", "b", "c", "d", "b"]);
+      await t.act("TURN", ["owner", String(LEASE_MS), "0", "p", "1", "2", "0", ...FROM_LANES]);
+      await send(t, ["u", "2", first, "1", second, "1"]);
+      same(await t.command("LRANGE", t.key("ring"), "0", "-1"), ["a", "b", "c", "d"], "the ring");
+    },
+  },
+  {
     name: "prefetch_lane_drain",
     contract: "Undoing a lane's prefetched claim deletes the job only after a drain that was for its lane.",
     async run(t) {

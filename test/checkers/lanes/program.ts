@@ -48,7 +48,7 @@ const LAST_ACTION_MS = 320;
 /** Consecutive seeds start with each action in turn. */
 export function programOf(seed: number): Program {
   const { int, oneOf } = new Draw(seed, 1);
-  const lanes = Array.from({ length: oneOf(3, 4, 6, 12) }, (_, at) => `tenant-${at}`);
+  const lanes = Array.from({ length: oneOf(3, 4, 6, 12, 300) }, (_, at) => `tenant-${at}`);
   const isWeighted = int(0, 2) === 0;
   const weights = Object.fromEntries(lanes.map((lane) => [lane, isWeighted ? int(1, 4) : 1]));
   if (int(0, 2) === 0) weights[""] = 1;

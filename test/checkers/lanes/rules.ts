@@ -9,6 +9,9 @@ const START_WINDOW_MS = 20;
 const EXTRA_WAIT_MS_MAX = 20;
 const SHARE_MARGIN = 0.03;
 
+/** More jobs than two workers hold, and far fewer than a round of the longest ring. */
+const OVERTAKERS_MAX = 100;
+
 interface Facts {
   readonly program: Program;
   readonly history: History;
@@ -103,6 +106,17 @@ function sharesFollowWeights({ program, history }: Facts): string[] {
   });
 }
 
+/** The jobs were added in their fair order. One that lost its lane's turn would start a whole round later. */
+function noLaneLosesItsTurn({ program, history }: Facts): string[] {
+  if (actionsOf(history, "default limit").length > 0) return [];
+  const held = actionsOf(history, "pause", "limit", "order", "rate").map(({ lane }) => lane);
+  return history.runs.flatMap(({ job, lane }, position) =>
+    typeof job === "number" && !held.includes(lane) && !history.orphans.has(job) && position > job + OVERTAKERS_MAX
+      ? [`Job ${job} of ${program.jobs.length} started at position ${position}.`]
+      : [],
+  );
+}
+
 function onlyCurrentWorkersPrefetchLanes({ history: { prefetched } }: Facts): string[] {
   const problems = prefetched.released + prefetched.served > 0 ? ["A released worker prefetched from a lane."] : [];
   return prefetched.current > 0 ? problems : [...problems, "No job was prefetched, so the program shows nothing."];
@@ -116,5 +130,6 @@ export const RULES: readonly ((facts: Facts) => string[])[] = [
   limitedLanesAreAcknowledgedAtOnce,
   newLanesWaitLittleLonger,
   sharesFollowWeights,
+  noLaneLosesItsTurn,
   onlyCurrentWorkersPrefetchLanes,
 ];

@@ -61,7 +61,7 @@ import { restoreOrder } from "../../store/states/ready.ts";
 import type { Routing } from "../claim/claim-state.ts";
 import { restoreDeadlines } from "../claim/claim-ttl.ts";
 import type { Features } from "../claim/features.generated.ts";
-import { announceStarts, confirmStarts, unclaim } from "../claim/reservation.ts";
+import { announceStarts, confirmStarts, restoreTurns, unclaim } from "../claim/reservation.ts";
 import { handOver, startRouting } from "../claim/routing.ts";
 import { backOffLane } from "../lane/lane-rate.ts";
 import { countMismatch, defer, fail, kill, requeue } from "../retry/requeue.ts";
@@ -223,6 +223,7 @@ function settleRun(
     place += 1;
   }
   if (run.returned.length > 1) restoreOrder(s, base, run.returned);
+  if (op === TURN_LETTER_UNCLAIM) restoreTurns(s, base, run.returned);
 }
 
 /** Returns a validated argument. Most are 0, which needs no parsing. */

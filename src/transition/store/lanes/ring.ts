@@ -215,6 +215,12 @@ export function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
   }
 }
 
+/** Moves a lane from the ring or the overflow to the head, even if that makes the ring longer than a full one. @cold */
+export function moveToHead(s: Server, base: Bytes, lane: Bytes): void {
+  const ring = ringKey(base);
+  if (leaveOverflow(s, base, lane) || s.call("LREM", ring, -1, lane) === 1) s.call("LPUSH", ring, lane);
+}
+
 /** Moves skipped lanes from the tail of a full ring behind the overflow, whose lanes may be for this worker. @cold */
 export function deferSkipped(s: Server, base: Bytes, skipped: Bytes[]): void {
   const moved: Bytes[] = [];

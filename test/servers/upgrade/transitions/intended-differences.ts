@@ -63,6 +63,12 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     command === "TURN" &&
     args.includes("u") &&
     [...lastSeen].some(([key, job]) => "group" in job && "drained" in job && args.some((id) => key.endsWith(`:${id}`))),
+  "An undo moves its lane to the head of the ring": (call) =>
+    call.command === "TURN" &&
+    turnRuns(call.args).some(({ op }) => op === "u") &&
+    [...call.lastSeen].some(
+      ([key, job]) => "group" in job && "reserved" in job && call.args.some((id) => key.endsWith(`:${id}`)),
+    ),
   "A completion that deletes a job drops its tags from the index": ({ command, outcomes, stored }) =>
     ["TURN", "COMPLETE", "SFINISH", "CYCLE"].includes(command) && outcomes.length === 0 && stored.every(dropsTags),
   "Awaited jobs complete together with the others of their run, which changes the order of messages": (call) =>

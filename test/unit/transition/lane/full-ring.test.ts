@@ -33,3 +33,16 @@ it("serves the first lanes of a full ring with 13 commands each, and keeps the i
   expect(await engine.command(["ZSCORE", `${BASE}gindex:names`, "l0"])).toBeNull();
   expect(await lanes.ring("q", 12, `l${LANES - 1}`)).toEqual({ size: LANES - 1, lanes: names.slice(1, 13) });
 });
+
+it("returns the lanes of undone claims from the overflow to the head of the ring, unless they are paused", async () => {
+  const { engine, jobs, lanes, rows } = countedEngine();
+  onTestFinished(() => engine.close());
+  const added = rows(LANES + 3).map((row, at) => ({ ...row, lane: `l${at % LANES}` }));
+  for (const part of [added.slice(0, 1000), added.slice(1000)]) await jobs.admit("q", part);
+  const turn = (...runs: string[]) => engine.act("TURN", TURN_KEYS, ["w", "30000", "0", ...runs]);
+  await turn("p", "1", "4", "0", "y", "1", "5");
+  await engine.command(["SADD", `${BASE}paused`, "l1"]);
+  await turn("u", "4", ...added.slice(0, 4).flatMap(({ id }) => [id, "1"]));
+  expect(await engine.command(["LRANGE", `${BASE}ring`, "0", "3"])).toEqual(["l0", "l2", "l3", "l4"]);
+  expect((await lanes.ring("q", 1)).size).toBe(LANES);
+});

@@ -130,3 +130,36 @@ test("a handler that asks its lane to back off keeps the lane's prefetched jobs 
   await world.advance(300);
   expect(new Set(world.runs.slice(backOff.before).map(({ lane }) => lane)).size).toBe(1);
 });
+
+test("a new lane keeps its turn when its prefetched job is requeued", async () => {
+  const lanes = Array.from({ length: JOBS }, (_, at) => `lane-${at}`);
+  await world.add(...lanes.map((lane) => ({ lane })));
+  const later = await untilPrefetched();
+  const next = lanes.slice(world.runs.length);
+  await world.queue.lane("other").limit(1);
+  await world.advance(300);
+  expect(later().slice(0, next.length)).toEqual(next);
+});
+
+test("a remote drain deletes a job that is prefetched and requeued between any two of its calls", async () => {
+  const engine = Object.assign(world.otherEngine(), { latencyMs: 2 });
+  const lane = new QueueCore(QUEUE, { engine, release: async () => {} }).lane("a");
+  const keys = ["pending", "active", "schedule", "wake", ""].map((suffix) => `emq:{${QUEUE}}:${suffix}`);
+  const turn = (...runs: string[]) => engine.store.act("TURN", keys, ["owner", "30000", "0", ...runs]);
+  const survivals: number[][] = [];
+  // The drain's calls arrive at even times. A job that is prefetched later than this finds the lane empty.
+  for (let claimedAt = 1; claimedAt < 12; claimedAt += 2) {
+    for (let heldMs = 2; heldMs < 16; heldMs += 2) {
+      const [id] = await world.add({ lane: "a" }, { lane: "a" });
+      const drained = lane.drain();
+      const requeued = world.pause(claimedAt).then(async () => {
+        await turn("p", "1", "1", "0", "y", "1", "5");
+        await world.pause(heldMs);
+        await turn("u", "1", id, "1");
+      });
+      await Promise.all([drained, requeued, world.advance(300)]);
+      if ((await world.queue.lane("a").drain()) > 0) survivals.push([claimedAt, heldMs]);
+    }
+  }
+  expect(survivals).toEqual([]);
+});
