@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { expect, it } from "vitest";
 import { trackedFiles } from "./repository.ts";
-import { readSource } from "./source.ts";
+import { readImports } from "./source.ts";
 
 /** A folder imports only from earlier rows, so folders in one row are independent of each other. */
 const LAYERS = [
@@ -108,7 +108,7 @@ function mayImport(from: string, to: string): boolean {
 
 const sources = trackedFiles().filter((path) => /^src\/.+\.tsx?$/.test(path));
 const imports = sources.flatMap((path) =>
-  readSource(path).imports.map(({ text, line }) => ({
+  readImports(path).map(({ text, line }) => ({
     path,
     text,
     from: folderOf(path),

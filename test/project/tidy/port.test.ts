@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from "vitest";
-import { trackedFiles } from "./repository.ts";
+import { readText, trackedFiles } from "./repository.ts";
 import { readSource } from "./source.ts";
 
 interface Rule {
@@ -40,13 +40,16 @@ const RULES: readonly Rule[] = [
   { uses: ["fetch", "WebSocket"], instead: "an engine", allowed: /^src\/integrations\/ai\/browser-ports\.ts$/ },
 ];
 
-const sources = trackedFiles().filter((path) => /^src\/.+\.ts$/.test(path));
-
-const parsed = sources.map(readSource);
+const sources = trackedFiles()
+  .filter((path) => /^src\/.+\.ts$/.test(path))
+  .map((path) => ({ path, code: readText(path).replaceAll(/^\s*(?:\/\/|\* ).*|\/\*\* [^*\n]*\*\//gm, "") }));
 
 it.each(RULES)("src uses $instead instead of $uses", (rule) => {
-  const found = parsed
-    .filter(({ path }) => !rule.allowed.test(path))
+  // Parsing is slow, and a file that lacks one of a use's words outside comments cannot have that use.
+  const mayUse = (code: string) => rule.uses.some((use) => use.split(/[ .]/).every((word) => code.includes(word)));
+  const found = sources
+    .filter(({ path, code }) => !rule.allowed.test(path) && mayUse(code))
+    .map(({ path }) => readSource(path))
     .flatMap(({ path, uses }) =>
       uses.filter(({ text }) => rule.uses.includes(text)).map(({ text, line }) => `${path}:${line}: ${text}`),
     );

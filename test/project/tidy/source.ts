@@ -15,8 +15,6 @@ export interface Source {
   readonly path: string;
   /** String literals and the fixed parts of templates. */
   readonly strings: readonly Found[];
-  /** Modules that it imports or exports from, types included. */
-  readonly imports: readonly Found[];
   /** Uses of free names and of `object.member`, such as `Date.now`; `new Date()` without arguments is `new Date`. */
   readonly uses: readonly Found[];
 }
@@ -27,7 +25,6 @@ interface Node {
   readonly start: number;
   readonly name?: string;
   readonly value?: unknown;
-  readonly source?: Node | null;
   readonly object?: Node;
   readonly property?: Node;
   readonly key?: Node;
@@ -36,19 +33,31 @@ interface Node {
   readonly arguments?: readonly Node[];
 }
 
-export function readSource(path: string): Source {
+function parse(path: string) {
   const text = readText(path);
   const result = parseSync(path, text);
   if (result.errors.length > 0) throw new Error(`${path}: ${result.errors[0]?.message}`);
+  return { text, result };
+}
+
+/** The modules that a source imports or exports from, types included. This needs no syntax tree, which is slow. */
+export function readImports(path: string): Found[] {
+  const { text, result } = parse(path);
+  const { staticImports, staticExports, dynamicImports } = result.module;
+  return [...staticImports, ...staticExports.flatMap(({ entries }) => entries), ...dynamicImports].flatMap(
+    ({ moduleRequest: at }) => {
+      const name = at && /^"(.*)"$/.exec(text.slice(at.start, at.end))?.[1];
+      return at && name ? [{ text: name, line: lineAt(text, at.start) }] : [];
+    },
+  );
+}
+
+export function readSource(path: string): Source {
+  const { text, result } = parse(path);
   const strings: Found[] = [];
-  const imports: Found[] = [];
   const uses: Found[] = [];
   const add = (list: Found[], node: { readonly start: number }, found: unknown): void => {
     if (typeof found === "string") list.push({ text: found, line: lineAt(text, node.start) });
-  };
-  const onImport = (node: unknown): void => {
-    const { source } = node as Node;
-    if (source) add(imports, source, source.value);
   };
   // A member's own name is no use of the global that is called the same.
   const memberNames = new Set<unknown>();
@@ -63,10 +72,6 @@ export function readSource(path: string): Source {
     Identifier: onName,
     Literal: (node) => add(strings, node, node.value),
     TemplateElement: (node) => add(strings, node, node.value.raw),
-    ImportDeclaration: onImport,
-    ImportExpression: onImport,
-    ExportAllDeclaration: onImport,
-    ExportNamedDeclaration: onImport,
     MethodDefinition: onMember,
     Property: onMember,
     PropertyDefinition: onMember,
@@ -84,5 +89,5 @@ export function readSource(path: string): Source {
       if (callee?.name !== undefined && args?.length === 0) add(uses, node, `new ${callee.name}`);
     },
   }).visit(result.program);
-  return { path, strings, imports, uses };
+  return { path, strings, uses };
 }
