@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { createTestPorts, type TestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
+import type { FileLayer } from "../../../../../src/storage/embedded/journal/file-layer.ts";
 import {
   FolderLock,
   HEARTBEAT_MS,
@@ -220,5 +221,153 @@ describe("the lock of a folder", () => {
     dead.release();
     const released = await take(files, { pid: 103 });
     expect([silent, dead, released].map((lock) => lock?.followsSilence)).toEqual([true, false, false]);
+  });
+});
+
+describe("a lock whose owner is in another container", () => {
+  it("is decided at once by the kernel's lock on its file", async () => {
+    const files = new MemoryFiles();
+    const held = new Set<string>();
+    const inContainer = (space: string) => {
+      const layer: FileLayer = {
+        ...files.layer({ space }),
+        takeKernelLock: (path) => {
+          held.add(path);
+          return { fileId: path, release: () => void held.delete(path) };
+        },
+        holdsKernelLock: (_owner, _path, fileId) => held.has(fileId),
+      };
+      return FolderLock.take({ layer, folder, ports: createTestPorts() });
+    };
+    await inContainer("first");
+    expect((await errorOf(() => inContainer("second"))).code).toBe("folder_in_use");
+    held.clear();
+    const lock = await inContainer("third");
+    expect([lock.followsSilence, [...held]]).toEqual([false, [`${folder}/lock-000002`]]);
+    lock.release();
+    expect([lock.isHeld(), held.size]).toEqual([false, 0]);
+  });
+
+  it("goes to a waiting process as soon as the owner releases it", async () => {
+    const files = new MemoryFiles();
+    const owner = await take(files, { space: "elsewhere" });
+    const ports = createTestPorts();
+    const taking = take(files, {}, ports);
+    owner.release();
+    await ports.clock.advance(1000);
+    expect(files.names()).toEqual(["lock-000002"]);
+    expect((await taking).followsSilence).toBe(false);
+  });
+});
+
+describe("a lock that this user may not read", () => {
+  function setup(text: string, code = "EACCES") {
+    const files = new MemoryFiles();
+    files.put(`${folder}/lock-000001`, Buffer.from(text));
+    const stats = { size: text.length, mtimeMs: 1 };
+    const layer = files.layer();
+    const readText = (path: string) => {
+      if (path.endsWith("lock-000001")) throw systemError(code);
+      return layer.readText(path);
+    };
+    const ports = createTestPorts();
+    const taking = FolderLock.take({ layer: { ...layer, readText, stat: () => stats }, folder, ports });
+    return { files, stats, ports, taking };
+  }
+
+  it("is free at once if it has the size of a released one", async () => {
+    const { files, ports } = setup("released\n");
+    await ports.clock.settle();
+    expect(files.names()).toEqual(["lock-000002"]);
+  });
+
+  it("is free once its modification time has stood still for long", async () => {
+    const { files, ports, taking } = setup("some owner");
+    await ports.clock.advance(SILENCE_MS - 1);
+    expect(files.names()).toEqual(["lock-000001"]);
+    await ports.clock.advance(1);
+    expect((await taking).followsSilence).toBe(true);
+  });
+
+  it("stays with its owner if that time changes", async () => {
+    const { stats, ports, taking } = setup("some owner");
+    stats.mtimeMs++;
+    const error = await errorOf(() => inTime(ports, taking));
+    expect([error.code, error.details]).toEqual(["folder_in_use", { folder }]);
+  });
+
+  it("is not guessed at after another error", async () => {
+    await expect(setup("released\n", "EIO").taking).rejects.toMatchObject({ code: "EIO" });
+  });
+});
+
+describe("a race for a lock", () => {
+  it("is lost to a process that creates the same number first", async () => {
+    const files = new MemoryFiles();
+    await take(files, { pid: 110 });
+    const layer = files.layer();
+    let lists = 0;
+    // The first listing was made before the other process created its lock.
+    const list = (path: string) => (lists++ === 0 ? [] : layer.list(path));
+    const error = await errorOf(() => FolderLock.take({ layer: { ...layer, list }, folder, ports: createTestPorts() }));
+    expect([error.details["pid"], files.names()]).toEqual([110, ["lock-000001"]]);
+  });
+
+  it("is lost to a higher number that appears meanwhile", async () => {
+    const winner = new MemoryFiles();
+    await take(winner, { pid: 111 });
+    const files = new MemoryFiles();
+    files.running.add(111);
+    files.plan = () => void files.put(`${folder}/lock-000005`, winner.bytes("lock-000001"));
+    const error = await errorOf(() => take(files, {}));
+    expect([error.details["pid"], files.names()]).toEqual([111, ["lock-000005"]]);
+  });
+
+  it("is given up if the highest lock keeps vanishing", async () => {
+    const layer = { ...new MemoryFiles().layer(), list: () => ["lock-000001"] };
+    const error = await errorOf(() => FolderLock.take({ layer, folder, ports: createTestPorts() }));
+    expect([error.code, error.details]).toEqual(["folder_in_use", { folder }]);
+  });
+});
+
+describe("the owner of a lock", () => {
+  it("keeps it while the disk rejects heartbeats and reads", async () => {
+    const files = new MemoryFiles();
+    const ports = createTestPorts();
+    const layer = files.layer();
+    const lock = await FolderLock.take({ layer, folder, ports });
+    files.plan = () => systemError("ENOSPC");
+    layer.list = () => {
+      throw systemError("EMFILE");
+    };
+    await ports.clock.advance(SILENCE_MS);
+    expect(lock.isHeld()).toBe(true);
+  });
+
+  it.each([1, -1])(
+    "looks at the file before a write only if its clock has moved by two heartbeats (%i)",
+    async (sign) => {
+      const files = new MemoryFiles();
+      const ports = createTestPorts();
+      const lock = await take(files, {}, ports);
+      // The folder was deleted, and another store of the same process has made it anew.
+      const other = new MemoryFiles();
+      await take(other, {}, { ...ports, random: () => 0.5 });
+      files.put(`${folder}/lock-000001`, other.bytes("lock-000001"));
+      ports.clock.shift(sign * (2 * HEARTBEAT_MS - 1));
+      expect(lock.isHeld()).toBe(true);
+      ports.clock.shift(sign);
+      expect(lock.isHeld()).toBe(false);
+    },
+  );
+
+  it("stops its heartbeats once it has lost it", async () => {
+    const files = new MemoryFiles();
+    const ports = createTestPorts();
+    await take(files, {}, ports);
+    files.put(`${folder}/lock-000002`, Buffer.from(""));
+    const { operations } = files;
+    await ports.clock.advance(HEARTBEAT_MS);
+    expect([files.operations, ports.clock.timerCount]).toEqual([operations, 0]);
   });
 });

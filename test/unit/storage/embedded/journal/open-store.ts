@@ -38,6 +38,15 @@ async function whileTimePasses<Result>(ports: TestPorts, promise: Promise<Result
   return await promise;
 }
 
+/** The keys that a new process finds on a disk, apart from the protocol version. */
+export async function keysOn(disk: MemoryFiles): Promise<string[]> {
+  return await keysIn((await openStore(disk)).engine);
+}
+
+export async function keysIn(engine: Engine): Promise<string[]> {
+  return ((await engine.command(["KEYS", "*"])) as string[]).filter((key) => key !== "{emq}:version").sort();
+}
+
 /** Every key of an engine with its type, its value and when it expires, in byte order. */
 export async function everything(engine: Engine): Promise<Record<string, unknown>> {
   const keys = [...((await engine.command(["KEYS", "*"])) as string[])].sort();
