@@ -1,14 +1,12 @@
 /** An occurrence has one job ID, which no other occurrence has. */
 
-import { expect, it, onTestFinished } from "vitest";
-import { idTime } from "../../../../src/protocol/id.ts";
-import { QUEUE, SchedulerWorld } from "./scheduler-world.ts";
-
-const CRON = `emq:{${QUEUE}}:cron`;
+import { expect, it } from "vitest";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { idParts, idTime } from "../../../../src/protocol/id.ts";
+import { CRON, dateAt, MINUTE, openSchedulerWorld, QUEUE } from "./scheduler-world.ts";
 
 function setup() {
-  const world = new SchedulerWorld();
-  onTestFinished(() => world.closeAll());
+  const world = openSchedulerWorld();
   return { world, command: (...parts: string[]) => world.engine.store.command(parts) };
 }
 
@@ -67,4 +65,87 @@ it("differs between two runs at the same time by different rules", async () => {
   }
   await world.advance(100);
   expect(new Set(world.runs.map(({ id }) => id)).size).toBe(2);
+});
+
+/** Fires the first occurrence of a scheduler that is stored with this suffix, and returns its job's ID. */
+async function firstIdWith(suffix: number) {
+  const { world, command } = setup();
+  await world.queue.upsertJobScheduler("s", { every: "1m", immediately: true });
+  await command("HSET", `${CRON}:s`, "id_suffix", String(suffix));
+  world.keeper();
+  await world.advance(0);
+  const [job] = await world.queue.getJobs(["pending"]);
+  return { id: idParts(job!.id), suffix: Number(await command("HGET", `${CRON}:s`, "id_suffix")) };
+}
+
+it.each([
+  { suffix: 0, node: 0, sequence: 1024 },
+  { suffix: 2049, node: 2, sequence: 1025 },
+  { suffix: 2 ** 20 - 1, node: 1023, sequence: 2047 },
+])("has the node $node and the sequence $sequence for the suffix $suffix", async ({ suffix, node, sequence }) => {
+  expect(await firstIdWith(suffix)).toMatchObject({ id: { node, sequence }, suffix });
+});
+
+it("gets a new suffix if the stored one is out of range", async () => {
+  const { id, suffix } = await firstIdWith(2 ** 20);
+  expect(suffix).toBeLessThan(2 ** 20);
+  expect(id.node).toBe(suffix >> 10);
+});
+
+it("takes its suffix from a counter that starts at a random position and wraps around", async () => {
+  const { world, command } = setup();
+  const suffixOfNew = async (name: string) => {
+    await world.queue.upsertJobScheduler(name, { every: "1m" });
+    return Number(await command("HGET", `${CRON}:${name}`, "id_suffix"));
+  };
+  const first = await suffixOfNew("first");
+  expect(first).toBeGreaterThan(1000);
+  expect(await command("HGET", "{emq}:ids", "schedulers")).toBe(String(first));
+  expect(await suffixOfNew("second")).toBe(first + 1);
+  await command("HSET", "{emq}:ids", "schedulers", String(2 ** 20 + 4));
+  expect(await suffixOfNew("third")).toBe(5);
+});
+
+it("leaves the suffix to a worker if the producer may not store it, but hides no other error", async () => {
+  const { world } = setup();
+  const upsertFailingWith = (code: "permission" | "timeout") =>
+    world
+      .racedQueue("IDSUFFIX", () => Promise.reject(new EchoMQError(code, "No")))
+      .upsertJobScheduler(code, { every: "1m" });
+  expect(await upsertFailingWith("permission")).toMatchObject({ outcome: "added" });
+  await expect(upsertFailingWith("timeout")).rejects.toMatchObject({ code: "timeout" });
+});
+
+it("keeps its suffix when two processes try to fire the same occurrence", async () => {
+  const { world, command } = setup();
+  await world.queue.upsertJobScheduler("s", { every: "1m", immediately: true });
+  const suffix = await command("HGET", `${CRON}:s`, "id_suffix");
+  world.engine.latencyMs = 10;
+  world.keeper();
+  // The slow process has read that the occurrence is due.
+  await world.advance(15);
+  world.keeper(world.otherEngine());
+  await world.advance(1000);
+  expect(await world.waitingSlots()).toEqual([0]);
+  expect(await command("HGET", `${CRON}:s`, "id_suffix")).toBe(suffix);
+});
+
+it("has the time of the latest occurrence of a late protocol 3 repeat", async () => {
+  const { world } = setup();
+  await world.repeats.register(QUEUE, "old", { everyMs: MINUTE, template: "1" });
+  await world.advance(2.5 * MINUTE);
+  world.keeper();
+  await world.advance(0);
+  const jobs = await world.queue.getJobs(["pending"]);
+  expect(jobs.map(({ id }) => idTime(id))).toEqual([dateAt(2 * MINUTE)]);
+});
+
+it("is generated for an occurrence that is older than the first possible ID", async () => {
+  const { world } = setup();
+  const pairs = ["rule", '{"pattern":"0 0 0 1 1 * 2020"}'];
+  await world.repeats.put(QUEUE, "s", { everyMs: 0, template: "1", firstAtMs: Date.UTC(2020, 0, 1), pairs });
+  world.keeper();
+  await world.advance(0);
+  const jobs = await world.queue.getJobs(["pending"]);
+  expect(jobs.map(({ id }) => idTime(id))).toEqual([dateAt(0)]);
 });

@@ -85,6 +85,36 @@ describe("a pattern in a zone", () => {
     }
   });
 
+  it("runs an hourly pattern in both of the repeated hours by default", () => {
+    const hours = ["2026-11-01T05:00Z", "2026-11-01T06:00Z", "2026-11-01T07:00Z"];
+    expect(slots({ pattern: "0 * * * *", tz: NEW_YORK }, "2026-11-01T05:00Z", 3)).toEqual(hours);
+  });
+
+  it("takes the hour after the repeated one as an ordinary time", () => {
+    expect(slots({ pattern: "0 2 * * *", tz: NEW_YORK }, "2026-11-01T00:00Z", 1)).toEqual(["2026-11-01T07:00Z"]);
+  });
+
+  it("counts each local time that it skips, up to 100", () => {
+    const skippedBy = (pattern: string) =>
+      new Recurrence({ pattern, tz: NEW_YORK, missing: "skip" }).after(Date.parse("2026-03-08T06:59:59Z"));
+    expect(skippedBy("*/20 2 * * *")).toMatchObject({ missing: 3, missingAtMs: Date.parse("2026-03-08T07:40Z") });
+    expect(skippedBy("* * 2 * * *")).toMatchObject({ missing: 100 });
+    expect(skippedBy("0 2,3 * * *")).toMatchObject({ atMs: Date.parse("2026-03-08T07:00Z"), missing: 1 });
+    expect(skippedBy("0 3 * * *")).toMatchObject({ missing: 0 });
+  });
+
+  it("runs a time just after the gap before a later one that was shifted", () => {
+    const rule = { pattern: "20,40 2 * * *", tz: LORD_HOWE };
+    expect(slots(rule, "2026-10-03T12:00Z", 2)).toEqual(["2026-10-03T15:40Z", "2026-10-03T15:50Z"]);
+    expect(new Recurrence({ ...rule, missing: "skip" }).after(Date.parse("2026-10-03T12:00Z"))?.missing).toBe(0);
+  });
+
+  it("shifts its only occurrence out of a gap", () => {
+    expect(slots({ pattern: "0 30 2 8 3 * 2026", tz: NEW_YORK }, "2026-01-01T00:00Z", 2)).toEqual([
+      "2026-03-08T07:30Z",
+    ]);
+  });
+
   it("occurs once where a shifted time coincides with an existing one", () => {
     const rule = { pattern: "0,30 2,3 * * *", tz: NEW_YORK };
     expect(slots(rule, "2026-03-08T06:59Z", 3)).toEqual([
@@ -152,6 +182,11 @@ describe("an interval", () => {
       const next = recurrence.next(ms) ?? 0;
       expect([next % (7 * HOUR), next > ms, next - ms <= 7 * HOUR]).toEqual([0, true, true]);
     }
+  });
+
+  it("ends with the year 9998, and never occurs without a length", () => {
+    expect(slots({ every: 1000 }, "9998-12-31T23:59:59Z", 2)).toEqual(["9998-12-31T23:59:59.000Z"]);
+    expect(slots({}, "2026-01-01T00:00Z", 1)).toEqual([]);
   });
 
   it("is aligned to its start, and shifted by its offset", () => {

@@ -56,6 +56,7 @@ it.for([
   [entries("new", "backup"), "invalid_option", /belongs to the group "ops"/],
   [[{ id: "new", every: "1h" }], "unknown_option", /put it in repeat/],
   [[{ id: "new", repeat: HOURLY, opts: { delay: new Date(0) } }], "invalid_option", /startDate/],
+  [[undefined], "invalid_option", /A scheduler in the list/],
   [undefined, "invalid_option", /an array/],
 ] as const)("writes nothing for the invalid list %j", async ([list, code, message]) => {
   const { queue, ids } = setup();
@@ -90,4 +91,22 @@ it("fires the occurrence that fell due before a deploy changed the time zone", a
   await world.clock.advance("1m");
   expect(slots).toEqual([nextAt]);
   expect((await queue.getJobScheduler("daily"))?.nextAt?.getUTCHours()).toBe(21);
+});
+
+it("names the scheduler, and the option or group, that made a list invalid", async () => {
+  const { queue } = setup();
+  await queue.syncJobSchedulers("ops", entries("backup"));
+  await expect(queue.syncJobSchedulers("app", entries("backup"))).rejects.toMatchObject({
+    details: { id: "backup", group: "ops" },
+  });
+  await expect(queue.syncJobSchedulers("app", [{ id: "bad", repeat: { ...HOURLY, limit: 0 } }])).rejects.toMatchObject({
+    details: { id: "bad", option: "limit" },
+  });
+  await expect(queue.syncJobSchedulers("", [])).rejects.toMatchObject({ code: "invalid_name" });
+});
+
+it("keeps a scheduler's policy beside its group", async () => {
+  const { queue } = setup();
+  await queue.syncJobSchedulers("app", [{ id: "report", repeat: { ...HOURLY, missed: "skip", jitter: 5 } }]);
+  expect((await queue.getJobScheduler("report"))?.info).toMatchObject({ missed: "skip", jitter: 5 });
 });

@@ -49,6 +49,13 @@ const REFUSED: readonly (readonly [code: string, what: string, repeat: unknown, 
   ["invalid_option", "a date that is none", { ...PATTERN, endDate: "tomorrow" }],
   ["invalid_option", "an invalid Date", { ...PATTERN, endDate: new Date(Number.NaN) }],
   ["invalid_option", "immediately as text", { ...PATTERN, immediately: "yes" }],
+  ["invalid_option", "an unknown rule for repeated times", { ...PATTERN, dst: { repeated: "twice" } }],
+  ["invalid_option", "null as the policy", { ...PATTERN, missed: null }],
+  ["invalid_option", "an offset beyond the calendar", { every: "1h", offset: 2 ** 50 }],
+  ["invalid_option", "null as the options of the jobs", PATTERN, { opts: null }],
+  ["never_occurs", "a year before the start", { pattern: "0 0 0 1 1 * 2030", startDate: "2031-01-01" }],
+  ["unknown_option", "a misspelt rule for clocks", { ...PATTERN, dst: { mising: "skip" } }],
+  ["unknown_option", "a misspelt policy", { ...PATTERN, missed: { all: 2, oldest: true } }],
   ["invalid_option", "a negative jitter", { ...PATTERN, jitter: -1 }],
   ["unknown_option", "a word of others", { ...PATTERN, timezone: "UTC" }],
   ["unknown_option", "an id for the jobs", PATTERN, { opts: { jobId: "x" } }],
@@ -68,10 +75,44 @@ describe("a scheduler", () => {
   it("needs an ID that is valid in a key", async () => {
     const { queue } = setup();
     for (const id of ["", "a{b", "x".repeat(257), 5 as never]) {
+      await expect(queue.previewJobScheduler(id)).rejects.toMatchObject({ code: "invalid_name" });
+      await expect(queue.skipJobScheduler(id)).rejects.toMatchObject({ code: "invalid_name" });
+      await expect(queue.resumeJobScheduler(id)).rejects.toMatchObject({ code: "invalid_name" });
       await expect(queue.upsertJobScheduler(id, PATTERN)).rejects.toMatchObject({ code: "invalid_name" });
       await expect(queue.getJobScheduler(id)).rejects.toMatchObject({ code: "invalid_name" });
       await expect(queue.removeJobScheduler(id)).rejects.toMatchObject({ code: "invalid_name" });
     }
+  });
+
+  it.each([
+    [{ overlap: "wait" }, {}, { option: "overlap", value: "wait" }],
+    [{ missed: "all" }, {}, { option: "missed", value: "all" }],
+    [{ startDate: 10, endDate: 5 }, {}, { startMs: 10, endMs: 5 }],
+    [{ pattern: "0 0 30 2 *" }, {}, { value: "0 0 30 2 *" }],
+    [{ tz: "Europe/Berln" }, {}, { value: "Europe/Berln", nearest: "Europe/Berlin" }],
+    [{}, { delay: new Date(0) }, { option: "delay" }],
+    [{}, { debounce: "1s" }, { option: "debounce" }],
+  ])("with %j and the job options %j is rejected with the details %j", async (repeat, opts, details) => {
+    const upsert = setup().queue.upsertJobScheduler("s", { ...PATTERN, ...repeat } as never, { opts } as never);
+    await expect(upsert).rejects.toMatchObject({ details });
+  });
+
+  it("is unchanged if an upsert only spells out the defaults", async () => {
+    const { queue } = setup();
+    await queue.upsertJobScheduler("s", PATTERN);
+    const dst = { missing: "shift", repeated: "first" } as const;
+    const defaults = { tz: "UTC", dst, offset: 0, jitter: 0, missed: "last", overlap: "allow" } as const;
+    const template = { opts: { jobId: undefined } } as never;
+    expect((await queue.upsertJobScheduler("s", { ...PATTERN, ...defaults }, template)).outcome).toBe("unchanged");
+  });
+
+  it.each([
+    [{}, "both"],
+    [{ repeated: "first" }, "first"],
+    [{ repeated: "last" }, "last"],
+  ] as const)("that is hourly runs a repeated time with dst %j under %s", async (dst, repeated) => {
+    const { info } = await setup().queue.upsertJobScheduler("s", { pattern: "0 * * * *", tz: "Europe/Berlin", dst });
+    expect(info.dst).toEqual({ missing: "shift", repeated });
   });
 
   it("suggests the nearest time zone", async () => {
@@ -84,6 +125,7 @@ describe("a scheduler", () => {
     const engine = new EmbeddedEngine({ ports: createTestPorts(), wireVersion: "echomq:3.0.0" });
     const queue = new QueueCore(QUEUE, { engine, release: async () => {} });
     await expect(queue.upsertJobScheduler("s", PATTERN)).rejects.toMatchObject({ code: "shared_mode" });
+    await expect(queue.syncJobSchedulers("app", [])).rejects.toMatchObject({ code: "shared_mode" });
   });
 
   it("is returned with its options and the remaining defaults", async () => {
@@ -154,6 +196,7 @@ describe("a scheduler", () => {
     expect(seen).toEqual(["s1", "s2", "s3", "s0", "over"]);
     await expect(queue.getJobSchedulers({ cursor: "x" })).rejects.toMatchObject({ code: "invalid_option" });
     await expect(queue.getJobSchedulers({ limit: 0 })).rejects.toMatchObject({ code: "invalid_option" });
+    await expect(queue.getJobSchedulers({ start: 0 } as never)).rejects.toMatchObject({ code: "unknown_option" });
   });
 
   it("previews its next occurrences within its limit and end date", async () => {

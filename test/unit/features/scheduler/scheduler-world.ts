@@ -1,6 +1,8 @@
 /** A queue with schedulers on one store, with any number of workers and firing services, all on virtual time. */
 
+import { onTestFinished } from "vitest";
 import type { Engine } from "../../../../src/core/engine/engine.ts";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { Repeats } from "../../../../src/features/scheduler/repeat-commands.ts";
 import { SchedulerLoop } from "../../../../src/features/scheduler/scheduler-loop.ts";
@@ -10,10 +12,21 @@ import type { WorkerOptions } from "../../../../src/features/worker/worker-optio
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
 import type { TestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { VIRTUAL_EPOCH_MS } from "../../../../src/integrations/testing/virtual-clock.ts";
+import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { RemoteEngine } from "../worker/remote-engine.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
 
 export const QUEUE = "mail";
+
+/** The key of the queue's schedulers. Each one's record is at `${CRON}:${id}`. */
+export const CRON = `emq:{${QUEUE}}:cron`;
+
+export const SECOND = 1000;
+export const MINUTE = 60 * SECOND;
+export const HOUR = 60 * MINUTE;
+
+/** The time so many ms after the world began. */
+export const dateAt = (ms: number): Date => new Date(VIRTUAL_EPOCH_MS + ms);
 
 /** A job as a world has seen it run. */
 export interface Run {
@@ -29,6 +42,8 @@ export class SchedulerWorld extends VirtualWorld {
   readonly repeats = new Repeats(this.engine.store);
   readonly keepers: SchedulerLoop[] = [];
   readonly runs: Run[] = [];
+  /** What made the rounds of the firing services fail. */
+  readonly errors: unknown[] = [];
 
   /** An engine of another process, whose own clock is wrong by so much. */
   override otherEngine(skewMs = 0): RemoteEngine {
@@ -58,11 +73,28 @@ export class SchedulerWorld extends VirtualWorld {
       clock: engine.ports.clock,
       queue: QUEUE,
       logger: engine.ports.logger,
-      onError: () => {},
+      onError: (error) => this.errors.push(error),
     });
     this.keepers.push(keeper);
     keeper.start();
     return keeper;
+  }
+
+  /** Runs a command on the store. */
+  command(...parts: string[]): Promise<unknown> {
+    return this.engine.store.command(parts);
+  }
+
+  /** The queue in a process that is so slow that `rival` runs just before each of its next `times` such commands. */
+  racedQueue(command: Verb, rival: () => Promise<unknown>, times = 1): QueueCore {
+    const engine = this.otherEngine();
+    const act = engine.act.bind(engine);
+    let left = times;
+    engine.act = async (verb, keys, args) => {
+      if (verb === command && left-- > 0) await rival();
+      return await act(verb, keys, args);
+    };
+    return new QueueCore(QUEUE, borrowed(engine));
   }
 
   /** The slots of the jobs that wait, flat or in the lane of a scheduler, in ms since the world began. */
@@ -84,4 +116,11 @@ export class SchedulerWorld extends VirtualWorld {
   protected override closeOthers(): Promise<void>[] {
     return this.keepers.map((keeper) => keeper.stop());
   }
+}
+
+/** Returns a world that is closed when the test ends. */
+export function openSchedulerWorld(): SchedulerWorld {
+  const world = new SchedulerWorld();
+  onTestFinished(() => world.closeAll());
+  return world;
 }

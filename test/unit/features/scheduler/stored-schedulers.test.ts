@@ -12,7 +12,7 @@ async function setup() {
   const dueAt = ports.clock.now() + 5123;
   await engine.command(["HSET", "emq:{q}:repeat:old", "every_ms", "500", "template", "1"]);
   await engine.command(["ZADD", "emq:{q}:repeat", String(dueAt), "old"]);
-  return { queue, dueAt };
+  return { queue, dueAt, ports };
 }
 
 it("lists repeats among schedulers by next run time, across pages", async () => {
@@ -33,4 +33,27 @@ it("reads, skips, previews, runs and removes a repeat", async () => {
   expect(await repeat?.runNow()).toMatchObject({ outcome: "added" });
   expect([await queue.removeJobScheduler("old"), await queue.removeJobScheduler("old")]).toEqual([true, false]);
   expect((await queue.getJobSchedulers()).schedulers).toEqual([]);
+});
+
+it("lists those with the same next run by name, whichever set they are in", async () => {
+  const { queue, dueAt } = await setup();
+  for (const id of ["zulu", "alpha"]) await queue.upsertJobScheduler(id, { every: "1s", startDate: dueAt });
+  const first = await queue.getJobSchedulers({ limit: 2 });
+  expect(first.schedulers.map(({ id }) => id)).toEqual(["alpha", "old"]);
+  expect((await queue.getJobSchedulers({ cursor: first.cursor })).schedulers).toMatchObject([{ id: "zulu" }]);
+});
+
+it("resumes a repeat on its own grid", async () => {
+  const { queue, dueAt, ports } = await setup();
+  expect(await queue.pauseJobScheduler("old")).toBe(true);
+  await ports.clock.advanceTo(dueAt + 1200);
+  expect(await queue.resumeJobScheduler("old")).toBe(true);
+  expect((await queue.getJobScheduler("old"))?.nextAt).toEqual(new Date(dueAt + 1500));
+});
+
+it("prefers the scheduler to a repeat of the same name, and lists both", async () => {
+  const { queue } = await setup();
+  await queue.upsertJobScheduler("old", { every: "1h" });
+  expect((await queue.getJobScheduler("old"))?.info.every).toBe(3_600_000);
+  expect((await queue.getJobSchedulers()).schedulers.map(({ info }) => info.every)).toEqual([500, 3_600_000]);
 });

@@ -48,6 +48,14 @@ const BAD: readonly (readonly [text: string, field: string, position: number, va
   ["0 0 * * L", "day of week", 8, "L"],
   ["0 0 * * 5#6", "day of week", 10, "6"],
   ["0 0 * * #2", "day of week", 8, "#2"],
+  ["0 0 * * 9#2", "day of week", 8, "9"],
+  ["0 0 * * 5#LL", "day of week", 10, "LL"],
+  ["0 0 * * 5L5", "day of week", 8, "5L5"],
+  ["0 0 * * LW", "day of week", 8, "LW"],
+  ["0 0 5L * *", "day of month", 4, "5L"],
+  ["0 0 5W5 * *", "day of month", 4, "5W5"],
+  ["0 0 */32 * *", "day of month", 6, "32"],
+  ["0 0 0 1 1 * 2031-2030", "year", 12, "2031-2030"],
 ];
 
 const GOOD = [
@@ -65,6 +73,8 @@ const GOOD = [
   "  5   4 * * sun ",
   "0-30/5 * * * *",
   "0 0 0 1 1 * 2030",
+  "0 0 0 1 1 * 2030-2030",
+  "0 0 * * *".padEnd(256),
   "@daily",
   "@Weekly",
 ];
@@ -204,4 +214,38 @@ it.each([
   ["0 9 * * 1\u20135", "hyphen"],
 ])("explains what to change in %s", (text, advice) => {
   expect(() => new CronPattern(text)).toThrow(advice);
+});
+
+it.each([
+  [" TZ=UTC 0 9 * * *", { value: "TZ=UTC 0 9 * * *", position: 0 }],
+  ["rate(5 minutes)", { value: "rate(5 minutes)", position: 0 }],
+  ["15 10 15 JAN,JUL ? 2030", { value: "15 10 15 JAN,JUL ? 2030", position: 0 }],
+  ["15 10 ? JAN,JUL MON 2030", { value: "15 10 ? JAN,JUL MON 2030", position: 0 }],
+  ["@reboot", { value: "@reboot", position: 0 }],
+  ["* * * *", { value: "* * * *" }],
+  [5, { value: 5 }],
+])("blames the whole of %j, and no field", (text, details) => {
+  expect(rejection(text).details).toEqual(details);
+});
+
+it.each([
+  ["0 * * * *", true],
+  ["5 0 * * * *", true],
+  ["0 0-23 * * *", true],
+  ["0 0-11,12,13-23 * * *", true],
+  ["0 */2,1-23/2 * * *", true],
+  ["@hourly", true],
+  ["0 1-23 * * *", false],
+  ["0 */2 * * *", false],
+  ["* 0 * * *", false],
+  ["* * 0 * * *", false],
+])("%s matches every hour: %s", (text, expected) => {
+  expect(new CronPattern(text).isEveryHour).toBe(expected);
+});
+
+it("has its last occurrence in the last second of 9998", () => {
+  const lastMs = Date.UTC(9998, 11, 31, 23, 59, 59);
+  expect(new CronPattern("* * * * * *").nextAfter(lastMs - 1000)).toBe(lastMs);
+  expect(new CronPattern("* * * * * *").nextAfter(lastMs)).toBeUndefined();
+  expect(new CronPattern("0 0 1 1 *").nextAfter(lastMs - 1000)).toBeUndefined();
 });
