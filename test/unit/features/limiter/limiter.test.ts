@@ -195,6 +195,28 @@ it("releases its connection after the calls in progress, and rejects later ones"
   expect(releases).toBe(1);
 });
 
+it("releases an idle connection when its scope ends, and then reports no status", async () => {
+  const { world } = setup({});
+  let releases = 0;
+  const limiter = new LimiterCore("api", { engine: world.engine, release: async () => releases++ }, { concurrency: 1 });
+  await limiter.run({ signal: new AbortController().signal }, () => {});
+  expect(releases).toBe(0);
+  await limiter[Symbol.asyncDispose]();
+  expect(releases).toBe(1);
+  await expect(limiter.status()).rejects.toMatchObject({ code: "closed" });
+});
+
+it("keeps its connection until the last of several calls has ended", async () => {
+  const { world } = setup({});
+  const releasedAt: number[] = [];
+  const lease = { engine: world.engine, release: async () => void releasedAt.push(world.elapsedMs) };
+  const limiter = new LimiterCore("api", lease, { concurrency: 2 });
+  const context = { signal: new AbortController().signal };
+  const calls = [100, 200].map((ms) => limiter.run(context, () => world.pause(ms)));
+  await Promise.all([limiter.close(), ...calls, world.advance(200)]);
+  expect(releasedAt).toEqual([200]);
+});
+
 describe("bad input", () => {
   const second = { max: 1, duration: "1s" };
   it.each([
