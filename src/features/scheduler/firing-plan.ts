@@ -83,7 +83,7 @@ export function firingDecision(
 
 /** The previous occurrence, or the due one if there is none. */
 function slotBefore(recurrence: Recurrence, slotAtMs: number, dueAtMs: number): number {
-  return slotAtMs === dueAtMs ? dueAtMs : (lastSlot(recurrence, dueAtMs, slotAtMs - 1) ?? dueAtMs);
+  return lastSlot(recurrence, dueAtMs, slotAtMs - 1) ?? dueAtMs;
 }
 
 function dueSlots(
