@@ -145,6 +145,19 @@ describe("a process that starts after a step", () => {
     expect(await nextAfterStep(30 * MINUTE)).toBe(2 * HOUR);
   });
 
+  it("reports only the schedulers that it has moved itself", async () => {
+    const { world, nextAfterStep, warnings } = await withScheduler({ every: "1m" });
+    world.engine.latencyMs = 10;
+    await nextAfterStep(HOUR);
+    // A quicker process moves the scheduler after this one has read it.
+    await world.advance(45);
+    world.keeper(world.otherEngine());
+    await world.advance(SECOND);
+    expect(world.engine.sent("SKIP")).toHaveLength(1);
+    expect(await world.nextOf("s")).toBe(-59 * MINUTE);
+    expect(warnings()).toEqual([]);
+  });
+
   it("brings back a protocol 3 repeat that has run", async () => {
     const { world, scheduler, nextAfterStep, fireAfter } = await withScheduler({ every: "1h" });
     await scheduler.remove();

@@ -86,6 +86,30 @@ describe("a firing process", () => {
     expect(await world.waitingSlots()).toEqual([2 * MINUTE, 3 * MINUTE]);
   });
 
+  it("finds a lost occurrence again, without a job or a warning", async () => {
+    const { world, queue } = setup();
+    await queue.upsertJobScheduler("report", { every: "1h" });
+    await world.command("ZADD", CRON, "0", "report");
+    world.keeper();
+    await world.advance(HOUR);
+    expect(await world.waitingSlots()).toEqual([HOUR]);
+    expect(world.ports.logger.lines).toEqual([]);
+  });
+
+  it("reports a collision if a dozen generated IDs are taken too", async () => {
+    const { world, queue, timesOf } = setup();
+    await queue.upsertJobScheduler("report", { every: "1h", immediately: true });
+    const act = world.engine.act.bind(world.engine);
+    world.engine.act = async (command, keys, args) => {
+      if (command === "FIRE") await queue.add("unrelated", {}, { id: args[1]! });
+      return await act(command, keys, args);
+    };
+    world.keeper();
+    await world.advance(0);
+    expect(timesOf("FIRE")).toHaveLength(13);
+    expect(world.errors).toMatchObject([{ code: "id_collision" }]);
+  });
+
   it("drops an entry whose record is gone", async () => {
     const { world } = setup();
     await world.command("ZADD", CRON, "1", "ghost");

@@ -115,6 +115,13 @@ describe("a scheduler", () => {
     expect(info.dst).toEqual({ missing: "shift", repeated });
   });
 
+  it.each([
+    [{ cron: "0 6 * * *" }, {}, "it is called pattern"],
+    [PATTERN, { payload: 1 }, "it is called data"],
+  ])("with %j and %j is rejected with EchoMQ's name for the option", async (repeat, template, advice) => {
+    await expect(setup().queue.upsertJobScheduler("s", repeat as never, template as never)).rejects.toThrow(advice);
+  });
+
   it("suggests the nearest time zone", async () => {
     const { queue } = setup();
     const wrong = queue.upsertJobScheduler("s", { ...PATTERN, tz: "Europe/Berln" });

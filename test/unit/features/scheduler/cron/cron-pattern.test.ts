@@ -48,6 +48,8 @@ const BAD: readonly (readonly [text: string, field: string, position: number, va
   ["0 0 * * L", "day of week", 8, "L"],
   ["0 0 * * 5#6", "day of week", 10, "6"],
   ["0 0 * * #2", "day of week", 8, "#2"],
+  ["0 0 * * 5#12", "day of week", 10, "12"],
+  ["0 0 * * JUL", "day of week", 8, "JU"],
   ["0 0 * * 9#2", "day of week", 8, "9"],
   ["0 0 * * 5#LL", "day of week", 10, "LL"],
   ["0 0 * * 5L5", "day of week", 8, "5L5"],
@@ -165,6 +167,7 @@ describe("a pattern keeps its meaning when croner changes", () => {
     ["?,* * MON", DAILY],
     ["*,L * MON", MONDAYS],
     ["L,* * MON", MONDAYS],
+    ["*,LW * MON", DAILY],
     ["15 * *,MON", DAILY],
     ["15 * ?,5L", DAILY],
     ["1 NOV-FEB *", "01-01 02-01 11-01 12-01"],
@@ -248,4 +251,14 @@ it("has its last occurrence in the last second of 9998", () => {
   expect(new CronPattern("* * * * * *").nextAfter(lastMs - 1000)).toBe(lastMs);
   expect(new CronPattern("* * * * * *").nextAfter(lastMs)).toBeUndefined();
   expect(new CronPattern("0 0 1 1 *").nextAfter(lastMs - 1000)).toBeUndefined();
+});
+
+it.each([
+  ["* * * FOO *", "must be from 1 to 12, or JAN to DEC"],
+  ["* * * */0 *", /must be a step from 1 to 12$/],
+  ["60 * * * *", /must be from 0 to 59$/],
+  ["*/90 * * * *", "use the every option"],
+  ["1,,3 * * * *", "is empty"],
+])("says what the bad field of %s allows", (text, advice) => {
+  expect(() => new CronPattern(text)).toThrow(advice);
 });
