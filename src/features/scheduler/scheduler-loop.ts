@@ -147,7 +147,8 @@ export class SchedulerLoop extends PeriodicService {
   #untried(round: Round, { entries }: DueRepeats): DueRepeat[] {
     const fresh: DueRepeat[] = [];
     for (const entry of entries) {
-      const key = `${entry.set} ${entry.dueAtMs} ${entry.name}`;
+      // An upsert between the read and the firing leaves the occurrence due, and it must be tried again.
+      const key = `${entry.set} ${entry.dueAtMs} ${entry.rev} ${entry.name}`;
       if (!round.tried.has(key)) fresh.push(entry);
       else if (entries.length >= DUE_LIMIT) round.offsets[entry.set]++;
       round.tried.add(key);

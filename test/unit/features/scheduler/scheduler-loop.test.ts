@@ -96,6 +96,18 @@ describe("a firing process", () => {
     expect(world.ports.logger.lines).toEqual([]);
   });
 
+  it("fires at once, by the new schedule, if an upsert comes between its read and its firing", async () => {
+    const { world, queue } = setup();
+    await queue.upsertJobScheduler("report", { every: "1h", immediately: true });
+    world.engine.latencyMs = 10;
+    world.keeper();
+    await world.advance(15);
+    await queue.upsertJobScheduler("report", { every: "3h" });
+    await world.advance(SECOND);
+    expect(await world.waitingSlots()).toEqual([0]);
+    expect(await world.nextOf("report")).toBe(3 * HOUR);
+  });
+
   it("reports a collision if a dozen generated IDs are taken too", async () => {
     const { world, queue, timesOf } = setup();
     await queue.upsertJobScheduler("report", { every: "1h", immediately: true });
