@@ -10,7 +10,7 @@ function(a,b,c)if S("DEL",a,b,a..":logs",a..":lock",a..":dependencies",a..":proc
 function(a,b,c)a=a.."tokens"local d=0 for e=1,#b do if c[e]>0 then S("ZADD",a,math.floor((T or (
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end)())/60000)*134217728+c[e],b[e])d=d+1 end end if d==0 then return end b=S("ZCARD",a)-10000 if b>0 then S("ZREMRANGEBYRANK",a,0,b-1)end S("PEXPIRE",a,86400000)end)(a,c[1],d);(
 function(a,b)local c=#b if c>0 and c<=400 then return S(a,unpack(b))end local d={nil,nil,nil,nil}local e=0 for f=0,c-1 do d[#d+1]=b[f+1]if#d>=400 or f==c-1 then e=e+S(a,unpack(d))d={nil,nil,nil,nil}end end return e end)("DEL",c[2])end)(c,"completed",e)b=f-S("ZCARD",c.."completed")a=a[1].."gindex:history"if not(S("PTTL",a)<0 or S("ZCARD",a)>10000)then local g=S("ZRANGE",a,0,-1,"WITHSCORES")local h={nil,nil,nil,nil}c=0 while c<#g do h[c+1]=g[c+2]h[c+2]=g[c+1]c=c+2 end S("ZREMRANGEBYRANK",a,0,-1);(
-function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end)(a,h)end return b end,
+function(a,b)local c=#b if c>0 and c<=400 then S("ZADD",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZADD",a,unpack(d))d={nil,nil,nil,nil}end end end)(a,h)end return b end,
 function(a,b)local c=#b if c>0 and c<=400 then S("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end}
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}

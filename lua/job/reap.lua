@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.REAP. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local S,T,s=redis.call s={n=nil,n=nil,n=nil,
+local S,T,s=redis.call s={n=nil,n=nil,n=nil,n=nil,
 function(a,b)if#a~=3 then return redis.error_reply("ERR EMQ.REAP takes 3 keys")elseif#b~=1 then return redis.error_reply("ERR wrong number of arguments for 'EMQ.REAP' command")elseif s[2](b[1],0,1000)then local c=a[3]if string.find(c,"^emq:{[^{}%z]*}:$")==nil or a[1]~=c.."active"or a[2]~=c.."pending"then return redis.error_reply("ERR EMQ.REAP keys do not match the wire-4 layout")end else return redis.error_reply("ERR EMQ.REAP bad argument limit")end local c=a[3]local d=S("HEXISTS",c.."meta","paused")~=1 local e=false local f=(
 function(a,b,c,d,e,f)local g={{nil,nil,nil,nil},{nil,nil,nil,nil},0}if c==0 then return g end local h=S("ZRANGEBYSCORE",a.."active","-inf",T or s[4](),"LIMIT",0,c)c=#h if c==0 then return g end local i={nil,nil,nil,nil}local j={nil,nil,nil,nil}for k,l in ipairs(h)do local m=S("HMGET",a.."job:"..l,"state","group","priority","stalled","cancel","dedup","wait","parent","deferred","reserved","attempts","clean_up")if m[5]then local n=S("HGET",a.."job:"..l,"steps")if n and n~="messages"then m[5]=false end end local n=m[2]if n then j[#j+1]=n end m[13]=(
 function(a,b,c)if not c then return false end if (
@@ -41,8 +41,7 @@ function(a,b)if not b then return end if#b[4]>0 then S("DEL",unpack(b[4]))end if
 function(a,b,c,d)local e=a.."g:"..b..":pending"local f=S("ZADD",e,d,c)if s[47](a)then s[48](a,b)end if f==1 and S("ZCARD",e)==1 and s[25](a,b)then s[20](a,b,S("LLEN",a.."ring"))end end,
 function(a,b)if b and redis.call("TYPE",a.."gordered").ok=="set"and S("SISMEMBER",a.."gordered",b)==1 then return"fifo"end if redis.call("TYPE",a.."meta").ok~="hash"then return""end local c=S("HGET",a.."meta","order")if b and c~="fifo"and S("HEXISTS",a.."meta","lane_ordered")==1 and s[49](a,b)then return"fifo"end return c=="fifo"and"fifo"or(c=="lifo"and"lifo"or"")end,
 function(a,b,c,d,e)if e~=0 then (
-function(a,b,c,d,e)local f=(
-function(a,b)return not b and a.."pending"or a.."g:"..b..":pending"end)(a,c)local g=c and S("ZCARD",f)==0;(
+function(a,b,c,d,e)local f=not c and a.."pending"or a.."g:"..c..":pending"local g=c and S("ZCARD",f)==0;(
 function(a,b,c,d)if d==2 and#b==1 then b=b[1]S("ZADD",a,c,b)if S("ZRANGE",a,"-1","-1")[1]~=b then s[66](s[67](a,c),{b})end elseif d==2 then local e=s[67](a,c);s[68](e,b,0,0);s[66](e,b)elseif d==1 then local e=s[67](a,c);s[68](e,b,s[69](e,-e[4],-1,-(e[1]/4))-1,-1)else for e,f in ipairs(b)do local g=s[67](a,c);s[68](g,{f},s[69](g,g[4],0,-1)+1,0)end end end)(f,b,d,e)if c and s[47](a)then s[48](a,c)end if c and g and s[25](a,c)then s[20](a,c,S("LLEN",a.."ring"))end end)(a,{b},c,d,e)elseif c then s[14](a,c,b,d)else S("ZADD",a.."pending",d,b)end end,
 function(a)if a[4]<=0 then return 9007199254740991 end return a[4]==9007199254740990 and 10000 or a[4]end,
 function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and string.sub(a,1,9)=="echomq:3."end,
@@ -118,7 +117,7 @@ f=function(a,b)local c=false local d=#b local e=s[76](a,a[4])local f=S("ZRANGE",
 f=function(a,b)local c=b==0 and 1000000000000000 or(b<1000 and 1000000000000 or 1000000000)return{c,a,b==0 and"e-15"or(b<1000 and"e-12"or"e-9"),c/2-1,nil,b}end else if k<=68 then
 f=function(a,b,c,d)local e={nil,nil,nil,nil}local f=s[76](a,c)local g=#b for h=0,g-1 do if h>0 and d~=0 then f=s[76](a,c+h*d)end e[#e+1]=f e[#e+1]=b[h+1]if#e>=400 or h==g-1 then S("ZADD",a[2],unpack(e))e={nil,nil,nil,nil}end end end else
 f=function(a,b,c,d)local e=s[76](a,b)local f=s[76](a,c)b=b<c and S("ZRANGE",a[2],e,f,"BYSCORE","LIMIT",0,1,"WITHSCORES")or S("ZRANGE",a[2],e,f,"BYSCORE","REV","LIMIT",0,1,"WITHSCORES")c=#b==0 and d if not c then d=a[1]c=math.floor(tonumber(b[2])*d+0.5)-a[6]*a[1]end return c end end end end else if k<=72 then if k<=70 then
-f=function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end else if k<=71 then
+f=function(a,b)local c=#b if c>0 and c<=400 then S("ZADD",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZADD",a,unpack(d))d={nil,nil,nil,nil}end end end else if k<=71 then
 f=function(a,b,c,d,e)local f=S("HMGET",a.."job:"..b,"attempts","lifo","deferred","awaited_by")local g=s[73](s[15](a,c),f[1]=="0",f[2]~=false)e=not e and f[3]and f[3]~="1";s[16](a,b,c,not d and 0 or tonumber(d),g==0 and e and 3 or g)if c then d=f[4];s[74](a,b,c)if d then s[75](a,b,c,d)end elseif f[3]then s[72](a,b,false)end end else
 f=function(a,b,c)if (
 function(a,b)return S("HEXISTS",a.."meta","max")==1 or b and(S("HEXISTS",a.."meta","lane_max")==1 or redis.call("TYPE",a.."rate").ok=="hash"and S("HEXISTS",a.."rate","d"..b)==1)end)(a,c)then local d=S("HMGET",a.."job:"..b,"state","steps","attempts")if d[1]=="pending"then c=d[2]if not c or c~=d[3]then return end else return end else return end S("ZADD",a.."resumed",T or s[4](),b)b=false if S("ZCARD",a.."rest")>0 then b=true end if b then s[57](a)end end end end else if k<=74 then if k<=73 then

@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.GREAP. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local S,T,s=redis.call s={n=nil,n=nil,n=nil,
+local S,T,s=redis.call s={n=nil,n=nil,n=nil,n=nil,
 function(a,b)local c if#a~=2 then c="ERR EMQ.GREAP takes 2 keys"elseif#b~=2 then c="ERR wrong number of arguments for 'EMQ.GREAP' command"else local d=b[1]if not(#d>=1 and#d<=256)or string.find(d,"[{}%z]")then c="ERR EMQ.GREAP bad argument group"elseif s[2](b[2],0,1000)then d=a[2]if string.find(d,"^emq:{[^{}%z]*}:$")==nil or a[1]~=d.."active"then c="ERR EMQ.GREAP keys do not match the wire-4 layout"else c=""end else c="ERR EMQ.GREAP bad argument limit"end end if c~=""then return redis.error_reply(c)end a=a[2]c=S("HEXISTS",a.."meta","paused")~=1 local d=false local e=b[2]+0 local f if e==0 then f=0 else b=b[1]local g={nil,nil,nil,nil}for h,i in ipairs(S("ZRANGEBYSCORE",a.."active","-inf",T or s[3](),"LIMIT",0,1000))do if#g<e and S("HGET",a.."job:"..i,"group")==b then g[#g+1]=i end end if#g==0 then f=0 else local h={nil,nil,nil,nil}local i={nil,nil,nil,nil}for j,k in ipairs(g)do local l=S("HMGET",a.."job:"..k,"state","group","priority","stalled","cancel","dedup","wait","parent","deferred","reserved","attempts","clean_up")if l[5]then local m=S("HGET",a.."job:"..k,"steps")if m and m~="messages"then l[5]=false end end e=l[2]if e then i[#i+1]=e end l[13]=(
 function(a,b,c)if not c then return false end if (
 function(a,b)return b and(S("SISMEMBER",a.."gordered",b)==1 or S("HEXISTS",a.."meta","lane_ordered")==1 and s[14](a,b))end)(a,c)then return true end c=S("HGET",a.."glimit",c)=="1"if c then local d=S("HGET",a.."job:"..b,"opts")c=d and string.find(d,"\"exclusive\":1",nil,true)~=nil end return c end)(a,k,e)and"1"or false l[14]=l[12]~="declared"and (
@@ -21,8 +21,7 @@ function(a,b)local c=#b if c>0 and c<=400 then S("ZREM",a,unpack(b))return end l
 function(a,b,c,d)local e=a.."g:"..b..":pending"local f=S("ZADD",e,d,c)if s[12](a)then s[13](a,b)end if f==1 and S("ZCARD",e)==1 and s[9](a,b)then s[8](a,b,S("LLEN",a.."ring"))end end,
 function(a,b)if b and redis.call("TYPE",a.."gordered").ok=="set"and S("SISMEMBER",a.."gordered",b)==1 then return"fifo"end if redis.call("TYPE",a.."meta").ok~="hash"then return""end local c=S("HGET",a.."meta","order")if b and c~="fifo"and S("HEXISTS",a.."meta","lane_ordered")==1 and s[14](a,b)then return"fifo"end return c=="fifo"and"fifo"or(c=="lifo"and"lifo"or"")end,
 function(a,b,c,d,e)if e~=0 then (
-function(a,b,c,d,e)local f=(
-function(a,b)return not b and a.."pending"or a.."g:"..b..":pending"end)(a,c)local g=c and S("ZCARD",f)==0;(
+function(a,b,c,d,e)local f=not c and a.."pending"or a.."g:"..c..":pending"local g=c and S("ZCARD",f)==0;(
 function(a,b,c,d)if d==2 and#b==1 then b=b[1]S("ZADD",a,c,b)if S("ZRANGE",a,"-1","-1")[1]~=b then s[21](s[22](a,c),{b})end elseif d==2 then local e=s[22](a,c);s[23](e,b,0,0);s[21](e,b)elseif d==1 then local e=s[22](a,c);s[23](e,b,s[24](e,-e[4],-1,-(e[1]/4))-1,-1)else for e,f in ipairs(b)do local g=s[22](a,c);s[23](g,{f},s[24](g,g[4],0,-1)+1,0)end end end)(f,b,d,e)if c and s[12](a)then s[13](a,c)end if c and g and s[9](a,c)then s[8](a,c,S("LLEN",a.."ring"))end end)(a,{b},c,d,e)elseif c then s[5](a,c,b,d)else S("ZADD",a.."pending",d,b)end end,
 function(a,b,c)if c<1024 then S("RPUSH",a.."ring",b)else (
 function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[17](a,b,c,d)elseif (
@@ -56,7 +55,7 @@ f=function(a,b)local c=false local d=#b local e=s[26](a,a[4])local f=S("ZRANGE",
 f=function(a,b)local c=b==0 and 1000000000000000 or(b<1000 and 1000000000000 or 1000000000)return{c,a,b==0 and"e-15"or(b<1000 and"e-12"or"e-9"),c/2-1,nil,b}end else
 f=function(a,b,c,d)local e={nil,nil,nil,nil}local f=s[26](a,c)local g=#b for h=0,g-1 do if h>0 and d~=0 then f=s[26](a,c+h*d)end e[#e+1]=f e[#e+1]=b[h+1]if#e>=400 or h==g-1 then S("ZADD",a[2],unpack(e))e={nil,nil,nil,nil}end end end end else if k<=24 then
 f=function(a,b,c,d)local e=s[26](a,b)local f=s[26](a,c)b=b<c and S("ZRANGE",a[2],e,f,"BYSCORE","LIMIT",0,1,"WITHSCORES")or S("ZRANGE",a[2],e,f,"BYSCORE","REV","LIMIT",0,1,"WITHSCORES")c=#b==0 and d if not c then d=a[1]c=math.floor(tonumber(b[2])*d+0.5)-a[6]*a[1]end return c end else if k<=25 then
-f=function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end else
+f=function(a,b)local c=#b if c>0 and c<=400 then S("ZADD",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZADD",a,unpack(d))d={nil,nil,nil,nil}end end end else
 f=function(a,b)if b==0 then return string.format("%.0f",a[6])end b=a[6]*a[1]+math.max(-a[4],math.min(a[4],b))if b<0 then return"-"..string.format("%.0f",-b)..a[3]else return string.format("%.0f",b)..a[3]end end end end end end end s[k]=f return f end}setmetatable(s,s)
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}

@@ -1,6 +1,6 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.SRESUME. Generated from src/transition/. Keys, arguments and replies are in spec/.
-local S,T,s=redis.call s={n=nil,n=nil,n=nil,
+local S,T,s=redis.call s={n=nil,n=nil,n=nil,n=nil,
 function(a,b)local c if#a~=2 then c="ERR EMQ.SRESUME takes 2 keys"elseif#b<2 or#b>3 then c="ERR wrong number of arguments for 'EMQ.SRESUME' command"elseif not s[2](b[2],0,9007199254740991)then c="ERR EMQ.SRESUME bad argument token"elseif#b>2 and not s[2](b[3],0,9007199254740991)then c="ERR EMQ.SRESUME bad argument calls"else local d=a[2]if string.find(d,"^emq:{[^{}%z]*}:$")==nil or a[1]~=d.."job:"..b[1]then c="ERR EMQ.SRESUME keys do not match the wire-4 layout"else c=""end end if c~=""then return redis.error_reply(c)end if S("HGET",a[1],"steps")~=b[2]then return 0 end c=S("HEXISTS",a[2].."meta","paused")~=1 if#b>2 then (
 function(a,b,c)S("HDEL",a..":steps",b)if c~=""then S("HSET",a..":steps",b,c)end end)(a[1],"busy",b[3])end a=a[2]b=b[1]local d=S("HMGET",a.."job:"..b,"state","attempts","steps")if d[1]=="scheduled"then local e=d[3]if e and e==d[2]then (
 function(a,b,c,d)local e=S("HMGET",a.."job:"..b,"state","group","priority","owner");(
@@ -22,8 +22,7 @@ function(a,b,c)if (
 function(a)local b=string.sub(a,1,1)return b=="@"or b=="r"and string.sub(a,1,7)=="repeat:"end)(b)then return 15 end c=c and (
 function(a,b)local c=S("ZSCORE",a.."gexempt",b)return c and s[2](c,0,31)and tonumber(c)or 0 end)(a,b)or 0 if c<16 then return c end local d=S("HGET",a.."glimit",b)d=d and s[2](d,0,9007199254740991)and tonumber(d)or 0 local e if d==0 then e=true else local f=false for g,h in ipairs(S("ZRANGE",a.."g:"..b..":pending",0,(d<100 and d or 100)-1))do if s[18](h)then local i=S("HGET",a.."job:"..h,"opts")if not i or string.find(i,"\"exclusive\":1",nil,true)==nil then e=true f=true break end end end if not f then e=false end end if e then return c-16 else return 15 end end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/8)or math.floor(c/1)~=2*math.floor(c/2)then return false end local d=S("HGET",a.."glimit",b)return not d or d=="1"or S("HGET",a.."ginherited",b)==d end)(a,b)then return"fifo"end return c=="fifo"and"fifo"or(c=="lifo"and"lifo"or"")end)(a,c),f[1]=="0",f[2]~=false)e=not e and f[3]and f[3]~="1";(
 function(a,b,c,d,e)if e~=0 then (
-function(a,b,c,d,e)local f=(
-function(a,b)return not b and a.."pending"or a.."g:"..b..":pending"end)(a,c)local g=c and S("ZCARD",f)==0;(
+function(a,b,c,d,e)local f=not c and a.."pending"or a.."g:"..c..":pending"local g=c and S("ZCARD",f)==0;(
 function(a,b,c,d)if d==2 and#b==1 then b=b[1]S("ZADD",a,c,b)if S("ZRANGE",a,"-1","-1")[1]~=b then s[23](s[24](a,c),{b})end elseif d==2 then local e=s[24](a,c);s[25](e,b,0,0);s[23](e,b)elseif d==1 then local e=s[24](a,c);s[25](e,b,s[26](e,-e[4],-1,-(e[1]/4))-1,-1)else for e,f in ipairs(b)do local g=s[24](a,c);s[25](g,{f},s[26](g,g[4],0,-1)+1,0)end end end)(f,b,d,e)if c and s[8](a)then s[9](a,c)end if c and g and s[10](a,c)then s[11](a,c,S("LLEN",a.."ring"))end end)(a,{b},c,d,e)elseif c then s[7](a,c,b,d)else S("ZADD",a.."pending",d,b)end end)(a,b,c,not d and 0 or tonumber(d),g==0 and e and 3 or g)if c then d=f[4];(
 function(a,b,c)c=a.."g:"..c..":away"if redis.call("TYPE",c).ok~="zset"then return end S("ZREM",c,b)b=redis.call("TYPE",a.."schedule").ok if b=="zset"or b=="none"then b=false for d,e in ipairs(S("ZRANGE",c,1,"+inf","BYSCORE","LIMIT",0,10))do if S("ZSCORE",a.."schedule",e)then b=true break end S("ZREM",c,e)end end end)(a,b,c)if d then (
 function(a,b,c,d)local e=a.."g:"..c..":hold"if S("ZCARD",e)==0 then return end if#d==14 and not (
@@ -61,7 +60,7 @@ f=function(a,b)local c=false local d=#b local e=s[28](a,a[4])local f=S("ZRANGE",
 f=function(a,b)local c=b==0 and 1000000000000000 or(b<1000 and 1000000000000 or 1000000000)return{c,a,b==0 and"e-15"or(b<1000 and"e-12"or"e-9"),c/2-1,nil,b}end end end else if k<=26 then if k<=25 then
 f=function(a,b,c,d)local e={nil,nil,nil,nil}local f=s[28](a,c)local g=#b for h=0,g-1 do if h>0 and d~=0 then f=s[28](a,c+h*d)end e[#e+1]=f e[#e+1]=b[h+1]if#e>=400 or h==g-1 then S("ZADD",a[2],unpack(e))e={nil,nil,nil,nil}end end end else
 f=function(a,b,c,d)local e=s[28](a,b)local f=s[28](a,c)b=b<c and S("ZRANGE",a[2],e,f,"BYSCORE","LIMIT",0,1,"WITHSCORES")or S("ZRANGE",a[2],e,f,"BYSCORE","REV","LIMIT",0,1,"WITHSCORES")c=#b==0 and d if not c then d=a[1]c=math.floor(tonumber(b[2])*d+0.5)-a[6]*a[1]end return c end end else if k<=27 then
-f=function(a,b)local c={nil,nil,nil,nil}local d=#b if d>0 and d<=400 then S("ZADD",a,unpack(b))return end for e=0,d-1 do c[#c+1]=b[e+1]if#c>=400 or e==d-1 then S("ZADD",a,unpack(c))c={nil,nil,nil,nil}end end end else
+f=function(a,b)local c=#b if c>0 and c<=400 then S("ZADD",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZADD",a,unpack(d))d={nil,nil,nil,nil}end end end else
 f=function(a,b)if b==0 then return string.format("%.0f",a[6])end b=a[6]*a[1]+math.max(-a[4],math.min(a[4],b))if b<0 then return"-"..string.format("%.0f",-b)..a[3]else return string.format("%.0f",b)..a[3]end end end end end end end s[k]=f return f end}setmetatable(s,s)
 local v=redis.REDIS_VERSION_NUM or 0
 if v>=0x70100 and v<=0x70204 and(redis.VALKEY_VERSION_NUM or 0)<0x80000 then S=function(...)local a={...}

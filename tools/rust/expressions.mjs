@@ -26,6 +26,8 @@ const PRIMITIVES = {
   text: { type: TEXT },
   holds: { type: TEXT, fails: true },
   increment: { type: INT },
+  peek: { type: TEXT },
+  discard: { type: UNIT },
   rename: { type: BOOL },
   demand: { type: UNIT },
   shared: { type: BOOL },

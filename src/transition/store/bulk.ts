@@ -41,12 +41,12 @@ export function removeMembers(s: Server, set: Bytes, members: Bytes[]): void {
 
 /** Adds scores and members to a set, in chunks. */
 export function addMembers(s: Server, set: Bytes, members: (Bytes | number)[]): void {
-  let part: (Bytes | number)[] = [];
   const stop = members.length;
   if (stop > 0 && stop <= SPREAD_MAX) {
     s.call("ZADD", set, ...members);
     return;
   }
+  let part: (Bytes | number)[] = [];
   for (let i = 0; i < stop; i += 1) {
     part[part.length] = members[i];
     if (part.length >= SPREAD_MAX || i === stop - 1) {

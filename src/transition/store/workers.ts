@@ -128,27 +128,23 @@ export function registerWorker(
   return isPaused;
 }
 
-/** Returns a worker's entry, or `false`. Never raises, so it may follow a write. */
-export function findWorkerEntry(s: Server, base: Bytes, worker: Bytes): Bytes | false {
-  const key = workersKey(base);
-  return s.holds(key) === "hash" ? s.call("HGET", key, worker) : false;
-}
-
 /** Returns a registry entry that lists names, or the empty string if its worker handles all names. */
 export function namesIn(entry: Bytes): Bytes {
   return entry.indexOf('"names":[') < 0 ? "" : entry;
 }
 
-/** Whether a JSON string is an element of the list of names in an entry. */
+/** Whether a JSON string is an element of the list of names in an entry. @inline */
 export function listsName(entry: Bytes, quoted: Bytes): boolean {
   if (entry.indexOf(`[${quoted},`) >= 0 || entry.indexOf(`[${quoted}]`) >= 0) return true;
   return entry.indexOf(`,${quoted},`) >= 0 || entry.indexOf(`,${quoted}]`) >= 0;
 }
 
-/** Returns a worker's entry if it lists names, or the empty string if the worker handles all or is not listed. */
+/**
+ * Returns a worker's entry if it lists names, or the empty string if the worker handles all or is not listed. Never
+ * raises, so it may follow a write. @inline
+ */
 export function findWorkerNames(s: Server, base: Bytes, worker: Bytes): Bytes {
-  const entry = findWorkerEntry(s, base, worker);
-  return entry === false ? "" : namesIn(entry);
+  return namesIn(s.peek(workersKey(base), worker));
 }
 
 /** Returns alternating worker IDs and entries. The `pruned` field is among them, and counts as a silent worker. */
@@ -156,7 +152,7 @@ export function listWorkerEntries(s: Server, base: Bytes): Bytes[] {
   return s.call("HGETALL", workersKey(base));
 }
 
-/** Like {@link findWorkerEntry}, but raises `WRONGTYPE` if the registry is damaged. */
+/** Returns a worker's entry, or `false`. Raises `WRONGTYPE` if the registry is damaged. */
 export function readWorkerEntry(s: Server, base: Bytes, worker: Bytes): Bytes | false {
   return s.call("HGET", workersKey(base), worker);
 }

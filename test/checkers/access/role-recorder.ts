@@ -122,7 +122,7 @@ export class RoleRecorder {
     return (server, keys, args) => {
       const role = this.#callers.get(keys);
       if (role === undefined) return transition(server, keys, args);
-      const noting = (primitive: "call" | "increment" | "rename" | "holds", ...command: string[]) => ({
+      const noting = (primitive: keyof Server, ...command: string[]) => ({
         [primitive]: (...parts: Argument[]): unknown => {
           this.#onCommand(role, [...command, ...parts], name);
           return Reflect.apply(server[primitive], server, parts);
@@ -131,6 +131,8 @@ export class RoleRecorder {
       const primitives = {
         ...noting("call"),
         ...noting("increment", "HINCRBY"),
+        ...noting("peek", "HGET"),
+        ...noting("discard", "ZREM"),
         ...noting("rename", "RENAME"),
         ...noting("holds", "TYPE"),
       };

@@ -222,7 +222,15 @@ export function watchedTransitions(transitions: Readonly<Record<Verb, Transition
         check([from, to]);
         return server.rename(from, to);
       };
-      return transition({ ...server, call: call as Server["call"], increment, rename }, keys, args);
+      const peek: Server["peek"] = (key, field) => {
+        check([key]);
+        return server.peek(key, field);
+      };
+      const discard: Server["discard"] = (key, member) => {
+        check([key]);
+        server.discard(key, member);
+      };
+      return transition({ ...server, call: call as Server["call"], increment, rename, peek, discard }, keys, args);
     };
   };
   const table = Object.fromEntries((Object.keys(transitions) as Verb[]).map((command) => [command, watched(command)]));

@@ -27,7 +27,15 @@ function counted(calls: Call[]): Readonly<Record<Verb, Transition>> {
         calls.push({ command: "HINCRBY", parts });
         return server.increment(...parts);
       };
-      return transition({ ...server, call: call as Server["call"], increment }, keys, args);
+      const peek: Server["peek"] = (...parts) => {
+        calls.push({ command: "HGET", parts });
+        return server.peek(...parts);
+      };
+      const discard: Server["discard"] = (...parts) => {
+        calls.push({ command: "ZREM", parts });
+        server.discard(...parts);
+      };
+      return transition({ ...server, call: call as Server["call"], increment, peek, discard }, keys, args);
     };
   const names = Object.keys(TRANSITIONS) as Verb[];
   return Object.fromEntries(names.map((name) => [name, wrap(TRANSITIONS[name])])) as Record<Verb, Transition>;

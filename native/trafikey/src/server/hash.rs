@@ -71,6 +71,11 @@ impl<'a> Server<'a> {
         Ok(self.field(open, &args[1]))
     }
 
+    /// Like `hget`, but returns empty text for a missing field or a key of another type.
+    pub fn peek(&self, key: Text<'a>, field: Text<'a>) -> Text<'a> {
+        self.hget(&[Arg::Text(key), Arg::Text(field)]).ok().flatten().unwrap_or(Text(b""))
+    }
+
     pub fn hmget(&self, args: &[Arg<'a>]) -> Fallible<List<'a, Option<Text<'a>>>> {
         let open = self.open(key_of(args), HASH)?;
         let requested = &args[1..];

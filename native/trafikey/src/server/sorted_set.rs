@@ -81,6 +81,11 @@ impl<'a> Server<'a> {
         Ok(removed)
     }
 
+    /// Like `zrem`, but ignores a key of another type.
+    pub fn discard(&self, key: Text<'a>, member: Text<'a>) {
+        let _ = self.zrem(&[Arg::Text(key), Arg::Text(member)]);
+    }
+
     /// Removes members by rank. Removing only the first dominates a single-job claim, so it uses the key API. Other
     /// ranges use the server's command.
     pub fn zremrangebyrank(&self, args: &[Arg<'a>]) -> Fallible<i64> {

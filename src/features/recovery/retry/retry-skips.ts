@@ -105,9 +105,9 @@ export class RetrySkips {
   }
 
   /**
-   * Finds a user's cancellation of these dead or deleted jobs or below them, unless their parent's retry `overrides` it.
-   * A refunded order gets a new shipment job when it is retried, so the old job's other obstacles do not matter. The
-   * new one must not do what was cancelled, though.
+   * Finds a user's cancellation of these dead or deleted jobs or below them, unless their parent's retry `overrides`
+   * it. A refunded order gets a new shipment job when it is retried, so the old job's other obstacles do not matter.
+   * The new one must not do what was cancelled, though.
    */
   async cancelledAmong(
     jobs: JobPlace[],

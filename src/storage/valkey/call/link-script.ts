@@ -116,7 +116,7 @@ export function linkScript(command: string, entry: string, shipped: Definitions)
     "--!df flags=allow-undeclared-keys",
     `-- EMQ.${command}. Generated from src/transition/. Keys, arguments and replies are in spec/.`,
     // `T` is the time, once it is read. The repeated field reserves room for the functions that are created later.
-    `local S,T,s=redis.call s={${creator.length > 0 ? "n=nil,".repeat(3) : ""}`,
+    `local S,T,s=redis.call s={${creator.length > 0 ? "n=nil,".repeat(4) : ""}`,
     `${[...functions.slice(0, hot.length), ...creator].join(",\n")}}${creator.length > 0 ? "setmetatable(s,s)" : ""}`,
   ];
   return `${lines.join("\n").replaceAll(" \n", "\n")}\n${EXACT_NUMBERS}\n${LUA_54}\nreturn s[1](KEYS,ARGV)\n`;

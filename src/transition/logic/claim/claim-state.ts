@@ -83,7 +83,13 @@ export interface Routing {
   readonly own: Bytes;
   /** The name that was last found in it. Consecutive jobs often have the same. */
   lastOwnName: Bytes | false;
-  /** The entry of each live worker in the same form, read when first needed. */
+  /** Read when the worker first meets a name that it does not handle. */
+  peers: Peers | false;
+}
+
+/** The live, unpaused workers of a queue. */
+export interface Peers {
+  /** The entry of each, or an empty string for one that handles all names. */
   readonly listed: Bytes[];
   /** Whether a live worker handles a name, by its quoted form. */
   readonly handled: Record<Bytes, boolean>;

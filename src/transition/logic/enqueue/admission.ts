@@ -169,7 +169,8 @@ export function place(
   due: number,
 ): Bytes {
   const lane = run.lane > 0 ? args[at + run.lane] : false;
-  const inOrderedLane = lane !== false && isOrderedLane(s, intakeOf(s, admission), lane);
+  const intake = lane === false ? false : intakeOf(s, admission);
+  const inOrderedLane = lane !== false && intake !== false && isOrderedLane(s, intake, lane);
   if (due >= 0 && inOrderedLane) {
     admission.dues[id] = due;
   } else if (due >= 0) {
@@ -181,7 +182,7 @@ export function place(
   }
   const score = run.priority > 0 ? s.num(args[at + run.priority]) : 0;
   const side = sideOf(inOrderedLane ? "fifo" : admission.order, true, run.lifo > 0);
-  if (lane !== false) readIntake(s, intakeOf(s, admission), lane);
+  if (lane !== false && intake !== false) readIntake(s, intake, lane);
   if (side !== BY_ID) {
     const arrivals = admission.arrivals;
     const count = arrivals.length;
@@ -189,9 +190,11 @@ export function place(
     const arrival: Arrival = { id, lane, priority: score, side };
     arrivals[count] = arrival;
   } else if (run.lane > 0) {
-    admission.lanes[admission.lanes.length] = args[at + run.lane];
-    admission.lanes[admission.lanes.length] = id;
-    admission.laneScores[admission.laneScores.length] = score;
+    const lanes = admission.lanes;
+    const size = lanes.length;
+    lanes[size] = args[at + run.lane];
+    lanes[size + 1] = id;
+    admission.laneScores[size / 2] = score;
   } else {
     const flat = admission.flat;
     const size = flat.length;
@@ -201,7 +204,7 @@ export function place(
   return "pending";
 }
 
-/** Appends a field unless its value is empty or the default. */
+/** Appends a field unless its value is empty or the default. @inline */
 function addField(fields: Bytes[], name: Bytes, value: Bytes, byDefault: Bytes): void {
   if (value === "" || value === byDefault) return;
   fields[fields.length] = name;

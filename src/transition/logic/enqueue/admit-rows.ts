@@ -132,7 +132,7 @@ function badRareValue(s: Server, letter: Bytes, value: Bytes): Bytes {
   return s.name(value) ? "" : "alias";
 }
 
-/** The name of an invalid value, empty if valid. */
+/** The name of an invalid value, empty if valid. @inline */
 export function badValue(s: Server, letter: Bytes, value: Bytes): Bytes {
   if (letter === ADMIT_LETTER_PRIORITY) return s.int(value, 0, PRIORITY_MAX) ? "" : "priority";
   if (letter === ADMIT_LETTER_LANE) return s.name(value) ? "" : "lane";

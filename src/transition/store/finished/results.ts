@@ -72,7 +72,7 @@ export function publishOutcome(
   s.call("PUBLISH", resultsChannel(base), `${id} ${waiters} ${s.text(resultMs)} ${outcome}`);
 }
 
-/** The outcome of a completed job: `c` without a result, `r` and the result, `l` for a result that is too large. */
+/** A completed job's outcome: `c` without a result, `r` and the result, `l` for one that is too large. @inline */
 export function doneOutcome(result: Bytes | false): Bytes {
   if (result === false) return "c";
   return result.length > RESULT_BYTES_MAX ? "l" : `r${result}`;

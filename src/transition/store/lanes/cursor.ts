@@ -29,7 +29,12 @@ export function writeCursor(
   s.call("HSET", cursorKey(base), "passed", passed, "credit", credit, "share", share, "ahead", ahead);
 }
 
-/** Stores the only field that slot fairness uses. */
+/** Whether lanes take turns of one job each, and `pending` does not wait. Then only `passed` changes. @inline */
+export function isSimpleCursor(stored: (Bytes | false)[]): boolean {
+  return stored[CURSOR_CREDIT] === "0" && stored[CURSOR_SHARE] === "1" && stored[CURSOR_AHEAD] === "-1";
+}
+
+/** Stores `passed` alone. It is the only field that slot fairness uses. */
 export function writeCursorPassed(s: Server, base: Bytes, passed: number): void {
   s.call("HSET", cursorKey(base), "passed", passed);
 }

@@ -55,7 +55,7 @@ export function sideOf(order: Bytes, isNew: boolean, isLifo: boolean): number {
   return order === "" ? BY_ID : BACK;
 }
 
-/** Returns the waiting set's key: the lane, or `pending`. */
+/** Returns the waiting set's key: the lane, or `pending`. @inline */
 export function waitingKey(base: Bytes, lane: Bytes | false): Bytes {
   return lane === false ? pendingKey(base) : laneKey(base, lane);
 }

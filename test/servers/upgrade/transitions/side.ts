@@ -75,7 +75,11 @@ function tracing(server: Server, trace: string[][]): Server {
     trace.push(["RENAME", from, to]);
     return server.rename(from, to);
   };
-  return { ...server, call: call as Server["call"], increment, rename };
+  const discard: Server["discard"] = (key, member) => {
+    trace.push(["ZREM", key]);
+    server.discard(key, member);
+  };
+  return { ...server, call: call as Server["call"], increment, rename, discard };
 }
 
 /** A full server rejects a script's first write if that needs memory, and otherwise allows all its writes. */

@@ -226,3 +226,17 @@ it.each([
   await q.lane("a").drain({ suspended });
   expect(await q.claim()).toBe(left);
 });
+
+it("the cursor follows each claim, whichever of its fields change", async () => {
+  const q = await claimScene({}, ["a", "b", "c", "d", "e", "f"].map((lane) => jobsOf(lane, 3)).join(" "));
+  const claimAndRead = async () => {
+    await q.claim(1);
+    return ((await q.command("HMGET", "cursor", "passed", "credit", "share", "ahead")) as string[]).join(" ");
+  };
+  await q.command("HSET", "gweight", "c", "2");
+  for (const cursor of ["1 0 1 -1", "2 0 1 -1", "2 1 1 -1", "3 0 1 -1"]) expect(await claimAndRead()).toBe(cursor);
+  await q.add("1");
+  expect(await claimAndRead()).toBe("4 0 1 2");
+  await q.command("DEL", "pending");
+  expect(await claimAndRead()).toBe("5 0 1 -1");
+});

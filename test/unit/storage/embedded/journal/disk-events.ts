@@ -13,8 +13,8 @@ function textOf(operation: string, path: string): string {
 }
 
 /**
- * Fails the operations that match, at most `times` of them after the first `skipped`. Returns the list of all operations from now on, apart from
- * the writes to the lock.
+ * Fails the operations that match, at most `times` of them after the first `skipped`. Returns the list of all
+ * operations from now on, apart from the writes to the lock.
  */
 export function fail(
   files: MemoryFiles,
