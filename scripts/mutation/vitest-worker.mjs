@@ -11,8 +11,19 @@ import { BroadcastChannel } from "node:worker_threads";
 import { startTests } from "@vitest/runner";
 import { TestRunner, vi } from "vitest";
 
+/** The active mutant, the time by which its tests must end, and whether the source was still running then. */
+let trial = { mutant: undefined, deadline: Infinity, loops: false };
+let reads = 0;
+
 /** Through this object, Stryker's instrumented code reads the active mutant and records coverage. */
-const stryker = {};
+const stryker = {
+  /** No timer fires during an endless loop, but the loop keeps reading this. */
+  get activeMutant() {
+    if (++reads % 100_000 === 0 && ownTime() > trial.deadline) trial.loops = true;
+    if (trial.loops) throw new Error("The mutant does not end");
+    return trial.mutant;
+  },
+};
 globalThis.__stryker__ = stryker;
 
 /** How long the hooks of an aborted test may take. */
@@ -37,12 +48,12 @@ class FileRun extends TestRunner {
     let watchdog;
     return new Promise((resolve) => {
       this.onBeforeRunFiles = () => {
-        const startedAt = ownTime();
+        trial.deadline = ownTime() + timeoutMs;
         let load = eventLoopUtilization();
         watchdog = setInterval(() => {
           const isWaiting = eventLoopUtilization(load).utilization < 0.5;
           load = eventLoopUtilization();
-          const lateMs = ownTime() - startedAt - timeoutMs;
+          const lateMs = ownTime() - trial.deadline;
           if (lateMs < 0) return;
           if (isWaiting && lateMs < CLEAN_UP_MS) this.#abort();
           else resolve(true);
@@ -118,13 +129,15 @@ export default class ResidentRunner extends TestRunner {
 
   async #run({ file, testIds, mutant, hitLimit, timeoutMs = Infinity }) {
     const isDryRun = testIds === undefined;
-    Object.assign(stryker, { activeMutant: mutant, hitLimit, hitCount: hitLimit === undefined ? undefined : 0 });
+    trial = { mutant, deadline: Infinity, loops: false };
+    Object.assign(stryker, { hitLimit, hitCount: hitLimit === undefined ? undefined : 0 });
     const run = new FileRun({ ...this.config, includeTaskLocation: isDryRun });
     Object.assign(run, { moduleRunner: this.moduleRunner, _otel: this._otel });
     this.workerState.filepath = file;
     const hangs = await run.start({ filepath: file, testIds }, timeoutMs);
     vi.useRealTimers().restoreAllMocks();
-    const outcome = { hangs, loops: stryker.hitCount > hitLimit, failure: run.failure, tests: run.tests };
+    const loops = trial.loops || stryker.hitCount > hitLimit;
+    const outcome = { hangs, loops, failure: run.failure, tests: run.tests };
     return isDryRun ? { ...outcome, coverage: stryker.mutantCoverage } : outcome;
   }
 }
