@@ -43,7 +43,7 @@ export function createDashboard<Native = unknown>(options: DashboardOptions<Nati
   const { engine } = lease;
   const directory = new QueueDirectory(engine, settings);
   const log = new ActionLog(engine.ports, options.onAction);
-  const redactor = new TextRedactor(settings);
+  const redactor = new TextRedactor(settings, directory);
   const app = createApp({
     engine,
     options: settings,

@@ -10,6 +10,9 @@ import { StepCommands, type StoredJournal } from "../../features/steps/journal/s
 const JOURNALS_MAX = 50;
 const BYTES_MAX = 32 * 2 ** 20;
 
+/** What an operator has asked for. A reader applies these to the steps of the journal that it gets. */
+const OPERATOR_MARKS = [FIELD.retry, FIELD.from, FIELD.due, FIELD.backoffEnd];
+
 /** Every write of a worker changes the first two. The others are what the server changes by itself. */
 const MARKS = [
   FIELD.writes,
@@ -20,10 +23,7 @@ const MARKS = [
   FIELD.running,
   FIELD.dying,
   FIELD.busy,
-  FIELD.retry,
-  FIELD.from,
-  FIELD.due,
-  FIELD.backoffEnd,
+  ...OPERATOR_MARKS,
 ];
 
 type Outline = StoredJournal | "gone";
@@ -59,9 +59,9 @@ export class OutlineCache {
     if (outline === "gone") return outline;
     this.#entries.set(key, { stamp, outline });
     this.#trim();
-    // Readers apply an operator's pending changes to the journal that they get.
     const { entries, fields } = outline.journal;
-    return { ...outline, journal: { ...outline.journal, entries: new Map(entries), fields: new Map(fields) } };
+    const own = OPERATOR_MARKS.some((mark) => fields.has(mark)) ? new Map(entries) : entries;
+    return { ...outline, journal: { ...outline.journal, entries: own, fields: new Map(fields) } };
   }
 
   /** Runs `read` so that the library's own reads of outlines, such as those of `explain`, use this cache. */
@@ -70,7 +70,7 @@ export class OutlineCache {
   }
 
   #readOnce(job: JobPlace, key: string): Promise<Outline> {
-    const start = () => readOutline(new StepCommands(this.#engine, job), "headers");
+    const start = () => readOutline(new StepCommands(this.#engine, job), "headers").then(inStartOrder);
     const read = this.#reads.get(key) ?? withOutlineReader(undefined, start).finally(() => this.#reads.delete(key));
     this.#reads.set(key, read);
     return read;
@@ -84,4 +84,11 @@ export class OutlineCache {
       bytes -= outline.journal.bytes;
     }
   }
+}
+
+/** Each reader sorts the steps in this order, which is quick if they are in it already. */
+function inStartOrder(outline: Outline): Outline {
+  if (outline === "gone") return outline;
+  const sorted = [...outline.journal.entries].sort((a, b) => a[1].after - b[1].after || a[1].index - b[1].index);
+  return { ...outline, journal: { ...outline.journal, entries: new Map(sorted) } };
 }

@@ -1,16 +1,29 @@
-/** Redacts error messages, log lines and tags. They often quote payload values, and have no fields to select. */
+/**
+ * Redacts error messages, log lines and tags. They often quote payload values, and have no fields to select.
+ *
+ * It also hides the errors of called jobs in queues that are not shown, of which their parents store copies.
+ */
 
-import type { Mismatch } from "../../features/job/blocked-state.ts";
+import type { BlockedState } from "../../features/job/blocked-state.ts";
 import { withCause } from "../../features/job/error-line.ts";
 import { activityText } from "../../features/search/activity-text.ts";
+import type { StepError } from "../../features/steps/journal/journal.ts";
 import type { JobError, JobSummary } from "../../index.ts";
 import type { DashboardOptions } from "./options.ts";
+import type { QueueDirectory } from "./queue-directory.ts";
 
 /** The parts of an error that come from code rather than data. Anything else may be part of the message. */
 const CLASS_NAME = /^\w*(?:Error|Exception)(?:: |$)/;
 const ERROR_CODE = /^(?:[A-Z_]+|\d{1,3})$/;
 const STACK_FRAME =
   /^at (?:[\w$.<>#[\] ]+ \()?(?:node:[\w/]+|\S+\.[cm]?[jt]sx?):\d+:\d+\)?$|^at [\w<>]+ \(\S+\.py:\d+\)$/;
+
+const HIDDEN_ERROR: StepError = { name: "Error", message: "A call failed in a queue that is not shown" };
+
+/** A step, or the state of a blocked job. */
+interface Caller {
+  readonly child?: { readonly queueName: string } | undefined;
+}
 
 /** A row of a list. `activity` says what a workflow is doing. */
 export type ShownJob = JobSummary & { readonly activity: string | undefined };
@@ -20,14 +33,20 @@ export class TextRedactor {
   /** A definition derives tags from the data, and no list of fields says which, so any redaction hides them all. */
   readonly hidesTags: boolean;
   readonly #rule: NonNullable<DashboardOptions["redactText"]>;
+  readonly #directory: QueueDirectory | undefined;
 
-  constructor({ redact, redactText = Boolean(redact) }: DashboardOptions) {
+  constructor({ redact, redactText = Boolean(redact) }: DashboardOptions, directory?: QueueDirectory) {
+    this.#directory = directory;
     this.#rule = redactText;
     this.hidesTags = Boolean(redact) || this.isActive;
   }
 
   get isActive(): boolean {
     return this.#rule !== false;
+  }
+
+  hidesChild({ child }: Caller = {}): boolean {
+    return child !== undefined && this.#directory?.isShown(child.queueName) === false;
   }
 
   text(text: string): string {
@@ -46,20 +65,27 @@ export class TextRedactor {
   summary({ errorCode = "", errorCause, tags, ...job }: JobSummary): ShownJob {
     const code = this.isActive && ERROR_CODE.test(errorCode) ? ` (code ${errorCode})` : "";
     const blocked = job.blocked && { blocked: this.mismatch(job.blocked) };
+    const error = job.error && (this.isActive ? this.errorText(job.error) + code : withCause(job.error, errorCause));
     return {
       ...job,
       ...blocked,
       ...(tags !== undefined && !this.hidesTags && { tags }),
-      error: job.error && (this.isActive ? this.errorText(job.error) + code : withCause(job.error, errorCause)),
+      error: this.hidesChild(job.blocked) ? HIDDEN_ERROR.message : error,
       activity: activityText(job, false),
     };
   }
 
   /** The message of a failed replay, or of a job that keeps failing, quotes its error. */
-  mismatch<Found extends Mismatch & { readonly error?: string | undefined }>(found: Found): Found {
+  mismatch<Found extends BlockedState>(found: Found): Found {
+    if (this.hidesChild(found))
+      return { ...found, child: undefined, error: undefined, message: "A called job keeps failing" };
     if (found.error !== undefined)
       return { ...found, message: this.text(found.message), error: this.errorText(found.error) };
     return found.reason === "error" ? { ...found, message: this.text(found.message) } : found;
+  }
+
+  stepError(error: StepError, step: Caller): JobError {
+    return this.hidesChild(step) ? jobErrorOf(HIDDEN_ERROR) : this.error(jobErrorOf(error));
   }
 
   error(error: JobError): JobError {
@@ -75,4 +101,15 @@ export class TextRedactor {
       errors: errors.map((member) => this.error(member)),
     };
   }
+}
+
+function jobErrorOf({ name, message, code, stack, cause, errors = [] }: StepError): JobError {
+  return {
+    name,
+    message,
+    code,
+    stack: stack?.split("\n").map((line) => line.trim()) ?? [],
+    cause: cause && jobErrorOf(cause),
+    errors: errors.map(jobErrorOf),
+  };
 }

@@ -93,6 +93,7 @@ function Relations({ line: { job, step, undo, branch }, isGone }: { line: Line &
         open.limiter !== undefined && ["Limiter", <code key="limiter">{open.limiter}</code>],
         isDue && [dueLabel, <Time key="due" at={dueAt} />],
         step.child && ["Called", isGone ? "No longer stored" : link(step.child.queueName, step.child.id)],
+        step.isChildHidden && ["Called", "A job in a queue that is not shown"],
         step.child && ["In the queue", link(step.child.queueName)],
         step.sends !== undefined && ["Message to a job in", link(step.sends)],
         step.isCommit && ["Committed", "Earlier steps stay done"],
@@ -235,9 +236,14 @@ export function Detail({ line, isExpected, isChildGone }: DetailProps) {
             : "A job without steps, or a worker of an earlier release, did not record how much of this time was work."}
         </section>
       )}
+      {type === "job" && job.run.isRestarted && (
+        <section class="muted">
+          It has started over, through <code>step.restart</code> or Run again. Its earlier steps are no longer stored.
+        </section>
+      )}
       {step && <Relations line={{ ...line, step }} isGone={isChildGone} />}
       {!isFailing && stored}
-      {type === "step" && step?.state === "completed" && !step.name.startsWith("{") && (
+      {type === "step" && step?.state === "completed" && !step.name.startsWith("{") && !step.isChildHidden && (
         <Content
           key={`${line.key} ${to}`}
           queue={job.queue}

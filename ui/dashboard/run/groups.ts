@@ -1,5 +1,6 @@
 /** Groups neighbouring lines: the turns of a loop, and steps whose names differ only in a number or an ID. */
 
+import { VARIABLE } from "../../../src/integrations/dashboard/short-names.ts";
 import { type Line, parentOf } from "./line.ts";
 import { NOISE_MS } from "./segments.ts";
 
@@ -8,9 +9,6 @@ const TURNS_MIN = 3;
 
 /** About as many characters as fit in a member's row. */
 const LABEL_MAX = 18;
-
-/** A UUID, a long word that mixes letters and digits, or a number. */
-const VARIABLE = /[\da-f]{8}-[\da-f-]{27}|(?<![a-z\d])(?=[a-z]*\d+[a-z])[a-z\d]{8,}|\d+/gi;
 
 /** `chunk-7` gives `chunk-*`, and `notify:ada` gives `notify:*`. */
 function patternOf({ label }: Line): string {

@@ -1,5 +1,6 @@
 /** A line of the run view, and questions about a tree of them. */
 
+import { OMITTED_ID } from "../../../src/integrations/dashboard/short-names.ts";
 import type { Run, Segment, Span, Step } from "./segments.ts";
 
 /** The first of these that a member has is the status of its group. */
@@ -52,6 +53,10 @@ export const hasTrouble = ({ status, step, undo }: Line) =>
 
 export const isWaiting = ({ type, status }: Line) =>
   (type === "step" || type === "permits") && (status === "waiting" || status === "retrying");
+
+/** Whether its row would show a name whose ID the server has left out. A turn's row lists its steps. */
+export const lacksName = ({ type, key, label, below }: Line): boolean =>
+  (key + label).includes(OMITTED_ID) || (type === "turn" && below.some(lacksName));
 
 /** A line and all those below it, in order. */
 export function linesIn(line: Line, all: Line[] = []): Line[] {

@@ -9,13 +9,13 @@ import { axisOf, idleGaps } from "./axis.ts";
 import { Patterns } from "./bars.tsx";
 import { Detail } from "./detail.tsx";
 import { jobLine } from "./job-line.ts";
-import { answerOf, isFinished, type Job, type Line, linesIn } from "./line.ts";
+import { answerOf, isFinished, type Job, type Line, lacksName, linesIn } from "./line.ts";
 import { filterOf, rowsOf } from "./rows.ts";
 import { Grid, Ruler } from "./ruler.tsx";
 import { PHASES, type Phase, type Run, type Span } from "./segments.ts";
 import { Toolbar } from "./toolbar.tsx";
 import { Tree } from "./tree.tsx";
-import { useRun } from "./use-run.ts";
+import { type RunReading, useRun } from "./use-run.ts";
 
 interface Props {
   queue: string;
@@ -27,7 +27,7 @@ type OnChild = (id: string, run: Run | undefined) => void;
 
 /** Reads a called child while its line is open. */
 function ChildReader({ queueName, id, onRead }: { queueName: string; id: string; onRead: OnChild }) {
-  const { data } = useRun({ queue: queueName, id });
+  const { data } = useRun({ queue: queueName, id }, { isChild: true });
   useEffect(() => data && onRead(id, data.run), [data?.stamp]);
   return null;
 }
@@ -92,7 +92,7 @@ function useAxis(root: Line, isFolded: boolean) {
   return { axis, canFold: gaps.length > 0, isZoomed: zoom !== undefined, setZoom, setWidth };
 }
 
-function Waterfall({ queue, id, run, now, blocked }: Props & Job & { now: number }) {
+function Waterfall({ queue, id, run, now, blocked, loadNames }: Props & Job & { now: number; loadNames: () => void }) {
   const [params, setParams] = useParams();
   const { step: chosen, steps: only, search, idle } = params;
   const { root, lines, children, onChild } = useLines({ queue, id, run }, now);
@@ -104,10 +104,14 @@ function Waterfall({ queue, id, run, now, blocked }: Props & Job & { now: number
   useLayoutEffect(() => {
     if (chosen === undefined && selected !== root) setParams({ step: key });
   }, [chosen]);
-  const rows = useMemo(
+  const allRows = useMemo(
     () => rowsOf(root, { toggled, selected: key, filter: filterOf(only, search) }),
     [root, toggled, key, only, search],
   );
+  // A row stays empty until its name has arrived.
+  const rows = useMemo(() => allRows.filter(({ line }) => !lacksName(line)), [allRows]);
+  const needsNames = run.hasShortNames && (!!search || selected.key !== key || rows.length < allRows.length);
+  useLayoutEffect(() => void (needsNames && loadNames()), [needsNames]);
   // Of a job that does not match its code, this is the stored step that was not called.
   const expected = blocked?.reason === "failing" ? undefined : blocked?.expected;
   const childId = selected.step?.child?.id ?? "";
@@ -154,6 +158,10 @@ function Waterfall({ queue, id, run, now, blocked }: Props & Job & { now: number
   );
 }
 
-export function RunView({ reading, ...props }: Props & { reading: ReturnType<typeof useRun> }) {
-  return <Loaded of={reading}>{({ run, now }) => run && <Waterfall {...props} run={run} now={now} />}</Loaded>;
+export function RunView({ reading, ...props }: Props & { reading: RunReading }) {
+  return (
+    <Loaded of={reading}>
+      {({ run, now }) => run && <Waterfall {...props} run={run} now={now} loadNames={reading.loadNames} />}
+    </Loaded>
+  );
 }

@@ -15,12 +15,13 @@ const RUNNING_LISTED_MAX = 20;
 const FILTER_LABELS = { failures: "Failures", waiting: "Waiting" };
 
 function Headline({ root }: { root: Line }) {
-  const { steps, permits, state } = root.job.run;
+  const { steps, permits, state, isRestarted } = root.job.run;
   const running = steps.filter((step) => step.running !== undefined).length;
+  const count = plural(steps.filter(({ kind }) => kind !== "undo" && kind !== "race").length, "step");
   const parts = [
-    `${plural(steps.filter(({ kind }) => kind !== "undo" && kind !== "race").length, "step")} in ${lasting(root.to - root.from)}`,
+    isRestarted ? `${count} since it restarted` : `${count} in ${lasting(root.to - root.from)}`,
     running > 0 && `${number(running)}${running < RUNNING_LISTED_MAX ? "" : " or more"} running`,
-    ...permits.map(({ limiter, count }) => `${number(count)} waiting for ${limiter}`),
+    ...permits.map(({ limiter, count: waiting }) => `${number(waiting)} waiting for ${limiter}`),
   ];
   const hint = state === "active" ? "A step appears once it has run for a second, or has ended." : undefined;
   return (

@@ -55,6 +55,7 @@ function tagsOf(line: Line, expected: string | undefined): Tag[] {
   const queue = step?.child?.queueName ?? step?.adds ?? step?.sends;
   const tags: (Tag | false | undefined)[] = [
     step && line.key === expected && ["not called", "bad"],
+    type === "job" && line.job.run.isRestarted && ["restarted", "pending"],
     type === "group" && [number(below.length)],
     type === "loop" && [plural(below.length, "turn")],
     troubled.length > 0 && [failed > 0 ? `${number(failed)} failed` : `${number(troubled.length)} retried`, "bad"],

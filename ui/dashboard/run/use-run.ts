@@ -6,12 +6,18 @@ import { isLive, type Output, type Reading, read, revision } from "../api.ts";
 
 const POLL_MS = 2000;
 
+export interface RunReading extends Reading<Output<"run">> {
+  /** Asks for the whole names from now on, if the run has `hasShortNames`. */
+  loadNames: () => void;
+}
+
 /** `run` is undefined once the job is gone. It stays the same object while the job is unchanged. */
 export function useRun(
   { queue, id }: { queue: string; id: string },
-  { isPaused = false } = {},
-): Reading<Output<"run">> {
+  { isPaused = false, isChild = false },
+): RunReading {
   const [state, setState] = useState<Reading<Output<"run">>>({});
+  const [wholeNames, setWholeNames] = useState(isChild);
   const latest = useRef<Output<"run">>();
   const version = useStore(revision);
   useLayoutEffect(() => {
@@ -23,13 +29,14 @@ export function useRun(
     };
     async function load() {
       const known = latest.current;
-      const result = await read("run", { queue, id, stamp: known?.stamp }).catch((error: Error) => error);
+      const stamp = wholeNames && known?.run?.hasShortNames ? undefined : known?.stamp;
+      const result = await read("run", { queue, id, stamp, wholeNames }).catch((error: Error) => error);
       if (!isCurrent) return;
       if (result instanceof Error) {
         setState({ data: known, error: result });
         return schedule(POLL_MS);
       }
-      latest.current = known && result.stamp === known.stamp ? { ...known, now: result.now } : result;
+      latest.current = known && result.stamp === stamp ? { ...known, now: result.now } : result;
       setState({ data: latest.current });
       // Each change costs a read of all the steps, so a large run that is changing is polled less often.
       schedule(result.run?.pollMs ?? POLL_MS);
@@ -39,6 +46,6 @@ export function useRun(
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [queue, id, version, isPaused]);
-  return state;
+  }, [queue, id, version, isPaused, wholeNames]);
+  return { ...state, loadNames: () => setWholeNames(true) };
 }

@@ -151,9 +151,10 @@ class PagedRead {
 
   /** Loads the fields, except the steps that have a header copy among them, which it returns. */
   async loadSmall(fields: readonly Bytes[]): Promise<Bytes[]> {
-    const all = new Set(isIndexed(this.#marks) ? fields : []);
-    await this.load(fields.filter((field) => !all.has(PREFIX.header + field)));
-    return fields.filter((field) => all.has(PREFIX.header + field));
+    const copies = isIndexed(this.#marks) ? fields.filter((field) => field.startsWith(PREFIX.header)) : [];
+    const copied = new Set(copies.map((copy) => copy.slice(PREFIX.header.length)));
+    await this.load(fields.filter((field) => !copied.has(field)));
+    return fields.filter((field) => copied.has(field));
   }
 
   async load(fields: readonly Bytes[]): Promise<void> {

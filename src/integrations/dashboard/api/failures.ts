@@ -82,7 +82,8 @@ async function groupsOf({ directory, redactor }: Services, samples: QueueSample[
     examined += jobs.length;
     if (hasMore) unexamined += Math.max(0, countOf(sample) - elsewhereOf(sample) - cancelledCount - jobs.length);
     // A redacted message already includes its code.
-    const codes = new Map(redactor.isActive ? [] : jobs.map(({ id, errorCode }) => [id, errorCode]));
+    const coded = jobs.filter(({ blocked }) => !redactor.isActive && !redactor.hidesChild(blocked));
+    const codes = new Map(coded.map(({ id, errorCode }) => [id, errorCode]));
     const shown = jobs.map((job) => redactor.summary(job)).map((job) => ({ ...job, error: failureOf(job) }));
     for (const [cause, members] of groupByCause(shown)) {
       const [latest] = members;

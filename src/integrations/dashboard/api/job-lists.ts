@@ -83,8 +83,8 @@ async function search(
 ) {
   assertSearchable(filter, services);
   const page = await searchShown(queue, filter, { limit, cursor, from: end });
-  const shown = page.jobs.map((job) => services.redactor.summary(job));
-  return { ...page, jobs: shown.filter((job) => cause === undefined || hasCause(failureOf(job), cause)) };
+  const found = page.jobs.filter(hasShownError(services, { cause, error: filter.error }));
+  return { ...page, jobs: found.map((job) => services.redactor.summary(job)) };
 }
 
 /** One page. Finished jobs are listed newest first, others in queue order. */
@@ -187,9 +187,11 @@ export const bulkPreview = queueEndpoint(
 
 const { cursor: _cursor, ...CANCEL_FILTER } = FILTER;
 
-/** Whether a job belongs to a group of the Failures page, if one is given. */
-function isOfCause({ redactor }: Services, cause: string | undefined): (job: JobSummary) => boolean {
-  return (job) => cause === undefined || hasCause(failureOf(redactor.summary(job)), cause);
+/** Whether a job is in the Failures page's group `cause`, if given. A search for an `error` skips hidden ones. */
+function hasShownError({ redactor }: Services, { cause, error }: Record<"cause" | "error", string | undefined>) {
+  return (job: JobSummary): boolean =>
+    (error === undefined || !redactor.hidesChild(job.blocked)) &&
+    (cause === undefined || hasCause(failureOf(redactor.summary(job)), cause));
 }
 
 /** Counts the jobs that {@link cancelJobs} would cancel. Passing `until` on protects jobs that arrive afterwards. */
@@ -202,7 +204,7 @@ export const cancelCount = {
       contextOf(queue),
       { ...jobFilterOf(filter), until },
       { dryRun: true },
-      isOfCause(services, cause),
+      hasShownError(services, { cause, error: filter.error }),
     );
     return { count: counts.cancelled, marked: counts.marked, until };
   }),
@@ -214,10 +216,11 @@ export const cancelJobs = queueEndpoint(
   async (queue, { ids, cause, ...filter }, services) => {
     assertSearchable(filter, services);
     const options = { reason: "Cancelled from the dashboard" };
+    const isMatch = hasShownError(services, { cause, error: filter.error });
     let cancelled = 0;
     const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
     for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)])
-      cancelled += (await cancelMatches(contextOf(queue), each, options, isOfCause(services, cause))).cancelled;
+      cancelled += (await cancelMatches(contextOf(queue), each, options, isMatch)).cancelled;
     return { count: cancelled };
   },
 );

@@ -1,10 +1,18 @@
 /** Reads the times of all of a job's steps at once, and the errors of one step on request. */
 
+import * as v from "valibot";
 import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
+import { blockedOf } from "../../../features/job/blocked-state.ts";
 import { readOverrides } from "../../../features/job/stored-options.ts";
 import { retryTimesOf } from "../../../features/recovery/journal/operator-changes.ts";
-import { entryField, internalName, parseEntry, type StepEntry } from "../../../features/steps/journal/journal.ts";
+import {
+  entryField,
+  internalName,
+  parseEntry,
+  publicName,
+  type StepEntry,
+} from "../../../features/steps/journal/journal.ts";
 import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
@@ -12,9 +20,10 @@ import { type LiveStep, readActivity, withRunning } from "../../../features/step
 import { textOf } from "../../../protocol/bytes.ts";
 import { idTime } from "../../../protocol/id.ts";
 import { decodeText } from "../payload-text.ts";
+import { shortenNames } from "../short-names.ts";
 import { OPTIONAL_TEXT, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 import { codecOf } from "./job-details.ts";
-import { jobErrorOf, NAMES_MAX, pollMsFor } from "./steps.ts";
+import { NAMES_MAX, pollMsFor } from "./steps.ts";
 
 /** How much of an error's message is sent with every step, for tooltips and the search. */
 const ERROR_MAX = 120;
@@ -23,25 +32,32 @@ const ERROR_MAX = 120;
 export type Run = NonNullable<Awaited<ReturnType<typeof readRun>>>;
 
 /** Leaves `run` out if `stamp` is that of the previous response, and if the job is gone. */
-export const run = queueEndpoint({ id: TEXT, stamp: OPTIONAL_TEXT }, async (queue, { id, stamp: known }, services) => {
-  const job = { id, queueName: queue.name };
-  const [stamp, now] = await Promise.all([services.outlines.readStamp(job), readServerNow(services.engine)]);
-  return { stamp, now, run: stamp === known ? undefined : await readRun(services, job, stamp) };
-});
+export const run = queueEndpoint(
+  { id: TEXT, stamp: OPTIONAL_TEXT, wholeNames: v.exactOptional(v.boolean()) },
+  async (queue, { id, stamp: known, wholeNames = false }, services) => {
+    const job = { id, queueName: queue.name };
+    const [stamp, now] = await Promise.all([services.outlines.readStamp(job), readServerNow(services.engine)]);
+    return { stamp, now, run: stamp === known ? undefined : await readRun(services, job, { stamp, wholeNames }) };
+  },
+);
 
 /** The stored errors of a step, by its name in the journal, and the ID of the job that it added. */
 export const runStep = queueEndpoint({ id: TEXT, step: TEXT }, async ({ name: queueName }, { id, step }, services) => {
   const [stored] = await new StepCommands(services.engine, { id, queueName }).readFields([entryField(step)]);
-  const { failures = [], adds, result }: Partial<StepEntry> = stored ? parseEntry(step, stored) : {};
+  const { failures = [], adds, result, child }: Partial<StepEntry> = stored ? parseEntry(step, stored) : {};
   const isShown = adds !== undefined && result !== undefined && services.directory.isShown(adds);
   const text = isShown ? await decodeText(result, codecOf(services, queueName)).catch(() => "") : "";
   return {
-    errors: failures.map(({ error }) => services.redactor.error(jobErrorOf(error))),
+    errors: failures.map(({ error }) => services.redactor.stepError(error, { child })),
     addedId: /^"(\w+)"$/.exec(text)?.[1],
   };
 });
 
-async function readRun(services: Services, job: JobPlace, stamp: string) {
+async function readRun(
+  services: Services,
+  job: JobPlace,
+  { stamp, wholeNames }: { stamp: string; wholeNames: boolean },
+) {
   const { engine, outlines } = services;
   const [read, [name = "", claims, startedAt, finishedAt, opts = ""]] = await Promise.all([
     outlines.read(job, stamp),
@@ -55,12 +71,9 @@ async function readRun(services: Services, job: JobPlace, stamp: string) {
   const errors = new Map<string, number>();
   const stored = listSteps(journal);
   const { running, permits } = await readActivity(engine, job, read);
-  const steps = withRunning(stored, running).map((step) => {
-    const { kind } = step;
-    const isInternal = kind === "undo" || kind === "children" || kind === "restart";
-    const key = isInternal ? internalName(kind, step.name) : step.name;
-    return { name: key, ...timesOf(step, journal.entries.get(key) ?? {}, { ...services, addedAt, errors }) };
-  });
+  const setting = { entries: journal.entries, addedAt, errors };
+  const steps = withRunning(stored, running).map((step) => timesOf(step, setting, services));
+  const blocked = blockedOf(state, journal.fields.get(FIELD.blocked));
   const cause = journal.fields.get(FIELD.escaped);
   return {
     name: textOf(name),
@@ -71,7 +84,9 @@ async function readRun(services: Services, job: JobPlace, stamp: string) {
     /** The start of the latest claim. For a job without steps, that is when its work began. */
     started: since(startedAt),
     finished: state === "dead" || state === "completed" ? since(finishedAt) : undefined,
-    isBlocked: journal.fields.has(FIELD.blocked) && state !== "dead" && state !== "completed",
+    isBlocked: blocked !== undefined,
+    /** Whether it has lost all its steps, by `step.restart` or by running again after it completed. */
+    isRestarted: Number(journal.fields.get(FIELD.baseEpoch) ?? journal.fields.get(FIELD.epoch)) > 0,
     /** Whether a retry or a restart has discarded steps. */
     hasDiscarded: journal.fields.has(FIELD.epoch),
     /** From when on its workers have recorded waits. */
@@ -81,6 +96,7 @@ async function readRun(services: Services, job: JobPlace, stamp: string) {
     /** The step whose failure ended the job. */
     cause: cause && textOf(cause),
     steps,
+    hasShortNames: !wholeNames && shortenNames(uneventful(steps, blocked?.expected)),
     errors: [...errors.keys()],
     /** How many steps wait for each limiter. */
     permits,
@@ -91,17 +107,31 @@ async function readRun(services: Services, job: JobPlace, stamp: string) {
   };
 }
 
+/** The steps that a closed group does not list, and that nothing refers to by name. */
+function uneventful(steps: ReturnType<typeof timesOf>[], expected: string | undefined) {
+  const named = new Set([expected, ...steps.filter(({ kind }) => kind === "undo").map(({ name }) => publicName(name))]);
+  return steps.filter(
+    ({ name, kind, state, failures }) =>
+      state === "completed" && kind !== "race" && kind !== "undo" && failures === undefined && !named.has(name),
+  );
+}
+
 /** Adds the step's errors to `errors`, and refers to them by their position. */
 function timesOf(
   step: LiveStep,
-  entry: Partial<StepEntry>,
-  { redactor, directory, addedAt, errors }: Services & { addedAt: number; errors: Map<string, number> },
+  { entries, addedAt, errors }: { entries: Map<string, StepEntry>; addedAt: number; errors: Map<string, number> },
+  { redactor, directory }: Services,
 ) {
+  const { kind } = step;
+  const isInternal = kind === "undo" || kind === "children" || kind === "restart";
+  const name = isInternal ? internalName(kind, step.name) : step.name;
+  const entry: Partial<StepEntry> = entries.get(name) ?? {};
   const since = (at: number) => Math.round(at - addedAt);
   const optional = (at: number | undefined) => (at === undefined ? at : since(at));
   const shown = (queue: string | undefined) => (queue !== undefined && directory.isShown(queue) ? queue : undefined);
   return {
-    kind: step.kind,
+    name,
+    kind,
     state: step.state,
     from: since(step.startedAt),
     to: optional(step.finishedAt),
@@ -119,7 +149,7 @@ function timesOf(
     failed: entry.failed,
     failures: entry.failures?.map((failure) => {
       const { work, backoffMs } = failure;
-      const text = redactor.error(jobErrorOf(failure.error)).message.slice(0, ERROR_MAX);
+      const text = redactor.stepError(failure.error, step).message.slice(0, ERROR_MAX);
       const error = errors.get(text) ?? errors.size;
       errors.set(text, error);
       return { from: since(failure.startedAt), to: since(failure.finishedAt), work, backoffMs, error };
@@ -128,7 +158,8 @@ function timesOf(
     message: step.message,
     branch: entry.branch,
     winner: step.winner,
-    child: shown(step.child?.queueName) === undefined ? undefined : step.child,
+    child: redactor.hidesChild(step) ? undefined : step.child,
+    isChildHidden: redactor.hidesChild(step) || undefined,
     adds: shown(entry.adds),
     sends: shown(entry.sends),
     isCommit: entry.commit,

@@ -4,13 +4,12 @@ import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { readRedoneSteps } from "../../../features/recovery/retry/retry-effects.ts";
-import { entryField, parseEntry, type StepError } from "../../../features/steps/journal/journal.ts";
+import { entryField, parseEntry } from "../../../features/steps/journal/journal.ts";
 import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
 import { type LiveStep, readActivity, withRunning } from "../../../features/steps/operator/running-steps.ts";
-import type { JobError } from "../../../index.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { encodeText, previewOf } from "../payload-text.ts";
@@ -147,25 +146,15 @@ async function readJournal({ engine }: Services, queueName: string, id: string) 
 }
 
 async function rowOf({ result, decodeError: _, ...step }: Step, codec: PayloadCodec, services: Services) {
-  const { options, redactor, directory } = services;
-  const isShort = result !== undefined && result.length <= EXCERPT_BYTES_MAX;
+  const { options, redactor } = services;
+  const isHidden = redactor.hidesChild(step);
+  const isShort = result !== undefined && result.length <= EXCERPT_BYTES_MAX && !isHidden;
   const preview = isShort ? await previewOf(result, codec, options.redact) : undefined;
   return {
     ...step,
     for: step.for?.slice(0, NAMES_MAX),
-    child: step.child && directory.isShown(step.child.queueName) ? step.child : undefined,
-    failures: step.failures.map((failure) => ({ ...failure, error: redactor.error(jobErrorOf(failure.error)) })),
+    child: isHidden ? undefined : step.child,
+    failures: step.failures.map((failure) => ({ ...failure, error: redactor.stepError(failure.error, step) })),
     excerpt: preview?.text.replace(/\n */g, " ").slice(0, EXCERPT_MAX),
-  };
-}
-
-export function jobErrorOf({ name, message, code, stack, cause, errors = [] }: StepError): JobError {
-  return {
-    name,
-    message,
-    code,
-    stack: stack?.split("\n").map((line) => line.trim()) ?? [],
-    cause: cause && jobErrorOf(cause),
-    errors: errors.map(jobErrorOf),
   };
 }

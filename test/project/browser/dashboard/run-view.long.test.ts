@@ -72,6 +72,29 @@ describe.skipIf(whyNoChromium())(withReason("the run view", whyNoChromium()), ()
     await eventually(labels).toEqual(["order", "part-0…1998", "part-1500"]);
   });
 
+  it("reads the IDs in a large group's names for an opened group, a link or a search, and not before", async () => {
+    const names = Array.from({ length: 120 }, () => `charge-${crypto.randomUUID()}`);
+    const [first = "", last = ""] = [names[0], names.at(-1)];
+    const { page, see, row, labels, param } = await setup(async ({ data }, { step }) => {
+      if (data !== "again") await step.restart("again");
+      await Promise.all(names.map((name) => step.run(name, () => `paid ${name}`)));
+    }, "completed");
+    await eventually(labels).toEqual(["order", "charge-*"]);
+    for (const text of ["120 steps since it restarted", /^restarted$/]) await see(text);
+    const link = page.url();
+    const requests = () => page.evaluate<string[]>("performance.getEntriesByType('resource').map(({ name }) => name)");
+    expect(decodeURIComponent((await requests()).join())).not.toContain('"wholeNames":true');
+    await row("charge-*").locator(".run-label").click();
+    await row(first.replace("charge-", "…")).click();
+    await see(`paid ${first}`);
+    expect(param("step")).toBe(first);
+    for (const query of [`step=${last}`, `search=${last.slice(-12)}`]) {
+      await page.goto("about:blank");
+      await page.goto(`${link}&${query}`);
+      await eventually(labels).toEqual(["order", "charge-*", last.replace("charge-", "…")]);
+    }
+  });
+
   it("moves neither the selection nor the scroll position when the run goes on", async () => {
     const { page, see, row, selected, queue, id } = await setup(async (_, { step }) => {
       for (const name of "abcdefghijklmnopqrstuvwxyz") await step.run(name, () => name);

@@ -1,5 +1,6 @@
 /** The routes of the run view and of the forms' suggestions: what they cost, and what they hide. */
 
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { createServer, get as httpGet, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -13,7 +14,7 @@ import { failing } from "../../features/steps/step-world.ts";
 import { runWorld } from "./run-world.ts";
 
 /** A waiting workflow after a fan-out of 2,000 steps under a limiter, with irregular times. */
-async function largeRun() {
+async function largeRun(nameOf = (at: number) => `chunk-${at}`) {
   const site = runWorld(
     () =>
       (_, { step }) =>
@@ -32,7 +33,7 @@ async function largeRun() {
       via: "transcriber",
       result: "1",
     } as const;
-    return entryChange(`chunk-${at}`, { ...entry, ...times });
+    return entryChange(nameOf(at), { ...entry, ...times });
   });
   await site.connection.command([
     "HSET",
@@ -57,8 +58,15 @@ async function largeRun() {
   return { ...site, id, sent };
 }
 
-it("reads 2,000 steps with at most 15 commands, and sends them in 25 kB", async () => {
-  const { id, sent, dashboard } = await largeRun();
+const hashOf = (at: number) => createHash("sha256").update(String(at)).digest("hex");
+const uuidOf = (at: number) => hashOf(at).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, "$1-$2-$3-$4-$5");
+
+it.each([
+  ["numbers", undefined],
+  ["UUIDs", (at: number) => `charge-${uuidOf(at)}`],
+  ["hashes", (at: number) => `upload:${hashOf(at)}`],
+])("reads 2,000 steps named with %s in at most 15 commands, and sends them in 25 kB", async (_, nameOf) => {
+  const { id, sent, dashboard } = await largeRun(nameOf);
   const server = createServer(dashboard.node).listen(0, "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
@@ -82,6 +90,39 @@ it("reads no steps for any poll of the page while the run is unchanged, and noti
   expect(sent().filter((call) => /^SREAD|^(HSCAN|HKEYS) \S+:steps| s:/.test(call))).toEqual([]);
   await queue.send(id, "other");
   expect((await read(id, { stamp })).run.messages).toMatchObject([{ name: "other" }]);
+});
+
+it("keeps the IDs of the steps that the page shows at first, and sends the others on request", async () => {
+  const names = Array.from({ length: 103 }, (_, at) => `charge-${uuidOf(at)}`);
+  const { after, read, view } = runWorld(() => async (_, { step }) => {
+    await step.run(names[0]!, () => {}, { undo: () => {} });
+    await step.run(names[1]!, ({ attempt }) => attempt === 1 && failing("busy")(), { attempts: 2, backoff: 0 });
+    await Promise.all([...names.slice(2, -1), `load-${uuidOf(0)}`].map((name) => step.run(name, () => {})));
+    await step.rollback("refund");
+    await step.wait(names.at(-1)!, { for: ["approval"] });
+  });
+  const id = await after(1000);
+  const namesOf = async (more: object) =>
+    (await read(id, more)).run.steps.filter(({ kind }) => kind === "run" || kind === "wait").map(({ name }) => name);
+  const whole = names.toSpliced(-1, 0, `load-${uuidOf(0)}`);
+  expect(await namesOf({})).toEqual(whole.toSpliced(2, 100, ...Array<string>(100).fill("charge-{0}")));
+  expect(await namesOf({ wholeNames: true })).toEqual(whole);
+  expect((await view(id)).line("charge-*").below).toHaveLength(102);
+});
+
+it("says that a run has started over, but not that of a retry from a step", async () => {
+  const { after, read, queue, clock } = runWorld(() => async ({ data }, { step }) => {
+    await step.run("first", () => {});
+    await step.run("second", () => {});
+    if (data === "again") await step.restart("last");
+  });
+  const isRestarted = (id: string) => clock.advance(1000).then(async () => (await read(id)).run.isRestarted);
+  const [plain, { id }] = [await after(1000), await queue.add("flow", "again")];
+  expect([await isRestarted(plain), await isRestarted(id)]).toEqual([false, true]);
+  for (const each of [plain, id]) await queue.retry(each, { state: "completed", fromStep: "second" });
+  expect([await isRestarted(plain), await isRestarted(id)]).toEqual([false, true]);
+  await queue.retry(plain, { state: "completed" });
+  expect(await isRestarted(plain)).toBe(true);
 });
 
 it("reads the steps once for the requests with which the page opens", async () => {
@@ -186,8 +227,43 @@ it("does not name the child that blocks a workflow, or its error, if the child's
         step.call("ship", { queueName: "hidden", name: "box" }),
     { worker: { workflows: { flow: { ifExhausted: "block" } } }, dashboard: { queues: ["q"] } },
   );
-  world.worker("hidden", failing("secret"), { attempts: 1 });
+  world.worker("hidden", () => Promise.reject(Object.assign(new Error("secret"), { code: "secret" })), { attempts: 1 });
   const id = await after(3_700_000);
   expect((await queue.getJob(id))?.blocked).toMatchObject({ child: { queueName: "hidden" } });
-  expect(JSON.stringify(await get("job", { id }))).not.toMatch(/secret|hidden/);
+  const pages = [
+    ...["job", "run", "steps", "flow"].map((route) => get(route, { id })),
+    get("runStep", { id, step: "ship" }),
+    get("jobs", { state: "scheduled" }),
+    get("failures", {}),
+  ];
+  expect(JSON.stringify(await Promise.all(pages))).not.toMatch(/secret|hidden/);
+  expect(await pages.at(-1)).toMatchObject({ blocked: { groups: [{ count: 1 }] } });
+  expect(await get("jobs", { state: "scheduled", error: "secret" })).toMatchObject({ jobs: [] });
+});
+
+it.each([
+  ["shows", ["q", "hidden"]],
+  ["hides", ["q"]],
+])("%s a call's error and result along with the child's queue", async (_, queues) => {
+  const { after, get, world } = runWorld(
+    () =>
+      async (_job, { step }) => {
+        await step.call("quote", { queueName: "hidden", name: "quote" });
+        await step.call("ship", { queueName: "hidden", name: "ship" }).catch(() => {});
+      },
+    { dashboard: { queues } },
+  );
+  world.worker("hidden", { quote: () => "secret price", ship: failing("secret address") }, { attempts: 1 });
+  const id = await after(1000);
+  const result = { id, field: "result", step: "quote" };
+  const pages = await Promise.all([
+    get("run", { id }),
+    get("runStep", { id, step: "ship" }),
+    get("steps", { id, search: "ship" }),
+    get("steps", { id, search: "quote" }),
+    get("content", result),
+    get("download", result),
+  ]);
+  expect(pages.map((page) => JSON.stringify(page).includes("secret"))).toEqual(pages.map(() => queues.length > 1));
+  expect(pages[0]).toMatchObject({ run: { steps: [{ state: "completed" }, { state: "failed" }] } });
 });
