@@ -63,6 +63,11 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     command === "TURN" &&
     args.includes("u") &&
     [...lastSeen].some(([key, job]) => "group" in job && "drained" in job && args.some((id) => key.endsWith(`:${id}`))),
+  "An undo gives jobs without a lane their turn back": ({ command, args, outcomes, stored }) =>
+    command === "TURN" &&
+    turnRuns(args).some(({ op }) => op === "u") &&
+    outcomes.length === 0 &&
+    stored.every(({ name }) => name === "cursor"),
   "An undo moves its lane to the head of the ring": (call) =>
     call.command === "TURN" &&
     turnRuns(call.args).some(({ op }) => op === "u") &&
