@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "1bee115dec1e9e7e";
+export const REVISION: string = "9b09c2544da841c0";

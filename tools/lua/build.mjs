@@ -36,6 +36,19 @@ function readSpecs() {
     .sort((a, b) => (a.plane + a.verb < b.plane + b.verb ? -1 : 1));
 }
 
+/**
+ * Puts each function's `@cold` or `@inline` tag in front of its Lua. The compiler hoists a function that is used before
+ * its declaration, and then drops its comment.
+ */
+function withTags(text, file) {
+  const tags = new Map(
+    file.statements.filter(ts.isFunctionDeclaration).map((node) => [node.name.text, ts.getJSDocTags(node)]),
+  );
+  return text.replace(/^(?:local )?function (?:____exports\.)?(\w+)/gm, (head, name) =>
+    [...(tags.get(name) ?? []).map((tag) => `-- @${tag.tagName.text}`), head].join("\n"),
+  );
+}
+
 /** Compiles all transitions; module path (`logic/lane`) to Lua text. */
 function compile(specs) {
   const entries = specs.map((spec) => join(source, "transition", `${pathOf(spec)}.ts`));
@@ -59,7 +72,9 @@ function compile(specs) {
   const program = ts.createProgram(entries, options, numberingHost(ts, options, specs));
   const writeFile = (path, text) => {
     const match = /^\/out\/transition\/(.*)\.lua$/.exec(path);
-    if (match) modules.set(match[1].replace(/_generated$/, ".generated"), tightened(text));
+    if (match === null) return;
+    const name = match[1].replace(/_generated$/, ".generated");
+    modules.set(name, withTags(tightened(text), program.getSourceFile(join(source, "transition", `${name}.ts`))));
   };
   const diagnostics = [
     ...ts.getPreEmitDiagnostics(program),
