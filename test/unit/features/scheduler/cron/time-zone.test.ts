@@ -27,3 +27,10 @@ it("finds each change of a decade to the millisecond", () => {
     expect(zone.segmentAt(changeMs)).toMatchObject({ fromMs: changeMs, offsetMs: 2 * HOUR, beforeMs: HOUR });
   }
 });
+
+it("follows Egypt's three changes in August and September 2010", () => {
+  const zone = new TimeZone("Africa/Cairo");
+  for (let ms = Date.UTC(2010, 7, 1); ms < Date.UTC(2010, 9, 5); ms += 24 * HOUR) {
+    expect(zone.segmentAt(ms).offsetMs).toBe(zone.offsetAt(ms));
+  }
+});
