@@ -1,5 +1,6 @@
 /** The store writes and reads the bytes that docs/internals/file-format.md promises. */
 
+import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { WIRE_VERSION } from "../../../../../src/protocol/wire-version.ts";
@@ -128,6 +129,12 @@ describe("a header", () => {
     expect([headerBytes(layer, header), readHeader(layer, bytes)]).toEqual([bytes, header]);
   });
 
+  it("of another program is not read, even with a correct checksum", () => {
+    const bytes = fileOf({ letter: "j", number: 1 }, []).fill("E", 0, 1);
+    bytes.writeUInt32LE(crc32(bytes.subarray(0, 28)), 28);
+    expect(readHeader(new MemoryFiles().layer(), bytes)).toBeUndefined();
+  });
+
   it("of an unknown kind is not read", () => {
     expect(readHeader(new MemoryFiles().layer(), fileOf({ letter: "x", number: 1 }, []))).toBeUndefined();
   });
@@ -168,6 +175,14 @@ describe("numbers and strings", () => {
     }
   });
 
+  it("are kept behind those that have been dropped", () => {
+    const writer = new ByteWriter(layer());
+    writer.text("old");
+    writer.text("new");
+    writer.dropFirst(4);
+    expect(contentOf(writer)).toEqual(bytesOf(text("new")));
+  });
+
   it("do not leave a large buffer behind once they are written", () => {
     const writer = new ByteWriter(layer());
     const small = writer.bytes;
@@ -183,6 +198,21 @@ describe("numbers and strings", () => {
     const texts = ["Aa", "BB", "Aa", "Aa", "", "A", "twelve bytes", "thirteen byte"];
     const reader = readerOf(texts.map(text));
     expect(texts.map(() => reader.text())).toEqual(texts);
+  });
+
+  it("share one string if they are short and repeat, as field names do", () => {
+    const base = layer();
+    const decoded: string[] = [];
+    const textAt: typeof base.textAt = (...args) => {
+      decoded.push(base.textAt(...args));
+      return base.textAt(...args);
+    };
+    const texts = ["state", "token", "twelve bytes", "thirteen byte"];
+    const reader = new ByteReader({ ...base, textAt });
+    const bytes = bytesOf([...texts, ...texts].map(text));
+    reader.open(bytes, 0, bytes.length);
+    while (reader.hasMore) reader.text();
+    expect(decoded).toEqual([...texts, "thirteen byte"]);
   });
 
   it("are not read from beyond their record", () => {

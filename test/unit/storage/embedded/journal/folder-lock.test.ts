@@ -248,6 +248,15 @@ describe("a lock whose owner is in another container", () => {
     expect([lock.isHeld(), held.size]).toEqual([false, 0]);
   });
 
+  it("goes to a waiting process if its file is deleted", async () => {
+    const files = new MemoryFiles();
+    await take(files, { space: "elsewhere" });
+    const ports = createTestPorts();
+    const taking = take(files, {}, ports);
+    files.layer().removeNow(`${folder}/lock-000001`);
+    expect((await inTime(ports, taking))?.isHeld()).toBe(true);
+  });
+
   it("goes to a waiting process as soon as the owner releases it", async () => {
     const files = new MemoryFiles();
     const owner = await take(files, { space: "elsewhere" });
@@ -360,6 +369,25 @@ describe("the owner of a lock", () => {
       expect(lock.isHeld()).toBe(false);
     },
   );
+
+  it("counts its heartbeats in the file, from 0", async () => {
+    const files = new MemoryFiles();
+    const ports = createTestPorts();
+    await take(files, {}, ports);
+    const content = () => JSON.parse(files.bytes("lock-000001").toString()) as unknown;
+    expect(content()).toMatchObject({ beats: "000000000000", uptimeMs: "000000001000" });
+    await ports.clock.advance(HEARTBEAT_MS);
+    expect(content()).toMatchObject({ beats: "000000000001" });
+  });
+
+  it("notices that its file was emptied", async () => {
+    const files = new MemoryFiles();
+    const ports = createTestPorts();
+    const lock = await take(files, {}, ports);
+    files.put(`${folder}/lock-000001`, Buffer.from(""));
+    await ports.clock.advance(HEARTBEAT_MS);
+    expect(lock.isHeld()).toBe(false);
+  });
 
   it("stops its heartbeats once it has lost it", async () => {
     const files = new MemoryFiles();

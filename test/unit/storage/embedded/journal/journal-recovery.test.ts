@@ -1,12 +1,12 @@
 /** How an open store gets over a failing disk, a lost folder, a full buffer and the end of its process. */
 
 import { describe, expect, it } from "vitest";
-import { Queue } from "../../../../../src/index.ts";
+import { Jobs } from "../../../../../src/features/command/job-commands.ts";
 import { UNSYNCED_BYTES_MAX, UNWRITTEN_BYTES_MAX } from "../../../../../src/storage/embedded/journal/journal.ts";
 import type { FsyncMode } from "../../../../../src/storage/embedded/journal/journal-start.ts";
 import { errorOf } from "../../../features/queue/scripted-engine.ts";
 import { fail, holdSyncs, record, storeFiles, takeOver } from "./disk-events.ts";
-import { MemoryFiles } from "./memory-files.ts";
+import { MemoryFiles, systemError } from "./memory-files.ts";
 import { everything, FOLDER, keysIn, keysOn, openStore } from "./open-store.ts";
 
 const MODES = ["always", "everysec", "no"] as const;
@@ -34,19 +34,33 @@ async function setup(fsync: FsyncMode = "everysec", files = new MemoryFiles()) {
 }
 
 describe("syncs", () => {
-  it("with always, a write that arrives during a sync waits for the next one", async () => {
-    const store = await setup("always");
-    const { files, clock, set } = store;
-    const outcomes: string[] = [];
-    const endFirst = holdSyncs(store);
+  it("with always, a write that arrives during a sync is acknowledged only after the next one", async () => {
+    const { files, clock, set } = await setup("always");
+    const syncs: (() => void)[] = [];
+    files.device = () => new Promise((resolve) => void syncs.push(resolve));
+    const acknowledged: string[] = [];
     for (const key of ["b", "c"]) {
-      void set(key).then(async () => outcomes.push(`${key} of ${String(await keysOn(files.afterPowerCut()))}`));
+      void set(key).then(() => acknowledged.push(key));
       await clock.settle();
     }
-    const operations = record(files);
-    await endFirst();
+    for (const expected of [["b"], ["b", "c"]]) {
+      expect(syncs).toHaveLength(1);
+      syncs.shift()?.();
+      await clock.settle();
+      expect([acknowledged, await keysOn(files.afterPowerCut())]).toEqual([expected, ["a", ...expected]]);
+    }
     await clock.advance(5000);
-    expect([outcomes.at(-1), operations]).toEqual(["c of a,b,c", ["sync journal-1", "sync journal-1"]]);
+    expect(syncs).toEqual([]);
+  });
+
+  it("with everysec, a write that arrives during a sync waits for its own second", async () => {
+    const store = await setup();
+    const endSyncs = holdSyncs(store);
+    await store.clock.advance(1000);
+    await store.set("b");
+    const operations = record(store.files);
+    await endSyncs();
+    expect(operations).toEqual(["sync journal-1"]);
   });
 
   it("with everysec, the writes of a second share one, and an idle store makes none", async () => {
@@ -118,14 +132,34 @@ describe("a burst of writes", () => {
 });
 
 describe("a write that is rolled back", () => {
-  it("leaves nothing in the journal if its transition fails halfway", async () => {
+  it("leaves nothing in the journal, at whichever key of the wrong type its transition fails", async () => {
     const { engine, files, set } = await setup();
-    const queue = new Queue("mail", { connection: engine });
-    await queue.add("first", 1);
-    await set("emq:{mail}:pending");
-    await Promise.all([set("b"), errorOf(() => queue.add("second", 2)), set("c")]);
-    const again = await openStore(files.afterKill());
-    expect(await everything(again.engine)).toEqual(await everything(engine));
+    const jobs = new Jobs(engine);
+    const enqueue = () => jobs.enqueue("mail", "JOB00000000100", "payload");
+    await enqueue();
+    const keys = (await keysIn(engine)).filter((key) => key.includes("{mail}"));
+    const outcomes: string[] = [];
+    for (const key of keys) {
+      await engine.command(["DEL", ...keys]);
+      const [, outcome] = await Promise.allSettled([set(key), enqueue(), engine.command(["INCR", "count"])]);
+      outcomes.push(outcome.status);
+      expect(await everything((await openStore(files.afterKill())).engine), key).toEqual(await everything(engine));
+    }
+    expect(outcomes).toContain("rejected");
+  });
+
+  it("is each one that the disk has not taken whole", async () => {
+    const { engine, files, set } = await setup();
+    const before = files.bytes("journal-000001.emq").length;
+    await set("b");
+    const recordBytes = files.bytes("journal-000001.emq").length - before;
+    const replies = [2 * recordBytes, systemError("ENOSPC")];
+    files.plan = () => replies.shift();
+    expect(await Promise.all([set("c"), set("d"), set("e")])).toEqual(["stored", "stored", "not_stored"]);
+    expect([await keysIn(engine), await keysOn(files.afterKill())]).toEqual([
+      ["a", "b", "c", "d"],
+      ["a", "b", "c", "d"],
+    ]);
   });
 
   it("wakes no waiting worker, unlike one that is stored", async () => {
@@ -197,6 +231,46 @@ describe("a store without a writable journal", () => {
     if (fsync !== "no") expect([files.openCount, await keysOn(files.afterPowerCut())]).toEqual([1, ["a", "b"]]);
     await engine.close();
     expect([files.openCount, await keysOn(files.afterPowerCut())]).toEqual([0, ["a", "b"]]);
+  });
+
+  it("links each new journal to the last synced offset of the one before", async () => {
+    const { files, clock, set } = await setup();
+    for (const key of ["b", "c"]) {
+      await set(key);
+      fail(files, /^sync/, 1);
+      await clock.advance(1000);
+    }
+    await set("d");
+    // Without its second journal, the store would have to write b again.
+    files.layer().removeNow(`${FOLDER}/journal-000002.emq`);
+    expect((await errorOf(() => openStore(files.afterKill()))).details["file"]).toBe("journal-000002.emq");
+  });
+
+  it("moves megabytes of unsynced writes to the new journal, and none that were synced", async () => {
+    const store = await setup();
+    const { files, clock, set } = store;
+    const endSyncs = holdSyncs(store);
+    await clock.advance(1000);
+    await set("large", "x".repeat(1 << 20));
+    await set("b");
+    await endSyncs();
+    fail(files, /^sync journal-1/);
+    await clock.advance(1000);
+    await set("c");
+    expect(await keysOn(files.afterKill())).toEqual(["a", "b", "c", "large"]);
+    expect(files.bytes("journal-000002.emq").includes("{emq}:version")).toBe(false);
+  });
+
+  it("does not claim that an unsynced journal is durable, so a power cut is not taken for damage", async () => {
+    const { files, set } = await setup();
+    fail(files, /^(write|truncate) journal-1/);
+    await set("undone");
+    await set("b");
+    await set("c");
+    // The disk has stored the new journal, but not the end of the old one.
+    const disk = files.afterKill();
+    disk.put(`${FOLDER}/journal-000001.emq`, files.bytes("journal-000001.emq").subarray(0, -1));
+    expect(await keysOn(disk)).toEqual([]);
   });
 
   it("still syncs the journal that it has left", async () => {
@@ -274,6 +348,13 @@ describe("closing", () => {
     }
   });
 
+  it("seals a journal that a killed process has left unsealed, even if nothing was added", async () => {
+    const { engine, files } = await openStore((await setup()).files.afterKill());
+    const operations = record(files);
+    await engine.close();
+    expect(operations).toContain("write journal-1");
+  });
+
   it("waits for a running sync", async () => {
     const store = await setup();
     const endSyncs = holdSyncs(store);
@@ -291,6 +372,19 @@ describe("closing", () => {
     fail(files, /^write/);
     await engine.close();
     expect(await keysOn(files.afterPowerCut())).toEqual(["a"]);
+  });
+
+  it("fails if the disk rejects the sync of acknowledged writes, also with fsync no", async () => {
+    const { engine, files } = await setup("no");
+    fail(files, /^sync|^create/);
+    expect((await errorOf(() => engine.close())).code).toBe("not_stored");
+  });
+
+  it("seals the new journal if its sync of the old one fails", async () => {
+    const { engine, files } = await setup();
+    const operations = fail(files, /^sync/, 1);
+    await engine.close();
+    expect(operations.slice(-2)).toEqual(["write journal-2", "sync journal-2"]);
   });
 
   it("makes a last try at a new journal", async () => {

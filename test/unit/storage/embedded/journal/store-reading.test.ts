@@ -1,6 +1,7 @@
 /** What opening, checking and repairing make of a folder with several files, or with unusual ones. */
 
 import { describe, expect, it } from "vitest";
+import { Jobs } from "../../../../../src/features/command/job-commands.ts";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { SILENCE_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import { hasStore } from "../../../../../src/storage/embedded/journal/folder-name.ts";
@@ -179,6 +180,30 @@ describe("a journal that is larger than the reader's window of a megabyte", () =
     expect([await keysIn(engine), ports.logger.lines]).toEqual([Object.keys(sizes), []]);
   });
 
+  it("is read once, without a buffer for the length that a torn record claims", async () => {
+    const whole = journal(1, link(0, 0), ...["a", "b", "c"].map((key) => set(key, key.repeat(MEGABYTE / 2))));
+    const torn = journal(1, set("torn")).subarray(HEADER_LENGTH);
+    torn.writeUInt32LE(100 * MEGABYTE, 8);
+    const store = closed(diskOf({ [J1]: Buffer.concat([whole, torn]) }));
+    const { layer } = store;
+    const counts = { read: 0, largestBuffer: 0 };
+    const allocate = (size: number) => {
+      counts.largestBuffer = Math.max(counts.largestBuffer, size);
+      return layer.allocate(size);
+    };
+    const open: typeof layer.open = (path, mode) => {
+      const file = layer.open(path, mode);
+      const read: typeof file.read = async (target, at) => {
+        const count = await file.read(target, at);
+        counts.read += count;
+        return count;
+      };
+      return { ...file, read };
+    };
+    const report = await checkStore({ ...store, layer: { ...layer, allocate, open } });
+    expect([report.keys, counts]).toEqual([3, { read: whole.length + torn.length, largestBuffer: MEGABYTE }]);
+  });
+
   it("is found damaged if the next intact record starts across the window's end", async () => {
     const damaged = Buffer.concat([journal(1, link(0, 0), set("a"))], MEGABYTE - 2);
     const filler = { body: Buffer.alloc(damaged.length - AFTER_A - 16) };
@@ -254,6 +279,17 @@ describe("opening", () => {
     await openStore(disk);
     const header = ["create journal-1", "write journal-1", "sync journal-1", "syncFolder"];
     expect(operations.slice(1, 7)).toEqual([...header, "write journal-1", "sync journal-1"]);
+  });
+
+  it("cuts a torn end off the file, so that a shorter record does not leave part of it behind", async () => {
+    const disk = diskOf({ [J1]: journal(1, link(0, 0), set("a"), set("torn", "x".repeat(500))).subarray(0, -1) });
+    await (await openStore(disk)).engine.close();
+    expect((await checkStore(closed(disk))).break).toBeUndefined();
+  });
+
+  it("remembers a key of the wrong type that another client wrote, so that operations still reject it", async () => {
+    const { engine } = await openStore(diskOf({ [J1]: journal(1, link(0, 0), set("emq:{mail}:active")) }));
+    expect((await errorOf(() => new Jobs(engine).claim("mail", 1000))).message).toContain("WRONGTYPE");
   });
 
   it("syncs what a killed process has left in the system's cache", async () => {
