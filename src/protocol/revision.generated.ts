@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "9b09c2544da841c0";
+export const REVISION: string = "609f36c1f41ac9ed";

@@ -224,7 +224,7 @@ function settleRun(
     place += 1;
   }
   if (run.returned.length > 1) restoreOrder(s, base, run.returned);
-  if (op === TURN_LETTER_UNCLAIM) restoreTurns(s, base, run.returned);
+  if (op === TURN_LETTER_UNCLAIM && run.returned.length > 0) restoreTurns(s, base, run.returned);
 }
 
 /** Returns a validated argument. Most are 0, which needs no parsing. */

@@ -63,17 +63,13 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     command === "TURN" &&
     args.includes("u") &&
     [...lastSeen].some(([key, job]) => "group" in job && "drained" in job && args.some((id) => key.endsWith(`:${id}`))),
-  "An undo gives jobs without a lane their turn back": ({ command, args, outcomes, stored }) =>
-    command === "TURN" &&
-    turnRuns(args).some(({ op }) => op === "u") &&
-    outcomes.length === 0 &&
-    stored.every(({ name }) => name === "cursor"),
-  "An undo moves its lane to the head of the ring": (call) =>
-    call.command === "TURN" &&
-    turnRuns(call.args).some(({ op }) => op === "u") &&
-    [...call.lastSeen].some(
-      ([key, job]) => "group" in job && "reserved" in job && call.args.some((id) => key.endsWith(`:${id}`)),
-    ),
+  "An undo gives back the turn that its claim has used in the round-robin": ({ command, args, lastSeen }) => {
+    if (command !== "TURN" || !turnRuns(args).some(({ op }) => op === "u")) return false;
+    const hasRing = [...lastSeen.keys()].some((key) => key.endsWith(":ring"));
+    return [...lastSeen].some(
+      ([key, job]) => "reserved" in job && (hasRing || "group" in job) && args.some((id) => key.endsWith(`:${id}`)),
+    );
+  },
   "A completion that deletes a job drops its tags from the index": ({ command, outcomes, stored }) =>
     ["TURN", "COMPLETE", "SFINISH", "CYCLE"].includes(command) && outcomes.length === 0 && stored.every(dropsTags),
   "Awaited jobs complete together with the others of their run, which changes the order of messages": (call) =>
