@@ -148,6 +148,20 @@ it("shows the same steps to a second viewer of a job whose retry is pending", as
   expect((await read(id, { stamp: first.stamp })).run).toBeUndefined();
 });
 
+it("shows the same run to a second viewer of a job whose retry from a step is pending", async () => {
+  const { after, read, queue } = runWorld(() => async (_, { step }) => {
+    await step.run("charge", () => {});
+    await step.run("pack", () => {});
+    await step.run("ship", failing("down"), { attempts: 1 });
+  });
+  const id = await after(10);
+  await queue.pause();
+  await queue.retry(id, { fromStep: "pack" });
+  const first = await read(id);
+  expect(first.run).toMatchObject({ steps: [{ name: "charge" }], hasDiscarded: true });
+  expect(await read(id)).toEqual(first);
+});
+
 const order: Handler = async (_, { step }) => {
   await step.run("charge", ({ attempt }) => attempt === 1 && failing("secret card")(), { attempts: 2, backoff: 0 });
   const id = await step.add("mail", { queueName: "hidden", name: "receipt" });
