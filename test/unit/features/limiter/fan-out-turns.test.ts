@@ -160,6 +160,14 @@ describe("an extra turn", () => {
     await expectTurnAfter(gapMs, other);
   });
 
+  it("keeps its gap when one begins for another key", () => {
+    const turns = new ExtraTurns();
+    turns.postpone("api:acme", { at: 0, ms: 1000 });
+    expect(turns.mayBegin("api:globex", 1)).toBe(true);
+    turns.postpone("api:globex", { at: 1, ms: 1000 });
+    expect(turns.mayBegin("api:acme", 999)).toBe(false);
+  });
+
   it("is not put off by a clock that is set back", async () => {
     const { clock, keptFromLine } = setup();
     const { one, other } = keptFromLine();

@@ -190,6 +190,19 @@ describe("a call that waits in place", () => {
     },
   );
 
+  it.each([
+    { kind: "step", outcome: { limiter: "paused" } },
+    { kind: "clean-up", outcome: "made" },
+  ] as const)("goes ahead of a job that waits in a queue only as started work: $kind", async ({ kind, outcome }) => {
+    const { world, paused, step, code, worker } = scriptedJob();
+    const limiter = await paused(10, { maxWait: 100 });
+    worker.hasSlot = false;
+    await step().try(limiter);
+    worker.hasSlot = true;
+    const [result] = await Promise.all([code(kind).try(limiter), world.advance(10)]);
+    expect([result]).toMatchObject([outcome]);
+  });
+
   it("does not undo the job's wait by a later refusal that it may skip", async () => {
     const { world, paused, handler, worker } = scriptedJob();
     const [needed, optional] = [await paused(HOUR), await paused(HOUR, { maxWait: 0 }, "optional")];
@@ -306,6 +319,42 @@ describe("parallel steps", () => {
     await Promise.all([5, 5, 6, 4].map((cost) => step().try(limiter, undefined, { cost })));
     // After the first request, which is not a step's, only the costs 5 and 4 are sent.
     expect(requests()).toHaveLength(3);
+  });
+
+  it("under maxWait, do not share a refusal that came after a wait", async () => {
+    const { world, limiterOf, step } = scriptedJob();
+    const limiter = limiterOf("one", { concurrency: 1, maxWait: 6 });
+    void limiter.run({ signal: new AbortController().signal }, hold);
+    await Promise.all([step().try(limiter), step().try(limiter), world.advance(20)]);
+    const callers = new Set(world.engine.sent("PTAKE").map(({ args: [permit] }) => permit));
+    expect(callers.size).toBe(3);
+  });
+
+  it("stay in order when one in the middle is aborted", async () => {
+    const { world, api, paused, step, requests } = scriptedJob();
+    const limiter = await paused(10);
+    const [first, middle, last] = [step(), step(), step()];
+    void step().call(api, hold);
+    const outcomes = Promise.all([first, middle, last].map((own) => own.try(limiter)));
+    await world.advance(0);
+    middle.abort();
+    await world.advance(5);
+    // Only the call that holds a permit, and the first step, have asked.
+    expect(requests()).toHaveLength(2);
+    await world.advance(5);
+    expect(await outcomes).toMatchObject(["made", { name: "AbortError" }, "made"]);
+  });
+
+  it("with different limiters stay in order too, until one has a permit", async () => {
+    const { world, api, limiterOf, paused, step, requests } = scriptedJob();
+    const middle = step();
+    void step().try(await paused(10, { maxWait: 100 }));
+    void middle.try(limiterOf("quota"));
+    void step().try(api);
+    await world.advance(0);
+    middle.abort();
+    await world.advance(5);
+    expect(requests()).toEqual(["new"]);
   });
 
   it("under maxWait, each have their own wait", async () => {

@@ -88,3 +88,25 @@ it("a handler that checkReplay replays takes no permit", async () => {
   expect(await replayed.try(await paused(60_000))).toBe("made");
   expect(requests()).toEqual([]);
 });
+
+it.each([
+  { hasFailed: true, isRefused: true, listeners: 1 },
+  { hasFailed: true, isRefused: false, listeners: 0 },
+  { hasFailed: false, isRefused: true, listeners: 0 },
+])("only a refusal that failed code may never await is kept from ending the process: %j", async (how) => {
+  const { world, paused, handler } = scriptedJob();
+  const limiter = await paused(how.isRefused ? 60_000 : 0);
+  const before = process.listenerCount("unhandledRejection");
+  handler.state.hasFailed = how.hasFailed;
+  await handler.try(limiter, () => Promise.reject(new Error("declined")));
+  expect(process.listenerCount("unhandledRejection") - before).toBe(how.listeners);
+  await world.settle();
+});
+
+it("a context without a signal works outside a job", async () => {
+  const { world, limiterOf } = scriptedJob();
+  const limiter = limiterOf("one", LIMITS);
+  const call = () => limiter.run({ signal: undefined } as never, () => world.pause(4).then(() => "made"));
+  const [results] = await Promise.all([Promise.all([call(), call()]), world.advance(10)]);
+  expect(results).toEqual(["made", "made"]);
+});

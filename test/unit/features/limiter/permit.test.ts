@@ -48,6 +48,14 @@ describe("a held permit", () => {
     expect(await limiter.status()).toMatchObject({ held: 0 });
   });
 
+  it("is not confused with that of another process", async () => {
+    const { world, limiter, ask, inOtherProcess } = callers({ concurrency: 2 });
+    void ask("here", 100);
+    void ask("there", 100, inOtherProcess());
+    await world.advance(0);
+    expect(await limiter.status()).toMatchObject({ held: 2 });
+  });
+
   it("does not keep the process alive", async () => {
     const { world, limiter, context } = callers({ concurrency: 1 });
     void limiter.run(context, () => new Promise(() => {}));

@@ -110,6 +110,18 @@ describe("runNow", () => {
     expect(await world.queue.getJob(id)).toMatchObject({ name: "report" });
   });
 
+  it("rejects if a dozen more IDs are taken too", async () => {
+    const { world, queue } = await setup();
+    const act = world.engine.act.bind(world.engine);
+    world.engine.act = async (command, keys, args) => {
+      if (command === "FIRENOW") await queue.add("unrelated", {}, { id: args[1]! });
+      return await act(command, keys, args);
+    };
+    const unlucky = new QueueCore(QUEUE, borrowed(world.engine));
+    await expect(unlucky.runJobScheduler("report")).rejects.toMatchObject({ code: "id_collision" });
+    expect(world.engine.sent("FIRENOW")).toHaveLength(13);
+  });
+
   it("rejects if the queue is full", async () => {
     const { queue, scheduler } = await setup();
     await queue.setLimits({ maxWaiting: 1 });

@@ -130,14 +130,14 @@ it("keeps its suffix when two processes try to fire the same occurrence", async 
   expect(await command("HGET", `${CRON}:s`, "id_suffix")).toBe(suffix);
 });
 
-it("has the time of the latest occurrence of a late protocol 3 repeat", async () => {
+it("has the time of the latest occurrence if a protocol 3 repeat is late", async () => {
   const { world } = setup();
-  await world.repeats.register(QUEUE, "old", { everyMs: MINUTE, template: "1" });
+  await world.repeats.register(QUEUE, "old", { everyMs: MINUTE, template: "1", firstInMs: 7 });
   await world.advance(2.5 * MINUTE);
   world.keeper();
   await world.advance(0);
   const jobs = await world.queue.getJobs(["pending"]);
-  expect(jobs.map(({ id }) => idTime(id))).toEqual([dateAt(2 * MINUTE)]);
+  expect(jobs.map(({ id }) => idTime(id))).toEqual([dateAt(2 * MINUTE + 7)]);
 });
 
 it("is generated for an occurrence that is older than the first possible ID", async () => {

@@ -108,6 +108,18 @@ describe("a firing process", () => {
     expect(await world.nextOf("report")).toBe(3 * HOUR);
   });
 
+  it("does not try another ID if a second process has fired first, and the job is gone", async () => {
+    const { world, queue, timesOf } = setup();
+    await queue.upsertJobScheduler("report", { every: "1h", immediately: true });
+    world.engine.latencyMs = 10;
+    world.keeper();
+    await world.advance(15);
+    world.worker({ removeOnComplete: true }, undefined, world.otherEngine());
+    await world.advance(SECOND);
+    expect(world.runs).toHaveLength(1);
+    expect(timesOf("FIRE")).toHaveLength(1);
+  });
+
   it("reports a collision if a dozen generated IDs are taken too", async () => {
     const { world, queue, timesOf } = setup();
     await queue.upsertJobScheduler("report", { every: "1h", immediately: true });
@@ -187,6 +199,17 @@ describe("when the server fails", () => {
     await world.advance(50);
     expect(timesOf("FIRE")).toHaveLength(16);
     expect(timesOf("DUE")).toEqual([0]);
+  });
+
+  it("a process reports a missing permission as its own failure, and not as a broken scheduler", async () => {
+    const { world, addRepeat } = setup();
+    await addRepeat("report");
+    const error = new EchoMQError("permission", "No");
+    world.engine.faultOf = ({ command }) => (command === "FIRE" ? { error, when: "before" } : undefined);
+    world.keeper();
+    await world.advance(0);
+    expect(world.errors).toEqual([error]);
+    expect(world.ports.logger.lines).toEqual([]);
   });
 
   it("a lost reply does not make a second job", async () => {

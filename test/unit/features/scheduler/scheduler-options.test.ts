@@ -97,6 +97,13 @@ describe("a scheduler", () => {
     await expect(upsert).rejects.toMatchObject({ details });
   });
 
+  it("stores no default, so that an upsert after an upgrade does not restart it", async () => {
+    const { engine, queue } = setup();
+    await queue.upsertJobScheduler("s", PATTERN);
+    const stored = await engine.command(["HMGET", `emq:{${QUEUE}}:cron:s`, "rule", "policy", "overlap"]);
+    expect(stored).toEqual(['{"pattern":"0 6 * * *"}', null, null]);
+  });
+
   it("is unchanged if an upsert only spells out the defaults", async () => {
     const { queue } = setup();
     await queue.upsertJobScheduler("s", PATTERN);

@@ -43,6 +43,12 @@ it("lists those with the same next run by name, whichever set they are in", asyn
   expect((await queue.getJobSchedulers({ cursor: first.cursor })).schedulers).toMatchObject([{ id: "zulu" }]);
 });
 
+it("lists a repeat before a scheduler with the same next run and a later name", async () => {
+  const { queue, dueAt } = await setup();
+  await queue.upsertJobScheduler("zulu", { every: "1s", startDate: dueAt });
+  expect((await queue.getJobSchedulers({ limit: 1 })).schedulers).toMatchObject([{ id: "old" }]);
+});
+
 it("resumes a repeat on its own grid", async () => {
   const { queue, dueAt, ports } = await setup();
   expect(await queue.pauseJobScheduler("old")).toBe(true);
