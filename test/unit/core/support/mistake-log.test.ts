@@ -146,8 +146,8 @@ it("a repeated bulk reads at most 100 names, and a failed read does not fail it"
   const command = vi.spyOn(world.connection, "command").mockRejectedValue(new Error("NOPERM"));
   expect(await queue.addBulk(items)).toHaveLength(150);
   const reads = command.mock.calls.map(([parts]) => parts).filter(([name]) => name === "HMGET");
-  // As many reads look for a holder that is dead or cancelled.
-  expect([reads.filter((parts) => parts.includes("name")).length, reads.length]).toEqual([100, 200]);
+  // The same reads look for a holder that is dead or cancelled.
+  expect(reads.map((parts) => parts.includes("name") && parts.includes("cancel"))).toEqual(Array(100).fill(true));
   command.mockRestore();
 });
 
