@@ -17,7 +17,9 @@ import type { QueueKeys } from "./queue-keys.ts";
 /** Entries of the ring per page. It exceeds the 1,024 of a full ring, which rotates and so must be read at once. */
 const RING_PAGE = 1100;
 
-/** The names that a snapshot first reads from each place. A queue that has more also has the lane index. */
+/**
+ * The names that a snapshot first reads from `rest`. A queue with as many, there or on the ring, has the lane index.
+ */
 const BATCH_LANES = 1001;
 
 /** Pages through the lanes with a rate limit. Each appears at least once. */
@@ -40,14 +42,15 @@ export function laneNamePages(engine: Engine, keys: QueueKeys): AsyncGenerator<B
  * a thousand lanes, and the index has the names of a queue with more.
  */
 export async function* laneNameSnapshot(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
-  const batch = await Promise.all([
-    engine.command(["LRANGE", ringKey(keys.base), "0", String(BATCH_LANES - 1)]),
+  // Its first page is the ring.
+  const listed = listedLanePages(engine, keys);
+  const [ring, resting] = await Promise.all([
+    listed.next(),
     engine.command(["ZRANGE", restKey(keys.base), "0", String(BATCH_LANES - 1)]),
   ]);
-  const pages = batch.map((reply) => listOf(reply).map((name) => bytesReply(name)));
-  const sources = pages.some((page) => page.length === BATCH_LANES)
-    ? [listedLanePages(engine, keys), indexedLanes(engine, keys, "")]
-    : [configuredLanePages(engine, keys)];
+  const pages = [ring.done ? [] : ring.value, listOf(resting).map((name) => bytesReply(name))];
+  const hasMany = pages.some((page) => page.length >= BATCH_LANES);
+  const sources = hasMany ? [listed, indexedLanes(engine, keys, "")] : [configuredLanePages(engine, keys)];
   for (const source of sources) for await (const page of source) pages.push(page);
   yield* distinct(pages);
 }
