@@ -73,7 +73,7 @@ export function listSteps(journal: Journal): StepInfo<Bytes>[] {
   return entries.map(([name, entry]) => infoOf(name, entry));
 }
 
-function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
+export function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
   const { kind, startedAt, finishedAt, failed = 0, failures = [], message, child } = entry;
   const state = entry.lost === true ? "cancelled" : entry.state;
   return {

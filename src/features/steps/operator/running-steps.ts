@@ -6,7 +6,7 @@ import { publicName } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { parseRunningNote } from "../journal/running-note.ts";
 import type { StoredJournal } from "../journal/step-commands.ts";
-import type { StepInfo } from "./read-steps.ts";
+import { infoOf, type StepInfo } from "./read-steps.ts";
 
 /** A step or undo whose current attempt began at `runningSince`. */
 export interface RunningFunction {
@@ -17,20 +17,6 @@ export interface RunningFunction {
 
 /** A step that may be running. */
 export type LiveStep<Result = unknown> = StepInfo<Result> & { readonly runningSince?: number };
-
-const UNSTORED = {
-  state: "waiting",
-  finishedAt: undefined,
-  dueAt: undefined,
-  attempts: 0,
-  failures: [],
-  result: undefined,
-  decodeError: undefined,
-  for: undefined,
-  message: undefined,
-  winner: undefined,
-  child: undefined,
-} as const;
 
 /** What a job is doing right now. */
 export interface Activity {
@@ -79,5 +65,10 @@ export function withRunning<Result>(
     return found ? { ...step, ...found, dueAt: undefined, limiter: undefined } : step;
   });
   const unstored = running.filter((each) => !steps.some((step) => isSameStep(each, step)));
-  return [...marked, ...unstored.map((each) => ({ ...UNSTORED, ...each, startedAt: each.runningSince }))];
+  return [...marked, ...unstored.map(unstoredStep)];
+}
+
+function unstoredStep({ name, kind, runningSince }: RunningFunction): LiveStep<never> {
+  const entry = { kind, state: "waiting", index: 0, after: 0, startedAt: runningSince } as const;
+  return { ...infoOf(name, entry), result: undefined, runningSince };
 }
