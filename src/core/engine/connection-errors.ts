@@ -19,6 +19,11 @@ export function isRejectedCommand(error: unknown): boolean {
   return isEchoMQError(error, "permission") || isEchoMQError(error, "refused");
 }
 
+/** For `catch`, where a related job may be in a queue that this client's ACL does not let it use. */
+export function ifDenied(error: unknown): undefined {
+  if (!isEchoMQError(error, "permission")) throw error;
+}
+
 /** Whether the connection broke during a call. Calls queued behind it may still succeed on the next connection. */
 export function isCut(error: EchoMQError): boolean {
   return error.code === "disconnected" && error.details["sent"] !== false;

@@ -1,7 +1,7 @@
 /** Samples the children that a job waits for, to tell whether they are failing and why. */
 
+import { ifDenied } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import type { FailingChildren } from "../admin/explain-reasons.ts";
 import { type JobPlace, readEach } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -66,9 +66,4 @@ async function causeOf(sample: Sample, queueName: string, child: Candidate): Pro
     if (cause !== undefined) return cause;
   }
   return undefined;
-}
-
-/** A child may be in a queue that this client's ACL does not let it read. */
-function ifDenied(error: unknown): undefined {
-  if (!isEchoMQError(error, "permission")) throw error;
 }

@@ -4,9 +4,9 @@
  * The job's next run cancels them too, but a running child can hold the lane that this run needs.
  */
 
+import { ifDenied } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
-import { isEchoMQError } from "../../../protocol/errors.ts";
 import { isUnfinished, type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { type CancelManner, type CancelOutcome, cancelJob } from "../../flow/actions/job-actions.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
@@ -42,7 +42,7 @@ export async function cancelWorkflow(
   const wasDead = outcome === "gone" && manner.isByUser === true && (await readMarks(engine, job)).state === "dead";
   // A dead job has no next run, so its caller must learn of a failure that a repeat can fix. A missing permission is
   // none: the job has its mark, and the server has listed it for a worker, which stops its children.
-  if (wasDead) await cancelChildrenOfDead(engine, job, reason).catch(unlessForbidden);
+  if (wasDead) await cancelChildrenOfDead(engine, job, reason).catch(ifDenied);
   if (outcome === "marked" || outcome === "dead")
     await cancelChildren(engine, job, reason, manner.mode === "force").catch(() => {});
   if (outcome === "dead") await abandonChildren(engine, job).catch(() => {});
@@ -172,8 +172,4 @@ async function childrenToCancel(tree: CancelledTree, states: Child["state"][], f
       .filter((entry) => entry.state === "waiting" || child.state !== "open")
       .some((entry) => (isStepChild(child) ? entry.child?.id === child.id : entry.kind === "children"));
   return children.filter((child) => !isSpared(child));
-}
-
-function unlessForbidden(error: unknown): void {
-  if (!isEchoMQError(error, "permission")) throw error;
 }

@@ -5,8 +5,8 @@
  * looks at it from time to time, and is blocked in its place.
  */
 
+import { ifDenied } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
-import { isEchoMQError } from "../../../protocol/errors.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { isParked, promoteJob } from "../../flow/actions/job-actions.ts";
@@ -78,9 +78,4 @@ async function failureOf(
   const [opts = ""] = await readFields(engine, place, "opts");
   if (!isCalled(opts) || readOverrides(opts).attempts !== undefined) return undefined;
   return { error: lastError, stopped: (await isParked(engine, place)) ? "expired" : undefined };
-}
-
-/** A child may be in a queue that the worker's ACL does not let it read. */
-function ifDenied(error: unknown): undefined {
-  if (!isEchoMQError(error, "permission")) throw error;
 }
