@@ -162,6 +162,13 @@ describe("a write that is rolled back", () => {
     ]);
   });
 
+  it("is undone although a read has followed it, and that read fails too", async () => {
+    const { engine, files, set } = await setup();
+    fail(files, /^write/, 1);
+    const [written, read] = await Promise.all([set("undone"), errorOf(() => engine.command(["GET", "undone"]))]);
+    expect([written, read.code, await keysIn(engine)]).toEqual(["not_stored", "not_stored", ["a"]]);
+  });
+
   it("wakes no waiting worker, unlike one that is stored", async () => {
     const { engine, files, clock } = await setup();
     let wakeUps = 0;
@@ -259,6 +266,30 @@ describe("a store without a writable journal", () => {
     await set("c");
     expect(await keysOn(files.afterKill())).toEqual(["a", "b", "c", "large"]);
     expect(files.bytes("journal-000002.emq").includes("{emq}:version")).toBe(false);
+  });
+
+  it("after a torn write does not repeat earlier records in the new journal", async () => {
+    const { engine, files, set } = await setup();
+    await engine.command(["APPEND", "large", "x".repeat(1 << 20)]);
+    fail(files, /^(write|truncate) journal-1/);
+    await set("undone");
+    await set("b");
+    expect(files.bytes("journal-000002.emq").length).toBeLessThan(1000);
+  });
+
+  it("does not fall back to a journal that it has given up when a late sync of that one succeeds", async () => {
+    const store = await setup();
+    const { files, clock, set, exit } = store;
+    const endSyncs = holdSyncs(store);
+    await clock.advance(1000);
+    await set("b");
+    fail(files, /^sync/, 1);
+    exit();
+    await endSyncs();
+    await set("c");
+    fail(files, /^sync/, 1);
+    await clock.advance(1000);
+    expect(await keysOn(files.afterPowerCut())).toEqual(["a", "b", "c"]);
   });
 
   it("does not claim that an unsynced journal is durable, so a power cut is not taken for damage", async () => {

@@ -6,7 +6,7 @@ import { type Command, CommandTable } from "../../../../../src/storage/embedded/
 import { openStore } from "../../../../../src/storage/embedded/journal/store-opening.ts";
 import { Keyspace } from "../../../../../src/storage/embedded/store/keyspace.ts";
 import { StringValue } from "../../../../../src/storage/embedded/store/string-value.ts";
-import { fail } from "./disk-events.ts";
+import { fail, storeFiles } from "./disk-events.ts";
 import { MemoryFiles } from "./memory-files.ts";
 import { FOLDER, keysOn } from "./open-store.ts";
 
@@ -32,7 +32,7 @@ async function setup() {
   return { files, clock: ports.clock, keyspace, table, journal, set, failTransition };
 }
 
-it("keeps the other commands of a transaction in which a transition fails", async () => {
+it("records only the other commands of a transaction in which a transition fails", async () => {
   const { files, clock, journal, set, failTransition } = await setup();
   failTransition();
   failTransition("undone first");
@@ -41,7 +41,7 @@ it("keeps the other commands of a transaction in which a transition fails", asyn
   set("after");
   journal.end();
   await clock.settle();
-  expect(await keysOn(files.afterKill())).toEqual(["after", "before"]);
+  expect([storeFiles(files), await keysOn(files.afterKill())]).toEqual([["journal-1"], ["after", "before"]]);
 });
 
 it("undoes a plain command that fails after its first write", async () => {

@@ -287,8 +287,8 @@ describe("opening", () => {
     expect((await checkStore(closed(disk))).break).toBeUndefined();
   });
 
-  it("remembers a key of the wrong type that another client wrote, so that operations still reject it", async () => {
-    const { engine } = await openStore(diskOf({ [J1]: journal(1, link(0, 0), set("emq:{mail}:active")) }));
+  it("remembers a key of the wrong type that another client wrote, so that operations on its queue still fail", async () => {
+    const { engine } = await openStore(diskOf({ [J1]: journal(1, link(0, 0), set("emq:{mail}:dead")) }));
     expect((await errorOf(() => new Jobs(engine).claim("mail", 1000))).message).toContain("WRONGTYPE");
   });
 
