@@ -288,7 +288,7 @@ describe("opening", () => {
   });
 
   it("remembers a key of the wrong type that another client wrote, so that operations on its queue still fail", async () => {
-    const { engine } = await openStore(diskOf({ [J1]: journal(1, link(0, 0), set("emq:{mail}:dead")) }));
+    const { engine } = await openStore(diskOf({ [J1]: journal(1, link(0, 0), set("emq:{mail}:active")) }));
     expect((await errorOf(() => new Jobs(engine).claim("mail", 1000))).message).toContain("WRONGTYPE");
   });
 
