@@ -287,9 +287,11 @@ describe("opening", () => {
     expect((await checkStore(closed(disk))).break).toBeUndefined();
   });
 
-  it("remembers a key of the wrong type that another client wrote, so that operations on its queue still fail", async () => {
-    const { engine } = await openStore(diskOf({ [J1]: journal(1, link(0, 0), set("emq:{mail}:active")) }));
-    expect((await errorOf(() => new Jobs(engine).claim("mail", 1000))).message).toContain("WRONGTYPE");
+  it("remembers a key of the wrong type that another client wrote, so that a claim on its queue still fails", async () => {
+    const { engine } = await openStore(diskOf({ [J1]: journal(1, link(0, 0), set("emq:{mail}:dead")) }));
+    const jobs = new Jobs(engine);
+    await jobs.enqueue("mail", "JOB00000000100", "payload");
+    expect((await errorOf(() => jobs.claim("mail", 1000))).message).toContain("WRONGTYPE");
   });
 
   it("syncs what a killed process has left in the system's cache", async () => {
