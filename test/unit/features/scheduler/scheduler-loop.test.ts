@@ -53,8 +53,8 @@ describe("a firing process", () => {
   });
 
   it("begins with another scheduler than a second process, so that they share the work", async () => {
-    const { world, addRepeat } = setup();
-    for (let at = 0; at < 10; at++) await addRepeat(`user-${at}`);
+    const { world, queue } = setup();
+    for (let at = 0; at < 10; at++) await queue.upsertJobScheduler(`user-${at}`, { every: "1h", immediately: true });
     const engines = [world.otherEngine(), world.otherEngine()];
     for (const engine of engines) {
       engine.latencyMs = 1;
