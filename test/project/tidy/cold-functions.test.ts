@@ -1,4 +1,6 @@
-/** A function that loses its `@cold` tag in the Lua build still works, but every call of its scripts then creates it. */
+/**
+ * A function that loses its `@cold` tag in the Lua build still works, but every call of its scripts then creates it.
+ */
 
 import { expect, it } from "vitest";
 import { readText, trackedFiles } from "./repository.ts";
