@@ -131,6 +131,18 @@ describe("a burst of writes", () => {
   });
 });
 
+describe("a disk that accepts only a few bytes per write", () => {
+  it.each(MODES)("with %s, still holds every acknowledged value for the next process", async (fsync) => {
+    const { engine, files, set } = await setup(fsync);
+    files.plan = (what, _path, requested) => (what === "write" ? Math.min(requested, 7) : undefined);
+    expect([await set("b", "0123456789".repeat(5)), await set("c")]).toEqual(["stored", "stored"]);
+    const acknowledged = await everything(engine);
+    await engine.close();
+    const reopened = await openStore(files.afterPowerCut());
+    expect(await everything(reopened.engine)).toEqual(acknowledged);
+  });
+});
+
 describe("a write that is rolled back", () => {
   it("leaves nothing in the journal, at whichever key of the wrong type its transition fails", async () => {
     const { engine, files, set } = await setup();
