@@ -42,6 +42,8 @@ async function setup(options: WorkerOptions = {}) {
 
 it("keeps the week's failures beyond 10,000, and gives them up once the server is half full", async () => {
   const { server, worker, fail, size, isAllowed, logged } = await setup();
+  // On a server this small, the worker's scripts and buffers alone could take it from 30% to half full.
+  await server.command("SETRANGE", "other", String(30 * 2 ** 20), "x");
   await fillTo(server, 0.3);
   await fail(1);
   await until(isAllowed);
