@@ -39,7 +39,7 @@ export class LimitsKeeper {
   readonly #options: LimitsKeeperOptions;
   #first: Promise<void> | undefined;
   /** From the start of an outage until the limits are known to be stored. */
-  #doubt: { readonly lossesBefore: Promise<number> | undefined; isLost: boolean } | undefined;
+  #doubt: { readonly lossesBefore: Promise<number>; isLost: boolean } | undefined;
   /** Counts the changes of the connection. A check that began before the latest proves nothing. */
   #epoch = 0;
 
@@ -55,11 +55,10 @@ export class LimitsKeeper {
 
   onState(state: EngineState): void {
     if (this.#first === undefined || state === "closed") return;
-    const { engine, outage } = this.#options;
     this.#epoch += 1;
-    this.#doubt ??= { lossesBefore: engine.countDataLosses?.(), isLost: false };
+    this.#doubt ??= { lossesBefore: this.#countLosses(), isLost: false };
     // A pause would not do: it still sends TURNs.
-    outage.isHeld = true;
+    this.#options.outage.isHeld = true;
     if (state === "ready") void this.#recover(this.#epoch);
   }
 
@@ -84,8 +83,13 @@ export class LimitsKeeper {
     const doubt = this.#doubt;
     if (doubt === undefined) return;
     const hasWorkers = (await engine.command(["EXISTS", new QueueKeys(queue).workers])) === 1;
-    if (!hasWorkers || (await doubt.lossesBefore) !== (await engine.countDataLosses?.())) doubt.isLost = true;
+    if (!hasWorkers || (await doubt.lossesBefore) < (await this.#countLosses())) doubt.isLost = true;
     if (doubt.isLost) await store();
+  }
+
+  async #countLosses(): Promise<number> {
+    const { engine, queue } = this.#options;
+    return (await engine.countDataLosses?.(new QueueKeys(queue).workers)) ?? 0;
   }
 
   /** Waits for a server that is unreachable or full, because no job may run without the declared limits. */

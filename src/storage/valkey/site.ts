@@ -56,6 +56,8 @@ export interface Site {
   startSubscriber(): void;
   /** One command runner per primary; absent for a single server. Rejects if a primary is unreachable. */
   primaries?(): readonly RunCommand[];
+  /** The address of a slot's primary, or an empty string if it has none; absent for a single server. */
+  ownerOf?(slot: number): string;
   /** Registers a wake list listener; see `Engine.listenForWake`. */
   listen(key: Bytes, listener: WakeListener): WakeHandle;
   /** Registers a stream listener; see `Engine.listenForEntries`. */

@@ -25,6 +25,23 @@ it("a cluster primary that restarts empty gets its queue's limits, and other que
   expect(await kept.limitAtNextJob()).toBeUndefined();
 });
 
+it("a queue keeps a removal if another primary restarts empty during its own outage", async () => {
+  const server = { config: { "cluster-require-full-coverage": "no" } };
+  const cluster = await startCluster({ primaries: 2, hasReplicas: false, server, nodeTimeoutMs: 1_200_000 });
+  onTestFinished(() => cluster.stop());
+  const [lost, own] = [await cluster.ownerOf(slot("a")), await cluster.ownerOf(slot("b"))];
+  const { queue, logger, limitAtNextJob, survive } = await startLimitedWorker(cluster.url, { name: "b" });
+  await queue.setLimits({ concurrency: null });
+  await survive(async () => {
+    await own.command("SAVE");
+    await own.kill();
+    await lost.restart();
+    await until(() => logger.lines.some(({ fields }) => fields["code"] === "DATA_LOST"));
+    await own.start();
+  });
+  expect(await limitAtNextJob()).toBeUndefined();
+});
+
 it("behind Sentinel, an empty primary gets the limits, and a failover keeps a removal", async () => {
   const set = await startSentinel({ downAfterMs: 60_000 });
   onTestFinished(() => set.stop());

@@ -111,6 +111,10 @@ export class ClusterSite implements Site {
     return this.#map.upAddresses.some((address) => owners.has(address));
   }
 
+  ownerOf(slot: number): string {
+    return this.#map.ownerOf(slot) ?? "";
+  }
+
   causeOf(scope: Scope): unknown {
     const owner = typeof scope === "number" ? this.#map.ownerOf(scope) : undefined;
     for (const address of owner === undefined ? this.#map.addresses : [owner]) {
