@@ -9,7 +9,7 @@ import { decodeOwatchReply } from "../command/reply/job/owatch.generated.ts";
 import { type Outcome, outcomeOf } from "../command/result-outcome.ts";
 import type { BlockedState } from "../job/blocked-state.ts";
 import { decodePayload } from "../payload/json-codec.ts";
-import { parseEntry, publicName } from "../steps/journal/journal.ts";
+import { byStart, parseEntry, publicName } from "../steps/journal/journal.ts";
 import { parseOutputEntry, RESULT_PART, stepOfPart } from "./output-entry.ts";
 import { checksumOf, formatCursor, type Position } from "./watch-cursor.ts";
 import type { JobChange, WatchEvent, WatchedState } from "./watch-event.ts";
@@ -175,7 +175,7 @@ export class WatchedJob {
       const name = textOf(bytesReply(pairs[at]).slice(2));
       steps.push({ name, entry: parseEntry(name, bytesReply(pairs[at + 1])) });
     }
-    steps.sort(({ entry: a }, { entry: b }) => a.after - b.after || a.index - b.index);
+    steps.sort(({ entry: a }, { entry: b }) => byStart(a, b));
     for (const { name, entry } of steps) {
       const state = entry.lost === true ? "cancelled" : entry.state;
       const version = `${state} ${entry.epoch} ${entry.failed} ${entry.finishedAt}`;

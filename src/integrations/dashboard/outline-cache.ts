@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import type { Engine } from "../../core/engine/engine.ts";
 import { type JobPlace, readFields } from "../../features/command/job-place.ts";
+import { byStart } from "../../features/steps/journal/journal.ts";
 import { FIELD } from "../../features/steps/journal/journal-fields.ts";
 import { readOutline, withOutlineReader } from "../../features/steps/journal/journal-reader.ts";
 import { StepCommands, type StoredJournal } from "../../features/steps/journal/step-commands.ts";
@@ -89,6 +90,6 @@ export class OutlineCache {
 /** Each reader sorts the steps in this order, which is quick if they are in it already. */
 function inStartOrder(outline: Outline): Outline {
   if (outline === "gone") return outline;
-  const sorted = [...outline.journal.entries].sort((a, b) => a[1].after - b[1].after || a[1].index - b[1].index);
+  const sorted = [...outline.journal.entries].sort(([, a], [, b]) => byStart(a, b));
   return { ...outline, journal: { ...outline.journal, entries: new Map(sorted) } };
 }

@@ -108,7 +108,7 @@ function Waterfall({ queue, id, run, now, blocked, loadNames }: Props & Job & { 
     () => rowsOf(root, { toggled, selected: key, filter: filterOf(only, search) }),
     [root, toggled, key, only, search],
   );
-  // A row stays empty until its name has arrived.
+  // A row is left out until its name has arrived.
   const rows = useMemo(() => allRows.filter(({ line }) => !lacksName(line)), [allRows]);
   const needsNames = run.hasShortNames && (!!search || selected.key !== key || rows.length < allRows.length);
   useLayoutEffect(() => void (needsNames && loadNames()), [needsNames]);

@@ -6,7 +6,14 @@ import { SSEND_BUFFERED_BYTES_MAX, SSEND_BUFFERED_MAX } from "../../../transitio
 import type { JobPlace } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import { counterOf, type Journal, publicName, type StepEntry, type StepState } from "../../steps/journal/journal.ts";
+import {
+  byStart,
+  counterOf,
+  type Journal,
+  publicName,
+  type StepEntry,
+  type StepState,
+} from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readEntries } from "../../steps/journal/journal-reader.ts";
 import { isStale, storedMessageOf } from "../../steps/journal/stale-steps.ts";
@@ -108,7 +115,7 @@ export async function readRedoneSteps(engine: Engine, job: JobPlace, fromStep: s
   else if (!journal.fields.has(FIELD.blocked)) return undefined;
   if (!journal.entries.has(fromStep))
     throw invalidStep(fromStep, `is not a step of job ${job.id}. List them with getSteps.`);
-  const before = [...journal.entries].sort(([, a], [, b]) => a.after - b.after || a.index - b.index);
+  const before = [...journal.entries].sort(([, a], [, b]) => byStart(a, b));
   journal.fields.set(FIELD.from, bytesOf(fromStep));
   applyOperatorChanges(journal);
   const changed = before.filter(([name, { state }]) => journal.entries.get(name)?.state !== state);

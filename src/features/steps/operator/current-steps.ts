@@ -6,6 +6,7 @@ import type { JobPlace } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
 import {
+  byStart,
   counterOf,
   type Journal,
   publicName,
@@ -110,7 +111,7 @@ export function currentSteps({ entries }: Journal, isDead: boolean): CurrentStep
   const waiting = isDead ? [] : all.filter(([, { state, kind }]) => state === "waiting" && kind !== "race");
   if (waiting.length > 0) {
     return waiting
-      .sort(([, a], [, b]) => a.after - b.after || a.index - b.index)
+      .sort(([, a], [, b]) => byStart(a, b))
       .slice(0, STEPS_MAX)
       .map(stepOf);
   }

@@ -7,6 +7,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
 import {
+  byStart,
   type Journal,
   publicName,
   type StepEntry,
@@ -69,7 +70,7 @@ export async function readSteps(
 /** Applies an operator's changes to `journal`, and lists its steps with their results still encoded. */
 export function listSteps(journal: Journal): StepInfo<Bytes>[] {
   applyOperatorChanges(journal);
-  const entries = [...journal.entries].sort(([, a], [, b]) => a.after - b.after || a.index - b.index);
+  const entries = [...journal.entries].sort(([, a], [, b]) => byStart(a, b));
   return entries.map(([name, entry]) => infoOf(name, entry));
 }
 

@@ -6,6 +6,7 @@
  */
 
 import {
+  byStart,
   CLEAN_UP_WAIT,
   cancelOrderOf,
   internalName,
@@ -80,7 +81,7 @@ export class ReplayPosition {
 
   /** The expected step that was first called earliest. */
   get nextExpected(): [string, StepEntry] | undefined {
-    return [...this.expected].sort(([, a], [, b]) => a.after - b.after || a.index - b.index)[0];
+    return [...this.expected].sort(([, a], [, b]) => byStart(a, b))[0];
   }
 
   /**
