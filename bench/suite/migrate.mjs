@@ -12,7 +12,7 @@ import { promisify } from "node:util";
 import { Queue } from "bullmq";
 import { startBenchServer } from "../bench-server.mjs";
 
-const JOBS = Number(process.argv[2] ?? 50_000);
+const JOBS = Number(process.argv[2] ?? 1_000_000);
 if (!Number.isSafeInteger(JOBS) || JOBS < 10) throw new Error("The job count must be an integer of at least 10.");
 const HEAP_MIB = 64;
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
