@@ -1,6 +1,7 @@
 /** Prefetch from lanes, for handlers of 10 to 30 ms. `test/checkers/lanes/` combines these cases at random. */
 
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { OPERATOR_BUDGET_DEFAULT } from "../../../../../src/features/command/operator-commands.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import { RateLimitError } from "../../../../../src/features/retry/control-error.ts";
 import type { WorkerJob } from "../../../../../src/features/worker/handler/worker-job.ts";
@@ -46,6 +47,12 @@ async function untilPrefetched(onEnd?: () => void) {
   expect(buffered()).toBeGreaterThanOrEqual(3);
   const before = world.runs.length;
   return () => world.runs.slice(before).map(({ lane }) => lane);
+}
+
+/** Sends the runs of `TURN` as a worker with no free slot, without the engine's latency. */
+function turnsOf(engine: ReturnType<PrefetchWorld["otherEngine"]>) {
+  const keys = ["pending", "active", "schedule", "wake", ""].map((suffix) => `emq:{${QUEUE}}:${suffix}`);
+  return (...runs: string[]) => engine.store.act("TURN", keys, ["owner", "30000", "0", ...runs]);
 }
 
 test("prefetched lanes take turns, and their completions wait at most 5 ms", async () => {
@@ -144,8 +151,7 @@ test("a new lane keeps its turn when its prefetched job is requeued", async () =
 test("a remote drain deletes a job that is prefetched and requeued between any two of its calls", async () => {
   const engine = Object.assign(world.otherEngine(), { latencyMs: 2 });
   const lane = new QueueCore(QUEUE, { engine, release: async () => {} }).lane("a");
-  const keys = ["pending", "active", "schedule", "wake", ""].map((suffix) => `emq:{${QUEUE}}:${suffix}`);
-  const turn = (...runs: string[]) => engine.store.act("TURN", keys, ["owner", "30000", "0", ...runs]);
+  const turn = turnsOf(engine);
   const survivals: number[][] = [];
   // The drain's calls arrive at even times. A job that is prefetched later than this finds the lane empty.
   for (let claimedAt = 1; claimedAt < 12; claimedAt += 2) {
@@ -162,4 +168,24 @@ test("a remote drain deletes a job that is prefetched and requeued between any t
     }
   }
   expect(survivals).toEqual([]);
+});
+
+test.each([
+  ["without a lane", {}, {}],
+  ["in a lane", { lane: "a" }, { lane: "b" }],
+])("a queue's drain deletes a prefetched job %s that is requeued after the count", async (_, first, others) => {
+  const engine = world.otherEngine();
+  const turn = turnsOf(engine);
+  // The counted jobs fill one call exactly, so that it has no room for another.
+  const [id] = await world.add(first, ...Array.from({ length: OPERATOR_BUDGET_DEFAULT }, () => others));
+  await turn("p", "1", "1", "0", "y", "1", "5");
+  const act = engine.act.bind(engine);
+  engine.act = async (command, ...rest) => {
+    const reply = await act(command, ...rest);
+    if (command === "COUNTS") await turn("u", "1", id, "1");
+    return reply;
+  };
+  const drained = new QueueCore(QUEUE, { engine, release: async () => {} }).drain({ lanes: "lane" in first });
+  await world.advance(300);
+  expect(await drained).toBe(OPERATOR_BUDGET_DEFAULT + 1);
 });
