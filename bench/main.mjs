@@ -49,7 +49,8 @@ function runSuite(name, args) {
 }
 
 function list() {
-  const line = ({ name, title, isDefault }) => `${isDefault ? "*" : " "} ${name.padEnd(23)}${title}`;
+  const width = Math.max(...[...ROWS, ...COLUMNS].map(({ name }) => name.length));
+  const line = ({ name, title, isDefault }) => `${isDefault ? "*" : " "} ${name.padEnd(width)}  ${title}`;
   console.log(["Rows (* runs by default)", ...ROWS.map(line), "", "Columns", ...COLUMNS.map(line)].join("\n"));
   console.log(`\nSuites: ${SUITES.join(", ")}`);
   return 0;

@@ -77,7 +77,10 @@ export function summary() {
     "Time from an add to the job's start": latency("add to start"),
     "Installed size, with dependencies": installedSize(),
   }).filter(([, line]) => line !== undefined);
+  const definedCpu = (row) => fromRow(`ordinary-${row}-defined`, "serverUs", "µs");
   const others = [
+    against("bullmq", "server CPU per defined job with 200 ms handlers and 20 slots", definedCpu("slow-20")),
+    against("bullmq", "with a limit for each tenant", definedCpu("tenant-limits")),
     against("bullmq", "memory per waiting job without options", fromRow("memory", "40 B", "bytes")),
     against("bullmq", "per defined job with retries", memoryWithRetries("defined")),
     against("beeQueue", "server CPU per job that arrives alone", singleJob("serverUs", "bee-queue, server CPU")),
