@@ -9,75 +9,26 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { defineConfig, type Plugin } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { COMPUTING, LONG, REPEATS, SLOWEST } from "./test/support/suite/long-files.ts";
 
 const all = process.env["ECHOMQ_EXPLORE"] === "1";
 const long = all || process.env["ECHOMQ_LONG"] === "1";
 
 /**
- * The long suite: stress runs, the native module, every server but a standalone Valkey, and tests that start many
- * processes.
+ * The parts of the long suite, which `scripts/test.mjs` selects with `ECHOMQ_PART`. Their numbers of workers suit two
+ * cores: real-time files mostly wait for servers, processes and leases.
  */
-const LONG = ["test/**/*.long.test.ts"];
-
-/**
- * The long files that repeat what others check, with more rounds or with other servers, clients or builds.
- * `ECHOMQ_REPEATS=skip` leaves them out and `only` selects them, so that `.ci/run` can run them last.
- */
-const REPEATS = [
-  "*-stress",
-  "conformance/{redis,server-versions,serve,serve-clients,native-resp2}",
-  "differential/served",
-  "package/{release,toolchains}",
-  "simulation/wake-model-large",
-  "soak/soak",
-  "unit/cli/server/conformance-full",
-].map((name) => `test/**/${name}.long.test.ts`);
-const repeats = process.env["ECHOMQ_REPEATS"];
+const PARTS = new Map([
+  ["computing", { include: COMPUTING, exclude: REPEATS, maxWorkers: 3 }],
+  ["real-time", { include: LONG, exclude: [...COMPUTING, ...REPEATS], maxWorkers: 4 }],
+]);
+const EVERY_FILE = ["test/**/*.test.ts"];
+const QUICK = { include: EVERY_FILE, exclude: LONG, maxWorkers: 3 };
+const UNDIVIDED = { include: all ? EVERY_FILE : LONG, exclude: [], maxWorkers: 4 };
+const selected = long ? (PARTS.get(process.env["ECHOMQ_PART"] ?? "") ?? UNDIVIDED) : QUICK;
 
 /** The slow tests of outside packages, which only `npm run test:newest` runs. */
 const NEWEST_ONLY = process.env["ECHOMQ_NEWEST"] === "1" ? [] : ["test/ecosystem/newest/**"];
-
-/**
- * The files that take minutes, in the order in which they start. The longest come first. Those that mostly wait are
- * spread among those that compute, to keep both cores busy. So are those that build a release, to build it only once.
- */
-const SLOWEST = [
-  "conformance/server-versions.long",
-  "package/toolchains.long",
-  "fault/outage-minutes.long",
-  "simulation/flow-storm-stress.long",
-  "conformance/valkey.long",
-  "browser/site.long",
-  "journal/fault-stress.long",
-  "upgrade/mixed-releases.long",
-  "conformance/serve-clients.long",
-  "differential/driver-stress.long",
-  "fault/outage.long",
-  "conformance/serve.long",
-  "package/installed.long",
-  "conformance/redis.long",
-  "fault/network.long",
-  "upgrade/conformance.long",
-  "conformance/native-resp2.long",
-  "server/conformance-full.long",
-  "fault/rejected-writes.long",
-  "conformance/native.long",
-  "transitions/embedded.long",
-  "package/release.long",
-  "cli/connection.long",
-  "simulation/wake-model-large.long",
-  "failover/deployments.long",
-  "simulation/worker-storm-stress.long",
-  "differential/driver.long",
-  "differential/native.long",
-  "worker/idle-requests.long",
-  "worker/heap.long",
-  "crash/folder-stress.long",
-  "guarantees/memory.long",
-  "conformance/embedded",
-  "workflows/memory.long",
-  "limits/memory.long",
-];
 
 /** Vitest starts large files first, but most of the slowest ones are small and would end up running alone. */
 class SlowFirst extends BaseSequencer {
@@ -124,14 +75,14 @@ export default defineConfig({
   plugins: process.env["ECHOMQ_BUILT"] === "1" ? [compiledSource] : [],
   test: {
     server: { deps: { external: [/\/dist\//] } },
-    include: long && !all ? (repeats === "only" ? REPEATS : LONG) : ["test/**/*.test.ts"],
+    include: selected.include,
     // The long suite installs libraries below test/, and some ship their own tests.
-    exclude: ["**/node_modules/**", ...(long ? [] : LONG), ...(repeats === "skip" ? REPEATS : []), ...NEWEST_ONLY],
+    exclude: ["**/node_modules/**", ...selected.exclude, ...NEWEST_ONLY],
     pool: long ? "forks" : "threads",
     isolate: long,
+    ...(long ? {} : { runner: "test/support/suite/skipping-runner.ts" }),
     sequence: { sequencer: SlowFirst },
-    // More than the two cores of CI, because many tests wait for servers, processes and leases.
-    maxWorkers: long ? 4 : 3,
+    maxWorkers: selected.maxWorkers,
     // These timeouts only catch hangs. On a busy machine a test can take ten times as long as usual.
     testTimeout: long ? 1_200_000 : 180_000,
     hookTimeout: 180_000,

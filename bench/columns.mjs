@@ -3,14 +3,12 @@
 import { existsSync, readFileSync } from "node:fs";
 import { REVISION } from "../dist/protocol/revision.generated.js";
 import { MODULE_PATH } from "../tools/rust/module-path.mjs";
-import { hasSqlite } from "./runner/peers.mjs";
 
 const LUA = { driver: "echomq", server: "valkey", settings: { native: "off" } };
 const EMBEDDED = { driver: "echomq", server: "none" };
 
 const aof = (fsync) => ({ ...LUA, serverArgs: ["--appendonly", "yes", "--appendfsync", fsync] });
 const file = (fsync) => ({ ...EMBEDDED, settings: { fsync } });
-const sqlite = (driver, synchronous) => ({ driver, server: "none", settings: { synchronous }, needsSqlite: true });
 
 /**
  * @typedef {object} Column
@@ -21,7 +19,6 @@ const sqlite = (driver, synchronous) => ({ driver, server: "none", settings: { s
  * @property {"valkey" | "module" | "serve" | "none"} server
  * @property {string[]} [serverArgs]
  * @property {boolean} [isSlow] Waits for the disk on every write, so it runs fewer jobs.
- * @property {boolean} [needsSqlite]
  */
 
 /** @type {readonly Column[]} */
@@ -37,10 +34,6 @@ export const COLUMNS = [
   { name: "bullmq", title: "BullMQ", driver: "bullmq", server: "valkey" },
   { name: "bee-queue", title: "bee-queue", driver: "bee-queue", server: "valkey" },
   { name: "groupmq", title: "GroupMQ", driver: "groupmq", server: "valkey" },
-  { name: "plainjob", title: "plainjob", ...sqlite("plainjob", "NORMAL") },
-  { name: "plainjob-full", title: "plainjob, synchronous FULL", ...sqlite("plainjob", "FULL"), isSlow: true },
-  { name: "liteque", title: "liteque", ...sqlite("liteque", "NORMAL"), isSlow: true },
-  { name: "liteque-full", title: "liteque, synchronous FULL", ...sqlite("liteque", "FULL"), isSlow: true },
 ];
 
 /** A client falls back to Lua if the module has other transitions, so the module's column would measure Lua. */
@@ -55,6 +48,5 @@ export function skipReason(column, modulePath = MODULE_PATH) {
     if (!existsSync(modulePath)) return "run npm run build:native first";
     assertCurrent(modulePath);
   }
-  if (column.needsSqlite && !hasSqlite()) return "better-sqlite3 could not be built";
   return undefined;
 }

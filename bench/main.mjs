@@ -10,7 +10,7 @@ import { saveRow, saveSuite } from "./publish/save.mjs";
 import { tableOf } from "./report.mjs";
 import { ROWS } from "./rows.mjs";
 import { parseOptions, selectRows } from "./runner/options.mjs";
-import { buildSqlite, installPeers } from "./runner/peers.mjs";
+import { installPeers } from "./runner/peers.mjs";
 import { describeRun, runRows } from "./runner/run-rows.mjs";
 
 const SUITES = readdirSync(new URL("suite", import.meta.url))
@@ -30,7 +30,6 @@ async function main(args) {
 async function compareQueues(options) {
   const rows = selectRows(ROWS, options);
   installPeers();
-  if (rows.some(({ columns }) => columns.some((column) => column.needsSqlite))) buildSqlite();
   const { hasFailed, ...report } = await runRows(rows, options, options.save ? saveRow : undefined);
   return { report, text: tableOf(report.machine, report.rows, report.lacking), hasFailed };
 }

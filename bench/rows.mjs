@@ -19,7 +19,7 @@ const SERVERS = ["lua", "native"];
 const WITH_BULLMQ = [...SERVERS, "bullmq"];
 const ENGINES = ["embedded", "serve"];
 const OTHERS = [...ENGINES, "bee-queue"];
-const ON_DISK = ["file", "file-always", "aof", "aof-always", "plainjob", "plainjob-full"];
+const ON_DISK = ["file", "file-always", "aof", "aof-always"];
 
 const SINGLE = { jobs: 2000 };
 const BACKLOG = { isBacklog: true, jobs: 3000 };
@@ -63,7 +63,7 @@ export const ROWS = [
       { name: "backlog-defined", title: "backlog, defined job (BullMQ: plain)", ...BACKLOG, isDefined: true },
       ...[
         { name: "slow-200", title: "backlog, 200 ms handlers, 200 slots", ...SLOW, concurrency: 200 },
-        { name: "slow-20", title: "backlog, 200 ms handlers, 20 slots", ...SLOW, jobs: 1000, warmUpJobs: 1500 },
+        { name: "slow-20", title: "backlog, 200 ms handlers, 20 slots", ...SLOW, jobs: 1000 },
         { name: "tenant-limits", title: "backlog, a limit for each tenant", ...BACKLOG, hasTenantLimits: true },
         { name: "single-10", title: "single adds, 10 workers", ...SINGLE, workers: 10 },
       ].map((row) => ({
@@ -104,7 +104,7 @@ export const ROWS = [
     title: `peak: add, ${concurrency} at a time`,
     work: "add",
     columns: WITH_BULLMQ,
-    extraColumns: [...OTHERS, ...ON_DISK, "liteque", "liteque-full"],
+    extraColumns: [...OTHERS, ...ON_DISK],
     isDefault: concurrency === 1,
     ...JOBS,
     full: { concurrency, jobs: concurrency === 1 ? 20_000 : 100_000 },
@@ -116,7 +116,7 @@ export const ROWS = [
     title: "peak: add in bulks of 1,000",
     work: "bulk",
     columns: WITH_BULLMQ,
-    extraColumns: [...OTHERS, "file", "aof", "plainjob"],
+    extraColumns: [...OTHERS, "file", "aof"],
     isDefault: true,
     ...JOBS,
     full: { jobs: 100_000 },

@@ -8,7 +8,7 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import { defineQueue, Queue, typed, Worker } from "echomq";
+import { defineQueue, Queue, typed, UnrecoverableError, Worker } from "echomq";
 
 const orders = defineQueue("orders", {
   workflows: { order: { ifExhausted: "block", messages: { packed: typed() }, opts: { attempts: 2, backoff: "10ms" } } },
@@ -16,6 +16,7 @@ const orders = defineQueue("orders", {
 
 const reservations = new Set();
 const charges = new Map();
+const parcels = new Set();
 let isBankUp = false;
 
 function reserve(key, item) {
@@ -29,6 +30,8 @@ function release(reservationKey, item) {
 }
 
 function charge(key, cents) {
+  // A decline ends the order and releases its stock. Any other error is retried.
+  if (cents > 50_000) throw new UnrecoverableError("the card was declined");
   charges.set(key, cents);
   console.log(`charged ${cents} cents`);
 }
@@ -46,9 +49,9 @@ async function fulfil({ data }, { step }) {
   });
   await step.run("charge", ({ key }) => charge(key, data.cents), { undo: ({ stepKey }) => refund(stepKey) });
   await step.wait("packed");
-  await step.run("ship", () => console.log(`shipped the ${data.item}`), {
+  await step.run("ship", ({ key }) => void parcels.add(key), {
     commit: true,
-    undo: () => console.log(`recalled the ${data.item}, if it had left`),
+    undo: ({ stepKey }) => parcels.delete(stepKey),
   });
 }
 

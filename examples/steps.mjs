@@ -8,7 +8,7 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import { defineQueue, Queue, typed, Worker } from "echomq";
+import { defineQueue, Queue, typed, UnrecoverableError, Worker } from "echomq";
 
 const warehouse = defineQueue("warehouse", { jobs: { ship: {} } });
 const orders = defineQueue("orders", {
@@ -16,10 +16,12 @@ const orders = defineQueue("orders", {
 });
 
 const charges = new Set(); // Stands in for a payment provider.
+const parcels = new Set(); // And for a carrier.
 
-function charge({ attempt, key }) {
+function charge({ attempt, key }, item) {
   console.log(`charging the card, attempt ${attempt}`);
   if (attempt === 1) throw new Error("the bank is busy");
+  if (item === "yacht") throw new UnrecoverableError("the card was declined"); // Ends the order, without a retry.
   charges.add(key);
   return { payment: "pay-1" };
 }
@@ -29,24 +31,30 @@ function refund({ stepKey }) {
   if (charges.delete(stepKey)) console.log("refunding the card");
 }
 
+// The order's ID is the idempotency key, so that the order can also recall the parcel.
+function ship({ data }) {
+  parcels.add(data.orderId);
+  return `shipped a ${data.item}`;
+}
+
 async function fulfil(job, { step }) {
-  await step.run("charge", charge, { backoff: "10ms", undo: refund });
+  await step.run("charge", (context) => charge(context, job.data.item), { backoff: "10ms", undo: refund });
   await step.sleep("cool-off", "50ms");
   const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "3d" });
   if (reply?.name !== "approve") {
     await step.rollback("rejected");
     return "refunded";
   }
-  const parcel = await step.call("ship", warehouse.job("ship", job.data), {
+  const parcel = await step.call("ship", warehouse.job("ship", { ...job.data, orderId: job.id }), {
     commit: true,
-    undo: () => console.log("recalling the parcel, if it has left"),
+    undo: () => parcels.delete(job.id),
   });
   return `${parcel}, approved by ${reply.data.by}`;
 }
 
 const queue = new Queue(orders);
 const handlers = orders.handlers({ order: fulfil });
-const shipper = new Worker(warehouse, warehouse.handlers({ ship: (job) => `shipped a ${job.data.item}` }));
+const shipper = new Worker(warehouse, warehouse.handlers({ ship }));
 const oldWorker = new Worker(orders, handlers);
 const order = await queue.add("order", { item: "lamp" }, { jobId: "order-4711" });
 

@@ -10,6 +10,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { describeMissing } from "./test/prerequisites.mjs";
 import { staleWarning } from "./test/stale-generated.mjs";
 import { runVitest } from "./test/vitest.mjs";
 
@@ -47,8 +48,9 @@ async function main(args) {
     return 0;
   }
   console.log(`running ${filters.join(" ")}`);
-  const { passed, failed, failures } = await runVitest({ root, isLong: false, filters });
+  const { passed, failed, failures, missing } = await runVitest({ root, isLong: false, filters });
   for (const failure of failures) console.log(`FAIL ${failure}`);
+  for (const line of describeMissing(missing)) console.log(line);
   console.log(`${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }

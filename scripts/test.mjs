@@ -1,6 +1,7 @@
 /**
- * Runs `npm test`, `npm run test:long` (`--long`), `npm run test:stress` (`--stress`, the long suite with every round)
- * and `npm run test:explore` (`--explore`, with a new random seed).
+ * Runs `npm test`, `npm run test:long` (`--long`), `npm run test:repeats` (`--repeats`, the long suite with the
+ * repeats that `--long` leaves out), `npm run test:stress` (`--stress`, that with every round) and
+ * `npm run test:explore` (`--explore`, with a new random seed).
  *
  * Every step runs even if an earlier one fails. Each step and each test counts once in the last line,
  * `N passed, N failed[, N skipped]`. `--only=name,name` selects steps, and `--shard=2/6` the second sixth of the test
@@ -13,13 +14,14 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { lackOfInstall } from "./test/install.mjs";
 import { runNativeSteps } from "./test/native.mjs";
+import { describeMissing, missingPrerequisite } from "./test/prerequisites.mjs";
 import { randomFiles } from "./test/random-files.mjs";
 import { runVitest } from "./test/vitest.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 
-/** The time limit for a step other than a test run. */
-const STEP_MS = 300_000;
+/** The time limit for a step other than a test run. It only catches hangs: steps share the cores with cargo. */
+const STEP_MS = 900_000;
 
 /** The maximum number of names listed per category in the summary. */
 const LISTED_MAX = 20;
@@ -29,8 +31,10 @@ const FAILURES_LENGTH_MAX = 6000;
 
 const bin = (name) => join(root, "node_modules", ...name.split("/"));
 
+const isLong = process.argv.some((arg) => /^--(?:long|repeats|stress|explore)$/.test(arg));
+
 /** Only the long suite uses Redis, so `npm test` saves that download. */
-const SERVER_FLAGS = process.argv.some((arg) => /^--(?:long|stress|explore)$/.test(arg)) ? [] : ["--no-redis"];
+const SERVER_FLAGS = isLong ? [] : ["--no-redis"];
 
 /** Each step's name, description, and Node.js program with arguments. */
 const STEPS = [
@@ -45,6 +49,9 @@ const STEPS = [
   ["api", "the API reference is up to date", "tools/api/build.mjs", "--check"],
   ["package", "the package is well formed", "scripts/test/package.mjs"],
 ];
+
+const RELEASES = ["releases", "the earlier releases build", "scripts/test/releases.mjs"];
+const RELEASES_LIMIT = { limitMs: 1_200_000 };
 
 /** These checks take over a minute together, so the long suite runs them and `npm test` does not. */
 const SLOW_CHECKS = ["lint", "format", "unused", "generated", "api", "package"];
@@ -65,29 +72,48 @@ async function main(args) {
     .split(",");
   const seed = args.includes("--explore") ? freshSeed() : undefined;
   const shard = args.filter((arg) => arg.startsWith("--shard="));
-  const isStress = args.includes("--stress");
-  const isLong = args.includes("--long") || isStress || seed !== undefined;
-  const env = isStress ? { ECHOMQ_STRESS: "1" } : {};
-  const total = { passed: 0, failed: 0, skipped: 0, failures: [], skips: [] };
+  const total = { passed: 0, failed: 0, skipped: 0, failures: [], skips: [], missing: [] };
   const hasSlowChecks = args.includes("--long") && shard.every((arg) => arg.startsWith("--shard=1/"));
   const steps = STEPS.filter(([name]) => only?.includes(name) ?? (hasSlowChecks || !SLOW_CHECKS.includes(name)));
   const native = runNativeSteps({ isWanted: (name) => only?.includes(name) ?? isLong, runStep });
-  const runGroup = async (group) => {
-    for (const step of steps) if ((GROUPS[step[0]] ?? "other") === group) add(total, await runStep(step));
+  const runGroup = async (group, options) => {
+    for (const step of steps) if ((GROUPS[step[0]] ?? "other") === group) add(total, await runStep(step, options));
   };
   // A server may have to be downloaded, and most checks use one core, so independent groups overlap.
-  const server = runGroup("server");
+  const server = runGroup("server", { lacking: lackingServer });
   await runGroup("build");
   await Promise.all([server, runGroup("style"), runGroup("other")]);
+  const hasTests = only?.includes("vitest") ?? true;
+  // A shard needs only some releases, which its files build.
+  if (hasTests && args.includes("--long") && shard.length === 0) add(total, await runStep(RELEASES, RELEASES_LIMIT));
   await native.built;
   if (seed !== undefined) add(total, await explore(seed, shard));
-  else if (only === undefined || only.includes("vitest"))
-    add(total, await runVitest({ root, isLong, filters: shard, env }));
+  else if (hasTests) {
+    for (const env of runsOf(args)) {
+      add(total, await runVitest({ root, isLong, filters: shard, env }));
+      // The Rust checks compute too, so they must end before the real-time files start.
+      await native.results;
+    }
+  }
   for (const result of await native.results) add(total, result);
   const lines = total.failed === 0 ? listed("skip", total.skips) : listed("FAIL", shortened(total.failures));
-  for (const line of lines) console.log(line);
+  for (const line of [...lines, ...describeMissing(total.missing)]) console.log(line);
   console.log(closingLine(total));
   return total.failed === 0 ? 0 : 1;
+}
+
+/** `npm test` goes on without a server, and does not try the download again. The long suite needs one. */
+function lackingServer({ code, output }) {
+  if (code === 0 || isLong || missingPrerequisite(output) === undefined) return undefined;
+  process.env.ECHOMQ_DOWNLOAD = "off";
+  return { passed: 0, failed: 0, skipped: 0, failures: [], skips: [] };
+}
+
+/** The environment of each Vitest run, in order. */
+function runsOf(args) {
+  if (args.includes("--stress")) return [{ ECHOMQ_STRESS: "1" }];
+  if (!args.includes("--long")) return [{}];
+  return ["computing", "real-time"].map((part) => ({ ECHOMQ_PART: part, ECHOMQ_REPEATS: "off" }));
 }
 
 /** A new random seed, or the one set in the environment. */
@@ -105,12 +131,13 @@ async function explore(seed, shard) {
   return result;
 }
 
-function add(total, { passed, failed, skipped, failures, skips }) {
+function add(total, { passed, failed, skipped, failures, skips, missing = [] }) {
   total.passed += passed;
   total.failed += failed;
   total.skipped += skipped;
   total.failures.push(...failures);
   total.skips.push(...skips);
+  total.missing.push(...missing);
 }
 
 /** Lists up to {@link LISTED_MAX} names, because their own output has scrolled away by now. */

@@ -95,6 +95,7 @@ export type {
 export type { FlowQueueOptions } from "./features/flow/add/flow-queues.ts";
 export type { FlowProgress } from "./features/flow/read/flow-progress.ts";
 export type { FlowTree, FlowTreeOptions } from "./features/flow/read/flow-tree.ts";
+export type { ProblemOptions, QueueProblem } from "./features/health/problem.ts";
 export type { BlockedState, Mismatch } from "./features/job/blocked-state.ts";
 export type { CleanUpState } from "./features/job/clean-up-state.ts";
 export type { DefinedQueue, QueueSource } from "./features/job/definition.ts";
@@ -154,6 +155,7 @@ export {
   snooze,
   UnrecoverableError,
 } from "./features/retry/control-error.ts";
+export type { RetryAfterSource } from "./features/retry/retry-after.ts";
 export {
   JobScheduler,
   type JobSchedulerInfo,
@@ -188,13 +190,6 @@ export type { Timing } from "./features/stats/histogram.ts";
 export type { JobStats } from "./features/stats/job-counters.ts";
 export type { QueueOverview } from "./features/stats/queue-overview.ts";
 export type { QueueStats, StatsOptions } from "./features/stats/queue-stats.ts";
-export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal/journal.ts";
-export type { SendOutcome } from "./features/steps/journal/step-commands.ts";
-export type { AskOptions } from "./features/steps/messages/ask-types.ts";
-export type { JobToAdd } from "./features/steps/messages/send-and-add.ts";
-export type { MessageFor, MessageWith, SendArguments, SendOptions } from "./features/steps/messages/send-message.ts";
-export type { CurrentStep, RetryingStep } from "./features/steps/operator/current-steps.ts";
-export type { StepInfo } from "./features/steps/operator/read-steps.ts";
 export type {
   RaceBranches,
   RaceResult,
@@ -207,9 +202,16 @@ export type {
   StepWaitOptions,
   Undo,
   UndoContext,
-} from "./features/steps/step.ts";
-export type { WorkflowStep } from "./features/steps/workflow-step.ts";
-export type { Workflow, WorkflowTag } from "./features/steps/workflow-types.ts";
+} from "./features/steps/contract/step.ts";
+export type { WorkflowStep } from "./features/steps/contract/workflow-step.ts";
+export type { SendOutcome } from "./features/steps/journal/step-commands.ts";
+export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal/step-entry.ts";
+export type { AskOptions } from "./features/steps/messages/ask-types.ts";
+export type { JobToAdd } from "./features/steps/messages/send-and-add.ts";
+export type { MessageFor, MessageWith, SendArguments, SendOptions } from "./features/steps/messages/send-message.ts";
+export type { Workflow, WorkflowTag } from "./features/steps/messages/workflow-types.ts";
+export type { CurrentStep, RetryingStep } from "./features/steps/operator/current-steps.ts";
+export type { StepInfo } from "./features/steps/operator/read-steps.ts";
 export type {
   FailedRecord,
   StreamConsumerEvents,

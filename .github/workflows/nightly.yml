@@ -1,4 +1,5 @@
-# Runs the randomised tests with new seeds. Each job's log ends with the command that reproduces it.
+# Runs the randomised tests with new seeds, and the long suite with its repeats: more rounds, servers, clients or
+# tools. The log of a new seed ends with the command that reproduces it. Also runs `npm test` in incomplete copies.
 name: Nightly
 
 on:
@@ -28,3 +29,44 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: npm run test:explore -- --shard=${{ matrix.part }}/${{ strategy.job-total }}
+
+  repeats:
+    name: Repeats, part ${{ matrix.part }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6]
+    container:
+      image: node:20-trixie
+      options: --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: npm run test:repeats -- --shard=${{ matrix.part }}/${{ strategy.job-total }}
+
+  copies:
+    name: npm test in a ${{ matrix.copy }}, without a server
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        copy: [shallow clone, ZIP download]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - if: matrix.copy == 'ZIP download'
+        run: rm -rf .git
+      - run: npm ci
+      - run: npm test
+        env:
+          ECHOMQ_DOWNLOAD: "off"

@@ -39,6 +39,8 @@ jobs:
       - run: npm ci
       - run: npm run demo
       - run: npm test
+        env:
+          ECHOMQ_PREREQUISITES: require
 
   long:
     name: Long suite, part ${{ matrix.part }}

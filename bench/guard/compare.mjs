@@ -5,7 +5,7 @@
  * of calls. The other figures come from running workers, whose batch sizes depend on timing.
  */
 const MARGINS = [
-  { kind: /instructions|^workers-/, margin: 0.05 },
+  { kind: /instructions|^workers-|^workflows-/, margin: 0.05 },
   // Native bulk calls need so few commands per job that one health check would exceed any share of them.
   { kind: / (?:single|add|backlog) \w+: commands/, margin: 0.05, leastChange: 0.01 },
   { kind: /processor time|server time/, margin: 0.35 },

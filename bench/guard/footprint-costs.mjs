@@ -11,6 +11,7 @@ import { bundleProducer } from "../../tools/package/producer-bundle.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 import { infoOf } from "../wire.mjs";
 import { featureCosts } from "./feature-costs.mjs";
+import { problemCosts } from "./problem-costs.mjs";
 
 const addDelayed = (queue) => queue.add("later", {}, { delay: "1d" });
 const addScheduler = (queue) => queue.upsertJobScheduler("leap-day", { pattern: "0 3 29 2 *" });
@@ -47,6 +48,7 @@ export async function footprintCosts() {
     "producer without the embedded engine: bytes": Buffer.byteLength(await bundleProducer(["echomq-no-embedded"])),
     "first add: round trips": await withServer(countRoundTrips),
     ...(await featureCosts("lua", { features: LANE_ROWS })),
+    ...(await withServer(problemCosts)),
   };
   const idle = Object.entries(IDLE_QUEUES).map(async ([name, fill]) => [
     `${name}: commands a minute`,

@@ -17,6 +17,7 @@ import { featureCosts } from "./feature-costs.mjs";
 import { footprintCosts } from "./footprint-costs.mjs";
 import { growthCosts } from "./growth-costs.mjs";
 import { WORKER_ROWS, workerCosts } from "./worker-costs.mjs";
+import { WORKFLOW_ROWS, workflowCosts } from "./workflow-costs.mjs";
 
 const BASELINE = new URL("baseline.json", import.meta.url);
 const SERVERS = ["lua", "native"];
@@ -55,14 +56,13 @@ async function measureTraffic(options) {
 
 /**
  * Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, `footprint`, `growth`, `workers`,
- * or one of the rows that make up `workers`.
+ * `workflows`, or one of the rows that make up the last two.
  */
 async function countInstructions({ column, row }) {
   const countsInstructions = spawnSync("valgrind", ["--version"]).status === 0;
-  const names = row?.filter((name) => name !== "growth" && name !== "footprint" && !name.startsWith("workers"));
-  const workerRows = Object.keys(WORKER_ROWS).filter(
-    (name) => row?.some((one) => [name, "workers"].includes(one)) ?? true,
-  );
+  const names = row?.filter((name) => !/^(?:growth$|footprint$|workers|workflows)/.test(name));
+  const chosen = (rows, group) =>
+    Object.keys(rows).filter((name) => row?.some((one) => [name, group].includes(one)) ?? true);
   // The footprint mostly waits, so it runs beside the features.
   const [features, footprint] = await Promise.all([
     names?.length !== 0 && countFeatures(column, { names, countsInstructions }),
@@ -72,7 +72,11 @@ async function countInstructions({ column, row }) {
     ...features,
     ...footprint,
     ...((row?.includes("growth") ?? true) && (await growthCosts())),
-    ...(await workerCosts(workerRows, { countsInstructions })),
+    ...(await workerCosts(chosen(WORKER_ROWS, "workers"), { countsInstructions })),
+    // Valgrind would add half a minute, so a whole run counts only their calls and commands.
+    ...(await workflowCosts(chosen(WORKFLOW_ROWS, "workflows"), {
+      countsInstructions: countsInstructions && row !== undefined,
+    })),
   };
   const lacking = countsInstructions ? [] : ["Instructions were not counted: Valgrind is not installed."];
   return { measured, lacking, hasFailed: false };

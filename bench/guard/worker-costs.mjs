@@ -40,15 +40,23 @@ export const WORKER_ROWS = {
 
 /** Returns the figures of the named rows by baseline key. Every figure is for Lua. */
 export async function workerCosts(names, { countsInstructions, rows = WORKER_ROWS }) {
-  const figures = {};
+  const waiting = [];
   for (const name of names) {
     const row = { ...USUAL, ...rows[name] };
-    const settings = { column: "lua", countsInstructions: countsInstructions && (row.countsInstructions ?? true) };
-    const recording = await recordCalls(row);
-    const counts = await withCountingServer(settings, (server) => replay(server, recording, row));
-    Object.assign(figures, perJob(name, counts, row.jobs));
+    waiting.push({ name, row, recording: await recordCalls(row) });
   }
-  return figures;
+  const figures = new Map(names.map((name) => [name, {}]));
+  const replayWaiting = async () => {
+    while (waiting.length > 0) {
+      const { name, row, recording } = waiting.shift();
+      const settings = { column: "lua", countsInstructions: countsInstructions && (row.countsInstructions ?? true) };
+      const counts = await withCountingServer(settings, (server) => replay(server, recording, row));
+      figures.set(name, perJob(name, counts, row.jobs));
+    }
+  };
+  // A server under Valgrind uses one core, so two run at a time.
+  await Promise.all([replayWaiting(), replayWaiting()]);
+  return Object.assign({}, ...figures.values());
 }
 
 async function replay({ exchange, count }, { warmUp, measured }, row) {

@@ -17,6 +17,10 @@ const FOOTPRINT = {
   "Commands to add and process a job of a backlog in 100 lanes": laneKeys("100-lanes"),
   "The same, in ordered lanes": laneKeys("100-ordered-lanes"),
   "The same, with a default concurrency and rate": laneKeys("100-limited-lanes"),
+  "Calls for the README's order workflow, ten at once": ["workflows-order: calls a job"],
+  "Commands for that order": ["workflows-order: commands a job"],
+  "Calls for an agent of 50 steps": ["workflows-agent: calls a job"],
+  "Commands for that agent": ["workflows-agent: commands a job"],
 };
 
 const MEMORY_ROWS = ["memory", "memory-retries"];
@@ -76,7 +80,7 @@ export function details(mainRun) {
     ...memory.flatMap((result) => [...noteOn(result), tableOf([result])]),
     `A sleeping workflow with an empty payload and one step takes ${shown(sleepingBytes)} bytes, in the suite \`steps\`.\n[Capacity planning](../docs/operate/sizing.md) has estimates for other jobs.`,
     "### Footprint",
-    "These counts are the baseline of `guard --instructions --row footprint`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
+    "These counts are the baseline of `guard --instructions`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
     footprintTable(),
     ...readSuites().flatMap((suite) => [`### \`npm run bench -- ${suite.name}\``, ...noteOn(suite), suite.text]),
   ].join("\n\n");

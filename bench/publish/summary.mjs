@@ -2,9 +2,10 @@
 
 import { shown } from "../report.mjs";
 import { table } from "../steps/table.mjs";
-import { figureOf, hasRow, readRow, readSuite, readSuiteRuns } from "./results.mjs";
+import { figureOf, hasRow, readRow, readSuite } from "./results.mjs";
 
-const PEERS = { bullmq: "BullMQ", beeQueue: "bee-queue", dbos: "DBOS" };
+/** On a shared machine, a smaller ratio can be noise. */
+const NOISE = 1.25;
 
 /** `lead` is how many times better EchoMQ is. A loss is bold. */
 export function verdictOf(lead) {
@@ -47,23 +48,13 @@ function installedSize() {
   return { value: `${shown(ours)} MB`, bullmq: bullmq / ours, beeQueue: beeQueue / ours, runs: [size.run] };
 }
 
-function memoryWithRetries(figure) {
-  return fromRow("memory-retries", figure, "bytes", "by name");
+/** A sentence that names the measures in which a peer is ahead by more than the noise. Empty if there are none. */
+export function lossesTo(peer, leads) {
+  const lost = Object.keys(leads).filter((measure) => leads[measure] < 1 / NOISE);
+  return lost.length === 0 ? "" : `${peer} ${new Intl.ListFormat("en-GB").format(lost)}.`;
 }
 
-function workflow() {
-  if (!("workflow" in readSuiteRuns())) return undefined;
-  const suite = readSuite("workflow");
-  const [ours, dbos] = ["EchoMQ", "DBOS"].map((heading) => figureOf(suite, "CPU per workflow, µs", heading));
-  return { value: `${shown(ours)} µs`, dbos: dbos / ours, runs: [suite.run] };
-}
-
-/** A comparison that follows the table, or `undefined` without a saved result. */
-function against(peer, measure, line) {
-  return line && { peer, text: `${measure}, ${verdictOf(line[peer])}`, runs: line.runs };
-}
-
-/** Returns the table with its further comparisons, and the different runs that they came from. There should be one. */
+/** Returns the table with the losses below it, and the different runs that they came from. There should be one. */
 export function summary() {
   const rows = Object.entries({
     "Peak throughput, with empty handlers": fromRow("process-100", "perSecond", "jobs/s"),
@@ -77,21 +68,25 @@ export function summary() {
     "Time from an add to the job's start": latency("add to start"),
     "Installed size, with dependencies": installedSize(),
   }).filter(([, line]) => line !== undefined);
-  const definedCpu = (row) => fromRow(`ordinary-${row}-defined`, "serverUs", "µs");
-  const others = [
-    against("bullmq", "server CPU per defined job with 200 ms handlers and 20 slots", definedCpu("slow-20")),
-    against("bullmq", "with a limit for each tenant", definedCpu("tenant-limits")),
-    against("bullmq", "memory per waiting job without options", fromRow("memory", "40 B", "bytes")),
-    against("bullmq", "per defined job with retries", memoryWithRetries("defined")),
-    against("beeQueue", "server CPU per job that arrives alone", singleJob("serverUs", "bee-queue, server CPU")),
-    against("beeQueue", "time to its result", latency("addAndWait")),
-    against("beeQueue", "installed size", installedSize()),
-    against("dbos", "CPU per workflow of five steps", workflow()),
-  ].filter((other) => other !== undefined);
-  const sentences = Object.entries(PEERS).flatMap(([key, name]) => {
-    const verdicts = others.filter(({ peer }) => peer === key).map(({ text }) => text);
-    return verdicts.length === 0 ? [] : [`- Against ${name}: ${verdicts.join("; ")}.`];
-  });
+  const bullmq = {
+    "is smaller to install": installedSize(),
+    "stores a tiny job without options in less memory": fromRow("memory", "40 B", "bytes"),
+    "uses less client CPU with few slots and slow handlers": fromRow("ordinary-slow-20-defined", "clientUs", "µs"),
+    "uses less server CPU with few slots and slow handlers": fromRow("ordinary-slow-20-defined", "serverUs", "µs"),
+    "uses less server CPU than tenants with limits do": fromRow("ordinary-tenant-limits-defined", "serverUs", "µs"),
+  };
+  const beeQueue = {
+    "is smaller to install": installedSize(),
+    "runs a job that arrives alone with less CPU": singleJob("serverUs", "bee-queue, server CPU"),
+    "returns a result sooner": latency("addAndWait"),
+  };
+  const leadsOf = (lines, peer) =>
+    Object.fromEntries(Object.entries(lines).map(([text, line]) => [text, line?.[peer]]));
+  const sentences = [
+    lossesTo("BullMQ", leadsOf(bullmq, "bullmq")),
+    lossesTo("bee-queue", leadsOf(beeQueue, "beeQueue")),
+  ];
+  const others = [bullmq, beeQueue].flatMap(Object.values).filter((line) => line !== undefined);
   const cells = rows.map(([title, line]) => [title, line.value, verdictOf(line.bullmq)]);
   return {
     table: [table(["Measure", "EchoMQ", "Against BullMQ"], cells), "", ...sentences].join("\n"),

@@ -1,6 +1,6 @@
 /** Installs the pinned libraries that EchoMQ is compared with. */
 
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 
 const BENCH = new URL("..", import.meta.url);
@@ -16,15 +16,4 @@ export function installPeers() {
   const pinned = Object.entries(readPackage(".").dependencies);
   if (pinned.every(([name, version]) => readPackage(`node_modules/${name}`).version === version)) return;
   execFileSync("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"], NPM);
-}
-
-export function hasSqlite() {
-  return existsSync(new URL("node_modules/better-sqlite3/build/Release/better_sqlite3.node", BENCH));
-}
-
-/** If the build fails, the SQLite columns are skipped and the report says so. */
-export function buildSqlite() {
-  if (hasSqlite()) return;
-  console.error("Building better-sqlite3. This can take a few minutes.");
-  spawnSync("npm", ["rebuild", "better-sqlite3"], NPM);
 }

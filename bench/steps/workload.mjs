@@ -1,6 +1,6 @@
 /** The workflow that every system runs: sequential steps that do nothing and return a small object. */
 
-import { signal, startMeter } from "../meter.mjs";
+import { signal } from "../meter.mjs";
 
 /**
  * Returns steps per second over batches of `workflows` at once, repeated until `durationMs` have passed.
@@ -25,18 +25,6 @@ export async function stepsPerSecond(runAll, { workflows, steps, durationMs }) {
     timedMs += finishedAt - (await allStarted.heard);
   } while (performance.now() < until);
   return (total * 1000) / timedMs;
-}
-
-/** Measures whole workflows. `runOne(body)` runs `body(runStep)` in one, and resolves with its result. */
-export async function costPerWorkflow(runOne, { workflows, steps, atOnce }) {
-  const body = (runStep) => runSteps(runStep, steps).then(() => steps);
-  let left = workflows;
-  const runInTurn = async () => {
-    while (left-- > 0) if ((await runOne(body)) !== steps) throw new Error("A workflow returned the wrong result");
-  };
-  const read = startMeter(0);
-  await Promise.all(Array.from({ length: atOnce }, runInTurn));
-  return read(workflows);
 }
 
 export async function runSteps(runStep, count) {

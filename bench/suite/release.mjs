@@ -17,10 +17,10 @@ import { takeTurns } from "../runner/take-turns.mjs";
 import { table } from "../steps/table.mjs";
 import { roundTrips } from "../work/round-trip.mjs";
 
-const { release, quick } = parseArgs({
-  options: { release: { type: "string", default: "0.3.0" }, quick: { type: "boolean" } },
-}).values;
 const known = Object.keys(COMMITS);
+const { release, quick } = parseArgs({
+  options: { release: { type: "string", default: known.at(-1) }, quick: { type: "boolean" } },
+}).values;
 if (!known.includes(release)) throw new Error(`--release must be one of ${known.join(", ")}, not ${release}.`);
 
 const ROUNDS = quick ? 1 : 7;

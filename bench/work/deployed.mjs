@@ -33,7 +33,7 @@ export async function deployed(driver, task) {
     await queue.pruneTags?.();
   };
 
-  await run(addBacklog, Math.min(5 * jobs, task.warmUpJobs ?? WARM_UP_JOBS));
+  await run(addBacklog, Math.min(5 * jobs, WARM_UP_JOBS));
   if (!isBacklog) await run(addSingly, Math.ceil(jobs / 3));
   const workersBefore = await sumOf("cpuUs");
   const stop = startMeter(serverPid);

@@ -17,9 +17,14 @@ const tools = {
   refund: tool({ description: "Refunds an order", inputSchema: z.object({ orderId: z.string() }) }),
 };
 
+const refunds = new Map(); // Stands in for a payment provider, which ignores a repeated idempotency key.
+
 const actions = {
   findOrder: () => ({ orderId: "A-7", item: "lamp", euros: 49 }),
-  refund: ({ orderId }) => ({ refunded: orderId }),
+  refund({ orderId }, key) {
+    refunds.set(key, orderId);
+    return { refunded: orderId };
+  },
 };
 
 /** Returns the turn's messages, which are the history of later turns. */
@@ -81,7 +86,7 @@ async function runTool(name, { toolCallId, toolName, input }, { step, output }) 
       return { type: "execution-denied" };
     }
   }
-  const value = await step.run(name, () => actions[toolName](input));
+  const value = await step.run(name, ({ key }) => actions[toolName](input, key));
   await output({ type: "tool-output-available", toolCallId, output: value });
   return { type: "json", value };
 }

@@ -21,7 +21,9 @@ await signUp("ada@example.com").catch(() => console.log("second signup rolled ba
 
 const connection = "memory:";
 const relay = new OutboxRelay({ database, connection });
-const handlers = mail.handlers({ welcome: (job) => console.log(`${job.name}: sent to ${job.data.to}`) });
+// A job can run again after a crash. Your mail provider ignores a repeated idempotency key.
+const sendWelcome = (to, _idempotencyKey) => console.log(`welcome: sent to ${to}`);
+const handlers = mail.handlers({ welcome: (job) => sendWelcome(job.data.to, job.id) });
 const worker = new Worker(mail, handlers, { connection });
 await new Promise((resolve) => worker.once("completed", resolve));
 await relay.close();

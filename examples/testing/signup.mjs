@@ -12,7 +12,8 @@ const mail = defineQueue("mail", {
 /** In production, call this with `{ connection: "valkey://…", send }`. */
 export function createSignup({ connection, send }) {
   const queue = new Queue(mail, { connection });
-  const deliver = ({ name, data }) => send(name, data.to);
+  // A job can run again after a crash, so its ID is the mail's idempotency key.
+  const deliver = ({ id, name, data }) => send(name, data.to, id);
   const worker = new Worker(mail, mail.handlers({ welcome: deliver, tips: deliver }), { connection });
   return {
     async signUp(user) {

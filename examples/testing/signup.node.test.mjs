@@ -15,7 +15,7 @@ let signup;
 beforeEach(() => {
   world = createTestWorld();
   sent = [];
-  signup = createSignup({ connection: world.connection, send: async (...mail) => void sent.push(mail) });
+  signup = createSignup({ connection: world.connection, send: async (name, to) => void sent.push([name, to]) });
 });
 
 afterEach(async () => {
@@ -37,7 +37,7 @@ test("signing up twice sends one welcome mail", async () => {
 
 test("the tips are sent after six hours", async () => {
   await signup.signUp(ada);
-  await world.clock.advance("6h");
+  await world.advance("6h");
   assert.deepEqual(sent, [
     ["welcome", ada.email],
     ["tips", ada.email],

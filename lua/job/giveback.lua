@@ -8,7 +8,7 @@ function(a,b,c)local d=(
 function(a,b,c)if not c then return false end if (
 function(a,b)return b and(S("SISMEMBER",a.."gordered",b)==1 or S("HEXISTS",a.."meta","lane_ordered")==1 and s[13](a,b))end)(a,c)then return true end c=S("HGET",a.."glimit",c)=="1"if c then local d=S("HGET",a.."job:"..b,"opts")c=d and string.find(d,"\"exclusive\":1",nil,true)~=nil end return c end)(a[1],b,c[4])local e=c[4]local f=c[5]local g=c[7]g=(not g and 0 or tonumber(g))+1 local h=a[1];(
 function(a,b)if b then (
-function(a,b,c)local d=#b if d==0 then return end local e={nil,nil,nil,nil}S("LLEN",a.."ring")S("ZCARD",a.."rest")S("SISMEMBER",a.."paused",b[1])local f=b[1]S("HGET",a.."glimit",f)S("HGET",a.."gactive",f)for g=1,d,c do f=a.."g:"..b[g]..":pending"if e[f]~=true then e[f]=true S("ZCARD",f)end end end)(a,{b},1)else S("ZCARD",a.."pending")end end)(h,e)local i=c[10]and (
+function(a,b,c)local d=#b if d==0 then return end local e={nil,nil,nil,nil}S("LLEN",a.."ring")S("HGET",a.."gactive",b[1])local f=S("EXISTS",a.."paused",a.."glimit",a.."rest")if f>0 and S("ZCARD",a.."rest")>0 then f=f-1 end if f>0 and S("HGET",a.."glimit",b[1])then f=f-1 end if f>0 then S("SISMEMBER",a.."paused",b[1])end for g=1,d,c do f=a.."g:"..b[g]..":pending"if e[f]~=true then e[f]=true S("ZCARD",f)end end end)(a,{b},1)else S("ZCARD",a.."pending")end end)(h,e)local i=c[10]and (
 function(a,b,c)local d=S("HMGET",a.."job:"..b,"watch","output","alias")local e=d[1]if not e then return d[2]and d end S("PUBLISH",a.."watch:"..b,"s "..string.format("%.0f",s[11](e,0)+1).." "..c)return d end)(h,b,"pending");(
 function(a,b,c)local d=c[4]local e=a.."job:"..b;(
 function(a,b,c)if c[2]=="active"then c=c[4]S("ZREM",a.."active",b)if c then (
@@ -28,7 +28,7 @@ function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pen
 function(a,b)local c=S("ZRANGE",a.."schedule",0,0)if(#c>0 and c[1]or"")==b then s[3](a)end end)(a,g)end end return 1 end,
 function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if a=="2"then return b<=2 and c>=2 end if#a>16 then return false end if string.find(a,"^[1-9]%d*$")then if b<=1 and(c>=1e9 and#a<10 or c>=1e15 and#a<16)then return true end elseif#a<4 or not string.find(a,"^[1-9]%.?%d*e%+%d%d?$")or a%1e8~=0 then return false end a=a+0 return a>=b and a<=c end,
 function(a)a=a.."wake"if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end,
-function(a,b,c,d)local e=a.."g:"..b..":pending"local f=S("ZADD",e,d,c)if s[10](a)then s[12](a,b)end if f==1 and S("ZCARD",e)==1 and s[6](a,b)then s[7](a,b,S("LLEN",a.."ring"))end end,
+function(a,b,c,d)local e=a.."g:"..b..":pending"local f=S("ZADD",e,d,c)if s[10](a)then s[12](a,b)end if f~=1 or S("ZCARD",e)~=1 then return end if not(S("EXISTS",a.."paused",a.."glimit",a.."rest")>0)or s[6](a,b)then s[7](a,b,S("LLEN",a.."ring"))end end,
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or s[8]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end,
 function(a,b)return s[9](a,b)and not S("ZSCORE",a.."rest",b)end,

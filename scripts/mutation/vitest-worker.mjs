@@ -1,6 +1,6 @@
 /**
- * The Vitest runner behind stryker-plugin.mjs. Instead of running one file and ending, it stays in its worker thread
- * and runs the tests that the plugin asks for, so that the source is loaded only once.
+ * The Vitest runner behind resident-vitest.mjs. Instead of running one file and ending, it stays in its worker thread
+ * and runs the tests that it is asked for, so that the source is loaded only once.
  */
 
 /* oxlint-disable import/no-default-export, no-underscore-dangle -- Vitest and Stryker require these names */
@@ -17,6 +17,7 @@ let reads = 0;
 
 /** Through this object, Stryker's instrumented code reads the active mutant and records coverage. */
 const stryker = {
+  mutantCoverage: { static: {}, perTest: {} },
   /** No timer fires during an endless loop, but the loop keeps reading this. */
   get activeMutant() {
     if (++reads % 100_000 === 0 && ownTime() > trial.deadline) trial.loops = true;
@@ -110,7 +111,7 @@ class FileRun extends TestRunner {
 
 // biome-ignore lint/style/noDefaultExport: Vitest loads a runner from the default export.
 export default class ResidentRunner extends TestRunner {
-  /** Vitest calls it before its first file. It serves requests until the plugin sends `null`. */
+  /** Vitest calls it before its first file. It serves requests until it receives `null`. */
   async onBeforeCollect() {
     // These may come from a previous mutant's leftovers, so they must not count against the current one.
     for (const event of ["unhandledRejection", "uncaughtException"]) process.on(event, () => {});
@@ -131,6 +132,9 @@ export default class ResidentRunner extends TestRunner {
     const isDryRun = testIds === undefined;
     trial = { mutant, deadline: Infinity, loops: false };
     Object.assign(stryker, { hitLimit, hitCount: hitLimit === undefined ? undefined : 0 });
+    stryker.mutantCoverage.perTest = {};
+    // The processes and threads that a test starts read the mutant from here.
+    process.env.__STRYKER_ACTIVE_MUTANT__ = mutant ?? "";
     const run = new FileRun({ ...this.config, includeTaskLocation: isDryRun });
     Object.assign(run, { moduleRunner: this.moduleRunner, _otel: this._otel });
     this.workerState.filepath = file;

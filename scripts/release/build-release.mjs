@@ -1,7 +1,7 @@
 /** Builds earlier releases from git history, for the upgrade tests and the benchmarks. */
 
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -15,6 +15,7 @@ export const COMMITS = {
   "0.5.0": "a1b5df072317c4461ae9176ebf5807797919ecce",
   "0.6.0": "50903b358e79a98b367308aecb0445ae2ead18b5",
   "0.7.0": "5ff2c0a6a6e2ed66007063ee88acdfb0b5f6430b",
+  "0.8.0": "7fb7f2cf17a5840eeab4dded3f74d5fdda3dac55",
 };
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -34,10 +35,10 @@ export async function buildRelease(release) {
       throw new Error(`Cannot read commit ${commit}. In a shallow clone, run git fetch --unshallow.`, { cause });
     });
     await run("tar", ["-xf", "source.tar"], { cwd });
-    await run("npm", ["ci", "--include=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"], {
-      cwd,
-    });
-    await run("npm", ["run", "build"], { cwd });
+    await installLocked(cwd);
+    // The release's types were checked when it was made.
+    const { scripts } = JSON.parse(readFileSync(join(cwd, "package.json"), "utf8"));
+    await run("npm", ["exec", "--call", scripts.build.replace("tsc -b", "tsc -b --noCheck")], { cwd });
     await run("mv", [cwd, staged]);
     renameSync(staged, cache);
   } catch (error) {
@@ -47,4 +48,17 @@ export async function buildRelease(release) {
     for (const folder of [cwd, staged]) rmSync(folder, { recursive: true, force: true });
   }
   return cache;
+}
+
+/**
+ * A release locks nearly the same packages as this checkout, and copying them is much faster than unpacking them again.
+ * npm then replaces those that differ from the release's lock file.
+ */
+async function installLocked(cwd) {
+  const [source, target] = [join(root, "node_modules"), join(cwd, "node_modules")];
+  const names = readdirSync(source).filter((name) => name === ".bin" || !name.startsWith("."));
+  mkdirSync(target);
+  await run("cp", ["-RP", ...names, target], { cwd: source });
+  const flags = ["--no-save", "--include=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"];
+  await run("npm", ["install", ...flags], { cwd });
 }

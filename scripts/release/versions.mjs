@@ -28,7 +28,7 @@ export function checkVersions(read) {
   if (!/^- /m.test(newest)) problems.push(`The changelog lists no changes for ${version}`);
   const series = version.split(".", 2).join(".");
   const notes = "docs/operate/upgrading.md";
-  if (!read(notes).includes(`## Upgrade to ${series}\n`)) problems.push(`${notes} has no steps for ${series}`);
+  if (!read(notes).includes(`# Upgrading to ${series}\n`)) problems.push(`${notes} has no steps for ${series}`);
   if (read(`test/servers/upgrade/fixtures/${version}/names.txt`) !== "") {
     problems.push(`${version} is already released: test/servers/upgrade has its fixtures`);
   }

@@ -167,6 +167,8 @@ function configText(work) {
     'Dir::Cache::srcpkgcache "";',
     'Debug::NoLocking "1";',
     'APT::Sandbox::User "root";',
+    // Without a network, an update would only warn, and the package would then seem not to exist.
+    'APT::Update::Error-Mode "any";',
     'Acquire::Languages "none";',
     'Acquire::Retries "3";',
     'Acquire::http::Timeout "30";',

@@ -70,12 +70,28 @@ export function findRedis() {
   return find("redis");
 }
 
+/**
+ * How to get a server on this operating system. It does not suggest apt, which has been tried by then.
+ *
+ * @param {ServerKind} name
+ */
+export function installAdvice(name) {
+  const { binary, variable, min } = KINDS[name];
+  if (process.platform === "win32") return "It does not run on Windows, so use WSL.";
+  const install =
+    process.platform === "darwin"
+      ? `Install it with: brew install ${name}`
+      : `Install ${min.join(".")} or later from your distribution, or with: conda install -c conda-forge ${binary}`;
+  return `${install}\nIf it is not on your PATH, set ${variable}=/path/to/${binary}`;
+}
+
 function find(name) {
   const kind = KINDS[name];
   const named = process.env[kind.variable];
   if (named !== undefined && named !== "") return checked(name, named);
   const found = usable(name, onPath(kind.binary)) ?? usable(name, cached(name));
   if (found !== undefined) return found;
+  if (process.env.ECHOMQ_DOWNLOAD === "off") throw new Error(missing(name, "downloads are off"));
   try {
     fetchPackages({
       ...kind,
@@ -84,19 +100,14 @@ function find(name) {
       isGood: () => usable(name, cached(name)) !== undefined,
     });
   } catch (error) {
-    throw new Error(missing(kind, error instanceof Error ? error.message : String(error)), { cause: error });
+    throw new Error(missing(name, error instanceof Error ? error.message : String(error)), { cause: error });
   }
   return checked(name, cached(name));
 }
 
-function missing(kind, reason) {
-  const version = kind.min.join(".");
-  return [
-    `No ${kind.binary} ${version} or later was found, and none could be fetched: ${reason}`,
-    `Install ${kind.product} ${version} or later (Debian and Ubuntu: apt-get install ${kind.packages.join(" ")};`,
-    `macOS: brew install ${kind.product.toLowerCase()}),`,
-    `or set its path: ${kind.variable}=/path/to/${kind.binary}`,
-  ].join("\n");
+function missing(name, reason) {
+  const { binary, min } = KINDS[name];
+  return `No ${binary} ${min.join(".")} or later was found, and none could be fetched: ${reason}\n${installAdvice(name)}`;
 }
 
 function cached(name) {

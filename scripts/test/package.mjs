@@ -1,6 +1,6 @@
 /**
  * Packs the package and checks it with publint. Also checks that it contains every entry point, every page that it
- * cites, and only the expected folders.
+ * cites, every file that its pages link to, and only the expected folders.
  */
 
 import { execFileSync } from "node:child_process";
@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
 import { packedOf } from "../release/npm-pack.mjs";
+import { publishedPage } from "../release/published-page.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
@@ -22,8 +23,10 @@ const ALLOWED = [
   /^dist\/cjs\/package\.json$/,
   /^dist\/integrations\/dashboard\/LICENSES\.txt$/,
   /^(?:acl|lua|prometheus|spec)\/.+/,
-  /^docs\/(?!reference\/api\/).+\.md$/,
-  /^(?:README|LICENSE|CHANGELOG)/,
+  /^docs\/.+\.(?:md|png)$/,
+  /^examples\/(?!.*node_modules\/).+\.(?:md|mjs|jsx|ts|json|html|yaml)$/,
+  /^(?:bench|clients\/python)\/README\.md$/,
+  /^(?:README|LICENSE|CHANGELOG|ARCHITECTURE|CONTRIBUTING|SECURITY)/,
 ];
 
 /**
@@ -53,6 +56,20 @@ function citedPages(paths) {
   return [...new Set(texts.flatMap((text) => text.match(/\bdocs\/[\w/.-]+\.md\b/g) ?? []))];
 }
 
+/** The links of the package's pages that lead to no file or folder in it. */
+function deadLinks(paths) {
+  const dead = [];
+  for (const path of paths.filter((file) => file.endsWith(".md"))) {
+    const isIncluded = (target) => {
+      const isPacked = paths.some((file) => `${file}/`.startsWith(target.replace(/\/?$/, "/")));
+      if (!isPacked) dead.push(`${path} links to ${target}, which is missing from the package`);
+      return isPacked;
+    };
+    publishedPage(readFileSync(join(root, path), "utf8"), { path, isIncluded });
+  }
+  return dead;
+}
+
 function problemsOf(paths, manifest) {
   const strange = paths.filter((path) => path !== "package.json" && !ALLOWED.some((pattern) => pattern.test(path)));
   const targets = targetsOf([manifest.exports, manifest.imports, manifest.browser]);
@@ -66,6 +83,7 @@ function problemsOf(paths, manifest) {
     ...citedPages(paths)
       .filter((page) => !paths.includes(page))
       .map((page) => `${page} is cited but missing from the package`),
+    ...deadLinks(paths),
     ...untyped.map((path) => `${path} has no declaration file`),
   ];
 }

@@ -1,5 +1,5 @@
 /**
- * A Vitest reporter that writes a run's counts and failures to the file in `ECHOMQ_REPORT`.
+ * A Vitest reporter that writes a run's counts, failures and durations to the file in `ECHOMQ_REPORT`.
  *
  * Vitest's JSON report has only the message of a failed assertion, which shortens the compared values to 40 characters.
  */
@@ -11,16 +11,21 @@ import { stripVTControlCharacters } from "node:util";
 // biome-ignore lint/style/noDefaultExport: Vitest loads the default export
 export default class Reporter {
   onTestRunEnd(files, unhandledErrors) {
-    const report = { passed: 0, failures: [], skips: [] };
+    const report = { passed: 0, failures: [], skips: [], missing: [], files: [] };
     for (const file of files) {
       const nameOf = ({ fullName }) => `${file.relativeModuleId} > ${fullName}`;
+      const { collectDuration, duration } = file.diagnostic();
+      report.files.push({ name: file.relativeModuleId, ms: collectDuration + duration });
       const failuresBefore = report.failures.length;
       for (const test of file.children.allTests()) {
         const { state, errors = [] } = test.result();
         if (state === "passed") report.passed += 1;
         else if (state === "failed") report.failures.push(`${nameOf(test)}: ${describe(errors)}`);
-        else report.skips.push(nameOf(test));
+        else if (missingOf(test) === undefined) report.skips.push(nameOf(test));
+        else report.missing.push(missingOf(test));
       }
+      // A file that needs its prerequisite in order to load has no tests, and counts as one.
+      if (file.children.size === 0 && missingOf(file) !== undefined) report.missing.push(missingOf(file));
       // A file can also fail while it loads, or in a hook.
       const errors = [file, ...file.children.allSuites()].flatMap((suite) => suite.errors());
       if (file.state() === "failed" && report.failures.length === failuresBefore) {
@@ -32,6 +37,11 @@ export default class Reporter {
     }
     writeFileSync(process.env.ECHOMQ_REPORT, JSON.stringify(report));
   }
+}
+
+/** The prerequisite for which a test, or a suite around it, was skipped. */
+function missingOf(task) {
+  return task === undefined ? undefined : (task.meta().missing ?? missingOf(task.parent));
 }
 
 /** One line with each error's message, its place in the tests, and the values that differ. */

@@ -9,6 +9,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { startTiming } from "./timing.mjs";
 
 const REPORTER = fileURLToPath(new URL("reporter.mjs", import.meta.url));
 
@@ -17,19 +18,23 @@ const YOUNG_HEAP = "--max-semi-space-size=64";
 
 /** Time limits that end a hung run. They are below the limits in `.ci/run`, so that the failure is still reported. */
 const RUN_MS = 900_000;
-const LONG_RUN_MS = 4_300_000;
-const STRESS_RUN_MS = 10_800_000;
+const PART_MS = 3_300_000;
+const WHOLE_RUN_MS = 10_800_000;
 
 /**
- * Resolves to the counts of passed, failed and skipped tests, with the names of the last two. `filters` restrict the
- * run, and `env` adds environment variables.
+ * Resolves to the counts of passed, failed and skipped tests, with the names of the last two. A test that lacks a
+ * prerequisite is in `missing` instead, by the name of that. `filters` restrict the run, and `env` adds environment
+ * variables. A long run prints its slowest files, as any does with `ECHOMQ_TIMES=1`.
  */
 export async function runVitest({ root, isLong, filters = [], env = {} }) {
   const folder = mkdtempSync(join(tmpdir(), "echomq-report-"));
   const report = join(folder, "report.json");
   try {
+    const timing = startTiming(env.ECHOMQ_PART ?? "tests");
     const code = await run({ root, isLong, report, filters, env });
-    return count(read(report), code);
+    const results = read(report);
+    if (isLong || process.env.ECHOMQ_TIMES === "1") console.log(timing(results?.files ?? []).join("\n"));
+    return count(results, code);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -48,7 +53,7 @@ function run({ root, isLong, report, filters, env }) {
     // Tests provoke warnings on purpose, so standard error is shown only if the run fails.
     const errors = [];
     child.stderr.on("data", (chunk) => errors.push(chunk));
-    const longMs = env.ECHOMQ_STRESS === "1" ? STRESS_RUN_MS : LONG_RUN_MS;
+    const longMs = env.ECHOMQ_PART === undefined ? WHOLE_RUN_MS : PART_MS;
     const limit = isLong ? longMs : RUN_MS;
     const timer = setTimeout(() => {
       console.log(`FAIL vitest: ended after ${limit / 1000} s without a result`);
@@ -72,7 +77,7 @@ function read(report) {
 }
 
 function count(report, code) {
-  const { passed, failures, skips } = report ?? { passed: 0, failures: ["vitest: no report"], skips: [] };
+  const { passed, failures, skips, missing = [] } = report ?? { passed: 0, failures: ["vitest: no report"], skips: [] };
   if (failures.length === 0 && code !== 0) failures.push(`vitest: exit code ${code} without a failed test`);
-  return { passed, failed: failures.length, skipped: skips.length, failures, skips };
+  return { passed, failed: failures.length, skipped: skips.length + missing.length, failures, skips, missing };
 }

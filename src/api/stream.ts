@@ -1,5 +1,6 @@
 /** The public stream classes, bound to a connection. */
 
+import { probeOf } from "../core/engine/probe.ts";
 import { EventStreamCore, type EventStreamOptions as EventStreamCoreOptions } from "../features/stream/event-stream.ts";
 import { StreamConsumerCore } from "../features/stream/stream-consumer.ts";
 import type { StreamHandler } from "../features/stream/stream-events.ts";
@@ -55,6 +56,7 @@ export class StreamConsumer extends StreamConsumerCore {
    */
   constructor(queueName: string, streamName: string, handler: StreamHandler, options: StreamConsumerOptions) {
     const { lease, keep } = constructorLease(options);
+    probeOf(lease.engine.ports)?.refuse("a StreamConsumer");
     super(queueName, streamName, handler, lease, options);
     keep();
   }

@@ -3,6 +3,7 @@
  */
 
 import { Command } from "commander";
+import { warnOfRepeatedFlags } from "./argument/repeated-flags.ts";
 import type { CommandContext } from "./command-context.ts";
 import { completionCommand } from "./completion/completion.ts";
 import { resolveBullMQNames } from "./connection/bullmq-names.ts";
@@ -11,6 +12,7 @@ import { demoCommand } from "./demo/demo.ts";
 import { addCommand } from "./job/add.ts";
 import { askCommand } from "./job/ask.ts";
 import { cancelCommand } from "./job/cancel.ts";
+import { completeStepCommand, completeUndoCommand } from "./job/complete-step.ts";
 import { delayCommand } from "./job/delay.ts";
 import { explainCommand } from "./job/explain.ts";
 import { flowCommand } from "./job/flow.ts";
@@ -43,6 +45,7 @@ import { pauseCommand, resumeCommand } from "./queue/pause.ts";
 import { queuesCommand } from "./queue/queues.ts";
 import { repeatCommand } from "./queue/repeat.ts";
 import { statsCommand } from "./queue/stats.ts";
+import { statusCommand } from "./queue/status.ts";
 import { streamCommand } from "./queue/stream.ts";
 import { workersCommand } from "./queue/workers.ts";
 import { relayCommand } from "./relay/relay.ts";
@@ -73,6 +76,7 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
     [
       dashboardCommand,
       httpCommand,
+      statusCommand,
       queuesCommand,
       countsCommand,
       statsCommand,
@@ -97,6 +101,8 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
     [
       retryCommand,
       sendCommand,
+      completeStepCommand,
+      completeUndoCommand,
       askCommand,
       promoteCommand,
       delayCommand,
@@ -153,6 +159,7 @@ export function createProgram(context: CommandContext, options: { readonly isJso
         getErrHasColors: () => host.error.isTerminal,
       }),
   );
+  adopt(root, (command) => warnOfRepeatedFlags(command, host));
   return root;
 }
 

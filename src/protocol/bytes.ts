@@ -13,6 +13,13 @@ export type Bytes = string;
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };
 declare const TextDecoder: new (label: string) => { decode(bytes: Uint8Array): string };
 
+type Encoding = "utf8" | "latin1";
+
+/** It converts without a loop in JavaScript. Browsers lack it. */
+const { Buffer: NodeBuffer } = globalThis as {
+  readonly Buffer?: { from(text: string, encoding: Encoding): Uint8Array & { toString(encoding: Encoding): string } };
+};
+
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8");
 
@@ -29,7 +36,8 @@ export function isAscii(text: string): boolean {
 
 /** Encodes text as UTF-8. A lone surrogate becomes U+FFFD. */
 export function bytesOf(text: string): Bytes {
-  return isAscii(text) ? text : bytesFrom(encoder.encode(text));
+  if (isAscii(text)) return text;
+  return NodeBuffer?.from(text, "utf8").toString("latin1") ?? bytesFrom(encoder.encode(text));
 }
 
 /** Decodes UTF-8. Invalid sequences become U+FFFD, and a leading byte order mark is kept. */
@@ -37,7 +45,7 @@ export function textOf(bytes: Bytes): string {
   if (isAscii(bytes)) return bytes;
   // The decoder strips a leading byte order mark, but payloads must keep it.
   const mark = bytes.startsWith("\u00ef\u00bb\u00bf") ? "\ufeff" : "";
-  return mark + decoder.decode(arrayOf(bytes));
+  return mark + decoder.decode(NodeBuffer?.from(bytes, "latin1") ?? arrayOf(bytes));
 }
 
 /** Converts a byte array to a byte string. */

@@ -50,6 +50,8 @@ export type ErrorCode =
   | "missing_peer"
   | "unsupported"
   | "shared_mode"
+  | "fault_found"
+  | "uncheckable"
   | "not_paused"
   | "jobs_active"
   | "queue_changed"
@@ -147,6 +149,8 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   missing_peer: { retryable: false },
   unsupported: { retryable: false },
   shared_mode: { retryable: false },
+  fault_found: { retryable: false },
+  uncheckable: { retryable: false },
   not_paused: { retryable: false },
   jobs_active: { retryable: false },
   queue_changed: { retryable: true },

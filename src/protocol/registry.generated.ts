@@ -236,6 +236,7 @@ export const RECORD_FIELDS = [
   "claim_expires",
   "limiter",
   "limiter_wait",
+  "limiter_since",
   "ready_at",
   "wait",
   "waiters",

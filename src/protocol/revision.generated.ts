@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "609f36c1f41ac9ed";
+export const REVISION: string = "4a3609edc56ccef0";

@@ -118,6 +118,7 @@ export type Verb =
   | "SHOW"
   | "SKIP"
   | "UNREPEAT"
+  | "SAMEND"
   | "SASKED"
   | "SCHARGE"
   | "SFINISH"
@@ -3302,10 +3303,10 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [
-      { name: "part", kind: "word", words: ["limits", "rates"] },
+      { name: "part", kind: "word", words: ["limits", "rates", "backoff"] },
       { name: "cursor", kind: "integer", min: 0, max: 9007199254740991 },
     ],
-    optional: [],
+    optional: [{ name: "group", kind: "name" }],
     uses: [
       "meta",
       "gexempt",
@@ -3593,6 +3594,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gordered",
       "gweight",
       "job:<id>",
+      "job:<id>:steps",
       "limited",
       "limited:<part>",
       "schedule",
@@ -3635,6 +3637,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gordered",
       "gweight",
       "job:<id>",
+      "job:<id>:steps",
       "limited:<part>",
       "active",
       "paused",
@@ -4704,6 +4707,52 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "ring",
       "gheld",
       "g:<group>:away",
+      "gindex:<part>",
+    ],
+  },
+  SAMEND: {
+    plane: "steps",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "row", type: "job:<id>", id: 0 },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "id", kind: "bytes" },
+      { name: "token", kind: "integer", min: 0, max: 9007199254740991 },
+      { name: "write", kind: "integer", min: 2, max: 9007199254740991 },
+    ],
+    optional: [],
+    rest: { kind: "changes" },
+    uses: [
+      "meta",
+      "gexempt",
+      "ginherited",
+      "glimit",
+      "gcap",
+      "gbackoff",
+      "g:<group>:usage",
+      "rate",
+      "resumed",
+      "blocked",
+      "g:<group>:hold",
+      "g:<group>:pending",
+      "gactive",
+      "gheld",
+      "gordered",
+      "job:<id>",
+      "job:<id>:steps",
+      "paused",
+      "pending",
+      "rest",
+      "ring",
+      "schedule",
+      "wake",
+      "watch:<id>",
+      "g:<group>:away",
+      "gimplicit",
       "gindex:<part>",
     ],
   },

@@ -115,6 +115,7 @@ import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
 import { unrepeat } from "./repeat/unrepeat.ts";
 import type { Transition } from "./server.ts";
+import { samend } from "./steps/samend.ts";
 import { sasked } from "./steps/sasked.ts";
 import { scharge } from "./steps/scharge.ts";
 import { sfinish } from "./steps/sfinish.ts";
@@ -244,6 +245,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   SHOW: show,
   SKIP: skip,
   UNREPEAT: unrepeat,
+  SAMEND: samend,
   SASKED: sasked,
   SCHARGE: scharge,
   SFINISH: sfinish,

@@ -37,7 +37,12 @@ export function Badge({ tone = "", children }: { tone?: string; children: Compon
   return <span class={`badge ${tone}`}>{children}</span>;
 }
 
-export function Notice({ title, tone, tools, children }: Titled & { tone: string }) {
+export function Notice({
+  title,
+  tone,
+  tools,
+  children,
+}: Omit<Titled, "title"> & { title: ComponentChildren; tone: string }) {
   const Icon =
     { good: CircleCheck, completed: CircleCheck, bad: TriangleAlert, dead: TriangleAlert, warn: TriangleAlert }[tone] ??
     Info;

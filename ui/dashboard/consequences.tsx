@@ -22,6 +22,7 @@ const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
     "Messages stay unread in",
     "The retry skips these jobs. Check their messages: one could be a late payment.",
   ],
+  parent_gave_up: ["A parent has given up on", "It may have refunded or replaced the work that this retry does."],
   outlives_key: ["Tries have stopped for", LATE_RETRY],
   repeats_undone: ["Undone steps run again in", "For example, a charge that was refunded is made again."],
   keeps_reversed: [

@@ -129,7 +129,7 @@ type ActionProps = { children: ComponentChildren; class?: string } & (
   | { run: () => Promise<unknown>; done: string }
 );
 
-/** A button that changes something. Read-only viewers do not see it. */
+/** A button that changes something, and reports `done` with the reply's `notice`. Read-only viewers do not see it. */
 export function Action(props: ActionProps) {
   const isBusy = useRef(false);
   if (useStore(viewer).isReadOnly) return null;
@@ -139,7 +139,7 @@ export function Action(props: ActionProps) {
     isBusy.current = true;
     report(
       await props.run().then(
-        () => props.done,
+        (reply) => [props.done, (reply as { notice?: string } | undefined)?.notice].join(" ").trim(),
         (error: Error) => `Failed: ${error.message}`,
       ),
     );

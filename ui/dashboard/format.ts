@@ -79,6 +79,13 @@ export function lasting(ms: number): string {
   return ms < 60_000 ? duration(ms) : relative(ms).slice("in ".length);
 }
 
+/** A duration without rounding, for the ticks of an axis: "1m 30s". */
+export function tickDuration(ms: number): string {
+  const [size, unit] = UNITS.find(([least]) => ms >= least) ?? [1, "ms"];
+  if (size <= 1000) return `${ms / size}${unit}`;
+  return `${Math.floor(ms / size)}${unit}${ms % size === 0 ? "" : ` ${tickDuration(ms % size)}`}`;
+}
+
 /** The weekday and the time of day. */
 export const clockTime: (at: number) => string = new Intl.DateTimeFormat(undefined, {
   weekday: "short",

@@ -55,7 +55,8 @@ export function Time({ at }: { at: number | undefined }) {
   );
 }
 
-export function StateBadge({ state, isRetrying }: { state: string; isRetrying?: boolean }) {
+export function StateBadge({ state, isRetrying, blocked }: { state: string; isRetrying?: boolean; blocked?: unknown }) {
+  if (blocked && state === "scheduled") return <Badge tone="bad">Blocked</Badge>;
   if (isRetrying) return <Badge tone="retrying">Retrying</Badge>;
   return Object.hasOwn(STATES, state) ? <Badge tone={state}>{STATES[state as State]}</Badge> : <Badge>{state}</Badge>;
 }

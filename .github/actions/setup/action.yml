@@ -8,9 +8,9 @@ runs:
       run: |
         git config --global --add safe.directory "$GITHUB_WORKSPACE"
         apt-get update -qq
-        apt-get install -y -qq --no-install-recommends chromium libclang-dev python3-venv
+        apt-get install -y -qq --no-install-recommends chromium-headless-shell libclang-dev python3-venv
         # A missing tool must fail its tests instead of skipping them.
-        printf 'ECHOMQ_%s=require\n' NATIVE BROWSER VERSIONS >>"$GITHUB_ENV"
+        printf 'ECHOMQ_%s=require\n' NATIVE BROWSER VERSIONS PREREQUISITES >>"$GITHUB_ENV"
     - uses: dtolnay/rust-toolchain@v1
       with:
         toolchain: "1.95"

@@ -1,17 +1,11 @@
-/** EchoMQ with a defined workflow, whose caller waits for its result. */
+/** EchoMQ with defined workflows. */
 
-import { defineQueue, Queue, typed, Worker } from "../../../dist/index.js";
-import { costPerWorkflow } from "../workload.mjs";
+import { setTimeout as pause } from "node:timers/promises";
+import { openShop } from "../shop.mjs";
+import { WholeWorkflows } from "../whole-workflows.mjs";
 
-export async function open({ valkeyUrl: connection, concurrency }) {
-  let current;
-  const definition = defineQueue("workflows", { workflows: { bench: { result: typed() } } });
-  const queue = new Queue(definition, { connection });
-  const handlers = definition.handlers({ bench: (_, { step }) => current(step.run) });
-  await new Worker(definition, handlers, { connection, concurrency }).waitUntilReady();
-  const runOne = (body) => {
-    current = body;
-    return queue.addAndWait("bench", {});
-  };
-  return { costPerWorkflow: (load) => costPerWorkflow(runOne, load) };
+export function open({ valkeyUrl }) {
+  const work = new WholeWorkflows(pause);
+  const shop = openShop(work, valkeyUrl);
+  return { costPerWorkflow: (load) => work.measure(shop, load) };
 }

@@ -22,7 +22,7 @@ export const billing = defineQueue("billing", {
       ifExhausted: "block",
       data: forTenant.extend({ email: z.email() }),
       messages: { subscribe: z.object({ plan: z.enum(["monthly", "yearly"]) }) },
-      result: typed<"paid" | "expired">(),
+      result: typed<"paid" | "declined" | "expired">(),
       // A completed trial keeps its jobId for this long, so that its status can be read.
       opts: { removeOnComplete: { age: "30d" } },
     },

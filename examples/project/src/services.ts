@@ -20,16 +20,18 @@ export const database = {
 };
 
 export const mailer = {
-  send: async (to: string, subject: string) => log.info(`Mailed '${subject}' to ${to}`),
+  /** Pass the key to your provider as the idempotency key. */
+  send: async (to: string, subject: string, _key: string) => log.info(`Mailed '${subject}' to ${to}`),
 };
 
 const charges = new Set<string>();
 
 export const payments = {
-  /** Pass the key to your provider as the idempotency key. */
-  async charge(key: string, plan: string) {
+  /** Pass the key to your provider as the idempotency key. Throw only for an error that a retry can fix. */
+  async charge(key: string, plan: string): Promise<"paid" | "declined"> {
     charges.add(key);
     log.info(`Charged the ${plan} plan`);
+    return "paid";
   },
   /** An undo also runs for a step that failed, so the charge may not exist. */
   async refund(chargeKey: string) {

@@ -26,9 +26,9 @@ async function startTrial(t: TestContext) {
 
 test("a trial expires after 14 days", async (t) => {
   const { world, provider, trial } = await startTrial(t);
-  await world.clock.advance("13d");
+  await world.advance("13d");
   assert.deepEqual(provider.subjects, ["Welcome"]);
-  await world.clock.advance("1d");
+  await world.advance("1d");
   await world.drain();
   assert.equal(await trial.result(), "expired");
   assert.deepEqual(provider.subjects, ["Welcome", "Your trial has ended"]);
@@ -40,10 +40,19 @@ test("a mail outage delays the receipt, but not the subscription", async (t) => 
   await subscribe();
   await world.drain();
   assert.equal(await trial.result(), "paid");
-  await world.clock.advance("10m");
+  await world.advance("10m");
   provider.isUp = true;
   await world.drain({ scheduled: true });
   assert.deepEqual(provider.subjects, ["Welcome", "Your receipt"]);
+});
+
+test("a declined card is tried once, and activates nothing", async (t) => {
+  const { world, trial, subscribe } = await startTrial(t);
+  const charge = t.mock.method(payments, "charge", async () => "declined" as const);
+  const activate = t.mock.method(database, "activate");
+  await subscribe();
+  await world.waitForState(trial, "completed");
+  assert.deepEqual([charge.mock.callCount(), activate.mock.callCount()], [1, 0]);
 });
 
 test("the charge is refunded if the tenant has been deleted", async (t) => {
@@ -63,7 +72,7 @@ test("a database outage of hours delays the activation, and refunds nothing", as
   const charge = t.mock.method(payments, "charge");
   const refund = t.mock.method(payments, "refund");
   await subscribe();
-  await world.clock.advance("3h");
+  await world.advance("3h");
   activate.mock.restore();
   await world.waitForState(trial, "completed");
   assert.deepEqual([charge.mock.callCount(), refund.mock.callCount()], [1, 0]);

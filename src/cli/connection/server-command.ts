@@ -10,16 +10,18 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
-import { assertQueueExists } from "../../features/command/queue-names.ts";
+import { assertQueueExists, hasQueueKeys } from "../../features/command/queue-names.ts";
 import type { UntypedQueue } from "../../features/job/definition.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { VERSION_KEY } from "../../protocol/key-names.ts";
 import { readConnectionText } from "../../runtime/connection/connection-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import type { Host } from "../host.ts";
-import { consequenceLogger } from "../terminal/host-logger.ts";
+import { consequenceLogger, printWarning } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
+import { warnOfSimilarQueues } from "./mistyped-names.ts";
 import { type TlsFlags, withTlsFlags } from "./tls-options.ts";
 
 /** The definition of a server command. */
@@ -33,8 +35,10 @@ export interface ServerCommandSpec {
   readonly memory: "loses" | "blind";
   /** Whether the command writes. If not, it needs only read permissions and never sets the protocol version. */
   readonly isReadonly: boolean;
-  /** Allows a missing queue, for commands that create it or wait for it. Default false. */
+  /** Only warns of a missing queue, for commands that configure it or wait for it. Default false. */
   readonly mayBeAbsent?: boolean;
+  /** Expects a missing queue, and warns only if another has nearly its name. Default false. */
+  readonly createsQueue?: boolean;
   /** Reads a snapshot of a folder, even while another process has it open. Default false. */
   readonly isCopy?: boolean;
   /** Rejects a folder without a store, although the command writes. Default false. */
@@ -126,9 +130,19 @@ export async function withQueue<Result>(
   });
 }
 
-/** Rejects a missing queue if the command requires it, so a typo does not look like an empty queue. */
-export async function assertPresent({ spec, queue }: QueueCall, engine: Engine): Promise<void> {
-  if (spec.mayBeAbsent !== true) await assertQueueExists(engine, queue);
+/** Rejects a missing queue or warns of it, so a typo does not look like an empty queue. */
+export async function assertPresent({ context: { host }, spec, queue }: QueueCall, engine: Engine): Promise<void> {
+  const { createsQueue = false, mayBeAbsent = createsQueue } = spec;
+  try {
+    await (createsQueue ? firstContact(engine) : assertQueueExists(engine, queue));
+    // A producer may not list queues, so every add would leave a denial in the server's ACL log.
+    if (createsQueue && (await hasQueueKeys(engine, queue).catch(() => false))) return;
+    // A mistyped queue exists once it has been paused, but is still not registered.
+    if (mayBeAbsent) await warnOfSimilarQueues(host, engine, [queue]);
+  } catch (error) {
+    if (!mayBeAbsent || !isEchoMQError(error, "queue_absent")) throw error;
+    printWarning(host, error.message);
+  }
 }
 
 /** Waits one call timeout for a reply, so a wrong address fails before work with a longer timeout starts. */

@@ -1,7 +1,7 @@
 /**
- * `echomq add --file`: adds one job per record of a file.
+ * `echomq add --file`: adds one job per record of each file.
  *
- * A file is validated and counted first, so a bad record stores nothing. A pipe can be read only once, so records
+ * All files are validated and counted first, so a bad record stores nothing. A pipe can be read only once, so records
  * before a bad one are added.
  */
 
@@ -13,44 +13,52 @@ import { bytes, PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { checkedSchemas } from "../../features/payload/schema.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { causeText } from "../../protocol/cause-text.ts";
-import { CLOSE_MS_MAX, firstContact, type QueueCall, withEngine, writeJson } from "../connection/server-command.ts";
+import { CliError } from "../cli-error.ts";
+import { assertPresent, CLOSE_MS_MAX, type QueueCall, withEngine, writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
 import { schemaAdvice } from "../input/csv/schema-advice.ts";
 import { type JobFile, readJobFile } from "../input/job-file.ts";
 import { badRecord, type JobRecord } from "../input/job-record.ts";
 import { canReread } from "../input/text-input.ts";
+import { printWarning } from "../terminal/host-logger.ts";
 import { watchInterrupt } from "../terminal/interrupt-watch.ts";
 import { printable } from "../terminal/printable.ts";
 import { type Progress, ProgressDisplay } from "../terminal/progress-display.ts";
 import { bulkAdd } from "./bulk-add.ts";
 
-/** A file, and the name and options of its jobs. */
+/** Files, and the name and options of their jobs. */
 export interface FileRequest {
   readonly name: string;
   readonly options: JobOptions;
-  readonly file: JobFile;
+  readonly files: readonly JobFile[];
 }
 
 /** Adds the jobs and prints how many. */
-export async function addFile(call: QueueCall, { name, options, file }: FileRequest): Promise<void> {
+export async function addFile(call: QueueCall, { name, options, files }: FileRequest): Promise<void> {
   const { context, queue } = call;
   const { host } = context;
   const isJson = call.options.json === true;
   const warned = new Set<string>();
   const warn = (text: string) => {
-    if (!warned.has(text)) host.error.write(`warning: ${printable(text)}\n`);
+    if (!warned.has(text)) printWarning(host, text);
     warned.add(text);
   };
   const definition = definitionOf(call.source);
-  const read = () => readJobFile(file, host, warn);
-  const records = definition === undefined ? read : () => validRecords(read(), definition, { name, options });
+  const records = (file: JobFile) => {
+    const read = readJobFile(file, host, (text) => warn(files.length > 1 ? `${file.path}: ${text}` : text));
+    return definition === undefined ? read : validRecords(read, definition, { name, options });
+  };
   const watch = watchInterrupt(host);
   const { signal } = watch;
   let added = 0;
   let display: ProgressDisplay | undefined;
   try {
-    const total = canReread(file.path) ? await countOf(records(), signal) : undefined;
+    let counted = 0;
+    await forEachFile(files, "Nothing was added.", async (file) => {
+      if (canReread(file.path)) counted += await countOf(records(file), signal);
+    });
+    const total = files.every(({ path }) => canReread(path)) ? counted : undefined;
     display = isJson ? undefined : new ProgressDisplay(host, () => progressOf(added, total));
     await withEngine(call, async (engine) => {
       // Without a definition, the JSON of the records is stored as it is.
@@ -64,8 +72,14 @@ export async function addFile(call: QueueCall, { name, options, file }: FileRequ
         added += jobs;
       };
       try {
-        await firstContact(engine);
-        await bulkAdd(records(), { queue: core, dataOf, name, options, host, signal, onAdded });
+        await assertPresent(call, engine);
+        await forEachFile(files, "Files before this one were added, and later ones were not.", async (file) => {
+          if (signal.aborted) return;
+          const before = added;
+          await bulkAdd(records(file), { queue: core, dataOf, name, options, host, signal, onAdded });
+          // Not an error, because a scheduled script may have nothing to add.
+          if (added === before && !signal.aborted) warn(noJobsText(file) + (files.length > 1 ? " from it" : ""));
+        });
       } finally {
         await core.close({ timeout: CLOSE_MS_MAX });
       }
@@ -75,19 +89,34 @@ export async function addFile(call: QueueCall, { name, options, file }: FileRequ
     watch.end();
   }
   const isInterrupted = signal.aborted;
-  // Not an error, because a scheduled script may have nothing to add.
-  if (added === 0 && !isInterrupted) warn(noJobsText(file));
   if (isJson) writeJson(host, { queue, name, added, isInterrupted });
   else if (isInterrupted) host.out.write(`interrupted: ${added} jobs were added\n`);
   else host.out.write(`${paint(host.out, "good", "added")}  ${added} jobs to ${printable(queue)}\n`);
   context.setExitCode(isInterrupted ? EXIT.interrupted : EXIT.ok);
 }
 
+/** With several files, an error names its file, and ends with `outcome`. */
+async function forEachFile(
+  files: readonly JobFile[],
+  outcome: string,
+  work: (file: JobFile) => Promise<void>,
+): Promise<void> {
+  for (const file of files) {
+    await work(file).catch((cause: unknown) => {
+      if (files.length === 1 || !(cause instanceof CliError)) throw cause;
+      throw new CliError(cause.kind, `${printable(file.path)}: ${cause.message}\n${outcome}`, {
+        code: cause.code,
+        cause,
+      });
+    });
+  }
+}
+
 /** Checks each record as `add` would, so that an error names its place in the file. */
 async function* validRecords(
   records: AsyncIterable<JobRecord>,
   { store }: Definition,
-  { name, options }: Omit<FileRequest, "file">,
+  { name, options }: Omit<FileRequest, "files">,
 ): AsyncGenerator<JobRecord> {
   const drafter = new Drafter(store, new PayloadCodec(undefined));
   const schema = checkedSchemas(store.schemas)?.[name];

@@ -9,11 +9,11 @@ import {
   FLOW_JOBS_MAX,
 } from "../../core/support/defaults.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
-import { headlineOf } from "../../core/support/error-headline.ts";
 import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/read/flow-tree.ts";
+import { errorLine } from "../../features/job/error-line.ts";
 import { PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -138,7 +138,7 @@ function report(tree: DescribedTree): FlowReport {
 
 /** Renders a tree with each job under its parent. */
 function drawn(tree: DescribedTree, columns: number): string[] {
-  const lines = [cutAfter(lineOf(tree), tree.activity, columns)];
+  const lines = [tree.error === undefined ? cutAfter(lineOf(tree), tree.activity, columns) : lineOf(tree)];
   const left = tree.childCount - tree.children.length;
   const below = tree.children.map((child) => drawn(child, columns - "├─ ".length));
   if (left > 0) below.push([`${left} more ${left === 1 ? "child" : "children"}`]);
@@ -161,7 +161,7 @@ function lineOf({ id, queueName, key, state, activity, job, outcome, policy, res
   ];
   if (activity !== undefined) parts.push(printable(activity));
   if (policy !== undefined && policy !== "fail-parent") parts.push(`on failure ${policy}`);
-  if (error !== undefined) parts.push(printable(`error: ${headlineOf(error)}`));
+  if (error !== undefined) parts.push(printable(`error: ${errorLine(error)}`));
   else if (result !== undefined) parts.push(printable(`→ ${JSON.stringify(result)}`));
   return parts.join("  ");
 }

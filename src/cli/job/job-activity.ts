@@ -3,7 +3,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
-import { activityText } from "../../features/search/activity-text.ts";
+import { activityText, stepAttemptsOf } from "../../features/search/activity-text.ts";
 import { readCandidate } from "../../features/search/job-summary.ts";
 import { withWait } from "../../features/search/scheduled-waits.ts";
 import { withCurrentSteps } from "../../features/search/workflow-steps.ts";
@@ -14,7 +14,7 @@ export async function withActivity<Report extends { readonly id: string }>(
   engine: Engine,
   queue: string,
   reports: readonly Report[],
-): Promise<(Report & Pick<JobReport, "isWorkflow" | "activity" | "attempt" | "waitKind">)[]> {
+): Promise<(Report & Pick<JobReport, "isWorkflow" | "activity" | "attempt" | "stepAttempts" | "waitKind">)[]> {
   const keys = new QueueKeys(queue);
   const found = await readEach(reports, async ({ id }) => {
     const candidate = await readCandidate(engine, keys, id);
@@ -26,6 +26,15 @@ export async function withActivity<Report extends { readonly id: string }>(
     const job = byId.get(report.id);
     if (job === undefined) return report;
     const { attempt, isWorkflow, waitKind } = job;
-    return { ...report, ...withoutAbsent({ attempt, isWorkflow, waitKind, activity: activityText(job, true) }) };
+    return {
+      ...report,
+      ...withoutAbsent({
+        attempt,
+        stepAttempts: stepAttemptsOf(job),
+        isWorkflow,
+        waitKind,
+        activity: activityText(job, true),
+      }),
+    };
   });
 }

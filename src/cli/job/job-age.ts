@@ -12,6 +12,11 @@ import type { StoredJob } from "../../features/job/job.ts";
 /** Maximum jobs examined per page. */
 const SCANNED_MAX = 10_000;
 
+/** Jobs are read in parts, because a page of large ones would not fit in a small heap. The first shows their size. */
+const PART_JOBS_FIRST = 4;
+const PART_JOBS_MAX = 100;
+const PART_BYTES = 8 * 2 ** 20;
+
 /** A page of a list. */
 interface JobPart {
   readonly jobs: readonly StoredJob[];
@@ -46,21 +51,24 @@ export interface AgedRequest {
   readonly isWanted: ((job: StoredJob) => boolean) | undefined;
 }
 
-/** Scans a list until it finds `limit` jobs, examines {@link SCANNED_MAX} or reaches the end. */
-export async function readAgedJobs(
+/** Yields the matches of each part, until it has found `limit`, examined {@link SCANNED_MAX} or reached the end. */
+export async function* readAgedJobs(
   readPart: (part: { readonly limit: number; readonly cursor?: string }) => Promise<JobPart>,
   { limit, cursor: from, isWanted = () => true }: AgedRequest,
-): Promise<JobPart> {
-  const jobs: StoredJob[] = [];
+): AsyncGenerator<JobPart> {
   let cursor = from;
+  let found = 0;
   let scanned = 0;
+  let fitting = PART_JOBS_FIRST;
   do {
     // Fetch only as many as needed, so the cursor never skips a match.
-    const size = limit - jobs.length;
+    const size = Math.min(limit - found, SCANNED_MAX - scanned, fitting, PART_JOBS_MAX);
     const part = await readPart({ limit: size, ...(cursor === undefined ? {} : { cursor }) });
-    jobs.push(...part.jobs.filter(isWanted));
+    const jobs = part.jobs.filter(isWanted);
     cursor = part.cursor;
+    found += jobs.length;
     scanned += size;
-  } while (cursor !== undefined && jobs.length < limit && scanned < SCANNED_MAX);
-  return { jobs, cursor };
+    fitting = Math.ceil(PART_BYTES / Math.max(1, ...part.jobs.map(({ payload }) => payload.length)));
+    yield { jobs, cursor };
+  } while (cursor !== undefined && found < limit && scanned < SCANNED_MAX);
 }

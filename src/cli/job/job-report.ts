@@ -6,13 +6,14 @@
 
 import { headlineOf } from "../../core/support/error-headline.ts";
 import { exceededJsonLimit } from "../../core/support/json-limits.ts";
+import { errorLine } from "../../features/job/error-line.ts";
 import type { StoredJob } from "../../features/job/job.ts";
 import type { JobAttempt } from "../../features/job/job-history.ts";
 import { HEADER_MARK } from "../../features/payload/payload-header.ts";
 import type { WaitKind } from "../../features/search/job-summary.ts";
 import { arrayOf, type Bytes, textOf } from "../../protocol/bytes.ts";
 import { type Output, paint } from "../host.ts";
-import { cutAfter, printable } from "../terminal/printable.ts";
+import { cut, cutAfter, printable } from "../terminal/printable.ts";
 
 /** A job as JSON. Inapplicable fields are omitted. */
 export interface JobReport {
@@ -30,6 +31,8 @@ export interface JobReport {
   readonly attempts: number;
   /** Its current or latest attempt. A run that resumes it after a wait or a crash continues an attempt. */
   readonly attempt?: number;
+  /** The failed attempts of the step that it is at, or has died at. */
+  readonly stepAttempts?: number;
   readonly waitKind?: WaitKind;
   readonly priority: number;
   readonly lane?: string;
@@ -75,10 +78,13 @@ const READ_FIELDS: ReadonlySet<string> = new Set(
 const HISTORY_FIELD = /^(?:started_at|worker|retried_after|(?:history|log)(?:_next|:\d+))$/;
 
 /** Job hash fields for which the page shows `activity`. */
-const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter(?:_wait)?|clean_up|blocked|cancel_\w+)$/;
+const WORKFLOW_FIELD = /^(?:steps|suspended|held|limiter(?:_since|_wait)?|clean_up|blocked|cancel_\w+)$/;
 
 /** Job hash fields that only the JSON report has, because they say nothing to an operator. */
 const BOOKKEEPING_FIELD = /^(?:deadline_ms|first_payload|inherited|ready_at|wait|waiters|watch|output)$/;
+
+/** The labels of the rows that say why a job waits or has failed. The row of a cause has none. */
+const UNCUT_ROW = /^(?:workflow|waiting|error|run \d+|)$/;
 
 /** Builds a job's report. `row` supplies the hash fields that `StoredJob` does not expose. */
 export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<string, Bytes>): JobReport {
@@ -155,23 +161,24 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     ["finished", report.finishedAt],
     ["result", report.result === undefined ? undefined : (report.resultText ?? JSON.stringify(report.result))],
     ["progress", progress === undefined ? undefined : JSON.stringify(progress)],
-    ...(report.history ?? []).map((run) => [`run ${run.attempt}`, runText(run)] as const),
+    ...(report.history ?? []).map((run) => [`run ${run.attempt}`, runText(run, options.isFull)] as const),
     ...fieldRows(report),
     ["data", dataText(report)],
   ];
   const lines = rows.flatMap(([label, value]) => {
     if (value === undefined) return [];
     const line = `  ${label.padEnd(9)} ${printable(String(value))}`;
-    return [options.isFull ? line : cutAfter(line, value === report.activity ? value : undefined, out.columns)];
+    return [options.isFull || UNCUT_ROW.test(label) ? line : cut(line, out.columns)];
   });
   return `${paint(out, "strong", report.id)}  ${printable(report.name)}\n${lines.join("\n")}\n`;
 }
 
-/** A job's attempts, and its runs if it has had more of those. */
+/** The attempts of a job or of its failing step, and its runs if they differ. */
 export function runCounts({
   attempts: runs,
-  attempt = runs,
-}: Pick<JobReport, "attempts" | "attempt">): [label: string, count: number][] {
+  attempt: own = runs,
+  stepAttempts: attempt = own,
+}: Pick<JobReport, "attempts" | "attempt" | "stepAttempts">): [label: string, count: number][] {
   return runs === attempt
     ? [["attempts", attempt]]
     : [
@@ -204,9 +211,11 @@ function historyReport({ history }: StoredJob): Pick<JobReport, "history"> {
   return history.some(({ startedAt }) => startedAt !== undefined) ? { history } : {};
 }
 
-function runText({ outcome, startedAt, durationMs, worker, error }: JobAttempt): string {
+function runText({ outcome, startedAt, durationMs, worker, error }: JobAttempt, isFull: boolean): string {
   const times = [startedAt && new Date(startedAt).toJSON(), durationMs !== undefined && `${durationMs}ms`];
-  return [outcome, ...times, error?.message, worker].filter(Boolean).join("  ");
+  return [outcome, ...times, error && (isFull ? error.message : headlineOf(error.message)), worker]
+    .filter(Boolean)
+    .join("  ");
 }
 
 function parentText({ parent }: JobReport): string | undefined {
@@ -225,7 +234,7 @@ export function dataText(report: PayloadReport): string {
   }
 }
 
-/** Formats a list line, truncating to the output width unless full output is requested. */
+/** Formats a list line. Without `isFull`, data is cut at the output width, and an error is one line with its cause. */
 export function jobLine(report: JobReport, out: Output, options: { readonly isFull: boolean }): string {
   const jobId = report.jobId === undefined ? undefined : `jobId ${report.jobId}`;
   const parts = [report.id, report.createdAt, ...runCounts(report).map((pair) => pair.join(" ")), report.name];
@@ -233,9 +242,12 @@ export function jobLine(report: JobReport, out: Output, options: { readonly isFu
   if (report.priority !== 0) parts.push(`priority ${report.priority}`);
   if (report.lane !== undefined) parts.push(`lane ${report.lane}`);
   if (report.activity !== undefined) parts.push(report.activity);
-  parts.push(report.lastError === undefined ? dataText(report) : `error: ${report.lastError}`);
-  const line = printable(parts.join("  "));
-  // These are long, and must not push the error or the data off the line.
+  if (report.lastError !== undefined)
+    return printable(
+      [...parts, `error: ${options.isFull ? report.lastError : errorLine(report.lastError)}`].join("  "),
+    );
+  const line = printable([...parts, dataText(report)].join("  "));
+  // These are long, and must not push the data off the line.
   const extras = [jobId, report.isWorkflow ? undefined : report.activity];
   const columns = extras.reduce(
     (sum, text) => sum + (text === undefined ? 0 : printable(text).length + 2),

@@ -17,15 +17,9 @@ import { addStateChoice, chosenState } from "../argument/state-choice.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
-import {
-  type ServerCommandSpec,
-  type ServerOptions,
-  serverCommand,
-  withQueue,
-  writeJson,
-} from "../connection/server-command.ts";
+import { type ServerCommandSpec, type ServerOptions, serverCommand, withQueue } from "../connection/server-command.ts";
 import { type Host, paint } from "../host.ts";
-import { jobCount, shellWord } from "../terminal/printable.ts";
+import { jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { withActivity } from "./job-activity.ts";
 import { isOfAge, readAgedJobs } from "./job-age.ts";
 import { type JobReport, jobLine, jobReport } from "./job-report.ts";
@@ -73,7 +67,13 @@ interface JobsOptions extends ServerOptions {
   readonly full?: boolean;
 }
 
-/** A page as JSON. */
+/** A job's line or JSON. A buffer keeps it outside the heap, and holds no reference to the job's data. */
+interface ListedJob {
+  readonly text: Buffer;
+  readonly waitKind: JobReport["waitKind"];
+}
+
+/** A page, with the members of its JSON. */
 interface JobsReport {
   readonly queue: string;
   readonly state: ListedState;
@@ -81,7 +81,7 @@ interface JobsReport {
   readonly total: number;
   /** Further pending jobs, which wait in lanes. Absent if there are none. */
   readonly inLanes?: number;
-  readonly jobs: readonly JobReport[];
+  readonly jobs: readonly ListedJob[];
   /** The cursor of the next page; `null` when this is the last. */
   readonly next: string | null;
 }
@@ -146,11 +146,13 @@ async function printPage(call: PageCall): Promise<void> {
   }
   const { host } = context;
   const report = await withQueue(call, (core, engine) => readPage(call, core, engine));
-  if (options.json === true) writeJson(host, report);
-  else host.out.write(pageText(report, call, host));
+  if (options.json === true) return writePageJson(report, host);
+  for (const { text } of report.jobs) host.out.write(`${text.toString()}\n`);
+  host.out.write(footerText(report, call, host));
 }
 
-async function readPage({ queue, state, options }: PageCall, core: QueueCore, engine: Engine): Promise<JobsReport> {
+async function readPage(call: PageCall, core: QueueCore, engine: Engine): Promise<JobsReport> {
+  const { queue, state, options } = call;
   const { limit, cursor, lane, olderThan, newerThan, from = FROM[state] } = options;
   const place = { from, ...(lane === undefined ? {} : { lane }) };
   const isWanted = await isOfAge(engine, { olderThan, newerThan });
@@ -160,27 +162,38 @@ async function readPage({ queue, state, options }: PageCall, core: QueueCore, en
       : await new Lanes(engine).depth(queue, core.lane(lane).name);
   const read = (part: { readonly limit: number; readonly cursor?: string }) =>
     core.listJobs(state, { ...place, ...part });
-  const page = await readAgedJobs(read, { limit, cursor, isWanted });
+  const jobs: ListedJob[] = [];
+  let end: string | undefined;
+  for await (const part of readAgedJobs(read, { limit, cursor, isWanted })) {
+    const reports = part.jobs.map((job) => jobReport(job, state));
+    for (const report of await withActivity(engine, queue, reports)) jobs.push(listedJob(report, call));
+    end = part.cursor;
+  }
   // The last page can have a cursor too, so check whether more jobs follow.
-  const behind =
-    page.cursor === undefined ? [] : (await core.listIds(state, { ...place, cursor: page.cursor, limit: 1 })).ids;
-  const next = behind.length === 0 ? null : (page.cursor ?? null);
-  const reports = page.jobs.map((job) => jobReport(job, state));
+  const behind = end === undefined ? [] : (await core.listIds(state, { ...place, cursor: end, limit: 1 })).ids;
+  const next = behind.length === 0 ? null : (end ?? null);
   const inLanes = state === "pending" && lane === undefined ? (await core.getJobCounts("lanes")).lanes : 0;
-  return {
-    queue,
-    state,
-    total,
-    ...(inLanes > 0 && { inLanes }),
-    jobs: await withActivity(engine, queue, reports),
-    next,
-  };
+  return { queue, state, total, ...(inLanes > 0 && { inLanes }), jobs, next };
 }
 
-function pageText(report: JobsReport, call: PageCall, { out }: Host): string {
+function listedJob(report: JobReport, { context, options }: PageCall): ListedJob {
+  const isFull = options.full === true;
+  const text =
+    options.json === true ? printable(JSON.stringify(report)) : jobLine(report, context.host.out, { isFull });
+  return { text: Buffer.from(text), waitKind: report.waitKind };
+}
+
+/** Writes one document, a job at a time. */
+function writePageJson({ jobs, next, ...head }: JobsReport, { out }: Host): void {
+  out.write(`${printable(JSON.stringify(head)).slice(0, -1)},"jobs":[`);
+  for (const [at, { text }] of jobs.entries()) out.write(`${at === 0 ? "" : ","}${text.toString()}`);
+  out.write(`],"next":${printable(JSON.stringify(next))}}\n`);
+}
+
+function footerText(report: JobsReport, call: PageCall, { out }: Host): string {
   const { queue, state, total, inLanes, next, jobs } = report;
-  const { lane, olderThan, newerThan, full } = call.options;
-  const lines = jobs.map((job) => jobLine(job, out, { isFull: full === true }));
+  const { lane, olderThan, newerThan } = call.options;
+  const lines: string[] = [];
   const isFiltered = olderThan !== undefined || newerThan !== undefined;
   const count = jobs.length === 0 ? "none" : String(jobs.length);
   const place = inLanes === undefined ? "" : " without a lane";

@@ -153,13 +153,28 @@ function withFlagNames(error: unknown): never {
   throw new CliError("failed", message, { cause: error });
 }
 
+/** The job that stops a flow's retry need not be the one that was named. */
+function withFlowFlags(error: unknown): never {
+  const { id, reason } = isEchoMQError(error, "invalid_option") ? error.details : {};
+  if (typeof id !== "string") throw error;
+  const message =
+    reason === "over"
+      ? `job ${id} was undone, so it is over: add a new job, or retry that one with --from-step`
+      : `the parent of job ${id} has given up on it, and is over, gone or not dead: to run the job alone, retry it without --flow`;
+  throw new CliError("failed", message, { cause: error });
+}
+
 async function retryFlow(call: QueueCall, id: string, how: RetryFlowOptions): Promise<void> {
   const meanings = {
     ...MEANINGS,
     ok: { isGood: true, text: "is in a flow whose dead jobs were requeued" },
     not_dead: { isGood: false, text: "is in a flow without dead required jobs, so nothing was changed" },
   };
-  await reportOutcome(call, { id, change: async (core) => (await core.retryFlow(id, how)).outcome, meanings });
+  await reportOutcome(call, {
+    id,
+    change: async (core) => (await core.retryFlow(id, how).catch(withFlowFlags)).outcome,
+    meanings,
+  });
 }
 
 async function retryAll(call: QueueCall, how: RetryFlowOptions): Promise<void> {

@@ -6,7 +6,7 @@ import { readServerNow } from "../../features/command/server-clock.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
 import { withCause } from "../../features/job/error-line.ts";
 import type { RetriedMessages } from "../../features/job/job-arguments.ts";
-import { activityText } from "../../features/search/activity-text.ts";
+import { activityText, stepAttemptsOf } from "../../features/search/activity-text.ts";
 import { CLEAN_UP_STATES, CONDITIONS, type JobFilter, WAIT_KINDS } from "../../features/search/job-filter.ts";
 import type { JobSummary } from "../../features/search/job-summary.ts";
 import { SEARCH_BUDGET_MAX, type SearchOptions } from "../../features/search/search-jobs.ts";
@@ -169,7 +169,11 @@ function summaryLine(job: JobSummary, columns: number): string {
   const time = new Date(finishedAt ?? createdAt).toJSON();
   const activity = activityText(job, true);
   const jobId = job.jobId && `jobId ${job.jobId}`;
-  const counts = job.attempts > 1 ? runCounts(job).map((pair) => pair.join(" ")) : [];
+  const stepAttempts = stepAttemptsOf(job);
+  const counts =
+    Math.max(job.attempts, stepAttempts ?? 0) > 1
+      ? runCounts({ ...job, ...(stepAttempts && { stepAttempts }) }).map((pair) => pair.join(" "))
+      : [];
   const parts = [
     id,
     state,
@@ -181,7 +185,8 @@ function summaryLine(job: JobSummary, columns: number): string {
     activity,
     error && withCause(error, job.errorCause),
   ];
-  return cutAfter(printable(parts.filter(Boolean).join("  ")), activity ?? jobId, columns);
+  const line = printable(parts.filter(Boolean).join("  "));
+  return error ? line : cutAfter(line, activity ?? jobId, columns);
 }
 
 async function requeueMatches(call: SearchCall): Promise<void> {

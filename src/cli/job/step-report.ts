@@ -1,11 +1,13 @@
 /** Formats steps as JSON or as lines. The CLI has no codecs, so results are shown like payloads in job-report.ts. */
 
 import { spanText } from "../../core/support/duration-text.ts";
-import type { StepError } from "../../features/steps/journal/journal.ts";
+import { errorText } from "../../core/support/error-text.ts";
+import { errorLine } from "../../features/job/error-line.ts";
+import type { StepError } from "../../features/steps/journal/step-entry.ts";
 import type { LiveStep } from "../../features/steps/operator/running-steps.ts";
 import { arrayOf, type Bytes } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
-import { printable } from "../terminal/printable.ts";
+import { cut, printable } from "../terminal/printable.ts";
 import { dataText, payloadReport } from "./job-report.ts";
 
 /** Longer names do not widen the column. */
@@ -26,7 +28,7 @@ export function stepReport({ result: stored, decodeError: _, ...step }: LiveStep
 /** Formats one line per step, and with `isFull` one more per failed attempt. `now` is absent for a finished job. */
 export function stepLines(
   steps: readonly StepReport[],
-  { isFull, now }: { readonly isFull: boolean; readonly now: number | undefined },
+  { isFull, now, columns }: { readonly isFull: boolean; readonly columns: number; readonly now: number | undefined },
 ): string[] {
   const longest = steps.reduce((most, { name }) => Math.max(most, printable(name).length), 0);
   const width = Math.min(longest, NAME_COLUMNS_MAX);
@@ -40,7 +42,9 @@ export function stepLines(
       `  failed at ${timeText(finishedAt)}  ${error.name}: ${error.message}`,
       ...causeLines(error),
     ]);
-    return [[...head, ...detailsOf(step)].join("  ").trimEnd(), ...failures].map(printable);
+    const line = printable([...head, ...detailsOf(step)].join("  ").trimEnd());
+    // Only a result is cut. The other lines say what a step waits for, or why it has failed.
+    return [isFull || resultOf(step) === undefined ? line : cut(line, columns), ...failures.map(printable)];
   });
 }
 
@@ -72,7 +76,7 @@ function detailsOf(step: StepReport): string[] {
     step.limiter !== undefined && `for limiter ${quote(step.limiter)}`,
     dueAt !== undefined && `${isFunction ? "retries at" : "until"} ${timeText(dueAt)}`,
     (attempts > 1 || (error && isFunction)) && `attempts ${attempts}`,
-    error && `${error.name}: ${error.message}`,
+    error && errorLine(errorText(error)),
     message !== undefined && `received ${quote(message)}`,
     resultOf(step),
   ];

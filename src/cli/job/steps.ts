@@ -25,7 +25,7 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { type Output, paint } from "../host.ts";
-import { cut, printable } from "../terminal/printable.ts";
+import { printable } from "../terminal/printable.ts";
 import { notStoredText } from "./outcome.ts";
 import { type StepReport, stepLines, stepReport } from "./step-report.ts";
 
@@ -83,13 +83,13 @@ async function readReport(core: QueueCore, engine: Engine, id: string): Promise<
 function printReport(report: StepsReport, out: Output, { isFull }: { readonly isFull: boolean }): void {
   const { id, state, cleanUp, blocked, steps, unread, readAt } = report;
   const now = isUnfinished(state) ? readAt : undefined;
-  const lines = steps.length === 0 ? ["no stored steps"] : stepLines(steps, { isFull, now });
+  const lines = steps.length === 0 ? ["no stored steps"] : stepLines(steps, { isFull, now, columns: out.columns - 2 });
   if (unread.length > 0) lines.push(printable(`unread messages: ${unread.map((name) => quote(name)).join(", ")}`));
   const tone = cleanUp === "failed" ? "bad" : "note";
   const note = cleanUp === undefined ? "" : `  ${paint(out, tone, `clean-up ${cleanUp}`)}`;
   out.write(`${paint(out, "strong", id)}  ${state}${note}\n`);
   if (blocked !== undefined) out.write(`${paint(out, "bad", "blocked")}  ${printable(blocked.message)}\n`);
-  for (const line of lines) out.write(`  ${isFull ? line : cut(line, out.columns - 2)}\n`);
+  for (const line of lines) out.write(`  ${line}\n`);
 }
 
 async function printCounts(call: QueueCall): Promise<void> {
@@ -101,6 +101,6 @@ async function printCounts(call: QueueCall): Promise<void> {
     printable(`${String(count).padStart(width)}  ${name}  ${step}  (${kind})`),
   );
   if (lines.length === 0) lines.push("no unfinished workflows found");
-  if (report.isPartial) lines.push(`only the first ${SEARCH_BUDGET_MAX} jobs or fewer were examined`);
+  if (report.isPartial) lines.push("estimated from an even sample of the jobs");
   host.out.write(`${lines.join("\n")}\n`);
 }

@@ -10,6 +10,7 @@ import { listenHost } from "../argument/non-empty-text.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
+import { warnOfSimilarQueues } from "../connection/mistyped-names.ts";
 import {
   firstContactOrWarn,
   type ServerCommandSpec,
@@ -74,6 +75,7 @@ async function run(options: Options, context: CommandContext): Promise<number> {
   const logger = hostLogger(host);
   return await withEngine({ context, options, spec, logger }, async (engine) => {
     await firstContactOrWarn(engine, logger);
+    void warnOfSimilarQueues(host, engine, options.queue);
     const server = await listen(new Scraper({ engine, queues: options.queue, laneCount: options.lanes }), options);
     const name = options.host.includes(":") ? `[${options.host}]` : options.host;
     const url = `http://${name}:${(server.address() as AddressInfo).port}/`;

@@ -10,6 +10,7 @@ import { QueueEventsCore } from "../../features/event/queue-events.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
+  assertPresent,
   firstContact,
   type ServerCommandSpec,
   type ServerOptions,
@@ -31,6 +32,7 @@ const EVENTS: ServerCommandSpec = {
   example: "events mail failed dead",
   memory: "blind",
   isReadonly: true,
+  mayBeAbsent: true,
 };
 
 /** Interval of the keep-alive timer, in ms. */
@@ -60,6 +62,7 @@ export function eventsCommand(context: CommandContext): Command {
             else host.out.write(`${eventLine(event, host.unixMs())}\n`);
           });
           await events.waitUntilReady();
+          await assertPresent({ context, spec: EVENTS, options, queue }, engine);
           while (!watch.signal.aborted) await host.wait(WAIT_MS, watch.signal);
           context.setExitCode(EXIT.interrupted);
         } finally {

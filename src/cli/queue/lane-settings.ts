@@ -5,6 +5,7 @@ import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX } from "../../core/support/defaults.ts"
 import type { Lane } from "../../features/lane/lane.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
+import { warnOfUnusedLane } from "../connection/mistyped-names.ts";
 import {
   type ServerCommandSpec,
   type ServerOptions,
@@ -12,6 +13,7 @@ import {
   withQueue,
   writeJson,
 } from "../connection/server-command.ts";
+import { printWarning } from "../terminal/host-logger.ts";
 
 const LIMIT: ServerCommandSpec = {
   name: "limit",
@@ -73,8 +75,14 @@ export function orderCommand(context: CommandContext): Command {
     .addArgument(new Argument("<mode>", "whether to enforce ordering").choices(["on", "off", "default"]))
     .action(async (queue: string, lane: string, mode: string, options: ServerOptions) => {
       const { isOrdered, limit } = await withQueue({ context, spec: ORDER, options, queue }, async (core) => {
-        await core.lane(lane).ordered(mode === "default" ? null : mode === "on");
-        return await core.lane(lane).status();
+        const target = core.lane(lane);
+        await warnOfUnusedLane(context.host, target);
+        const before = await target.status();
+        await target.ordered(mode === "default" ? null : mode === "on");
+        const after = await target.status();
+        if (!before.isOrdered && before.own.limit && before.limit !== after.limit)
+          printWarning(context.host, `this removed the lane's concurrency limit of ${before.limit}`);
+        return after;
       });
       const unordered = `not ordered; ${limit === undefined ? "no concurrency limit" : `limit ${limit}`}`;
       if (options.json === true) writeJson(context.host, { queue, lane, isOrdered });
@@ -99,9 +107,11 @@ function numberCommand(context: CommandContext, spec: ServerCommandSpec, setting
     .argument(`<${spec.name}>`, `1 to ${max}, or ${words.join(" or ")}`, numberOrWord(max, words))
     .action(async (queue: string, lane: string, given: number | string, options: ServerOptions) => {
       const value = typeof given === "number" ? given : null;
-      await withQueue({ context, spec, options, queue }, (core) =>
-        exempt !== undefined && given === UNLIMITED ? exempt(core.lane(lane)) : set(core.lane(lane), value),
-      );
+      await withQueue({ context, spec, options, queue }, async (core) => {
+        const target = core.lane(lane);
+        await warnOfUnusedLane(context.host, target);
+        await (exempt !== undefined && given === UNLIMITED ? exempt(target) : set(target, value));
+      });
       if (options.json === true) writeJson(context.host, { queue, lane, [spec.name]: value });
       else context.host.out.write(value === null ? `no ${spec.name}\n` : `${spec.name} ${value}\n`);
     });

@@ -2,15 +2,18 @@
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LANE_LIMIT_MAX } from "../../core/support/defaults.ts";
+import { spanText } from "../../core/support/duration-text.ts";
 import { RATE_CLAIMS_MAX, RATE_LIMIT_ALGORITHMS, type Rate, type RateLimitAlgorithm } from "../../core/support/rate.ts";
 import type { QueueLimiter } from "../../features/permits/queue-limiters.ts";
 import { limitsText } from "../../features/permits/reported-limits.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import type { LimitsChange, QueueLimits } from "../../features/rate-limit/limits.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
+import { warnOfUnusedLane } from "../connection/mistyped-names.ts";
 import {
   type ServerCommandSpec,
   type ServerOptions,
@@ -18,6 +21,7 @@ import {
   withQueue,
   writeJson,
 } from "../connection/server-command.ts";
+import { printWarning } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
 
 const LIMITS: ServerCommandSpec = {
@@ -82,6 +86,8 @@ export function limitsCommand(context: CommandContext): Command {
       const isChange = lane !== undefined || Object.keys(change).length > 0;
       const spec = { ...LIMITS, mayBeAbsent: isChange };
       const [limits, limiters] = await withQueue({ context, spec, options, queue }, async (core) => {
+        if (lane !== undefined) await warnOfUnusedLane(context.host, core.lane(lane));
+        const replaced = await ratesLosingSettings(core, options);
         if (lane !== undefined && rate !== undefined) {
           await core.lane(lane).rate(rate !== UNLIMITED && (rateOf(rate, options) ?? null));
         }
@@ -89,6 +95,11 @@ export function limitsCommand(context: CommandContext): Command {
           await core.lane(lane).maxWaiting(maxWaiting !== UNLIMITED && (countOf(maxWaiting) ?? null));
         }
         if (Object.keys(change).length > 0) await core.setLimits(change);
+        for (const old of replaced)
+          printWarning(
+            context.host,
+            `the rate was ${wordsOf(old)}. A new rate resets --algorithm and --burst unless you pass them`,
+          );
         return await Promise.all([core.limits(), core.limiters()]);
       });
       if (options.json === true)
@@ -106,6 +117,21 @@ function assertConsistent(options: LimitsOptions): void {
       (lane !== undefined && maxWaiting === undefined) ||
       ((algorithm ?? burst) !== undefined && laneRate === undefined));
   if (lacksRate) throw new CliError("usage", "--algorithm, --burst, --lane and --job-name need --rate.");
+}
+
+/** Returns the stored rates that the options replace without repeating their algorithm or burst. */
+async function ratesLosingSettings(core: QueueCore, options: LimitsOptions): Promise<Rate[]> {
+  const { lane, jobName, rate, laneRate, way, algorithm = way, burst } = options;
+  const stored: (Rate | undefined)[] = [];
+  if (typeof laneRate === "object") stored.push((await core.limits()).lanes?.rate);
+  if (typeof rate === "object") {
+    if (lane !== undefined) stored.push((await core.lane(lane).status()).rate);
+    else if (jobName !== undefined) stored.push((await core.limits()).names[jobName]);
+    else stored.push((await core.limits()).rate);
+  }
+  const losesSetting = ({ algorithm: was = "window", max, burst: size = max }: Rate) =>
+    algorithm === undefined ? was !== "window" : algorithm === was && size !== max;
+  return burst === undefined ? stored.filter((old) => old !== undefined).filter(losesSetting) : [];
 }
 
 /** The requested changes, except those of the lane in `--lane`. */
@@ -188,7 +214,7 @@ function limiterLine({ name, key, waiting, status, limits }: QueueLimiter): stri
   const names = holders.slice(0, HOLDERS_MAX).map(({ jobId, queue }) => `${jobId} of ${JSON.stringify(queue)}`);
   const parts = [
     `${waiting} waiting${inAll > waiting ? ` (${inAll} in all queues)` : ""}`,
-    pausedMs > 0 && `paused for ${pausedMs} ms`,
+    pausedMs > 0 && `paused for another ${spanText(pausedMs)}`,
     held > 0 && `${held} held${names.length > 0 ? ` by ${names.join(", ")}` : ""}`,
     limits !== undefined && `allows ${limitsText(limits, held)}`,
   ];

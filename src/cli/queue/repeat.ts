@@ -3,6 +3,9 @@
  */
 
 import { Argument, Command } from "commander";
+import { isName } from "../../core/support/option-check.ts";
+import { readEach } from "../../features/command/job-place.ts";
+import { withCause } from "../../features/job/error-line.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import type { JobScheduler, JobSchedulerInfo, RunNowResult } from "../../features/scheduler/job-scheduler.ts";
 import type { MissedPolicy, OverlapPolicy, RepeatOptions } from "../../features/scheduler/scheduler-options.ts";
@@ -13,6 +16,11 @@ import {
   PREVIEW_MAX,
   scheduleSlots,
 } from "../../features/scheduler/scheduler-registry.ts";
+import { readScheduler } from "../../features/scheduler/stored-schedulers.ts";
+import { activityText } from "../../features/search/activity-text.ts";
+import type { JobSummary } from "../../features/search/job-summary.ts";
+import { readLastJob, skipText } from "../../features/search/scheduler-activity.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";
@@ -31,7 +39,9 @@ import { EXIT } from "../exit-codes.ts";
 import { type Host, type Output, paint } from "../host.ts";
 import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } from "../input/definition-module.ts";
 import { parseJson } from "../input/json-document.ts";
+import { printWarning } from "../terminal/host-logger.ts";
 import { printable, shellWord } from "../terminal/printable.ts";
+import { resetSettings } from "./reset-settings.ts";
 
 const LIST: ServerCommandSpec = {
   name: "list",
@@ -46,12 +56,12 @@ const LIST: ServerCommandSpec = {
 
 const ADD: ServerCommandSpec = {
   name: "add",
-  summary: "create or update a scheduler",
-  description: "Create or update the scheduler with this ID. Repeating the same settings changes nothing.",
+  summary: "create or replace a scheduler",
+  description: "Create or replace the scheduler with this ID. Omitted settings are reset, with a warning.",
   example: `repeat add mail digest --pattern "0 6 * * 1-5" --tz Europe/Berlin`,
   memory: "loses",
   isReadonly: false,
-  mayBeAbsent: true,
+  createsQueue: true,
 };
 
 const REMOVE: ServerCommandSpec = {
@@ -175,14 +185,19 @@ function listCommand(context: CommandContext): Command {
       const { host } = context;
       const { limit, cursor } = options;
       const call = { context, spec: LIST, options, queue };
-      const page = await withQueue(call, (core) => core.getJobSchedulers({ limit, cursor }));
-      const next = page.cursor ?? null;
-      const schedulers = page.schedulers.map(({ info }) => info);
+      const { schedulers, next } = await withQueue(call, async (core, engine) => {
+        const page = await core.getJobSchedulers({ limit, cursor });
+        const withLastJob = async ({ info }: JobScheduler) => ({
+          ...info,
+          lastJob: await readLastJob(engine, queue, info),
+        });
+        return { schedulers: await readEach(page.schedulers, withLastJob), next: page.cursor ?? null };
+      });
       if (options.json === true) {
         writeJson(host, { queue, schedulers: schedulers.map(report), next });
         return;
       }
-      const lines = schedulers.map((info) => schedulerLine(info, host.out));
+      const lines = schedulers.map((info) => schedulerLine(info, host.out) + lastJobText(info.lastJobId, info.lastJob));
       if (schedulers.length === 0) lines.push("no schedulers found");
       if (next !== null) {
         const size = limit === PAGE_SCHEDULERS_DEFAULT ? "" : ` --limit ${limit}`;
@@ -192,6 +207,8 @@ function listCommand(context: CommandContext): Command {
       host.out.write(`${lines.join("\n")}\n`);
     });
 }
+
+const RESET_TEXT = "this replaced the whole scheduler. Set these again to keep them";
 
 function addCommand(context: CommandContext): Command {
   return withWhen(
@@ -213,9 +230,14 @@ function addCommand(context: CommandContext): Command {
       const repeat = repeatOf(options);
       const source = queueIn(await loadDefinitions(options, context), queue);
       const scheduler = await withQueue({ context, spec: ADD, options, queue, source }, async (core, engine) => {
-        await firstContact(engine);
+        const read = () => readScheduler(engine, queue, bytesOf(id));
+        const before = isName(id) ? await read() : undefined;
         const name = options.name === undefined ? {} : { name: options.name };
-        return await core.upsertJobScheduler(id, repeat, { ...name, data: payload });
+        const upserted = await core.upsertJobScheduler(id, repeat, { ...name, data: payload });
+        const after = before && (await read());
+        const reset = before && after ? resetSettings({ before, after }, { ...options, data }) : [];
+        if (reset.length > 0) printWarning(host, `${RESET_TEXT}: ${reset.join(", ")}`);
+        return upserted;
       });
       printUpsert(host, scheduler, options);
     });
@@ -352,7 +374,14 @@ function schedulerLine(info: JobSchedulerInfo, out: Output): string {
   const when = pattern === undefined ? `every ${every ?? 0} ms` : `${pattern} ${tz ?? "UTC"}`;
   const parts = [when, info.isPaused ? "paused" : nextAt === undefined ? "ended" : `next ${nextAt.toISOString()}`];
   parts.push(limit === undefined ? `${fired} fired` : `${fired} of ${limit} fired`);
-  if (skipped.count > 0) parts.push(`${skipped.count} skipped (${skipped.why ?? ""})`);
+  if (skipped.count > 0) parts.push(`${skipped.count} skipped (${skipped.why ?? ""}), last because ${skipText(info)}`);
   if (name !== id) parts.push(`job ${name}`);
   return `${paint(out, "strong", printable(id))}  ${parts.map(printable).join("  ")}`;
+}
+
+function lastJobText(id: string | undefined, job: JobSummary | undefined): string {
+  if (id === undefined) return "";
+  if (job === undefined) return printable(`  last job ${id} is no longer stored`);
+  const error = job.state !== "completed" && job.error && withCause(job.error, job.errorCause);
+  return printable([`  last job ${id} is ${job.state}`, activityText(job, true), error].filter(Boolean).join(", "));
 }

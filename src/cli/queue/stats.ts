@@ -26,7 +26,15 @@ const STATS: ServerCommandSpec = {
   isReadonly: true,
 };
 
-const HEADINGS = ["completed", "failed attempts", "dead", "wait ms p50/p95/p99", "run ms p50/p95/p99"];
+const HEADINGS = [
+  "completed",
+  "failed attempts",
+  "failed step attempts",
+  "dead",
+  "wait ms p50/p95/p99",
+  "mean run ms",
+  "last run ms p50/p95/p99",
+];
 
 /** Creates the `echomq stats` command. */
 export function statsCommand(context: CommandContext): Command {
@@ -44,7 +52,15 @@ export function statsCommand(context: CommandContext): Command {
 }
 
 function statsLine({ completed, failed, steps, dead, wait, run }: JobStats, name: string): string {
-  const cells = [completed, failed + (steps?.failed ?? 0), dead, percentiles(wait), percentiles(run)];
+  const cells = [
+    completed,
+    failed,
+    steps?.failed ?? 0,
+    dead,
+    percentiles(wait),
+    run?.meanMs.toFixed(0) ?? "-",
+    percentiles(run),
+  ];
   return [...HEADINGS.map(({ length }, at) => String(cells[at]).padStart(length)), printable(name)].join("  ");
 }
 

@@ -11,6 +11,7 @@ import { EventStreamCore } from "../../features/stream/event-stream.ts";
 import type { TrimWindow } from "../../features/stream/stream-commands.ts";
 import type { StreamRecord } from "../../features/stream/stream-record.ts";
 import type { TailOptions } from "../../features/stream/stream-tail.ts";
+import { quote } from "../../protocol/quote.ts";
 import { entryIdOf } from "../../protocol/record-id.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -28,7 +29,7 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { Host } from "../host.ts";
-import { hostLogger } from "../terminal/host-logger.ts";
+import { hostLogger, printWarning } from "../terminal/host-logger.ts";
 import { watchInterrupt } from "../terminal/interrupt-watch.ts";
 import { printable } from "../terminal/printable.ts";
 
@@ -161,6 +162,7 @@ async function withStream(
     try {
       await firstContact(engine);
       await assertPresent({ ...call, queue }, engine);
+      if ((await stream.length()) === 0) printWarning(call.context.host, `the stream ${quote(name)} has no records`);
       await work(stream);
     } finally {
       await stream.close();

@@ -10,8 +10,8 @@ import { printable } from "./printable.ts";
 export const SILENT_LOGGER: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 /**
- * Prints only what a retry or a removal repeats or loses, and that the server is not supported. A line that the command
- * has previewed is printed once.
+ * Prints only what a change repeats or loses, and that the server is not supported. A line that the command has
+ * previewed is printed once.
  */
 export function consequenceLogger({ error }: Host): Logger {
   const printed = new Set<string>();
@@ -22,6 +22,11 @@ export function consequenceLogger({ error }: Host): Logger {
     error.write(`${printable(message.replace("the messages option", "--messages"))}\n`);
   };
   return { ...SILENT_LOGGER, warn };
+}
+
+/** Prints a warning to stderr, where it disturbs neither a pipe nor `--json`. */
+export function printWarning({ error }: Host, text: string): void {
+  error.write(`warning: ${printable(text)}\n`);
 }
 
 /** Logs one line per message to stderr, omitting `debug`. */

@@ -2,9 +2,9 @@
  * Makes untrusted text safe for terminals. Keys and file names may contain control sequences.
  */
 
-import { printable } from "../../protocol/printable.ts";
+import { printable, shellWord } from "../../protocol/printable.ts";
 
-export { printable };
+export { printable, shellWord };
 
 /** Escapes control characters except line feeds. */
 export function printableLines(text: string): string {
@@ -15,12 +15,6 @@ export function printableLines(text: string): string {
 export function cut(text: string, columns: number): string {
   if (text.length <= columns) return text;
   return `${text.slice(0, Math.max(0, columns - 1)).replace(/\p{Surrogate}$/u, "")}…`;
-}
-
-/** Quotes text as one shell word, for suggested commands. */
-export function shellWord(text: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(text)) return text;
-  return `'${printable(text).replaceAll("'", `'\\''`)}'`;
 }
 
 /** "one job", "30 jobs". */

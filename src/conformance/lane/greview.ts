@@ -1,5 +1,6 @@
 /** Scenarios for `GREVIEW`. */
 
+import { TURN_LETTER_LIMIT_QUEUE } from "../../transition/spec-names.generated.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { TenantScene } from "../tenant-scene.ts";
@@ -23,6 +24,23 @@ export const greviewScenarios: readonly ScenarioDraft[] = [
       same((await scene.turn(9)).length, 2, "further claims under a rate of 3");
       await scene.set({ lanes: null });
       same([(await scene.turn(9)).length, await t.exists(t.key("meta"))], [3, false], "claims and settings after that");
+    },
+  },
+  {
+    name: "backoff_lifted",
+    contract: "The part `backoff` ends the back-off of the queue or of one lane, and a rate still applies.",
+    async run(t) {
+      const scene = new TenantScene(t);
+      await scene.set({ lanes: { rate: { ...HOUR, max: 3 } } });
+      const [first = "", second = ""] = (await scene.add("a", "a")).ids;
+      await scene.turn(2);
+      await scene.turn(0, "g", "1", first, "1", "3600000", TURN_LETTER_LIMIT_QUEUE, "1", second, "1", "3600000");
+      await scene.add("b");
+      same(await scene.lanesOf(9), [], "claims during both back-offs");
+      await t.act("GREVIEW", ["backoff", "0"]);
+      same(await scene.lanesOf(9), ["b"], "claims after the queue's has ended");
+      await t.act("GREVIEW", ["backoff", "0", "a"]);
+      same([await scene.lanesOf(9), await t.members("gbackoff")], [["a"], []], "claims after the lane's has ended");
     },
   },
 ];

@@ -32,6 +32,26 @@ export const linejoinScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "linejoin_since",
+    contract: "A job that is refused again keeps the start of its wait, until it has had a permit.",
+    async run(t) {
+      const id = await limitedJob(t);
+      const startedAt = Number(await t.score("schedule", id)) - 3_600_000;
+      const refuseAgain = async (token: string, ...rest: string[]) => {
+        await t.act("RESCHEDULE", [id, "in", "0"]);
+        await t.act("TURN", ["w", String(LEASE_MS), "1"]);
+        await t.act("TURN", ["w", String(LEASE_MS), "0", "d", "1", id, token, String(LEASE_MS)]);
+        for (const line of [LINE, "other:"]) await t.act("LINEJOIN", [id, token, line, "api", "0", "1", ...rest]);
+        return await t.field(id, "limiter_since");
+      };
+      const soon = String(startedAt + 600_000);
+      same(await refuseAgain("2", soon), `2 ${startedAt}`, "after the second run");
+      await t.command("HSET", t.row(id), "limiter_since", "2 5");
+      same(await refuseAgain("3", soon), "3 5", "after the third run");
+      holds(Number((await refuseAgain("4", soon, "served"))?.slice(2)) >= startedAt, "a permit did not end the wait");
+    },
+  },
+  {
     name: "linejoin_aside",
     contract: "A job that is set aside records its level, joins no line and keeps its due time.",
     async run(t) {

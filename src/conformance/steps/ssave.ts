@@ -18,6 +18,7 @@ export const ssaveScenarios: readonly ScenarioDraft[] = [
       same(await t.rejectionOf("SSAVE", [id, "2", "3", "s:b", "x"]), "EMQSTALE step token mismatch", "a stale token");
       const ofOther = [id, "1", "3", "s:b", "x", "worker", "w2"];
       same(await t.rejectionOf("SSAVE", ofOther), "EMQSTALE step token mismatch", "another worker");
+      same(await t.act("SSAVE", [id, "1", "2", "holder", "w1"]), [0, null, 0], "the reply without the time");
       const afterGap = [id, "1", "4", "s:b", "x", "w:index", "4"];
       same(await t.rejectionOf("SSAVE", afterGap), "EMQSTALE step token mismatch", "a write after a lost one");
       same(await t.rejectionOf("SSAVE", [t.id(), "1", "3", "s:b", "x"]), "EMQSTALE job gone", "a deleted job");

@@ -6,7 +6,7 @@
 
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { checkedDelayMs, type Duration } from "./duration.ts";
+import { checkedDelayMs, type Duration, MEANT_AS_TIME } from "./duration.ts";
 
 /**
  * A duration from now, a `Date`, or an ISO 8601 time with an offset. The compiler checks a literal, and leaves a value
@@ -26,9 +26,6 @@ export interface Due {
 
 /** ISO 8601, also as databases print it: the date, the time and the offset. */
 const ISO = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$/i;
-
-/** Text that is meant as a time: it starts with a year, or has a year and a time of day, as `String(date)` has. */
-const MEANT_AS_TIME = /^\s*\d{4}-|\b\d{4},? \d\d?:\d\d/;
 
 /** @throws EchoMQError `invalid_option`. */
 export function checkedDue(value: DueTime<string>, name: string): Due {

@@ -40,8 +40,14 @@ const TERM = /(\d+(?:\.\d+)?|\.\d+)\s*([a-z]+)(?:,?\s*(?:and\s+)?(?=\d)|$)/gy;
 /** ISO 8601 without years and months. */
 const ISO = /^P(?:[\d.]+W)?(?:[\d.]+D)?(?:T(?=.)(?:[\d.]+H)?(?:[\d.]+M)?(?:[\d.]+S)?)?$/i;
 
-/** Forms with more than one reading, and the advice for each. */
-const AMBIGUOUS: readonly (readonly [RegExp, string])[] = [
+/** Text that is meant as a time: it starts with a year, or has a year and a time of day, as `String(date)` has. */
+export const MEANT_AS_TIME: RegExp = /^\s*\d{4}-|\b\d{4},? \d\d?:\d\d/;
+
+const TIME_ADVICE = 'That is a point in time. Pass the time between it and now, such as "2h" or "7d".';
+
+/** Forms that are no duration or have more than one reading, and the advice for each. */
+const REFUSED: readonly (readonly [RegExp, string])[] = [
+  [MEANT_AS_TIME, TIME_ADVICE],
   [/^[^Pp]*\d\s*M(?![A-Za-z])/, '"M" could mean minutes or months. Use "m" for minutes.'],
   [/\d\s*(?:mos?|months?|y|yrs?|years?)(?![a-z])|^P[^T]*M/i, 'Months and years vary in length. Use days, as in "30d".'],
   [/\d,\d/, 'A comma could mark decimals or thousands. Write "1.5s" or "1500ms".'],
@@ -57,6 +63,7 @@ const AMBIGUOUS: readonly (readonly [RegExp, string])[] = [
 export function durationMs(value: Duration, name: string): number {
   const ms = typeof value === "string" ? textMs(value, name) : value;
   if (typeof ms !== "number" || Number.isNaN(ms)) {
+    if ((value as unknown) instanceof Date) throw invalid(value, name, TIME_ADVICE);
     // The CLI passes strings, and accepts no bare milliseconds.
     const form = typeof value === "string" ? "a number and a unit," : "milliseconds or a string";
     throw invalid(value, name, `Use ${form} such as "30s", "5 min" or "1h30m".`);
@@ -80,7 +87,7 @@ function textMs(value: string, name: string): number {
   if (value.length > TEXT_LENGTH_MAX) return Number.NaN;
   const text = value.trim();
   if (lacksUnit(text)) return Number(text);
-  for (const [form, advice] of AMBIGUOUS) if (form.test(text)) throw invalid(value, name, advice);
+  for (const [form, advice] of REFUSED) if (form.test(text)) throw invalid(value, name, advice);
   return sumOfTerms((ISO.test(text) ? text.replace(/[PT]/gi, "") : text).toLowerCase());
 }
 

@@ -33,7 +33,12 @@ export class LongRunWatch<Run extends { readonly startedAt: number }> {
 
   /** The number of reported handlers that are still running. */
   get count(): number {
-    return this.#options.running().filter((run) => this.#reported.has(run)).length;
+    return this.runs.length;
+  }
+
+  /** Those handlers. */
+  get runs(): Run[] {
+    return this.#options.running().filter((run) => this.#reported.has(run));
   }
 
   /** Must be called whenever a handler starts. */

@@ -14,6 +14,7 @@ import { readFirstChildren } from "../flow/read/child-pages.ts";
 import { openChildren, placeOf } from "../flow/read/flow-children.ts";
 import type { ParentName } from "../flow/read/flow-parents.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
+import { laneHolderSearch } from "./lane-holder.ts";
 
 /** Maximum names, children or parents listed in an explanation. */
 export const LISTED_NAMES_MAX = 20;
@@ -57,6 +58,8 @@ export interface LaneState {
   readonly turns: number;
   /** The time until which the job blocks its ordered lane without running, or 0. */
   readonly due: number;
+  /** The job that holds an ordered lane without waiting for children. */
+  readonly holder: string | undefined;
 }
 
 /** The children that a parent is waiting for. */
@@ -74,6 +77,8 @@ export interface Holds {
   readonly limits: LimitState | undefined;
   /** For a ready job without a lane, the number of lanes that take turns with it. */
   readonly otherLanes: number;
+  /** When an active job was claimed. */
+  readonly startedAt: number | undefined;
 }
 
 /** The queue to read from. */
@@ -104,13 +109,14 @@ async function readWait(
 /** Reads the queue and lane conditions that may block a waiting job. */
 export async function readHolds(source: ExplainSource, id: string, info: ExplainState): Promise<Holds> {
   const isBesideLanes = info.state === "pending" && info.lane === undefined;
-  const [lane, limits, wait, ring] = await Promise.all([
+  const [lane, limits, wait, ring, started] = await Promise.all([
     readLane(source, id, info),
     readLimits(source, id, info),
     readWait(source, id, info),
     isBesideLanes ? source.engine.command(["LLEN", ringKey(source.keys.base)]) : 0,
+    info.state === "active" ? source.engine.command(["HGET", source.keys.row(id), "started_at"]) : null,
   ]);
-  return { lane, limits, wait, otherLanes: numberReply(ring) };
+  return { lane, limits, wait, otherLanes: numberReply(ring), startedAt: Number(started) || undefined };
 }
 
 /** Reads the queue's limits, only for a waiting job. */
@@ -151,7 +157,14 @@ async function readLane(
     engine.command(["HGET", keys.meta, "fairness"]),
   ]);
   if (counts === undefined) return undefined;
-  return { counts, sharesSlots: fairness === "slots", turns: turns ?? 0, due: due === null ? 0 : numberReply(due) };
+  const holder = counts.heldBy === "order" ? await laneHolderSearch(engine, keys)(counts) : undefined;
+  return {
+    counts,
+    holder: holder === id ? undefined : holder,
+    sharesSlots: fairness === "slots",
+    turns: turns ?? 0,
+    due: due === null ? 0 : numberReply(due),
+  };
 }
 
 /** Parses the reply of `EXPLAIN`. */

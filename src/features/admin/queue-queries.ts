@@ -14,7 +14,7 @@ import { type QueueNamesOptions, readQueueNames } from "../command/queue-names.t
 import { earlier, readOldestReadyTime } from "../command/ready-time.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { assertListedState, type ListedState } from "../command/state-names.ts";
-import { readOldestLimitedTime } from "../permits/limiter-lines.ts";
+import { readOldestLimitedJobs } from "../permits/limiter-lines.ts";
 import { badOption, listKey } from "./list-key.ts";
 
 /** Default and maximum page size of {@link QueueQueries.listIds}. */
@@ -84,7 +84,8 @@ export class QueueQueries {
     assertKnownOptions(options, { owner: "oldestPendingAge", known: ["lane"] });
     let oldest = await this.#oldestIn(listKey(this.#keys, "pending", options.lane));
     const lane = options.lane === undefined ? undefined : bytesOf(options.lane);
-    oldest = earlier(oldest, await readOldestLimitedTime(this.#engine, this.#queue, lane));
+    for (const job of await readOldestLimitedJobs(this.#engine, this.#queue, lane))
+      oldest = earlier(oldest, job.readyAt);
     if (options.lane === undefined) {
       const indexed = await indexedTopLanes(this.#engine, this.#keys, "ages", OLDEST_LANES);
       for await (const names of indexed === undefined ? laneNamePages(this.#engine, this.#keys) : [indexed]) {

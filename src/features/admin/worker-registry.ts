@@ -45,6 +45,8 @@ export interface WorkerInfo {
   readonly version?: string | undefined;
   /** Present if its `WorkerPool` had no slot for it at the last report. */
   readonly isPoolFull?: true;
+  /** Its ten oldest jobs past `warnAfter` without a timeout or recent progress, and their time at the last report. */
+  readonly longRuns?: readonly { readonly id: string; readonly ms: number }[];
 }
 
 /** Lists registered workers, most recently seen first, including unresponsive ones. */
@@ -68,6 +70,10 @@ export function isNameHandled(workers: readonly Pick<WorkerInfo, "names">[], nam
   return workers.some(({ names }) => names?.includes(name) ?? true);
 }
 
+function isLongRun(run: { id?: unknown; ms?: unknown } | null): run is { id: string; ms: number } {
+  return typeof run?.id === "string" && typeof run.ms === "number";
+}
+
 /** Parses an entry. Returns `undefined` for other values, such as the last-pruned timestamp. */
 function workerOf(id: string, text: string): WorkerInfo | undefined {
   let entry: unknown;
@@ -78,7 +84,7 @@ function workerOf(id: string, text: string): WorkerInfo | undefined {
   }
   if (typeof entry !== "object" || entry === null) return undefined;
   const fields = entry as Record<string, unknown>;
-  const { askedAt, beatMs, concurrency, names, paused, active, startedAt, version, isPoolFull } = fields;
+  const { askedAt, beatMs, concurrency, names, paused, active, startedAt, version, isPoolFull, longRuns } = fields;
   if (typeof askedAt !== "number" || typeof beatMs !== "number" || typeof concurrency !== "number") return undefined;
   const known = Array.isArray(names) ? names.filter((name): name is string => typeof name === "string") : undefined;
   const worker = {
@@ -92,6 +98,7 @@ function workerOf(id: string, text: string): WorkerInfo | undefined {
     active: typeof active === "number" ? active : undefined,
     startedAt: typeof startedAt === "number" ? startedAt : undefined,
     version: typeof version === "string" ? version : undefined,
+    ...(Array.isArray(longRuns) && { longRuns: longRuns.filter(isLongRun) }),
     ...(isPoolFull === true && { isPoolFull: true as const }),
   };
   return withAliases(worker, { lastSeenAt: askedAt, heartbeatInterval: beatMs });

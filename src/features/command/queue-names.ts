@@ -52,11 +52,15 @@ export async function readQueueNames(engine: Engine, options: QueueNamesOptions 
  * Whether a queue is registered or has any key. Scans only as a last resort.
  */
 export async function queueExists(engine: Engine, queue: string): Promise<boolean> {
-  if (await isListed(engine, queue)) return true;
-  const base = baseKey(bytesOf(queue));
-  if ((await engine.command(["EXISTS", ...SINGLE_TYPES.map((type) => base + type)])) !== 0) return true;
-  for await (const page of keyPages(engine, base)) if (page.length > 0) return true;
+  if ((await isListed(engine, queue)) || (await hasQueueKeys(engine, queue))) return true;
+  for await (const page of keyPages(engine, baseKey(bytesOf(queue)))) if (page.length > 0) return true;
   return false;
+}
+
+/** Whether any of a queue's singleton keys exists. The producer's ACL is enough. */
+export async function hasQueueKeys(engine: Engine, queue: string): Promise<boolean> {
+  const base = baseKey(bytesOf(queue));
+  return (await engine.command(["EXISTS", ...SINGLE_TYPES.map((type) => base + type)])) !== 0;
 }
 
 /** Whether a queue is registered. False if ACL permissions deny reading the registry, or its primary is down. */

@@ -15,19 +15,25 @@ const FOLLOWERS_AT_ONCE = 5;
 
 /** Timestamps of a pending job, in Unix ms. */
 export interface ReadyTime {
+  readonly id: string;
   readonly addedAt: number;
   /**
-   * The end of its last delay or wait for children, otherwise `addedAt`. In an ordered lane it can be in the future.
+   * The end of its last delay, wait for children or interrupted run, otherwise `addedAt`. In an ordered lane
+   * it can be in the future.
    */
   readonly readyAt: number;
 }
 
 /** Returns `undefined` for an ID that holds no time. */
-export async function readReadyTime(engine: Engine, keys: QueueKeys, id: string): Promise<ReadyTime | undefined> {
+export async function readReadyTime(
+  engine: Pick<Engine, "command">,
+  keys: QueueKeys,
+  id: string,
+): Promise<ReadyTime | undefined> {
   if (!isValidId(id)) return undefined;
   const addedAt = idTime(id).getTime();
   const times = listOf(await engine.command(["HMGET", keys.row(id), "ready_at", "due"])).map(Number);
-  return { addedAt, readyAt: Math.max(addedAt, ...times.filter(Number.isSafeInteger)) };
+  return { id, addedAt, readyAt: Math.max(addedAt, ...times.filter(Number.isSafeInteger)) };
 }
 
 /** The earlier of two times, either of which may be unknown. */
@@ -36,12 +42,21 @@ export function earlier(a: number | undefined, b: number | undefined): number | 
   return Math.min(a, b);
 }
 
+/** Returns when {@link readOldestReadyJob} became ready. */
+export async function readOldestReadyTime(engine: Engine, keys: QueueKeys, key: Bytes): Promise<number | undefined> {
+  return (await readOldestReadyJob(engine, keys, key))?.readyAt;
+}
+
 /**
- * Returns when the oldest job of the waiting set `key` became ready. Checks only the first priorities. Within each, it
+ * Returns the job of the waiting set `key` that became ready first. Checks only the first priorities. Within each, it
  * samples both ends of the jobs placed at the front, the first job in ID order, and the first job placed at the back.
  */
-export async function readOldestReadyTime(engine: Engine, keys: QueueKeys, key: Bytes): Promise<number | undefined> {
-  let oldest: number | undefined;
+export async function readOldestReadyJob(
+  engine: Pick<Engine, "command">,
+  keys: QueueKeys,
+  key: Bytes,
+): Promise<ReadyTime | undefined> {
+  let oldest: ReadyTime | undefined;
   const check = async (...range: string[]) => {
     const read = async (offset: number, count: number, ...more: string[]) => {
       const parts = ["ZRANGE", key, ...range, "BYSCORE", "LIMIT", String(offset), String(count), ...more];
@@ -52,7 +67,7 @@ export async function readOldestReadyTime(engine: Engine, keys: QueueKeys, key: 
     let ids: unknown[] = [id];
     for (let offset = 1; ids.length > 0; offset += FOLLOWERS_AT_ONCE) {
       const times = await Promise.all(ids.map((each) => readReadyTime(engine, keys, String(each))));
-      for (const time of times) oldest = earlier(oldest, time?.readyAt);
+      for (const time of times) if (time !== undefined && time.readyAt < (oldest?.readyAt ?? Infinity)) oldest = time;
       // A job that was delayed returns ahead of younger ones, which may have been ready for longer.
       if (offset > FOLLOWERS_MAX || times.some((time) => time?.readyAt === time?.addedAt)) break;
       ids = await read(offset, FOLLOWERS_AT_ONCE);

@@ -125,10 +125,17 @@ export interface Presence {
     readonly active: number;
     readonly startedAt: number;
     readonly version: string;
+    readonly longRuns?: readonly { readonly id: string; readonly ms: number }[];
     readonly isPoolFull?: true;
     readonly isPausedLocally?: true;
   };
 }
+
+/** How many of its long runs a worker reports. */
+export const LONG_RUNS_MAX = 10;
+
+/** A run may be hung once it has gone this long without new progress. */
+export const LONG_RUN_MS = 1_800_000;
 
 /** The protocol's size limits for the name list: in a `v` run, and in the `w` run that every release knows. */
 const NAMES_BYTES_MAX = 16_384;

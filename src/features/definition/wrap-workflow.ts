@@ -6,8 +6,8 @@
  */
 
 import { ParkedError } from "../retry/control-error.ts";
-import type { Ending } from "../steps/execution/running-step.ts";
-import { isInterruption } from "../steps/step-errors.ts";
+import { isInterruption } from "../steps/journal/step-errors.ts";
+import type { Ending } from "../steps/state/step-call.ts";
 import type { START_WORKFLOW, StartsWorkflow } from "../worker/workflow/context-steps.ts";
 import { type AnyMiddleware, runMiddleware, type WrappedRun } from "./middleware.ts";
 

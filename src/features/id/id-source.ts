@@ -135,13 +135,13 @@ export async function generateIds(source: IdGeneratorSource, count: number): Pro
 export async function generateThroughOutage(
   source: IdGeneratorSource,
   count: number,
-  { clock, mayWait }: { readonly clock: Ports["clock"]; readonly mayWait: () => boolean },
+  { clock, mayWait }: { readonly clock: Ports["clock"]; readonly mayWait: (error: unknown) => boolean },
 ): Promise<string[]> {
   for (;;) {
     try {
       return await generateIds(source, count);
     } catch (error) {
-      if (!isOutage(error) || !mayWait()) throw error;
+      if (!isOutage(error) || !mayWait(error)) throw error;
     }
     await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve));
   }

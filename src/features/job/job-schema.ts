@@ -24,20 +24,24 @@ export interface SchemaSource {
   readonly onValid?: ((output: unknown) => Promise<void>) | undefined;
 }
 
+interface GivenData {
+  readonly data: unknown;
+  readonly codec: PayloadCodec;
+  readonly copiedBy?: CopiedBy | undefined;
+  /** The size limit, if the data has not been encoded yet. */
+  readonly bytesMax?: number;
+}
+
 /**
  * Like {@link whenStorable}, but a definition's schema checks what its worker will check. JSON drops an `undefined`
  * member, and changes a `Date` or a class instance, so the caller's own object could pass here and fail there.
  */
 export function whenRunnable<Result>(
   schema: StandardSchema | undefined,
-  {
-    data,
-    codec,
-    copiedBy,
-  }: { readonly data: unknown; readonly codec: PayloadCodec; readonly copiedBy?: CopiedBy | undefined },
+  { data, codec, copiedBy, bytesMax }: GivenData,
   use: (valid: ValidData) => Result,
 ): Result | Promise<Result> {
-  const decoded = checksStoredForm(schema) ? codec.asDecoded(data) : data;
+  const decoded = checksStoredForm(schema) ? codec.asDecoded(data, bytesMax) : data;
   return whenStorable(schema, { data: decoded, copiedBy }, (valid) =>
     use(Object.is(valid.data, decoded) ? { data, output: valid.output } : valid),
   );

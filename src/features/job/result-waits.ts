@@ -12,6 +12,7 @@ import { partlySent } from "../../core/engine/connection-errors.ts";
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
+import { probeOf } from "../../core/engine/probe.ts";
 import { RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
 import type { SignalLike } from "../../core/support/signal.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -168,19 +169,24 @@ export class ResultWaits {
     this.#unsubscribe();
   }
 
+  get #extraWaitMs(): number {
+    return probeOf(this.#options.engine.ports)?.extraWaitMs() ?? 0;
+  }
+
   #closedError(): EchoMQError {
     return new EchoMQError("closed", `The queue ${this.#options.queue} was closed while waiting for a result`);
   }
 
   #add(id: string, { timeoutMs, signal }: WaitLimit, { resolve, reject }: Pick<Waiter, "resolve" | "reject">): Wait {
     const { clock } = this.#options.engine.ports;
-    const waiter: Waiter = { resolve, reject, deadlineAt: clock.now() + timeoutMs, timer: undefined };
+    const waitMs = timeoutMs + this.#extraWaitMs;
+    const waiter: Waiter = { resolve, reject, deadlineAt: clock.now() + waitMs, timer: undefined };
     const known = this.#waits.get(id);
     const wait = known ?? this.#create(id);
     wait.waiters.add(waiter);
     this.#waiterCount++;
     // This timer keeps the process alive during the wait.
-    waiter.timer = clock.after(timeoutMs, () => this.#giveUp(wait, waiter));
+    waiter.timer = clock.after(waitMs, () => this.#giveUp(wait, waiter));
     wait.markedUntil = Math.max(wait.markedUntil, waiter.deadlineAt);
     if (known === undefined && !this.#isListening) void this.#listen();
     if (signal?.aborted === true) this.#giveUp(wait, waiter);
@@ -309,7 +315,7 @@ export class ResultWaits {
   #poll(wait: Wait, ms: number): void {
     const { clock } = this.#options.engine.ports;
     const poll = () => {
-      wait.pollMs = Math.min(wait.pollMs * 2, POLL_MS_MAX);
+      wait.pollMs = Math.min(wait.pollMs * 2, POLL_MS_MAX + this.#extraWaitMs);
       this.#poll(wait, wait.pollMs);
       this.#request(wait);
     };

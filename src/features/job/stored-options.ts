@@ -119,6 +119,11 @@ export function isCalled(opts: string): boolean {
   return opts.includes('"called":1');
 }
 
+/** Whether a job says that it works for a workflow. Without blocking, releases up to 0.8.0 did not store that. */
+export function isOfWorkflow(opts: string): boolean {
+  return isCalled(opts) || opts.includes('"ofStep":1');
+}
+
 /** Whether a job has a `deadline`. Workers ask for every job that they claim, so this does not parse the JSON. */
 export function hasDeadline(opts: string): boolean {
   return opts.includes('"deadline"');

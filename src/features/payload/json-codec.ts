@@ -9,18 +9,21 @@
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { bufferBytes } from "./buffer-bytes.ts";
+import { isInternalProperty } from "./internal-property.ts";
 
 /**
  * Encodes `data` as a JSON byte string.
  *
  * @param bytesMax the maximum encoded size.
  * @param isResult whether this is a handler result, which may contain errors, regular expressions and promises.
+ * It leaves out each {@link isInternalProperty internal property}.
  * @throws EchoMQError `invalid_payload` for BigInt, cycles, a top-level `undefined`, throwing getters, and (with their
  * path) values that JSON would lose: functions, symbols, `Map`, `Set`, errors, promises, bytes, `NaN` and `Infinity`.
  * `payload_too_large` with the size and the limit.
  */
 export function encodePayload(data: unknown, bytesMax: number, isResult = false): Bytes {
-  const text = jsonOf(data, isResult ? LOST : LOST_OR_EMPTIED);
+  const text = jsonOf(data, isResult ? RESULT : PAYLOAD, bytesMax);
   // The string length is a lower bound on the byte count, so check it before encoding.
   assertPayloadSize(text.length, bytesMax);
   const payload = bytesOf(text);
@@ -54,19 +57,29 @@ export function decodePayload(payload: Bytes): unknown {
   }
 }
 
-/** Returns a copy of `data` that has been through JSON. Throws `invalid_payload`. */
-export function throughJson(data: unknown): unknown {
-  return JSON.parse(jsonOf(data, LOST));
+/**
+ * Returns a copy of `data` that has been through JSON.
+ *
+ * @throws EchoMQError `invalid_payload`, or `payload_too_large` if its buffers alone exceed `bytesMax`.
+ */
+export function throughJson(data: unknown, bytesMax: number = Number.POSITIVE_INFINITY): unknown {
+  return JSON.parse(jsonOf(data, COPY, bytesMax));
 }
 
-function jsonOf(data: unknown, rejected: readonly ObjectType[]): string {
+function jsonOf(data: unknown, rules: Rules, bytesMax: number): string {
   let text: string | undefined;
   try {
+    // Each byte becomes at least a digit and a comma.
+    assertPayloadSize(2 * (bufferBytes(data) || 0), bytesMax);
     text = JSON.stringify(data);
     // Serialization succeeded, so there are no cycles.
-    if (text !== undefined) rejectChanged(data, "data", rejected);
+    if (text !== undefined && firstChanged(data, rules.omitsInternals ? COPY : rules) !== undefined) {
+      rejectChanged(data, "data", rules);
+      // All that JSON would change is in internal properties. A replacer is slow, so only such a result gets one.
+      text = JSON.stringify(data, omitInternal);
+    }
   } catch (cause) {
-    if (isEchoMQError(cause, "invalid_payload")) throw cause;
+    if (isEchoMQError(cause, "invalid_payload") || isEchoMQError(cause, "payload_too_large")) throw cause;
     // User getters and `toJSON` can throw anything, even on the second read.
     const why = cause instanceof Error ? cause.message.split("\n")[0] : quote(cause);
     throw new EchoMQError("invalid_payload", `The payload cannot be serialized as JSON: ${why}`, { cause });
@@ -78,6 +91,10 @@ function jsonOf(data: unknown, rejected: readonly ObjectType[]): string {
   return text;
 }
 
+function omitInternal(this: object, key: string, value: unknown): unknown {
+  return isInternalProperty(this, key, Reflect.get(this, key)) ? undefined : value;
+}
+
 /** A value that JSON would drop or change, and its path. */
 interface Changed {
   readonly value: unknown;
@@ -85,8 +102,8 @@ interface Changed {
 }
 
 /** Throws `invalid_payload` for the first value, at any depth, that would not survive a JSON round trip. */
-function rejectChanged(value: unknown, path: string, rejected: readonly ObjectType[]): void {
-  const changed = firstChanged(value, rejected);
+function rejectChanged(value: unknown, path: string, rules: Rules): void {
+  const changed = firstChanged(value, rules);
   if (changed === undefined) return;
   const at = `${path}${changed.path}`;
   const bad = changed.value;
@@ -99,16 +116,17 @@ function rejectChanged(value: unknown, path: string, rejected: readonly ObjectTy
 }
 
 /** Builds the path while unwinding, because nearly all payloads are valid. */
-function firstChanged(value: unknown, rejected: readonly ObjectType[]): Changed | undefined {
+function firstChanged(value: unknown, rules: Rules): Changed | undefined {
   if (typeof value === "object" && value !== null) {
     if (typeof (value as { toJSON?: unknown }).toJSON === "function") return undefined;
-    if (isOneOf(value, rejected)) return { value, path: "" };
-    if (Array.isArray(value)) return firstChangedItem(value, rejected);
+    if (isOneOf(value, rules.rejected)) return { value, path: "" };
+    if (Array.isArray(value)) return firstChangedItem(value, rules);
     // Avoids the array that `Object.keys` would allocate.
     for (const key in value) {
       if (!Object.hasOwn(value, key)) continue;
-      const changed = firstChanged((value as Record<string, unknown>)[key], rejected);
-      if (changed === undefined) continue;
+      const member = (value as Record<string, unknown>)[key];
+      const changed = firstChanged(member, rules);
+      if (changed === undefined || (rules.omitsInternals && isInternalProperty(value, key, member))) continue;
       changed.path = `.${key}${changed.path}`;
       return changed;
     }
@@ -119,9 +137,9 @@ function firstChanged(value: unknown, rejected: readonly ObjectType[]): Changed 
 }
 
 /** Uses indexes, because `for...in` allocates a string per item and a long array would exhaust a small heap. */
-function firstChangedItem(items: readonly unknown[], rejected: readonly ObjectType[]): Changed | undefined {
+function firstChangedItem(items: readonly unknown[], rules: Rules): Changed | undefined {
   for (let at = 0; at < items.length; at++) {
-    const changed = firstChanged(items[at], rejected);
+    const changed = firstChanged(items[at], rules);
     if (changed !== undefined) return { value: changed.value, path: `.${at}${changed.path}` };
   }
   return undefined;
@@ -133,8 +151,16 @@ type ObjectType = abstract new (...args: never[]) => unknown;
 /** Collection and binary types whose contents JSON loses. */
 const LOST: readonly ObjectType[] = [Map, Set, WeakMap, WeakSet, ArrayBuffer];
 
-/** Those types, plus others that serialize to `{}`. */
-const LOST_OR_EMPTIED: readonly ObjectType[] = [...LOST, Promise, Error, RegExp];
+/** What a kind of value may hold. */
+interface Rules {
+  readonly rejected: readonly ObjectType[];
+  readonly omitsInternals: boolean;
+}
+
+/** A payload also must not hold the types that serialize to `{}`. */
+const PAYLOAD: Rules = { rejected: [...LOST, Promise, Error, RegExp], omitsInternals: false };
+const COPY: Rules = { rejected: LOST, omitsInternals: false };
+const RESULT: Rules = { rejected: LOST, omitsInternals: true };
 
 function isOneOf(value: object, types: readonly ObjectType[]): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);

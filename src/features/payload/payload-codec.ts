@@ -136,9 +136,13 @@ export class PayloadCodec {
     return this.#writer.name === json.name;
   }
 
-  /** What a worker would decode, if the format is JSON, and otherwise `data` itself. It calls no layer. */
-  asDecoded(data: unknown): unknown {
-    return this.isJson && data !== undefined ? throughJson(data) : data;
+  /**
+   * What a worker would decode, if the format is JSON, and otherwise `data` itself. It calls no layer.
+   *
+   * @param bytesMax bounds the buffers in data that has not passed {@link encode}.
+   */
+  asDecoded(data: unknown, bytesMax?: number): unknown {
+    return this.isJson && data !== undefined ? throughJson(data, bytesMax) : data;
   }
 
   /** The data of a job that was added without any: `{}` for JSON. Other codecs decide what `undefined` means. */
@@ -155,7 +159,7 @@ export class PayloadCodec {
     const isForeign = this.#writer.name === bytes.name && !(result instanceof Uint8Array);
     const codec = isForeign ? { ...json, layers: layersOf(this.#writer) } : this.#writer;
     const distinct = (encoded: Bytes) => (meansNothing(encoded) ? headerOf(codec.name) + encoded : encoded);
-    const encoded = this.#encodeBy(codec, result, bytesMax);
+    const encoded = this.#encodeBy(codec, result, bytesMax, true);
     return typeof encoded === "string" ? distinct(encoded) : encoded.then(distinct);
   }
 
@@ -189,10 +193,12 @@ export class PayloadCodec {
     return result === "" && this.#plain !== bytes ? undefined : this.decode(result, bytesMax);
   }
 
-  #encodeBy(codec: Codec, data: unknown, bytesMax: number): Bytes | Promise<Bytes> {
+  #encodeBy(codec: Codec, data: unknown, bytesMax: number, isResult = false): Bytes | Promise<Bytes> {
     let encoded: unknown;
     try {
-      encoded = codec.encode(data);
+      // The JSON codec is given the limit, so that it can reject a large `Buffer` before expanding it.
+      encoded =
+        codec.name === json.name ? arrayOf(encodePayload(data, rawLimit(bytesMax), isResult)) : codec.encode(data);
     } catch (cause) {
       throw codecFault(codec, "encode", cause);
     }
@@ -225,8 +231,7 @@ export class PayloadCodec {
   }
 
   async #wrapLayers(codec: Codec, layers: readonly Layer[], body: Bytes, bytesMax: number): Promise<Bytes> {
-    // The limit applies to stored bytes. The raw payload may be as large as readers accept by default.
-    const rawBytesMax = Math.max(bytesMax, PAYLOAD_BYTES_MAX_DEFAULT);
+    const rawBytesMax = rawLimit(bytesMax);
     assertPayloadSize(body.length, rawBytesMax);
     let inner = codec.name;
     let array: Uint8Array = arrayOf(body);
@@ -267,6 +272,11 @@ export class PayloadCodec {
       });
     }
   }
+}
+
+/** The limit applies to stored bytes. Before its layers, a payload may be as large as readers accept by default. */
+function rawLimit(bytesMax: number): number {
+  return Math.max(bytesMax, PAYLOAD_BYTES_MAX_DEFAULT);
 }
 
 /** Indexes codecs by name, always including the two built-in ones. */

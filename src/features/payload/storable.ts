@@ -27,7 +27,22 @@ type Converted<Value, Kept> = Value extends Kept | string | number | boolean
 /** What a function that returns `Result` must return. It is `Result` itself if that can be stored. */
 export type StorableReturn<Result, Kept> = [Result] extends [Returned<Result, Kept>]
   ? Result
-  : NoInfer<Returned<Result, Kept> | AnyWhileGeneric<Result>>;
+  : NoInfer<Rejected<Result, Kept> | AnyWhileGeneric<Result>>;
+
+/** The compiler takes three lines for each level down to the property, so a deep value is rejected as a whole. */
+type Rejected<Result, Kept> =
+  true extends IsDeep<Awaited<Result>>
+    ? NotJson<"a result is stored as JSON: return only the plain fields that you need, such as the id">
+    : Returned<Result, Kept>;
+
+/** Includes `true` if objects are nested five levels deep, as in the models of many SDKs. */
+type IsDeep<Value, Levels extends 0[] = []> = unknown extends Value
+  ? false
+  : Value extends string | number | boolean | null | undefined | Date | ((...args: never) => unknown)
+    ? false
+    : Levels["length"] extends 4
+      ? true
+      : IsDeep<Value extends readonly (infer Item)[] ? Item : Value[keyof Value], [...Levels, 0]>;
 
 /** A `Promise` is not treated as just a thenable, because the compiler would bury its error in the type of `then`. */
 type Returned<Result, Kept> =

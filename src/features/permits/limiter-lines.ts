@@ -8,7 +8,7 @@ import { laneAwayKey, lineJobsKey, lineLanesKey, lineStartedKey, linesKey } from
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { readEach, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { earlier, readReadyTime } from "../command/ready-time.ts";
+import { type ReadyTime, readReadyTime } from "../command/ready-time.ts";
 import { lineOf, parseLine } from "../permits/limiter-keys.ts";
 import type { LinePlace } from "./limiter-host.ts";
 
@@ -23,6 +23,8 @@ export interface LimiterLine {
 export interface LimiterWait extends LinePlace, Omit<LimiterLine, "waiting"> {
   readonly token: number;
   readonly dueAt: number;
+  /** When the wait began, if the job has asked again since. */
+  readonly since?: number;
 }
 
 /** Reports read this many lines, this many lanes of each, and this many entries to find one that is not outdated. */
@@ -39,10 +41,16 @@ export async function readLimiterLines(engine: Engine, queue: string): Promise<L
   );
 }
 
+async function readLineNames(engine: Engine, queue: string): Promise<Bytes[]> {
+  return (await readLimiterLines(engine, queue)).map(({ limiter, key }) => lineOf(limiter, key));
+}
+
 /** Returns the lanes that are next in the longest lines. The empty name stands for the jobs without a lane. */
 export async function readLimitedLanes(engine: Engine, queue: string): Promise<{ line: Bytes; lane: Bytes }[]> {
-  const { base } = new QueueKeys(queue);
-  const lines = (await readLimiterLines(engine, queue)).map(({ limiter, key }) => lineOf(limiter, key));
+  return await readLanesOf(engine, new QueueKeys(queue).base, await readLineNames(engine, queue));
+}
+
+async function readLanesOf(engine: Engine, base: Bytes, lines: Bytes[]): Promise<{ line: Bytes; lane: Bytes }[]> {
   const lanesOf = async (line: Bytes) => {
     const lanes = await engine.command(["ZRANGE", lineLanesKey(base, line), "0", String(LANES_MAX - 1)]);
     return listOf(lanes).map((lane) => ({ line, lane: bytesReply(lane) }));
@@ -62,29 +70,31 @@ export async function countLimited(engine: Engine, queue: string, lane: Bytes): 
   }
 }
 
-/** Returns when the oldest job that waits for a limiter became ready: in one lane, or in {@link readLimitedLanes}. */
-export async function readOldestLimitedTime(engine: Engine, queue: string, lane?: Bytes): Promise<number | undefined> {
+/**
+ * Returns the oldest job that waits for a limiter in one lane. Without a lane, returns that of each of
+ * {@link readLimitedLanes}, and of each line's started work.
+ */
+export async function readOldestLimitedJobs(engine: Engine, queue: string, lane?: Bytes): Promise<ReadyTime[]> {
   const keys = new QueueKeys(queue);
-  const oldestIn = async (key: Bytes, ...range: string[]): Promise<number | undefined> => {
-    const ids = await engine.command([
-      "ZRANGE",
-      keys.base + key,
-      ...range,
-      "BYSCORE",
-      "LIMIT",
-      "0",
-      String(ENTRIES_MAX),
-    ]);
+  const oldestIn = async ([key, ...range]: readonly [Bytes, string, string]): Promise<ReadyTime | undefined> => {
+    const ids = await engine.command(["ZRANGE", key, ...range, "BYSCORE", "LIMIT", "0", String(ENTRIES_MAX)]);
     for (const id of listOf(ids).map(bytesReply)) {
-      if ((await readWait(engine, queue, id)) !== undefined) return (await readReadyTime(engine, keys, id))?.readyAt;
+      const wait = await readWait(engine, queue, id);
+      const time = wait && (await readReadyTime(engine, keys, id));
+      if (time !== undefined) return { ...time, readyAt: Math.min(time.readyAt, wait?.since ?? Infinity) };
     }
     return undefined;
   };
-  const sets = lane === undefined ? await readLimitedLanes(engine, queue) : [{ line: "", lane }];
-  const times = await readEach(sets, (set) =>
-    set.lane === "" ? oldestIn(`limited:jobs:${set.line}:`, "-inf", "+inf") : oldestIn(`g:${set.lane}:away`, "1", "1"),
+  const all = (key: Bytes) => [key, "-inf", "+inf"] as const;
+  const lines = lane === undefined ? await readLineNames(engine, queue) : [];
+  const lanes = lane === undefined ? await readLanesOf(engine, keys.base, lines) : [{ line: "", lane }];
+  const ranges = lanes.map((set) =>
+    set.lane === ""
+      ? all(lineJobsKey(keys.base, set.line, ""))
+      : ([laneAwayKey(keys.base, set.lane), "1", "1"] as const),
   );
-  return times.reduce(earlier, undefined);
+  const times = await readEach([...lines.map((line) => all(lineStartedKey(keys.base, line))), ...ranges], oldestIn);
+  return times.filter((time) => time !== undefined);
 }
 
 /** Whether a line has a job of this job's lane with a higher priority. */
@@ -116,9 +126,12 @@ export async function hasOtherTurns(
 /** Returns a job's wait, unless the job is gone or has run since. A line's entry may be outdated in that way. */
 export async function readWait(engine: Engine, queue: string, id: string): Promise<LimiterWait | undefined> {
   if (!isValidId(id)) return undefined;
-  const [field, attempts] = await readFields(engine, { id, queueName: queue }, "limiter_wait", "attempts");
+  const job = { id, queueName: queue };
+  const [field, attempts, start = ""] = await readFields(engine, job, "limiter_wait", "attempts", "limiter_since");
   const wait = parseLimiterWait(field);
-  return String(wait?.token) === attempts ? wait : undefined;
+  if (wait === undefined || String(wait.token) !== attempts) return undefined;
+  const [, token, since] = /^(\d+) (\d+)$/.exec(start) ?? [];
+  return token === attempts ? { ...wait, since: Number(since) } : wait;
 }
 
 /** Returns `undefined` for a missing or malformed field. */

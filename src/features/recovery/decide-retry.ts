@@ -19,12 +19,14 @@ export interface RetriedJob {
   readonly isBlocked: boolean;
   /** An error has blocked it, and not a mismatch with the code. */
   readonly isFailing?: boolean;
+  /** An ancestor has given up on it. */
+  readonly isGivenUp?: boolean;
   /** `undefined` for a job without steps. */
   readonly journal: Journal | undefined;
 }
 
-/** A bulk retry, or the options of a single one. */
-export type RetryKind = "bulk" | Pick<RetryRequest, "state" | "fromStep" | "cleanUp">;
+/** A bulk retry, `retryFlow`, or the options of a single retry. */
+export type RetryKind = "bulk" | "flow" | Pick<RetryRequest, "state" | "fromStep" | "cleanUp">;
 
 /** What the retry does. */
 export type RetryDecision =
@@ -36,6 +38,8 @@ export type RetryDecision =
   | { readonly action: "rerun" | "unblock"; readonly fromStep: string }
   /** Only the undos and clean-up steps that failed run again, and the job dies again. */
   | { readonly action: "repeat_clean_up" }
+  /** `retryFlow` does not requeue it. Its parent's retry runs it, replaces it or does without it. */
+  | { readonly action: "leave_to_parent" }
   /** A bulk retry leaves it dead. */
   | { readonly action: "skip"; readonly reason: "cancelled" | "clean_up_failed" | "rejected" | "rolled_back" }
   /** A single retry throws, and changes nothing. */
@@ -48,6 +52,7 @@ export type RetryDecision =
 /** Decides for the job itself. A bulk retry also asks for its relatives, in `retry/retry-skips.ts`. */
 export function decideRetry(job: RetriedJob, kind: RetryKind): RetryDecision {
   if (kind === "bulk") return decideBulk(job);
+  if (kind === "flow") return decideInFlow(job);
   if (kind.fromStep !== undefined) return decideFromStep(job, kind.fromStep);
   const { marks, journal } = job;
   const hasFailed = marks.status === "clean_up_failed";
@@ -70,6 +75,12 @@ function decideBulk({ marks: { status }, journal }: RetriedJob): RetryDecision {
   if (hasFailedCleanUp(journal)) return { action: "skip", reason: "clean_up_failed" };
   if (journal.fields.has(FIELD.rejected)) return { action: "skip", reason: "rejected" };
   return mayHaveRolledBack(journal) ? { action: "skip", reason: "rolled_back" } : { action: "continue" };
+}
+
+function decideInFlow(job: RetriedJob): RetryDecision {
+  // That does none of the job's work, and its parent's clean-up cannot succeed without it.
+  if (job.marks.status === "clean_up_failed") return { action: "repeat_clean_up" };
+  return job.isGivenUp === true ? { action: "leave_to_parent" } : decideRetry(job, { state: "dead" });
 }
 
 function decideFromStep({ marks, isBlocked, journal }: RetriedJob, fromStep: string): RetryDecision {

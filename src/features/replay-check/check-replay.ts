@@ -14,7 +14,7 @@ import type { QueueCore } from "../queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../queue/queue-context.ts";
 import type { PayloadMap } from "../queue/queue-options.ts";
 import { readMarks } from "../recovery/job-marks.ts";
-import type { RunSlot } from "../steps/step-host.ts";
+import type { RunSlot } from "../steps/host/step-host.ts";
 import { HandlerTable } from "../worker/handler/handler-table.ts";
 import type { Handler, Handlers } from "../worker/worker-events.ts";
 import { type WorkerOptions, workerSettings } from "../worker/worker-options.ts";

@@ -136,6 +136,9 @@ const WORD_OF: Readonly<Record<string, string>> = {
   [ADMIT_LETTER_TAGS]: "tags",
 };
 
+/** The fields of a scheduler's record that hold its jobs' options. */
+export const JOB_OPTION_FIELDS: readonly string[] = Object.values(WORD_OF);
+
 /** The schedulers of one queue. */
 export class JobSchedulers implements SchedulerActions {
   readonly #options: JobSchedulersOptions;
@@ -194,6 +197,7 @@ export class JobSchedulers implements SchedulerActions {
 
   async #put({ id, plan, draft, payload, lane }: PreparedScheduler): Promise<JobScheduler> {
     const { engine, queue } = this.#options;
+    const before = plan.limit === undefined ? undefined : await this.#record(bytesOf(id));
     const nowMs = await readServerNow(engine);
     const firstAtMs = plan.isImmediate ? nowMs : (plan.recurrence.next(nowMs) ?? ENDED_AT);
     const outcome = await this.#repeats.put(queue, id, {
@@ -203,9 +207,24 @@ export class JobSchedulers implements SchedulerActions {
       keepsNext: !plan.isImmediate,
       pairs: [...jobPairs(draft, lane), ...repeatPairs(plan)],
     });
+    if (before !== undefined && outcome === "replaced") this.#warnOfRestartedLimit(before, plan);
     const info = await this.#finishUpsert(id);
     // It was removed concurrently, so return it as created.
     return new JobScheduler(this, info ?? freshInfo(id, { plan, draft, firstAtMs }), outcome);
+  }
+
+  /** A new schedule counts its jobs from 0, so moving three instalments after the second would charge five. */
+  #warnOfRestartedLimit({ name, record }: StoredScheduler, { recurrence, limit = 0 }: RepeatPlan): void {
+    const fired = wholeOf(record.get("fired")) ?? 0;
+    const left = (wholeOf(record.get("limit")) ?? ENDED_AT) - fired;
+    if (fired === 0 || limit <= left || record.get("rule") === bytesOf(JSON.stringify(recurrence.rule))) return;
+    const { logger, queue } = this.#options;
+    logger.warn(
+      `queue ${quote(queue)}: the scheduler ${quote(textOf(name))} has a new schedule, which restarts its limit. ` +
+        `It has created ${fired} of its jobs, and will create up to ${limit} more. To keep the earlier total, ` +
+        (left > 0 ? `set its limit to ${left}.` : "remove it."),
+      { consequence: "restarts_limit" },
+    );
   }
 
   /** The scheduler is stored by now, so an error must not say that nothing was sent. */

@@ -55,7 +55,10 @@ async function causeOf(sample: Sample, queueName: string, child: Candidate): Pro
   sample.bytesLeft -= bytes;
   const { id, state, attempt, blocked, isRetrying, error, errorCause } = (candidates[0] ?? child).job;
   if (blocked !== undefined) return { id, queueName, isBlocked: true, error: blocked.message };
-  if (error !== undefined && (isRetrying || state === "dead" || (state === "active" && attempt > 1)))
+  if (
+    error !== undefined &&
+    (isRetrying || child.hasStopped || state === "dead" || (state === "active" && attempt > 1))
+  )
     return { id, queueName, isBlocked: false, error: withCause(error, errorCause) };
   if (!child.isAtStep && state !== "awaiting_children") return undefined;
   const most = Math.min(DESCENDANTS_PER_JOB_MAX, sample.descendantsLeft);

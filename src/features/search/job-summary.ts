@@ -5,6 +5,7 @@ import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { headlineOf } from "../../core/support/error-headline.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
+import { PARKED_AT } from "../../protocol/score.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
@@ -14,6 +15,7 @@ import type { CleanUpState } from "../job/clean-up-state.ts";
 import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
 import { decodeTags } from "../job/job-tags.ts";
+import { isCalled } from "../job/stored-options.ts";
 import { MARK_FIELDS, marksOf } from "../recovery/job-marks.ts";
 import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
 
@@ -39,7 +41,7 @@ export interface JobSummary {
   /** Present if it is scheduled and not blocked. */
   readonly waitKind?: WaitKind;
   readonly priority: number;
-  /** Whether it is pending or scheduled because its latest attempt, or that of a step or an undo, has failed. */
+  /** Whether it waits for its next attempt, or that of a step or an undo. False once its tries have stopped. */
   readonly isRetrying: boolean;
   /** Present if a step or an undo waits for a retry. `error` is then that step's. */
   readonly retryingStep?: RetryingStep;
@@ -77,6 +79,7 @@ export interface JobSummary {
   readonly dueAt: number | undefined;
   readonly startedAt: number | undefined;
   readonly finishedAt: number | undefined;
+  /** Of its last run, which for a workflow began when it last resumed. */
   readonly durationMs: number | undefined;
 }
 
@@ -86,6 +89,8 @@ export interface Candidate {
   readonly lastError: string | undefined;
   /** Its latest run ended at a step, so only its steps show whether it waits for a retry. */
   readonly isAtStep: boolean;
+  /** It is a called plain job whose tries have stopped. Its parent is listed as blocked in its place. */
+  readonly hasStopped: boolean;
 }
 
 const FIELDS = [
@@ -107,10 +112,13 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   if (state === undefined) return undefined;
   const text = (field: string) => (row.has(field) ? textOf(row.get(field) ?? "") : undefined);
   const isWaiting = state === "pending" || state === "scheduled";
-  const blockedBy = blockedOf(state, row.get("blocked"))?.error;
+  const { error: blockedBy, stopped } = blockedOf(state, row.get("blocked")) ?? {};
   const lastError = blockedBy ?? text("last_error");
   const isAtStep = isWaiting && row.has("steps") && row.get("steps") === row.get("attempts");
   const mayRetry = isWaiting && !isAtStep && lastError !== undefined;
+  const hasFailed = mayRetry && blockedBy === undefined && (await hasLastRunFailed(engine, keys.row(id), row));
+  const mayBeParked = hasFailed && isCalled(String(await engine.command(["HGET", keys.row(id), "opts"])));
+  const hasStopped = mayBeParked && Number(await engine.command(["ZSCORE", keys.schedule, id])) >= PARKED_AT;
   const job: JobSummary = {
     id,
     name: text("name") ?? NAME_DEFAULT,
@@ -118,8 +126,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     attempts: Number(row.get("attempts") ?? 0),
     attempt: attemptOf(row, state),
     priority: Number(row.get("priority") ?? 0),
-    isRetrying:
-      (isWaiting && blockedBy !== undefined) || (mayRetry && (await hasLastRunFailed(engine, keys.row(id), row))),
+    isRetrying: blockedBy === undefined ? hasFailed && !hasStopped : isWaiting && stopped === undefined,
     ...workflowFields(row, state),
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),
@@ -129,7 +136,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     dueAt: undefined,
     ...lastRun(row),
   };
-  return { job, lastError, isAtStep };
+  return { job, lastError, isAtStep, hasStopped };
 }
 
 /** Returns what a summary shows of an error's text. */

@@ -61,7 +61,8 @@ export class UnfinishedJobs {
       this.#readStatus(place.queueName),
     ]);
     const cause = describe(place.queueName, job, status);
-    const mayWaitForCall = job?.isWorkflow === true && !job.isRetrying && cause.details["reason"] === undefined;
+    const isFailing = job?.isRetrying === true || job?.blocked?.stopped !== undefined;
+    const mayWaitForCall = job?.isWorkflow === true && !isFailing && cause.details["reason"] === undefined;
     return { cause, mayWaitForCall };
   }
 

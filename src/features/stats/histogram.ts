@@ -21,6 +21,11 @@ export class Histogram {
   record(ms: number): void {
     const bucket = ms < 1 ? 0 : Math.min(1 + Math.floor(Math.log2(ms) * PER_DOUBLING), BUCKETS - 1);
     this.#counts[bucket] = (this.#counts[bucket] ?? 0) + 1;
+    this.addToSum(ms);
+  }
+
+  /** Adds time to the mean without counting a duration. */
+  addToSum(ms: number): void {
     if (ms > 0) this.#sumMs += ms;
   }
 

@@ -17,7 +17,10 @@ export interface JobStats {
   readonly steps?: { readonly completed: number; readonly failed: number };
   /** From a job's creation plus its delay until its first start. */
   readonly wait: Timing | undefined;
-  /** The handler time of completed and failed attempts. */
+  /**
+   * The handler time of completed and failed attempts. The mean includes what workflows did before they waited, but the
+   * percentiles cover only the run that ended an attempt.
+   */
   readonly run: Timing | undefined;
 }
 
@@ -30,6 +33,7 @@ export class JobCounters {
   cancelled = 0;
   completedSteps = 0;
   failedSteps = 0;
+  interrupted = 0;
   readonly wait = new Histogram();
   readonly run = new Histogram();
 
@@ -42,6 +46,7 @@ export class JobCounters {
     yield ["can", this.cancelled];
     yield ["sco", this.completedSteps];
     yield ["sfa", this.failedSteps];
+    yield ["int", this.interrupted];
     for (const [code, amount] of this.wait.entries()) yield [`w${code}`, amount];
     for (const [code, amount] of this.run.entries()) yield [`r${code}`, amount];
   }

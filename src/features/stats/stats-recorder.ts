@@ -81,12 +81,22 @@ export class StatsRecorder {
     counters.run.record(run.runMs);
   }
 
+  /** Adds the time of a run after which its workflow or parent goes on in another run. */
+  recordUnfinished({ job, runMs }: MeasuredRun): void {
+    if (job !== undefined && !this.#isStopped) this.#countersFor(job.name).run.addToSum(runMs);
+  }
+
   /** Counts an attempt of a step's function or an undo. */
   recordStep({ job }: Pick<MeasuredRun, "job">, outcome: "completed" | "failed"): void {
     if (job === undefined || this.#isStopped) return;
     const counters = this.#countersFor(job.name);
     if (outcome === "completed") counters.completedSteps++;
     else counters.failedSteps++;
+  }
+
+  /** Counts a run that a shutdown has requeued. It shows `getProblems` that a worker was here just now. */
+  recordInterruption({ job }: Pick<MeasuredRun, "job">): void {
+    if (job !== undefined && !this.#isStopped) this.#countersFor(job.name).interrupted++;
   }
 
   /** Counts how long a job has waited, if this is its first run. However that run ends, the job has one sample. */

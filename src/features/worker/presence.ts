@@ -7,7 +7,7 @@
 import type { Clock } from "../../core/engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { PACKAGE_VERSION } from "../../protocol/version.generated.ts";
-import { presenceArguments } from "../command/turn-call.ts";
+import { LONG_RUNS_MAX, presenceArguments } from "../command/turn-call.ts";
 
 /** A worker with free slots counts as silent after five of its listed heartbeats. */
 const OVERDUE_HEARTBEATS = 4;
@@ -20,6 +20,8 @@ export interface PresenceOptions {
   readonly pollMs: () => number;
   /** The handled job names; `undefined` for all. */
   readonly names: () => readonly string[] | undefined;
+  /** The handlers without a timeout that have run for `warnAfter`. */
+  readonly longRuns?: (() => readonly { readonly id: string; readonly startedAt: number }[]) | undefined;
 }
 
 /** The registration state of one worker. */
@@ -65,10 +67,15 @@ export class Presence {
     const heartbeatMs = Math.max(this.#options.heartbeatMs, Math.ceil(pollMs() / 2));
     this.#listedHeartbeatMs = heartbeatMs;
     this.#startedAt ??= clock.now();
+    const longRuns = (this.#options.longRuns?.() ?? [])
+      .map(({ id, startedAt }) => ({ id, ms: Math.round(clock.now() - startedAt) }))
+      .sort((a, b) => b.ms - a.ms)
+      .slice(0, LONG_RUNS_MAX);
     const details = {
       active,
       startedAt: this.#startedAt,
       version: PACKAGE_VERSION,
+      ...(longRuns.length > 0 && { longRuns }),
       ...(obstacle === "pool" && { isPoolFull: true as const }),
       ...(obstacle === "pause" && { isPausedLocally: true as const }),
     };

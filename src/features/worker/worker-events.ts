@@ -5,8 +5,8 @@
 import type { BlockedState } from "../job/blocked-state.ts";
 import type { RequiredResult } from "../job/result-types.ts";
 import type { AttemptFailure } from "../retry/attempt-failure.ts";
-import type { WorkflowStep } from "../steps/workflow-step.ts";
-import type { IfWorkflow } from "../steps/workflow-types.ts";
+import type { WorkflowStep } from "../steps/contract/workflow-step.ts";
+import type { IfWorkflow } from "../steps/messages/workflow-types.ts";
 import type { DeadJob, JobDeath } from "./death/dead-job.ts";
 import type { Context } from "./handler/context.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";

@@ -106,6 +106,8 @@ export class WorkerReporter {
         return;
       }
       case "returned":
+        if (attempt.workflow?.usesSteps === true) stats.recordUnfinished(attempt.run);
+        if (settlement?.reason === "interrupted") stats.recordInterruption(attempt.run);
         return;
       case "lost":
         if (!attempt.lease.isLost) this.leaseLost(attempt, judgement.why);

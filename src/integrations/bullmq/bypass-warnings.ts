@@ -72,6 +72,20 @@ export function warnOfSelect(connection: unknown, { logger }: Ports): boolean {
   return true;
 }
 
+/** Whether it warned of a node-redis client's `database`. Following it would hide the jobs that are already stored. */
+export function warnOfDatabase(connection: unknown, { logger }: Ports): boolean {
+  const options = (connection as { options?: object } | undefined)?.options ?? connection ?? {};
+  const { database, db, url } = options as Readonly<Record<string, unknown>>;
+  // node-redis copies a URL's database into its options, and the backend does follow the URL.
+  const used = Number(db ?? /(?:[^/]\/|[?&]db=)(\d+)(?:$|[?&])/.exec(String(url))?.[1] ?? 0);
+  if (database === undefined || Number(database) === used) return false;
+  logger.warn(`The client has database ${Number(database)}, but its queues use database ${used}`, {
+    code: "bullmq_database_ignored",
+    action: `let the queues empty, or move them with echomq export and import; then end the client's url with /${Number(database)}`,
+  });
+  return true;
+}
+
 /** `setDefaultBackendFactory` reaches one copy of BullMQ. Only copies that were loaded as CommonJS can be found. */
 export function warnOfOtherCopies({ logger }: Ports): void {
   const copies = loadedModules(/[\\/]bullmq[\\/]dist[\\/]cjs[\\/]index\.js$/);

@@ -5,7 +5,7 @@ import { assertKnownOptions } from "../../core/support/option-check.ts";
 import type { ConnectionInput } from "../../runtime/connection/connection-input.ts";
 import { connectWithRealClock } from "../../runtime/connection/real-clock.ts";
 import { assembleBackend } from "./backend/echomq-backend.ts";
-import { warnOfOtherCopies, warnOfSelect } from "./bypass-warnings.ts";
+import { warnOfDatabase, warnOfOtherCopies, warnOfSelect } from "./bypass-warnings.ts";
 import { closeIfDuplicate, connectionOf, isClientOpen, withTimeouts } from "./connection-options.ts";
 import { Warnings } from "./warnings.ts";
 
@@ -29,7 +29,7 @@ export function createBackend(options: BackendOptions = {}): BackendFactory {
   assertKnownOptions(options, { owner: "createBackend", known: ["connection"] });
   const warnings = new Warnings();
   let hasCheckedCopies = false;
-  let hasWarnedOfSelect = false;
+  let hasWarnedOfDatabase = false;
   return (name, opts, { blocking = false, withBlockingConnection = false } = {}) => {
     if (blocking) void closeIfDuplicate(opts.connection);
     const isWorker = withBlockingConnection;
@@ -44,8 +44,8 @@ export function createBackend(options: BackendOptions = {}): BackendFactory {
       mayReconnect: () => !blocking && isClientOpen(opts.connection),
     });
     const { ports } = backend.store.session.engine;
-    if (options.connection === undefined && !hasWarnedOfSelect)
-      hasWarnedOfSelect = warnOfSelect(opts.connection, ports);
+    if (options.connection === undefined && !hasWarnedOfDatabase)
+      hasWarnedOfDatabase = warnOfSelect(opts.connection, ports) || warnOfDatabase(opts.connection, ports);
     if (!hasCheckedCopies) warnOfOtherCopies(ports);
     hasCheckedCopies = true;
     return backend;

@@ -23,7 +23,7 @@ const MARKS = [
   FIELD.buffered,
   FIELD.running,
   FIELD.dying,
-  FIELD.busy,
+  FIELD.busyAtCalls,
   ...OPERATOR_MARKS,
 ];
 

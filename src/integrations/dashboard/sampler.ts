@@ -12,7 +12,7 @@ import { isLive, type WorkerInfo } from "../../features/admin/worker-registry.ts
 import { readServerNow } from "../../features/command/server-clock.ts";
 import { readServerMemory, type ServerMemory } from "../../features/memory/server-memory.ts";
 import type { BlockedCounts } from "../../features/recovery/retry/blocked-jobs.ts";
-import type { QueueOverview } from "../../index.ts";
+import type { QueueOverview, QueueProblem } from "../../index.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -35,6 +35,9 @@ const FIRST_WAIT_MS_MAX = 1000;
 /** Looking for trouble reads jobs, so it is done on every second poll at most. */
 const TROUBLE_EVERY_MS = 3000;
 
+/** Most problems take minutes to arise. */
+const PROBLEMS_EVERY_MS = 15_000;
+
 /** The period of the live chart. */
 export const LIVE_WINDOW_MS = 180_000;
 
@@ -46,6 +49,8 @@ export interface QueueSample extends QueueOverview {
   readonly name: string;
   readonly blocked: BlockedCounts;
   readonly trouble: QueueTrouble;
+  /** Without `low_memory`, which the overview shows once for all queues. */
+  readonly health: { readonly readAt: number; readonly problems: readonly QueueProblem[] };
   readonly memory: ServerMemory | undefined;
   readonly workers: readonly (Omit<WorkerInfo, "lastSeenAt" | "heartbeatInterval"> & { readonly isSilent: boolean })[];
   /** Only the minutes in which jobs finished. */
@@ -115,6 +120,9 @@ export class Sampler {
     const trouble = isCurrent
       ? last
       : await readTrouble(this.#engine, { name, counts: overview.counts, liveWorkers, now }, last);
+    let health = this.samples.get(name)?.health;
+    if (health === undefined || hasChanged || Math.abs(now - health.readAt) >= PROBLEMS_EVERY_MS)
+      health = { readAt: now, problems: await queue.getProblems({ ignore: ["low_memory"] }) };
     const known = this.samples.get(name) ?? { completedTotal: 0, deadTotal: 0, minutes: [] };
     const isUnchanged = known.completedTotal === overview.completedTotal && known.deadTotal === overview.deadTotal;
     const minutes = isUnchanged ? known.minutes : await queue.throughput({ minutes: HISTORY_MINUTES });
@@ -127,6 +135,7 @@ export class Sampler {
       name,
       blocked,
       trouble,
+      health,
       memory,
       minutes: minutes.filter(({ completed, failed }) => completed + failed > 0),
       workers: workers.map((worker) => ({ ...worker, isSilent: !isLive(worker, now) })),

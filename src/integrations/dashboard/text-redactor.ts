@@ -6,8 +6,8 @@
 
 import type { BlockedState } from "../../features/job/blocked-state.ts";
 import { withCause } from "../../features/job/error-line.ts";
-import { activityText } from "../../features/search/activity-text.ts";
-import type { StepError } from "../../features/steps/journal/journal.ts";
+import { activityText, stepAttemptsOf } from "../../features/search/activity-text.ts";
+import type { StepError } from "../../features/steps/journal/step-entry.ts";
 import type { JobError, JobSummary } from "../../index.ts";
 import type { DashboardOptions } from "./options.ts";
 import type { QueueDirectory } from "./queue-directory.ts";
@@ -26,7 +26,10 @@ interface Caller {
 }
 
 /** A row of a list. `activity` says what a workflow is doing. */
-export type ShownJob = JobSummary & { readonly activity: string | undefined };
+export type ShownJob = JobSummary & {
+  readonly activity: string | undefined;
+  readonly stepAttempts: number | undefined;
+};
 
 /** Applies the `redactText` option. */
 export class TextRedactor {
@@ -72,6 +75,7 @@ export class TextRedactor {
       ...(tags !== undefined && !this.hidesTags && { tags }),
       error: this.hidesChild(job.blocked) ? HIDDEN_ERROR.message : error,
       activity: activityText(job, false),
+      stepAttempts: stepAttemptsOf(job),
     };
   }
 

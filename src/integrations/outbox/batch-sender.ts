@@ -193,8 +193,15 @@ export class BatchSender {
 }
 
 function recordOf(token: string, queue: string): BatchRecord {
-  const receiptKey = deduplicationKey(new QueueKeys(queue).base, `${RECEIPT_PREFIX}${token}`);
-  return { token, receiptKey, decisionKey: `${receiptKey}:deferred`, keepMs: RECEIPT_MS };
+  const keyOf = (name: string) => deduplicationKey(new QueueKeys(queue).base, RECEIPT_PREFIX + name);
+  const receiptKey = keyOf(token);
+  return {
+    token,
+    receiptKey,
+    decisionKey: `${receiptKey}:deferred`,
+    deferredKey: keyOf("deferred"),
+    keepMs: RECEIPT_MS,
+  };
 }
 
 /** The leading jobs that fit one call, at least one. */

@@ -5,10 +5,11 @@
  * behind it, and all are released oldest first as room appears.
  *
  * Relays must agree on the rows that a batch defers, or one could enqueue a row that another keeps. The first to decide
- * therefore stores its decision beside the batch's receipt.
+ * therefore stores its decision beside the batch's receipt. It does so without a cap too, because one can be set while
+ * it sends the rows.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { isNodeFailure, unlessNodeDown } from "../../core/engine/node-status.ts";
 import { cappedLaneOf, isDuplicate, mayHaveCaps, readBacklogRoom } from "../../features/command/backlog-room.ts";
 import { bytesReply } from "../../features/command/command-reply.ts";
@@ -29,6 +30,8 @@ export interface BatchRecord {
   readonly token: string;
   readonly receiptKey: Bytes;
   readonly decisionKey: Bytes;
+  /** Shared by all batches. It exists if one has deferred rows within `keepMs`. */
+  readonly deferredKey: Bytes;
   readonly keepMs: number;
 }
 
@@ -61,15 +64,18 @@ export class DeferredRows {
   /** Defers the jobs of one queue that must wait, and returns the others. */
   async defer(record: BatchRecord, queue: string, jobs: readonly OutboxJob[]): Promise<readonly OutboxJob[]> {
     const keys = new QueueKeys(queue);
-    // A cap may have been removed since another relay decided.
-    const [isCapped, stored] = await Promise.all([
+    const [isCapped, deferredMark, stored] = await Promise.all([
       mayHaveCaps(this.#engine, keys),
+      this.#engine.command(["GET", record.deferredKey]),
       this.#engine.command(["GET", record.decisionKey]),
     ]);
-    if (stored === null && !isCapped) return jobs;
-    const decision = stored === null ? await this.#decide(record, keys, jobs) : bytesReply(stored);
-    const ids = new Set(JSON.parse(decision) as number[]);
+    // Deferred rows outlast their cap until a search releases them, and new rows must not overtake them meanwhile.
+    const mayWait = isCapped || deferredMark !== null;
+    const decision = stored ?? (await this.#agree(record, mayWait ? await this.#choose(record, keys, jobs) : []));
+    const ids = new Set(JSON.parse(bytesReply(decision)) as number[]);
     const deferred = jobs.filter(({ rowId }) => ids.has(rowId));
+    if (deferred.length === 0) return jobs;
+    await this.#engine.command(["SET", record.deferredKey, "1", "PX", String(record.keepMs)]);
     for (const [marker, ofLane] of groupBy(deferred, (job) => markerOf(cappedLaneOf(job)))) {
       await this.#store.defer(
         record.token,
@@ -77,14 +83,21 @@ export class DeferredRows {
         marker,
       );
     }
-    if (deferred.length > 0) this.#searchAt = Math.min(this.#searchAt, this.#engine.ports.clock.now() + RELEASE_MS);
+    this.#searchAt = Math.min(this.#searchAt, this.#engine.ports.clock.now() + RELEASE_MS);
     return jobs.filter(({ rowId }) => !ids.has(rowId));
   }
 
   /** Returns the IDs of the rows to defer as JSON: this relay's choice, unless another was first. */
-  async #decide(record: BatchRecord, keys: QueueKeys, jobs: readonly OutboxJob[]): Promise<string> {
+  async #agree({ decisionKey, keepMs }: BatchRecord, rowIds: readonly number[]): Promise<Reply> {
+    const choice = JSON.stringify(rowIds);
+    const isFirst = (await this.#engine.command(["SET", decisionKey, choice, "NX", "PX", String(keepMs)])) !== null;
+    return isFirst ? choice : await this.#engine.command(["GET", decisionKey]);
+  }
+
+  /** Returns the IDs of the rows that have no room, or that follow deferred rows of their lane. */
+  async #choose(record: BatchRecord, keys: QueueKeys, jobs: readonly OutboxJob[]): Promise<number[]> {
     const engine = this.#engine;
-    // Rows that were enqueued before the cap was set must not be kept too.
+    // Without a cap, earlier releases enqueue rows and store no decision. Those must not be kept too.
     const position = Number(await engine.command(["GET", record.receiptKey]));
     const unsent = jobs.filter(({ rowId }) => rowId > position);
     const lanes = new Set(unsent.map(cappedLaneOf));
@@ -98,9 +111,7 @@ export class DeferredRows {
       const lane = cappedLaneOf(job);
       return !duplicates[at] && (job.rowId > (firstIds.get(lane) ?? Infinity) || room.take(lane, 1) === 0);
     };
-    const choice = JSON.stringify(unsent.filter(mustWait).map(({ rowId }) => rowId));
-    await engine.command(["SET", record.decisionKey, choice, "NX", "PX", String(record.keepMs)]);
-    return bytesReply(await engine.command(["GET", record.decisionKey]));
+    return unsent.filter(mustWait).map(({ rowId }) => rowId);
   }
 
   /** Makes as many deferred rows pending as there is room for, if a search is due. */

@@ -5,6 +5,12 @@
 // This timeout bypasses the clock port because virtual time is stopped during the wait.
 declare const setTimeout: (action: () => void, ms: number) => unknown;
 declare const clearTimeout: (timer: unknown) => void;
+declare const performance: { now(): number };
+
+/** Real ms since an arbitrary start. */
+export function realNow(): number {
+  return performance.now();
+}
 
 /** Returns whether `promise` settles within `ms` of real time. Leaves no timer behind. */
 export async function endsWithin(promise: Promise<unknown>, ms: number): Promise<boolean> {

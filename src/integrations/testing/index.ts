@@ -4,11 +4,13 @@
  * await using world = createTestWorld();
  * world.worker(mail, mail.handlers({ welcome: (job) => send(job.data) }));
  * await world.queue(mail).add("welcome", { to: "ada@example.com" }, { delay: "1h" });
- * await world.clock.advance("1h");
+ * await world.advance("1h");
  */
 
 export { EmbeddedEngine, type EmbeddedEngineOptions } from "../../storage/embedded/embedded-engine.ts";
 export { AddedAssertionError, type AddedJobRecord, type AddedPattern, type PartOf } from "./added-job.ts";
+export { type CheckFaultsOptions, checkFaults } from "./check/check-faults.ts";
+export type { FaultScenario, FaultTools } from "./check/trial.ts";
 export { type Content, dumpQueue, type KeyDump } from "./dump.ts";
 export type { FaultOptions, Faults, Outage } from "./faults.ts";
 export {

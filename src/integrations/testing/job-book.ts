@@ -73,8 +73,8 @@ export class JobBook {
   readonly #held = new Map<string, HeldJob>();
   readonly #watches = new Set<Watch>();
   #changes = 0;
-  /** Whether a job has been suspended at a step. */
-  hasSteps = false;
+  /** Whether idle time may be skipped. It is set by the first suspended job or scheduler, and by `world.advance`. */
+  hasLongWaits = false;
 
   /** @param engine The underlying store, without fault injection. */
   constructor(engine: Engine) {
@@ -113,7 +113,7 @@ export class JobBook {
       if (queue !== undefined) this.#queues.add(textOf(queue));
     }
     if (!IDLE.has(command)) this.#changes += 1;
-    this.hasSteps ||= command === "SPARK";
+    this.hasLongWaits ||= command === "SPARK" || command === "REPEAT";
     // A job that is being acknowledged or suspended no longer has a running handler.
     if (command === "TURN") for (const { id } of requestedSettlements(args)) this.#held.delete(id);
     else if (command === "PARK" || command === "COMPLETE") for (const arg of args) this.#held.delete(arg);

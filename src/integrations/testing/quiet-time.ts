@@ -1,6 +1,6 @@
 /**
  * Finds the stretches of time in which a test world's workers would only poll, so that a workflow's days take no longer
- * than its seconds. Worlds without steps keep every poll, because their tests may count them.
+ * than its seconds. Worlds without long waits keep every poll, because their tests may count them.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
@@ -30,7 +30,7 @@ export class QuietTime {
     const { book, faults, store } = this.#engine;
     const now = this.#clock.now();
     if (book.changes !== this.#lastChange.count || faults.isAway) this.#lastChange = { count: book.changes, at: now };
-    if (!book.hasSteps || now - this.#lastChange.at < QUIET_AFTER_MS) return undefined;
+    if (!book.hasLongWaits || now - this.#lastChange.at < QUIET_AFTER_MS) return undefined;
     return Promise.all(book.queues.map((queue) => nextDeadline(store, queue))).then((times) => Math.min(...times));
   }
 }

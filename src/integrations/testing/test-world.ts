@@ -7,17 +7,16 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { passive } from "../../core/support/emitter.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions, assertWhole, nearestName } from "../../core/support/option-check.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
 import { type DefinedQueue, definitionOf, type QueueSource } from "../../features/job/definition.ts";
 import type { AddedJob, StoredJob } from "../../features/job/job.ts";
-import type { JobOptions } from "../../features/job/job-options.ts";
 import type { RequiredResult } from "../../features/job/result-types.ts";
 import { type CodecOption, PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import type { PayloadMap } from "../../features/queue/queue-options.ts";
-import type { AddedJobOf, BulkItem } from "../../features/queue/queue-types.ts";
 import type { Handler, Handlers } from "../../features/worker/worker-events.ts";
 import { Queue, type QueueOptions, Worker, type WorkerOptions } from "../../index.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -34,14 +33,12 @@ import {
 import { readAdded } from "./added-reader.ts";
 import { clockWarning } from "./clock-warning.ts";
 import type { Faults } from "./faults.ts";
-import { QuietTime } from "./quiet-time.ts";
-import { createTestPorts, type RecordingLogger, type TestPorts } from "./test-ports.ts";
-import { VirtualClock } from "./virtual-clock.ts";
-import { WorldEngine } from "./world-engine.ts";
+import { InlineFailures, InlineQueue } from "./inline-queue.ts";
+import type { RecordingLogger, TestPorts } from "./test-ports.ts";
+import type { VirtualClock } from "./virtual-clock.ts";
+import type { WorldEngine } from "./world-engine.ts";
+import { createWorldEngine, PATIENCE_MS_DEFAULT, PREPARED_PARTS, type WorldParts } from "./world-parts.ts";
 import { WorldTime } from "./world-time.ts";
-
-/** How long a world waits for an inactive handler, in real ms. */
-const PATIENCE_MS_DEFAULT = 3000;
 
 /** The default limit on how far `drain` and `waitForState` advance time. */
 const WITHIN_DEFAULT = "7d";
@@ -53,12 +50,6 @@ const CLOSE_MS_MAX = 600_000;
 
 /** The number of recent failures to keep. */
 const FAILURES_MAX = 10_000;
-
-/**
- * The default heartbeat interval in ms. It can be long because wake-up signals are never lost here; the usual second
- * would cost 86,400 operations per simulated day.
- */
-const HEARTBEAT_MS = 60_000;
 
 /** The states that {@link TestWorld.waitForState} accepts. */
 export type WaitedState = ListedState | "absent";
@@ -154,7 +145,7 @@ export type AddedPatternOf<Payloads> = {
  * await using world = createTestWorld();
  * world.worker(mail, mail.handlers({ welcome: (job) => send(job.data) }));
  * await world.queue(mail).add("welcome", { to: "ada@example.com" }, { delay: "1h" });
- * await world.clock.advance("1h");
+ * await world.advance("1h");
  */
 export function createTestWorld(options: TestWorldOptions = {}): TestWorld {
   return new TestWorld(options);
@@ -163,19 +154,18 @@ export function createTestWorld(options: TestWorldOptions = {}): TestWorld {
 export class TestWorld implements AsyncDisposable {
   /** The clock, random source and logger shared by this world. */
   readonly ports: TestPorts;
-  /** The virtual clock. `advance("1h")` runs everything due within the next hour. */
+  /** The virtual clock. Unlike {@link TestWorld.advance}, its own methods do not wait for real I/O. */
   readonly clock: VirtualClock;
   /** Records the logs of this world's queues and workers. */
   readonly logger: RecordingLogger;
   /** Pass this to queues and workers that you create yourself: `new Queue("mail", { connection })`. */
   readonly connection: Engine;
   readonly #engine: WorldEngine;
-  readonly #time: WorldTime;
-  readonly #quiet: QuietTime;
+  readonly #time: WorldParts["time"];
   readonly #codec: PayloadCodec;
   /** The codecs of the definitions that this world has been given, by queue name. */
   readonly #codecs = new Map<string, PayloadCodec>();
-  readonly #isInline: boolean;
+  readonly #inline: InlineFailures | undefined;
   readonly #closables: { close(options?: { readonly timeout?: Duration }): Promise<void> }[] = [];
   /** Workers that run only in {@link TestWorld.drain}. */
   readonly #manual: Manual[] = [];
@@ -192,29 +182,20 @@ export class TestWorld implements AsyncDisposable {
       known: ["seed", "now", "inline", "patience", "codec"],
       foreign: { connection: "a test world has its own store: pass world.connection to the code under test" },
     });
-    const { seed = 1, now, inline = false, patience = PATIENCE_MS_DEFAULT } = options;
-    assertWhole(seed, "seed", { min: 0, max: Number.MAX_SAFE_INTEGER });
+    const { inline = false, patience = PATIENCE_MS_DEFAULT } = options;
     assertBoolean(inline, "inline");
-    const clock = new VirtualClock({ ...(now === undefined ? {} : { now }), quietUntil: () => this.#quiet.until() });
-    const ports = createTestPorts({ seed, beatMs: HEARTBEAT_MS, clock });
-    this.ports = now === undefined ? { ...ports, ...clockWarning(ports) } : ports;
-    this.clock = this.ports.clock;
+    const patienceMs = durationMs(patience, "patience");
+    const { engine, time, clock } = PREPARED_PARTS.get(options) ?? createParts(options, patienceMs);
+    this.ports = engine.ports;
+    this.clock = clock;
     this.logger = this.ports.logger;
-    this.#isInline = inline;
+    this.connection = engine;
+    this.#engine = engine;
+    this.#time = time;
     this.#codec = new PayloadCodec(options.codec);
-    this.#time = new WorldTime({
-      clock: this.clock,
-      book: () => this.#engine.book,
-      patienceMs: durationMs(patience, "patience"),
-    });
-    this.#engine = new WorldEngine({
-      ports: this.ports,
-      onCall: this.#time.onCall,
-      // An add from a handler would deadlock if it waited for the world to become idle.
-      afterAdding: () => (inline && !this.#engine.book.isBusy ? this.#time.rest() : undefined),
-    });
-    this.#quiet = new QuietTime(this.#engine);
-    this.connection = this.#engine;
+    const ofHandler = (id: string) => this.#failed.findLast((run) => run.id === id);
+    const parentOf = async (id: string) => (await engine.book.added()).find((job) => job.id === id)?.row.get("parent");
+    this.#inline = inline ? new InlineFailures({ clock, patienceMs, ofHandler, parentOf }) : undefined;
   }
 
   /** Injects rejected calls, lost replies and outages. Use `clock.shift(ms)` for clock jumps. */
@@ -229,9 +210,8 @@ export class TestWorld implements AsyncDisposable {
   ): Queue<Payloads> {
     this.#noteCodec(name);
     const own = { ...options, connection: this.connection };
-    const queue = this.#isInline
-      ? new InlineQueue<Payloads>(name, own, (id) => this.#failed.findLast((run) => run.id === id))
-      : new Queue<Payloads>(name, own);
+    const queue =
+      this.#inline === undefined ? new Queue<Payloads>(name, own) : new InlineQueue<Payloads>(name, own, this.#inline);
     this.#closables.push(queue);
     return queue;
   }
@@ -248,8 +228,14 @@ export class TestWorld implements AsyncDisposable {
     this.#noteCodec(name);
     const worker = new Worker<Payloads, Result>(name, handler, { ...options, connection: this.connection });
     worker.on("completed", () => void this.#completedCount++);
-    worker.on("failed", ({ id, name: jobName }, error, outcome) =>
-      this.#noteFailed({ id, name: jobName, error, outcome }),
+    // Passive, because a worker logs only the errors that the application does not listen for.
+    worker.on(
+      "failed",
+      passive(({ id, name: jobName }, error, outcome) => this.#noteFailed({ id, name: jobName, error, outcome })),
+    );
+    worker.on(
+      "attempt-failed",
+      passive(({ id }, failure) => this.#inline?.note(id, failure)),
     );
     // Close workers before queues, because handlers may still add jobs.
     this.#closables.unshift(worker);
@@ -290,6 +276,19 @@ export class TestWorld implements AsyncDisposable {
     this.#completedCount = 0;
     this.#failed = [];
     return report;
+  }
+
+  /**
+   * Moves time on, and runs everything that becomes due. Time stands still while a handler runs, so handlers can do
+   * real I/O without losing their leases or timing out.
+   * @throws Error if a running handler shows no activity for the world's `patience`.
+   * @example
+   * await world.advance("3d");
+   */
+  async advance(duration: Duration): Promise<void> {
+    const limitAt = this.clock.now() + durationMs(duration, "duration");
+    this.#engine.book.hasLongWaits = true;
+    await this.#time.moveUntil(() => false, { limitAt, endsAtLimit: true });
   }
 
   /**
@@ -454,39 +453,16 @@ export class TestWorld implements AsyncDisposable {
   }
 }
 
-/** A queue whose adds reject if the job's handler fails. */
-class InlineQueue<Payloads extends PayloadMap<Payloads>> extends Queue<Payloads> {
-  readonly #failureOf: (id: string) => FailedRun | undefined;
-
-  constructor(
-    name: QueueSource<Payloads>,
-    options: QueueOptions<Payloads>,
-    failureOf: (id: string) => FailedRun | undefined,
-  ) {
-    super(name, options);
-    this.#failureOf = failureOf;
-  }
-
-  override async add<Name extends keyof Payloads & string>(
-    name: Name,
-    data: Payloads[Name],
-    options?: JobOptions,
-  ): Promise<AddedJob<Payloads[Name], Name>> {
-    const job = await super.add(name, data, options);
-    this.#throwFailureOf(job.id);
-    return job;
-  }
-
-  override async addBulk(items: readonly BulkItem<Payloads>[]): Promise<AddedJobOf<Payloads>[]> {
-    const jobs = await super.addBulk(items);
-    for (const job of jobs) this.#throwFailureOf(job.id);
-    return jobs;
-  }
-
-  #throwFailureOf(id: string): void {
-    const failed = this.#failureOf(id);
-    if (failed !== undefined) throw failed.error;
-  }
+function createParts(options: TestWorldOptions, patienceMs: number): WorldParts {
+  const engine: WorldEngine = createWorldEngine(options, {
+    extraPorts: (ports) => (options.now === undefined ? clockWarning(ports) : {}),
+    onCall: () => time.onCall(),
+    // An add from a handler would deadlock if it waited for the world to become idle.
+    afterAdding: () => (options.inline === true && !engine.book.isBusy ? time.rest() : undefined),
+  });
+  const { clock } = engine.ports;
+  const time = new WorldTime({ clock, book: () => engine.book, patienceMs });
+  return { engine, time, clock };
 }
 
 /** Returns the queue name. Rejects invalid input, which would silently match no jobs. */

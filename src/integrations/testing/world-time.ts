@@ -1,12 +1,11 @@
 /**
  * Idle detection and automatic time advance. A world is idle when no handler is running and all remaining work waits
- * for a timer. `drain` and `waitForState` advance time only while it is idle, so handlers can do real I/O without
- * timeouts or leases expiring. The `patience` option bounds that wait.
+ * for a timer. `advance`, `drain` and `waitForState` move time only while it is idle, so handlers can do real I/O
+ * without timeouts or leases expiring. The `patience` option bounds that wait.
  */
 
 import { quote } from "../../protocol/quote.ts";
 import { endsWithin } from "./host-clock.ts";
-import type { HeldJob, JobBook } from "./job-book.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
 /** Maximum rounds of work without time advancing, to detect jobs that add jobs forever. */
@@ -18,13 +17,33 @@ const CALLS_MAX = 1_000_000;
 /** Timers to fire between checks while nothing changes. Most are idle heartbeats, which cost less than a check. */
 const TIMERS_BLIND_MAX = 500;
 
+/** Timers have fractional delays, so the clock can end a rounding error short of a timestamp. */
+const ROUNDING_MS = 0.001;
+
+/** A job for which time stands still. */
+export interface BusyJob {
+  readonly queue: string;
+  readonly id: string;
+  /** If it may be waiting for virtual time: the real ms after which the world counts as idle. */
+  readonly graceMs?: number | undefined;
+}
+
+/** What a world is doing. */
+export interface WorldActivity {
+  /** Grows with everything that may have changed a job. */
+  readonly changes: number;
+  heldJobs(): Promise<readonly BusyJob[]>;
+}
+
 export interface WorldTimeOptions {
   readonly clock: VirtualClock;
-  readonly book: () => JobBook;
+  readonly book: () => WorldActivity;
   /** How long a running handler may show no activity, in real ms. */
   readonly patienceMs: number;
   /** Maximum engine calls without time advancing. Default 1,000,000. */
   readonly callsMax?: number;
+  /** What to do about a handler that waits for time. The default is to call `clock.advance`. */
+  readonly timeAdvice?: string;
 }
 
 export class WorldTime {
@@ -57,7 +76,9 @@ export class WorldTime {
       if (this.#calls !== before) continue;
       if (held === undefined) return;
       const called = new Promise<void>((resolve) => void this.#onceCalled.push(resolve));
-      if (!(await endsWithin(called, patienceMs))) throw new Error(stuckText(held, patienceMs));
+      if (await endsWithin(called, held.graceMs ?? patienceMs)) continue;
+      if (held.graceMs !== undefined) return;
+      throw new Error(stuckText(held, this.#options));
     }
     throw new Error(
       `still running after ${ROUNDS_MAX} rounds with no time passing: check for jobs that add jobs in a loop`,
@@ -90,8 +111,11 @@ export class WorldTime {
       else await this.rest(limit.isEnough);
       if (await isDone()) return true;
       await clock.still();
+      if (limit.isEnough?.() === true) continue;
       const next = clock.nextDueAt;
-      if (next === undefined || next > limit.limitAt) return false;
+      if (next === undefined || next > limit.limitAt) {
+        if (limit.endsAtLimit !== true || limit.limitAt - clock.now() < ROUNDING_MS) return false;
+      }
       const before = book().changes;
       let timers = 0;
       const isEnough = (): boolean => {
@@ -106,16 +130,19 @@ export class WorldTime {
 /** Limits on advancing time. */
 export interface MoveLimit {
   readonly limitAt: number;
+  /** Whether time moves on to `limitAt` after the last timer before it. Default false. */
+  readonly endsAtLimit?: boolean;
   /** Stops waiting for the world to become idle; see {@link WorldTime.rest}. */
   readonly isEnough?: () => boolean;
   /** Whether to wait for running handlers before advancing. Default true; false during close. */
   readonly isThrottled?: boolean;
 }
 
-function stuckText({ id, queue }: HeldJob, patienceMs: number): string {
+function stuckText({ id, queue }: BusyJob, options: WorldTimeOptions): string {
+  const { patienceMs, timeAdvice = "If it waits for time or a Limiter, call clock.advance" } = options;
   return (
     `the handler of job ${id} of queue ${quote(queue)} is still running, and nothing has happened for ${patienceMs} ms; ` +
-    "virtual time is stopped. If it waits for time or a Limiter, call clock.advance; if it waits for the test, " +
+    `virtual time is stopped. ${timeAdvice}; if it waits for the test, ` +
     "unblock it first; if its work takes longer, raise the patience option"
   );
 }

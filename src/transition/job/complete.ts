@@ -14,7 +14,7 @@ import { COMPLETE_ARG, COMPLETE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { COMPLETE_GONE, COMPLETE_OK } from "../spec-names.generated.ts";
 import { findAudience } from "../store/events/events.ts";
-import { dropOldest, findOldest } from "../store/finished/finished.ts";
+import { ALL, dropOldest, findOldest } from "../store/finished/finished.ts";
 import { hasSettingsOrListeners, isOpen } from "../store/settings.ts";
 import { JOB_LANE, readJobFields } from "../store/states/acknowledgement.ts";
 import { beginSilentChange, endChange, noteClaimable } from "../store/states/change.ts";
@@ -35,18 +35,16 @@ function readForCompletion(s: Server, base: Bytes, policy: RetentionPolicy): boo
 export function completeWith(
   s: Server,
   base: Bytes,
-  row: Bytes,
+  jobFields: (Bytes | false)[],
   args: Bytes[],
   policy: RetentionPolicy,
 ): TransitionReply {
   const id = args[COMPLETE_ARG.id];
-
-  const jobFields = readJobFields(s, row);
   const isConfigured = hasSettingsOrListeners(s, base);
   const isCapped = isConfigured && readForCompletion(s, base, policy);
   const frees = isCapped || jobFields[JOB_LANE] !== false;
   const open = !isConfigured || !frees || isOpen(s, base);
-  const oldest = policy.doneCount > 0 ? findOldest(s, base, policy.doneCount) : false;
+  const oldest = policy.doneCount > 0 && policy.doneCount < ALL ? findOldest(s, base, policy.doneCount) : false;
   const verdict = completeOne(
     s,
     base,
@@ -75,5 +73,5 @@ export function complete(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const policy = completedPolicy(s, args, COMPLETE_ARG.keepN);
   if (args.length <= COMPLETE_ARG.resultMs) policy.resultMs = keepResultOf(s, readOptions(s, keys[COMPLETE_KEY.row]));
-  return completeWith(s, keys[COMPLETE_KEY.base], keys[COMPLETE_KEY.row], args, policy);
+  return completeWith(s, keys[COMPLETE_KEY.base], readJobFields(s, keys[COMPLETE_KEY.row]), args, policy);
 }

@@ -1,5 +1,6 @@
 /**
- * `GREVIEW`: after a default has changed, puts one page of the lanes that it blocked back on the ring.
+ * `GREVIEW`: after a default has changed, puts one page of the lanes that it blocked back on the ring. It also
+ * ends a back-off at an operator's request.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -11,7 +12,13 @@ import { readLanes } from "../store/lanes/lane.ts";
 import { isListedAsHeld, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
 import { scanLanes } from "../store/lanes/lane-scan.ts";
 import { overflowSize } from "../store/lanes/overflow.ts";
-import { isBackingOff, throttledLanes } from "../store/limits/cooldowns.ts";
+import {
+  clearBackoff,
+  clearCooldown,
+  isBackingOff,
+  throttledLanes,
+  typeCheckBackoffs,
+} from "../store/limits/cooldowns.ts";
 import { hasOwnRate } from "../store/limits/rates.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
@@ -44,16 +51,29 @@ function reviewRates(s: Server, base: Bytes, cursor: number): number {
   return lanes.length < PAGE ? -1 : kept;
 }
 
-/** Keys: ring, base. Arguments: part, cursor. Returns the next cursor, or -1 after the last page. */
+/** Ends the back-off of a lane, or of the queue for an empty name. The next claim applies its rate again. */
+function endBackoff(s: Server, base: Bytes, lane: Bytes): void {
+  typeCheckBackoffs(s, base);
+  if (lane === "") {
+    clearCooldown(s, base, "");
+    clearBackoff(s, base, "");
+  } else {
+    readLanes(s, base, [lane], 1);
+    endLaneCooldown(s, base, lane);
+  }
+}
+
+/** Keys: ring, base. Arguments: part, cursor, optionally group. Returns the next cursor, or -1 after the last page. */
 export function greview(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGreview(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[GREVIEW_KEY.base];
   const change = beginChange(s, base);
-  const next =
-    args[GREVIEW_ARG.part] === "limits"
-      ? reviewLimits(s, base, args[GREVIEW_ARG.cursor])
-      : reviewRates(s, base, s.num(args[GREVIEW_ARG.cursor]));
+  const part = args[GREVIEW_ARG.part];
+  let next = -1;
+  if (part === "limits") next = reviewLimits(s, base, args[GREVIEW_ARG.cursor]);
+  else if (part === "rates") next = reviewRates(s, base, s.num(args[GREVIEW_ARG.cursor]));
+  else endBackoff(s, base, args.length > GREVIEW_ARG.group ? args[GREVIEW_ARG.group] : "");
   noteClaimable(change);
   endChange(s, change);
   return next;

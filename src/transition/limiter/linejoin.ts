@@ -11,11 +11,12 @@ import { checkLinejoin } from "../check/limiter/linejoin.generated.ts";
 import { laneWeight } from "../logic/lane/serve-lane.ts";
 import { LINEJOIN_ARG, LINEJOIN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { orEmpty, readFields, replaceField } from "../store/jobs/job.ts";
+import { orEmpty, readFields, replaceField, writeField } from "../store/jobs/job.ts";
 import { replaceTtl, typeCheckTtls } from "../store/jobs/ttl.ts";
 import { indexLimited, typeCheckAway } from "../store/lanes/away-jobs.ts";
 import { keepsLane } from "../store/lanes/lane-hold.ts";
 import {
+  dueTimeOfWait,
   enterLine,
   type LimiterWait,
   moveLaneForward,
@@ -38,6 +39,7 @@ const STEPS = 3;
 const CANCEL = 4;
 const CLAIM_EXPIRES = 5;
 const LIMITER_WAIT = 6;
+const LIMITER_SINCE = 7;
 
 /** A job in a line asks again after this long, in case no worker that knows of lines is left. */
 const FALLBACK_MS = 3600000;
@@ -54,11 +56,30 @@ function returnTurn(s: Server, base: Bytes, lane: Bytes, offering: Bytes | false
   }
 }
 
+/** Returns the time in a field that holds a token and a time, if it has this token. */
+function timeOfToken(s: Server, field: Bytes | false, token: number): Bytes | false {
+  const words = parseWords(s, field, 1);
+  return words !== false && words.numbers[0] === token && s.int(words.tail, 0, NUMBER_MAX) ? words.tail : false;
+}
+
 /** Restores the TTL that the claim with this token ended. */
 function restoreTtl(s: Server, base: Bytes, id: Bytes, token: number, claimed: Bytes | false): void {
-  const words = parseWords(s, claimed, 1);
-  if (words !== false && words.numbers[0] === token && s.int(words.tail, 0, NUMBER_MAX))
-    replaceTtl(s, base, id, words.tail);
+  const expiresAt = timeOfToken(s, claimed, token);
+  if (expiresAt !== false) replaceTtl(s, base, id, expiresAt);
+}
+
+/**
+ * Returns when a job began to wait for a permit that it still lacks. A job that asks again every hour would otherwise
+ * never seem to have waited for longer. Most waits began an hour before their due time, which needs no field.
+ */
+function waitStart(s: Server, job: (Bytes | false)[], token: number): number {
+  // A workflow joins several lines after one run, so the field may have its token already.
+  for (const run of [token, token - 1]) {
+    const stored = timeOfToken(s, job[LIMITER_SINCE], run);
+    if (stored !== false) return s.num(stored);
+  }
+  const dueAt = dueTimeOfWait(s, job[LIMITER_WAIT], token - 1);
+  return dueAt < FALLBACK_MS ? s.now() : dueAt - FALLBACK_MS;
 }
 
 /** Keys: row, base. Arguments: id, token, line, limiter, level, cost, latest, mode. Returns 1 if the job joined. */
@@ -75,6 +96,7 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
     "cancel",
     "claim_expires",
     "limiter_wait",
+    "limiter_since",
   ]);
   const lane = job[LANE];
   if (job[ATTEMPTS] !== args[LINEJOIN_ARG.token] || (job[STATE] !== "scheduled" && job[STATE] !== "pending")) return 0;
@@ -97,6 +119,9 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   };
   writeLimiterWait(s, base, id, wait);
   const mode = args.length > LINEJOIN_ARG.mode ? args[LINEJOIN_ARG.mode] : "";
+  const since = mode === "served" ? s.now() : waitStart(s, job, wait.waitToken);
+  if (since !== wait.waitDue - FALLBACK_MS)
+    writeField(s, keys[LINEJOIN_KEY.row], "limiter_since", `${s.text(wait.waitToken)} ${s.text(since)}`);
   if (mode === "aside") return 0;
   enterLine(s, base, id, orEmpty(lane), wait);
   if (wait.waitLevel === 0 && mode !== "served")

@@ -15,6 +15,7 @@ import { jobKey } from "../store/keys.ts";
 import { keepsLane } from "../store/lanes/lane-hold.ts";
 import { isLanePaused } from "../store/lanes/lane-settings.ts";
 import {
+  advanceTry,
   countLineLanes,
   endLaneTurn,
   firstLineLane,
@@ -129,6 +130,7 @@ function offerTo(s: Server, search: LineSearch, next: NextJob): boolean {
   if (fields[HELD] === false) placeReturned(s, base, id, fields[LANE], fields[PRIORITY]);
   noteReleased(s, base, id, fields[LANE]);
   leaveLimiterLine(s, base, search.line, next.turnLane, id);
+  if (next.turnLane !== false) advanceTry(s, base, search.line, next.turnLane, id);
   // A job whose steps wait for several limiters names only one of their lines.
   const offered: LimiterWait = {
     waitToken: wait.waitToken,

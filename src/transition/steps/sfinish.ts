@@ -121,7 +121,8 @@ function hasQueueRetention(s: Server, base: Bytes): boolean {
 function completeAsHistory(
   s: Server,
   base: Bytes,
-  row: Bytes,
+  jobFields: (Bytes | false)[],
+  alias: Bytes | false,
   args: Bytes[],
   completion: Bytes[],
   policy: RetentionPolicy,
@@ -131,9 +132,8 @@ function completeAsHistory(
   const leavers: Leavers = { ids: excess.ids, aliases: aliasesOf(s, base, excess.ids) };
   policy.doneCount = ALL;
   policy.doneMs = args.length > SFINISH_ARG.historyMs ? s.num(args[SFINISH_ARG.historyMs]) : 0;
-  const alias = readField(s, row, "alias");
   const isOwner = heldDedup(s, base, alias, id) !== "";
-  completeWith(s, base, row, completion, policy);
+  completeWith(s, base, jobFields, completion, policy);
   // The completion may have passed the alias on to a job that waited for it.
   if (isOwner && heldDedup(s, base, alias, id) !== "") freeName(s, base, orEmpty(alias));
   dropOldest(s, base, "completed", leavers);
@@ -141,7 +141,14 @@ function completeAsHistory(
 }
 
 /** Ends the attempt. Returns `completed`, or the reply of {@link fail}. */
-function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[], leavesMessages: boolean): Bytes {
+function endAttempt(
+  s: Server,
+  base: Bytes,
+  jobFields: (Bytes | false)[],
+  alias: Bytes | false,
+  args: Bytes[],
+  leavesMessages: boolean,
+): Bytes {
   const isCompletion = !isFailure(args);
   const policy = isCompletion ? completedPolicy(s, args, SFINISH_ARG.keepN) : deadPolicy(s, args, SFINISH_ARG.keepN);
   if (leavesMessages) policy.deletion = ONLY_JOURNAL_KEPT;
@@ -151,8 +158,8 @@ function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[], leavesMes
     if (args.length > SFINISH_ARG.result && (!wantsHistory || args[SFINISH_ARG.result] !== ""))
       completion[2] = args[SFINISH_ARG.result];
     if (wantsHistory && policy.doneCount < 0 && !hasQueueRetention(s, base))
-      completeAsHistory(s, base, row, args, completion, policy);
-    else completeWith(s, base, row, completion, policy);
+      completeAsHistory(s, base, jobFields, alias, args, completion, policy);
+    else completeWith(s, base, jobFields, completion, policy);
     return "completed";
   }
   const delay = args.length > SFINISH_ARG.delayMs ? s.num(args[SFINISH_ARG.delayMs]) : 0;
@@ -161,7 +168,7 @@ function endAttempt(s: Server, base: Bytes, row: Bytes, args: Bytes[], leavesMes
     s,
     change,
     args[SFINISH_ARG.id],
-    readJobFields(s, row),
+    jobFields,
     delay,
     s.num(args[SFINISH_ARG.maxAttempts]),
     args[SFINISH_ARG.result],
@@ -208,7 +215,8 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const row = keys[SFINISH_KEY.row];
   const base = keys[SFINISH_KEY.base];
   const next = args[SFINISH_ARG.nextId];
-  const verdict = judge(readJobFields(s, row), args[SFINISH_ARG.token], "gone", "EMQSTALE complete token mismatch");
+  const jobFields = readJobFields(s, row);
+  const verdict = judge(jobFields, args[SFINISH_ARG.token], "gone", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict === "gone" ? verdict : s.error(verdict);
   const job = readFields(s, row, ["steps", "first_payload", "inherited", "next", "alias", "successor"]);
   const isUnread = job[STEPS] !== false && hasUnread(s, row);
@@ -225,7 +233,7 @@ export function sfinish(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const run: Bytes[] = mailbox === false ? [""] : successorRun(s, base, args[SFINISH_ARG.id], next, payload);
   const alias = job[ALIAS];
 
-  const state = endAttempt(s, base, row, args, mailbox !== false);
+  const state = endAttempt(s, base, jobFields, alias, args, mailbox !== false);
   if (state !== "completed" && state !== "dead") return state;
   if (mailbox === false) {
     returnAlias(s, base, alias, orEmpty(job[SUCCESSOR]));

@@ -6,42 +6,43 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSpark } from "../check/steps/spark.generated.ts";
-import { defer } from "../logic/retry/requeue.ts";
 import { recallMessages } from "../logic/steps/alias-holder.ts";
 import { resetFailuresIfAdvanced } from "../logic/steps/failure-reset.ts";
 import { SPARK_ARG, SPARK_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
-import { clearField, countOf, hasField, readFields, wholeOr, writeField } from "../store/jobs/job.ts";
+import { clearField, countOf, hasField, readFields, wholeOr } from "../store/jobs/job.ts";
 import { PARKED_AT } from "../store/jobs/name-release.ts";
-import { addBarrier, blocksStartedJob, holdLane } from "../store/lanes/lane-hold.ts";
+import { addBarrier, hasStartedJob, holdLane, keepsLane, mayKeepLanes } from "../store/lanes/lane-hold.ts";
 import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE, judge, readJobFields } from "../store/states/acknowledgement.ts";
-import { beginChange, type Change, endChange, nestedChange, noteDue, noteFreeSlot } from "../store/states/change.ts";
+import { beginChange, endChange, nestedChange, noteDue, noteFreeSlot } from "../store/states/change.ts";
 import { toSchedule } from "../store/states/destination.ts";
 import { fromLease } from "../store/states/origin.ts";
-import { readPlace } from "../store/states/ready.ts";
 import { indexRetry } from "../store/states/retry-index.ts";
 import { changeState } from "../store/states/state.ts";
-import { hasStarted, hasUnseenCancel, markJournal, readJournalFields } from "../store/steps/journal.ts";
+import { hasStarted, hasUnseenCancel, noteAwaited, readJournalFields } from "../store/steps/journal.ts";
 
 /** Positions in the job's further fields. */
 const STEPS = 0;
 const MISMATCHES = 1;
 
-/** Schedules a job as a holder of its ordered lane, which leaves the lane's slot free for jobs that may pass. @cold */
-function deferHolder(
-  s: Server,
-  change: Change,
-  id: Bytes,
-  jobFields: (Bytes | false)[],
-  group: Bytes,
-  due: number,
-): void {
-  const base = change.base;
-  const deferred = countOf(s, jobFields[JOB_DEFERRED]) + 1;
-  readPlace(s, base, group);
-  changeState(s, change, fromLease(id, jobFields, false), toSchedule(due), ["deferred", deferred]);
-  holdLane(s, base, id, group);
+/**
+ * Schedules the job, which goes on blocking an ordered lane. It normally keeps the lane's slot. If it waits for
+ * children, or another started job needs the slot, it becomes a holder instead, which lets those jobs pass.
+ */
+function suspend(s: Server, base: Bytes, args: Bytes[], jobFields: (Bytes | false)[], due: number): void {
+  const id = args[SPARK_ARG.id];
+  const token = args[SPARK_ARG.token];
+  const lane = jobFields[JOB_LANE];
+  const isLaneParent = lane !== false && args[SPARK_ARG.children] === "1";
+  const blocksLane = lane !== false && !isLaneParent && mayKeepLanes(s, base) && keepsLane(s, base, id, lane);
+  const yieldsSlot = lane !== false && blocksLane && hasStartedJob(s, base, lane);
+  const change = nestedChange(base, isLaneParent ? NO_AUDIENCE : findAudience(s, base));
+  const from = fromLease(id, jobFields, blocksLane && !yieldsSlot);
+  changeState(s, change, from, toSchedule(due), ["deferred", countOf(s, jobFields[JOB_DEFERRED]) + 1, "steps", token]);
+  if (lane === false) return;
+  if (isLaneParent || yieldsSlot) holdLane(s, base, id, lane);
+  if (yieldsSlot) addBarrier(s, base, id, lane, token);
 }
 
 /**
@@ -66,20 +67,13 @@ export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const needsMessage = due >= PARKED_AT && args[SPARK_ARG.children] !== "1" && args[SPARK_ARG.messages] !== "";
   if (needsMessage && hasField(s, row, "successor") && recallMessages(s, base, id)) return 0;
   const change = beginChange(s, base);
-  const group = jobFields[JOB_LANE];
-  if (group !== false && args[SPARK_ARG.children] === "1")
-    deferHolder(s, nestedChange(base, NO_AUDIENCE), id, jobFields, group, due);
-  else if (group !== false && blocksStartedJob(s, base, id, group)) {
-    deferHolder(s, nestedChange(base, findAudience(s, base)), id, jobFields, group, due);
-    addBarrier(s, base, id, group, args[SPARK_ARG.token]);
-  } else defer(s, nestedChange(base, findAudience(s, base)), id, jobFields, due);
-  writeField(s, row, "steps", args[SPARK_ARG.token]);
+  suspend(s, base, args, jobFields, due);
   resetFailuresIfAdvanced(s, row, jobFields);
   // The data has passed its schema, and a long workflow must not add up the mismatches of all its deploys.
   if (fields[MISMATCHES] !== false) clearField(s, row, "mismatches");
-  markJournal(s, row, "awaits", args[SPARK_ARG.messages]);
+  noteAwaited(s, row, args[SPARK_ARG.messages]);
   if (args.length > SPARK_ARG.retry) indexRetry(s, base, id, s.num(args[SPARK_ARG.retry]));
-  noteFreeSlot(change, group);
+  noteFreeSlot(change, jobFields[JOB_LANE]);
   if (due < PARKED_AT) noteDue(change, id);
   endChange(s, change);
   return 1;

@@ -6,13 +6,12 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsave } from "../check/steps/ssave.generated.ts";
-import { stepHeaders } from "../logic/output/step-headers.ts";
+import { announceSteps, stepHeaders } from "../logic/output/step-headers.ts";
 import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { forgiveCrashes } from "../logic/steps/clean-up.ts";
 import { reopenKeys } from "../logic/steps/reopened-keys.ts";
 import { SSAVE_ARG, SSAVE_CHANGE, SSAVE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { countNotice, publishNotice } from "../store/events/watchers.ts";
 import { notifyWaiters } from "../store/finished/results.ts";
 import { noteInOptions, orEmpty, readFields, wholeOr, writeField, writeFields } from "../store/jobs/job.ts";
 import { hasOtherOwner, isCurrent } from "../store/states/acknowledgement.ts";
@@ -72,13 +71,14 @@ function restsOnLostData(s: Server, row: Bytes, args: Bytes[], stop: number, ahe
 function applyToMessages(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: number): void {
   for (let at = SSAVE_ARG.rest; at < stop; at += 2) {
     const field = args[at];
-    const isReply = field.slice(0, 2) === "a:";
-    if (field.slice(0, 2) === "m:" && args[at + SSAVE_CHANGE.value] !== "") {
+    const prefix = field.slice(0, 2);
+    const isReply = prefix === "a:";
+    if (prefix === "m:" && args[at + SSAVE_CHANGE.value] !== "") {
       const number = s.num(field.slice(2));
       deleteFromJournal(s, row, field);
       putMessage(s, row, number, args[at + SSAVE_CHANGE.value]);
       reopenAsk(s, base, keyOfNumber(s, row, number), args[SSAVE_ARG.id]);
-    } else if (isReply || field.slice(0, 2) === "m:") {
+    } else if (isReply || prefix === "m:") {
       const value = isReply ? args[at + SSAVE_CHANGE.value] : `${TAKEN}${args[SSAVE_ARG.id]}`;
       const name = advanceAsk(s, base, row, wholeOr(s, field.slice(2), -1), value);
       if (isReply && name !== "") notifyWaiters(s, base, name);
@@ -100,7 +100,7 @@ function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: n
     if (field === "clean_up" || field === "cancel") writeField(s, row, field, value);
     else if (value === "") {
       if (field !== "unread") deleteFromJournal(s, row, field);
-    } else if (field !== "w:took" && field.slice(0, 2) !== "a:") {
+    } else if (field === "w:index" || (field !== "w:took" && field.slice(0, 2) !== "a:")) {
       pairs[pairs.length] = field;
       pairs[pairs.length] = value;
     }
@@ -108,17 +108,10 @@ function applyChanges(s: Server, base: Bytes, row: Bytes, args: Bytes[], stop: n
   writeJournal(s, row, pairs);
 }
 
-/** Sends the changed steps to the job's watchers. @cold */
-function announceSteps(s: Server, keys: Bytes[], args: Bytes[], stop: number, notices: Bytes): void {
-  let body = "";
-  for (const header of stepHeaders(s, args, SSAVE_ARG.rest, stop)) body = `${body}${header}\0`;
-  publishNotice(s, keys[SSAVE_KEY.base], args[SSAVE_ARG.id], notices, "t", body);
-  countNotice(s, keys[SSAVE_KEY.row], notices);
-}
-
 /**
  * Keys: row, base. Arguments: id, token, write number, changes, optional worker. Returns the time and the cancellation
- * reason. If the last change is `unread`, also returns the number of buffered messages.
+ * reason. If the last change is `unread`, also returns the number of buffered messages. So does `holder`, which skips
+ * reading the time.
  */
 export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSsave(s, keys, args);
@@ -146,9 +139,11 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
       reopenKeys(s, keys[SSAVE_KEY.base], args[SSAVE_ARG.id], args, SSAVE_ARG.rest, stop, counters[RETRY] !== false);
     applyChanges(s, keys[SSAVE_KEY.base], row, args, stop);
     const notices = fields[WATCH];
-    if (notices !== false) announceSteps(s, keys, args, stop, notices);
+    if (notices !== false)
+      announceSteps(s, keys[SSAVE_KEY.base], args[SSAVE_ARG.id], notices, stepHeaders(s, args, SSAVE_ARG.rest, stop));
     if (buffered !== false && buffered !== "0") buffered = readJournalFields(s, row, ["buffered"])[0];
   }
+  if (stop < args.length && args[stop] === "holder") return [0, fields[CANCEL], wholeOr(s, buffered, 0)];
   const reply: TransitionReply[] = [s.now(), fields[CANCEL]];
   if (stop > SSAVE_ARG.rest && args[stop - 2] === "unread") reply[reply.length] = wholeOr(s, buffered, 0);
   return reply;

@@ -312,6 +312,19 @@ describe("with steps", () => {
     }
   });
 
+  sentence("The operator can also complete a blocked step", [], async (admin) => {
+    const stuck: Handler = (_, { step }) => step.run("ship", () => Promise.reject(new Error("no")));
+    workerOf("default", { workflows: { stuck: { ifExhausted: "block" } } }, "mail", { stuck });
+    for (const place of PLACES) {
+      const id = await reaches(admin, (await admin.add("stuck", 1, place)).id, "scheduled");
+      const watching = admin.watch(id)[Symbol.asyncIterator]();
+      await watching.next();
+      await queueOf("operator").completeStep(id, "ship", 7);
+      await reaches(admin, id, "completed");
+      await watching.return?.();
+    }
+  });
+
   sentence("`step.call` needs the rules for flows", ["Flows"], async (admin) => {
     const calls: Handler = (job, { step }) =>
       step.call(
@@ -362,6 +375,10 @@ async function readEverything(queue: Queue, ids: readonly string[]): Promise<voi
   await Promise.all([queue.getOverview(), queue.getJobCounts(), queue.getRunnableCount(), queue.oldestPendingAge()]);
   await Promise.all([queue.getStats(), queue.throughput(), queue.lanes(), queue.topLanes(), queue.workers()]);
   await Promise.all([queue.limits(), queue.retention(), queue.isPaused(), queue.getJobSchedulers(), queue.queues()]);
+  expect(await queue.getProblems({ maxWait: 0, ignore: ["no_worker"] })).toMatchObject([
+    { code: "dying" },
+    { code: "long_wait" },
+  ]);
   expect((await queue.doctor()).isClean).toBe(true);
 }
 

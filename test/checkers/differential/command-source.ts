@@ -475,6 +475,7 @@ export class CommandSource {
       [2, () => this.#act("GINDEX", this.#chance(0.3) ? ["ages"] : [])],
       [1, () => this.#laneDefaults()],
       [0.5, () => this.#act("GREVIEW", [this.#one(["limits", "rates"]), "0"])],
+      [0.3, () => this.#act("GREVIEW", ["backoff", "0", ...this.#some(1, lane)])],
       [0.4, () => this.#act("GCAP", [lane(), this.#one(["0", "0", "3"]), ...this.#some(1, () => "exempt")])],
       [0.2, () => this.#act("GLIMIT", [lane(), "0", "exempt"])],
       [0.2, () => this.#act("GRATE", [lane(), ...this.#rate(), "exempt"])],
@@ -506,7 +507,8 @@ export class CommandSource {
         ]),
       ]);
     const due = () => (this.#chance(0.5) ? this.#instant() : "9007199254740991");
-    const worker = () => (this.#chance(0.5) ? ["worker", this.#one(WORKERS)] : []);
+    const callers = WORKERS.flatMap((id) => ["worker", "holder"].map((word) => [word, id]));
+    const worker = () => (this.#chance(0.5) ? this.#one(callers) : []);
     return [
       [6, fenced("SSAVE", () => [String(this.#whole(1, 3)), ...this.#some(3, change).flat(), ...worker()])],
       [
@@ -520,6 +522,7 @@ export class CommandSource {
       ],
       [1, fenced("SRESET", () => this.#some(1, () => this.#text()))],
       [1, fenced("SRESUME", () => this.#one([["2"], []]))],
+      [2, fenced("SAMEND", () => [String(this.#whole(2, 3)), this.#one(["s:a", "w:blocked", "dying"]), this.#text()])],
       [2, fenced("SCHARGE", () => [])],
       [2, () => this.#act("SSEND", [this.#claimed(), "go", this.#text(), "%ak:k", "any", "%ak:k", "3600000"])],
       [1, fenced("SSAVE", () => [String(this.#whole(2, 5)), "m:1", "", ...this.#one([[], ["w:took", "1\x001\0"]])])],

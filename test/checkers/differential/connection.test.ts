@@ -146,6 +146,7 @@ const CASES: readonly string[] = [
   // Valkey 8.0 drops this error unless it is the first reply of a pipeline.
   lines("HELLO 3 AUTH a b"),
   lines("AUTH other x"),
+  lines("CLIENT SETNAME me", "HELLO 3", "CLIENT GETNAME"),
   lines("HELLO 3 AUTH default x SETNAME me", "CLIENT GETNAME"),
   lines('HELLO 3 SETNAME "a b"', "PING"),
   lines("AUTH x", "AUTH default x", "AUTH a b c", "AUTH"),
@@ -159,6 +160,9 @@ const CASES: readonly string[] = [
   lines("CLIENT LIST TYPE foo", "CLIENT LIST ID 1 a", "CLIENT LIST FOO", "CLIENT LIST ID 999999"),
   lines("CLIENT KILL 1", "CLIENT KILL ID 99999", "CLIENT KILL ID a", "CLIENT KILL FOO a", "CLIENT KILL TYPE foo"),
   lines("CLIENT KILL USER nobody", "CLIENT KILL SKIPME maybe", "CLIENT KILL ID 0", "CLIENT KILL ID 1 TYPE"),
+  lines("CLIENT KILL ADDR none", "CLIENT KILL LADDR none", "CLIENT KILL TYPE pubsub", "CLIENT LIST TYPE pubsub"),
+  lines("CLIENT KILL MAXAGE x", "CLIENT KILL MAXAGE 0", "CLIENT KILL MAXAGE 9999", "CLIENT UNBLOCK 1 ERROR x"),
+  lines("HELLO 3", "SUBSCRIBE a", "CLIENT KILL TYPE pubsub", "CLIENT KILL TYPE pubsub USER default SKIPME no"),
   lines("CLIENT UNBLOCK 99999", "CLIENT UNBLOCK 1 foo", "CLIENT UNBLOCK a", "CLIENT UNBLOCK"),
   lines("CLIENT NO-EVICT on", "CLIENT NO-EVICT x", "CLIENT NO-TOUCH off", "CLIENT GETREDIR", "CLIENT REPLY foo"),
   lines("CLIENT REPLY OFF", "PING", "CLIENT REPLY ON", "PING"),

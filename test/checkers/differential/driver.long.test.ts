@@ -3,10 +3,11 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { errorFromReply } from "../../../src/core/engine/rejection.ts";
+import { withRepeats } from "../../support/suite/repeats.ts";
 import { BATCH_RUNS, OUTPUT_RUNS, play, type RunOptions, type ServerSide } from "./driver.ts";
 import { useServerSide } from "./use-server-side.ts";
 
-const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
+const RUNS: readonly RunOptions[] = withRepeats([0, 1, 42, 312_540, 999_999], 2)
   .flatMap((seed): RunOptions[] => [
     { seed, steps: 1000, mode: "clean" },
     { seed, steps: 1000, mode: "foreign" },
@@ -40,9 +41,11 @@ describe("the driver", () => {
   }
 
   it("finds no difference when the machine stalls for longer than a key's time to live", async () => {
-    // At step 198, `PTAKE` gives the limiter's usage 201 ms to live.
-    const stalling = altered("PTAKE", () => pause(300));
-    expect(await play(stalling, { seed: 999_999, steps: 200, mode: "foreign" })).toBeUndefined();
+    let stalls = 0;
+    // `PTAKE` gives a limiter's usage as little as 201 ms to live.
+    const stalling = altered("PTAKE", () => pause(300).then(() => stalls++));
+    expect(await play(stalling, { seed: 999_999, steps: 1000, mode: "foreign" })).toBeUndefined();
+    expect(stalls).toBeGreaterThan(0);
   });
 
   it("detects a key that only one engine wrote, and names the step", async () => {

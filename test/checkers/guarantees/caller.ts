@@ -61,7 +61,15 @@ export class Caller {
     }
   }
 
+  /** Sends what `echomq resume --lift-rate-limit` sends. No method does that. */
+  #liftRateLimit({ queue, lane }: CallStep): Promise<unknown> {
+    const base = `emq:{${this.#session.queues[queue].name}}:`;
+    const args = ["backoff", "0", ...(lane === undefined ? [] : [lane])];
+    return this.#session.caller.connection.act("GREVIEW", [`${base}ring`, base], args);
+  }
+
   async #call(step: CallStep): Promise<boolean> {
+    if (step.method === "lift rate limit") return await this.#record(step, () => this.#liftRateLimit(step));
     const { queues, flows } = this.#session;
     const queue = queues[step.queue];
     const member = step.worker === undefined ? undefined : this.#fleet.get(step.worker);

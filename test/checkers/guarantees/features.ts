@@ -176,6 +176,7 @@ const HANDLERS: Record<string, Feature> = {
   "give back": misstep("give back"),
   "rate limit error": misstep("rate limit"),
   "lane back-off": { ...misstep("lane back-off"), covers: "RateLimitOptions.scope", since: "0.3.0" },
+  "retry after": { ...misstep("retry after"), weight: 0.2, since: "0.9.0" },
   hang: { job: ({ ms }) => ({ misstep: { does: "hang", times: 1, ms: ms(15) }, opts: { timeout: ms(2, 6) } }) },
   limiter: {
     since: "0.3.0",
@@ -522,6 +523,12 @@ const OPERATOR: Record<string, Feature> = {
     since: "0.3.0",
     covers: "RetryOptions.fromStep",
     needs: ["steps"],
+    // Few other workflows die, so without this one the retry would seldom find a job that has the step.
+    adds: (t) => {
+      const workflow = FEATURES["steps"]!.job!(t).workflow!;
+      const failing = { ...workflow, failures: 2, run: { ...workflow.run, attempts: 2 } };
+      return [{ do: "add", jobs: [t.job("single", { workflow: failing })] }];
+    },
     acts: (t) => [t.callOn("dead", "retry", "$id", { fromStep: t.oneOf("work", "rest") })],
   },
   "act on suspended jobs": {
@@ -618,6 +625,11 @@ const OPERATOR: Record<string, Feature> = {
         : [],
   },
   "pause queue": { acts: (t) => [t.call("pause"), t.call("resume")] },
+  "lift rate limit": {
+    since: "0.9.0",
+    needs: ["rate limit error", "lane back-off"],
+    acts: (t) => [t.call("lift rate limit"), ...LANES.map((lane) => ({ ...t.call("lift rate limit"), lane }))],
+  },
   "pause lane": { acts: (t) => ["pause", "resume"].map((method) => ({ ...t.call(method), lane: "ordered" })) },
   "pause worker": {
     acts: (t) => ["pause", "resume"].map((method) => ({ ...t.call(method), worker: t.worker.worker })),

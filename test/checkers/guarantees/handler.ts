@@ -197,6 +197,8 @@ async function stumble(current: Run, { does, ms = 1 }: Misstep): Promise<Ending>
       return { outcome: "postponed", error: new api.RateLimitError(ms) };
     case "lane back-off":
       return { outcome: "postponed", error: new api.RateLimitError(ms, { scope: "lane" }) };
+    case "retry after":
+      return { outcome: "postponed", error: new api.RateLimitError(new Headers({ "retry-after": "1" })) };
     case "hang":
       await sleep(current, ms);
       if (current.context.signal.aborted) await current.host.onHang(current.run, current.job);

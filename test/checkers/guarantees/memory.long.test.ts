@@ -51,3 +51,14 @@ it("a job expires while it waits for its first permit, and never after it", { ti
   });
   expect(expired).toBeGreaterThan(0);
 });
+
+it("lifting rate limits keeps the guarantees of paused, ordered and limited lanes", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const features = ["lift rate limit", "lane limit", "lane rate", "pause lane", "ordered lane"];
+  const programs = Array.from({ length: 15 }, (_, seed) => programFor(target, seed, features));
+  let lifts = 0;
+  await checkAll(programs, target, ({ history: { events } }) => {
+    lifts += events.filter((event) => event.type === "reply" && event.result === -1).length;
+  });
+  expect(lifts).toBeGreaterThan(0);
+});

@@ -15,7 +15,7 @@ export const JOB_NAMES = ["plain", "special", "blocking"] as const;
 
 /** What a handler does instead of succeeding, while its fencing token is at most `times`. */
 export interface Misstep {
-  readonly does: "fail" | "give up" | "snooze" | "give back" | "rate limit" | "lane back-off" | "hang";
+  readonly does: "fail" | "give up" | "snooze" | "give back" | "rate limit" | "lane back-off" | "retry after" | "hang";
   readonly times: number;
   readonly ms?: number;
 }
@@ -166,4 +166,9 @@ export function programText({ setup, steps, ...settings }: Program): string {
     JSON.stringify(part, (key, value: unknown) => (key === "features" ? undefined : value));
   const list = (parts: readonly Step[]) => parts.map((part) => `\n  ${line(part)}`).join(",");
   return `${line(settings).slice(0, -1)},\n"setup":[${list(setup)}],\n"steps":[${list(steps)}]}`;
+}
+
+/** Whether a worker of a defined program is given the definition. The others take the queue's name. */
+export function takesDefinition({ names, options = {} }: Partial<WorkerStep>): boolean {
+  return names === undefined && !("sandbox" in options || "workflows" in options);
 }

@@ -6,7 +6,7 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "belongs to workflows, and test/checkers/workflows/generator.ts sets it":
     "StepCallOptions.* AskOptions.* CancelOptions.force RetryOptions.cleanUp *.ifDead WorkerOptions.workflowHistory",
   "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.* WatchOptions.*
-    FlowTreeOptions.* ListQueuesOptions.* ExportOptions.* CheckReplayOptions.* *.dryRun`,
+    FlowTreeOptions.* ListQueuesOptions.* ProblemOptions.* ExportOptions.* CheckReplayOptions.* *.dryRun`,
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*
     FileConnectionOptions.*`,
   "matters only when a server loses power; failover/table.ts has the other settings": "DurabilityOptions.fsync",

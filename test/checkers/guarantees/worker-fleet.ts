@@ -3,7 +3,7 @@
 import type * as Api from "../../../src/index.ts";
 import { createHandlers, type Job } from "./handler.ts";
 import type { Event, Report } from "./history.ts";
-import { QUEUES, type QueueName, type WorkerStep } from "./program.ts";
+import { QUEUES, type QueueName, takesDefinition, type WorkerStep } from "./program.ts";
 import { SandboxModules } from "./sandbox-module.ts";
 import type { Session } from "./session.ts";
 import type { SimulatedProcess } from "./simulated-process.ts";
@@ -52,8 +52,7 @@ export class WorkerFleet {
     if (program.features?.includes("child schema")) Object.assign(options, { queues: flowQueues });
     if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
-    const isDefined =
-      program.isDefined && step.names === undefined && !("sandbox" in options || "workflows" in options);
+    const isDefined = program.isDefined && takesDefinition(step);
     const limits = program.declaredLimits && { limits: program.declaredLimits };
     const queue = (isDefined ? this.#session.definitionOf(step.queue, limits) : name) as string;
     // A definition's ten attempts would make programs long, and the rules expect three and no history.

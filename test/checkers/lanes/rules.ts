@@ -117,9 +117,10 @@ function noLaneLosesItsTurn({ program, history }: Facts): string[] {
   );
 }
 
-function onlyCurrentWorkersPrefetchLanes({ history: { prefetched } }: Facts): string[] {
-  const problems = prefetched.released + prefetched.served > 0 ? ["A released worker prefetched from a lane."] : [];
-  return prefetched.current > 0 ? problems : [...problems, "No job was prefetched, so the program shows nothing."];
+function eachVersionPrefetchesLanes({ program, history: { prefetched } }: Facts): string[] {
+  return (["current", program.secondWorker] as const)
+    .filter((version) => prefetched[version] === 0)
+    .map((version) => `No ${version} worker prefetched a job, so the program shows nothing.`);
 }
 
 export const RULES: readonly ((facts: Facts) => string[])[] = [
@@ -131,5 +132,5 @@ export const RULES: readonly ((facts: Facts) => string[])[] = [
   newLanesWaitLittleLonger,
   sharesFollowWeights,
   noLaneLosesItsTurn,
-  onlyCurrentWorkersPrefetchLanes,
+  eachVersionPrefetchesLanes,
 ];

@@ -119,6 +119,39 @@ const SCENARIOS: Record<string, Scenario> = {
     return results;
   },
 
+  async "changing a job, its logs and its deduplication key"(app) {
+    const job = await app.queue.add("a", {}, { delay: HOUR, deduplication: { id: "own" } });
+    await app.queue.add("b", {}, { deduplication: { id: "other" } });
+    await job.changeDelay(2 * HOUR);
+    for (const line of ["one", "two", "three"]) await job.log(line);
+    await job.clearLogs(2);
+    const seen: unknown[] = [(await app.queue.getJob("1"))?.delay, await app.queue.getJobLogs("1", 0, 0)];
+    await job.clearLogs();
+    seen.push(await app.queue.getJobLogs("1"), await job.isDelayed(), await job.isWaiting());
+    for (let times = 0; times < 2; times++)
+      seen.push(await job.removeDeduplicationKey(), await app.queue.removeDeduplicationKey("other"));
+    const running = await take(app.worker());
+    await running.moveToWait("token");
+    return [seen, await running.isWaiting(), await app.queue.remove("none")];
+  },
+
+  async "reading the outcomes of children, and removing the unfinished ones"(app) {
+    const children = ["good", "bad", "open"].map((id) => node(id, "main", { ignoreDependencyOnFailure: true }));
+    const { job } = await app.flows.add({ ...node("root", "other"), children });
+    const [worker, events, parents] = [app.worker(), app.events(), app.otherQueue("other")];
+    const [good, bad] = [await take(worker), await take(worker)];
+    await complete(good, { sum: 1 });
+    await fail(bad);
+    const seen: unknown[] = [await job.getIgnoredChildrenFailures(), await job.getDependenciesCount()];
+    for (const child of [good, bad]) seen.push(await outcome(child.waitUntilFinished(events)));
+    for (const side of ["processed", "pending"] as const) {
+      const { items, total, jobs } = await parents.getDependencies("root", side, 0, -1);
+      seen.push([items, total, jobs.map(({ name }) => name)]);
+    }
+    await job.removeUnprocessedChildren();
+    return [seen, await job.getState()];
+  },
+
   async "many jobs at high concurrency"(app) {
     await app.queue.addBulk(
       Array.from({ length: 200 }, (_, data) => ({ name: "a", data, opts: { removeOnComplete: data % 50 > 0 } })),

@@ -98,3 +98,10 @@ export async function snapshot(queue: BullMQ.Queue): Promise<unknown> {
     metrics: await queue.getMetrics("completed"),
   };
 }
+
+/** Waiting parents and finished jobs are listed by time, and each backend breaks a tie by its own IDs. */
+export async function comparable(queue: BullMQ.Queue): Promise<unknown> {
+  const found = (await snapshot(queue)) as { states: { id: string }[][] };
+  for (const jobs of found.states.slice(-3)) jobs.sort((a, b) => a.id.localeCompare(b.id));
+  return found;
+}

@@ -21,7 +21,7 @@ import { root } from "../../project/tidy/repository.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { until } from "../../support/until.ts";
 import { Application, connectionTo, take } from "../bullmq/application.ts";
-import { fill, snapshot } from "./bullmq-data.ts";
+import { comparable, fill } from "./bullmq-data.ts";
 
 const HOUR = 3_600_000;
 const QUEUES = ["main", "parents", "children"];
@@ -84,13 +84,6 @@ const back = (options: RunOptions = {}, action = rollBack) =>
   run(options, async (from, session, observer) =>
     action(await findBackendQueues(session, from, { ...ALL, names: options.names ?? [] }), observer),
   );
-
-/** Waiting parents and finished jobs are listed by time, and each backend breaks a tie by its own IDs. */
-async function comparable(queue: bullmq.Queue): Promise<unknown> {
-  const found = (await snapshot(queue)) as { states: { id: string }[][] };
-  for (const jobs of found.states.slice(-3)) jobs.sort((a, b) => a.id.localeCompare(b.id));
-  return found;
-}
 
 function open(backend: "redis" | "echomq") {
   const app = new Application(backend === "redis" ? bullmq.createRedisBackend : createBackend(), {

@@ -1,6 +1,5 @@
 /** Installs and loads the database libraries, which are kept out of the main package. */
 
-import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { installPackages } from "../../support/install-packages.ts";
@@ -18,18 +17,18 @@ const BUILD = {
   CXXFLAGS: "-O0",
 };
 
+/** Prisma neither reports usage nor downloads its migration engine, which `generate` does not run. */
+const PRISMA = { CHECKPOINT_DISABLE: "1", PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
+
 export async function loadLibraries() {
-  installPackages(LIBRARIES, "npm rebuild better-sqlite3", BUILD);
+  const build = "npm rebuild better-sqlite3 && node node_modules/prisma/build/index.js generate --no-hints";
+  installPackages(LIBRARIES, build, { ...BUILD, ...PRISMA });
   // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after this install
   return await import(join(LIBRARIES, "clients.mjs"));
 }
 
-/** Generates the Prisma client and loads the larger libraries. Call {@link loadLibraries} first. */
+/** Loads the larger libraries. Call {@link loadLibraries} first. */
 export async function loadOrms() {
-  // Prisma neither reports usage nor downloads its migration engine, which `generate` does not run.
-  const env = { ...process.env, CHECKPOINT_DISABLE: "1", PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
-  const args = ["node_modules/prisma/build/index.js", "generate", "--no-hints"];
-  execFileSync(process.execPath, args, { cwd: LIBRARIES, env, stdio: "pipe" });
   // oxlint-disable-next-line typescript/no-unsafe-return -- their types exist only after the install
   return await import(join(LIBRARIES, "orms.mjs"));
 }

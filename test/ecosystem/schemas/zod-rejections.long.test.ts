@@ -20,7 +20,7 @@ it.each([
   expect((await run(form, kind)).stdout).toMatch(/^survived: .*The database is down/);
 });
 
-it("a plain function under z.compile still ends the process, as docs/reference/definition-changes.md says", async () => {
+it("a plain function under z.compile still ends the process, as docs/reference/queues/definition-changes.md says", async () => {
   await expect(run("z.compile", "plain")).rejects.toMatchObject({
     code: 1,
     stdout: "",

@@ -3,7 +3,8 @@
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 
-const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+/** The headless shell comes first: it has no browser window to draw, and opens a page with a quarter of the CPU. */
+const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
 /** The path of a Chromium: `ECHOMQ_CHROMIUM`, else the first on the `PATH`; `undefined` when there is none. */
 export function findChromium(): string | undefined {

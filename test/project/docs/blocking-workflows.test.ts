@@ -8,6 +8,9 @@ const TEACHING = /^(?:README\.md|docs\/(?:start|concepts|guide|recipes|operate)\
 /** The samples in which a step's `attempts` are a decision to give up. Their text says why. */
 const GIVES_UP = ["docs/guide/ai-sdk.md", "docs/recipes/reminders.md", "examples/assistant/assistant.mjs"];
 
+/** The workflows whose next scheduled run redoes all of their work. A blocked one would only hold that run up. */
+const REDONE = ["refreshPrices"];
+
 /** Each example, and each block of code in a page. */
 const samples = trackedFiles()
   .filter((path) => TEACHING.test(path))
@@ -34,14 +37,15 @@ function itemsAfter(opening: RegExp, code: string): string[][] {
 /** The options of each `step.run` and `step.call`. */
 const stepOptionsIn = (code: string) => itemsAfter(/step\.(?:run|call)\(/g, code).map(([, , options = ""]) => options);
 
-it('every workflow has ifExhausted: "block"', () => {
+it("every workflow blocks, unless a later run redoes its work", () => {
   const workflows = samples.flatMap(({ code, place }) =>
     itemsAfter(/\bworkflows: \{/g, code)
       .flat()
       .map((entry) => ({ place, entry })),
   );
   expect(workflows.length).toBeGreaterThan(30);
-  expect(workflows.filter(({ entry }) => !entry.includes('ifExhausted: "block"'))).toEqual([]);
+  const settingOf = (entry: string) => (REDONE.some((name) => entry.trim().startsWith(`${name}:`)) ? "dead" : "block");
+  expect(workflows.filter(({ entry }) => !entry.includes(`ifExhausted: "${settingOf(entry)}"`))).toEqual([]);
 });
 
 it("every sample with an undo marks its commit", () => {

@@ -63,7 +63,7 @@ const definedRetries = [
 
 /** By page, the rows of its tables: a part of the cells that name the option, and the cell that has the number. */
 const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: string])[]>> = {
-  "docs/reference/bullmq-api.md": [
+  "docs/reference/bullmq/bullmq-api.md": [
     ["`attempts`", attempts],
     ["`backoff`", backoff],
     ["`sizeLimit`", sizeLimit],
@@ -84,7 +84,7 @@ const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: str
     ["`heartbeatInterval`", seconds(HEARTBEAT_MS_DEFAULT)],
     ["`crashLimit`", count(CRASH_LIMIT_DEFAULT)],
   ],
-  "docs/reference/limits.md": [
+  "docs/reference/tables/limits.md": [
     ["job `sizeLimit`", sizeLimit],
     ["worker `sizeLimit`", sizeLimit],
     ["queue `maxPending`", maxPending],

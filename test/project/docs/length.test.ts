@@ -1,9 +1,17 @@
-/** The manual stays short enough to read. Exact rules and edge cases belong in the reference, which has no limit. */
+/** The manual and the reference stay short enough to read. The generated API pages do not count. */
 
 import { expect, it } from "vitest";
 import { readText, trackedFiles } from "../tidy/repository.ts";
 
+function wordCount(paths: RegExp): number {
+  const pages = trackedFiles().filter((path) => paths.test(path));
+  return pages.flatMap((page) => readText(page).match(/\S+/g) ?? []).length;
+}
+
 it("the manual has at most 53,000 words", () => {
-  const pages = trackedFiles().filter((path) => /^docs\/(?!reference\/|protocol\/|internals\/).*\.md$/.test(path));
-  expect(pages.flatMap((page) => readText(page).match(/\S+/g) ?? []).length).toBeLessThanOrEqual(53_000);
+  expect(wordCount(/^docs\/(?!reference\/|protocol\/|internals\/).*\.md$/)).toBeLessThanOrEqual(53_000);
+});
+
+it("the reference has at most 65,400 words", () => {
+  expect(wordCount(/^docs\/reference\/(?!api\/).*\.md$/)).toBeLessThanOrEqual(65_400);
 });

@@ -76,9 +76,9 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
   ],
 ];
 
-const ROWS = [...readText("docs/reference/outage-rules.md").matchAll(/^\| (?!---|Situation)(.+?) \| (.+) \|$/gm)].map(
-  ([, situation = "", promise = ""]) => ({ situation, promise }),
-);
+const ROWS = [
+  ...readText("docs/reference/tables/outage-rules.md").matchAll(/^\| (?!---|Situation)(.+?) \| (.+) \|$/gm),
+].map(([, situation = "", promise = ""]) => ({ situation, promise }));
 
 it("lists a test for every row of the page", () => {
   expect(new Set(ROWS.map(({ situation }) => situation))).toEqual(new Set(COVERAGE.map(([situation]) => situation)));

@@ -80,7 +80,7 @@ it("TypeScript samples compile", { timeout: 120_000 }, () => {
 });
 
 it("the page on typed workflows shows the compiler's real error", { timeout: 120_000 }, () => {
-  const page = "docs/reference/typed-workflows.md";
+  const page = "docs/reference/tables/typed-workflows.md";
   const directive = "// @ts-expect-error";
   const sample = blocksOf(page).find(({ code }) => code.includes(directive));
   const errors = compilerErrors(uniqueFolder(folder), [["mistake", sample!.module.replace(directive, "")]]);

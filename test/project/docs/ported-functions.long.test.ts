@@ -84,8 +84,24 @@ describe("the Trigger.dev task", () => {
     expect((await second.start("acme", "acme/1")).outcome).toBe("deduplicated");
   });
 
+  it("sends the contract once an expired API key is replaced", async () => {
+    const { world, launch } = pageWorld<Port>(trigger!.code, ["start"]);
+    const sent: string[] = [];
+    let isKeyValid = false;
+    const sendContract = async (deal: string) => {
+      if (!isKeyValid) throw Object.assign(new Error("Unauthorized"), { status: 401 });
+      return void sent.push(deal);
+    };
+    const { start } = await launch(() => ({ sendContract }));
+    await start("acme", "deal");
+    await world.clock.advance("2h");
+    isKeyValid = true;
+    await world.clock.advance("15m");
+    expect(sent).toEqual(["deal"]);
+  });
+
   it.each([
-    { status: 401, calls: 1, deathReason: "failed" },
+    { status: 422, calls: 1, deathReason: "failed" },
     { status: 429, calls: 17, deathReason: "deadline" },
   ])("makes $calls calls to a provider that answers $status", async ({ status, calls, deathReason }) => {
     const { world, launch } = pageWorld<Port>(trigger!.code, ["start"]);

@@ -7,10 +7,12 @@ import { hits, readText, trackedFiles } from "../tidy/repository.ts";
 const RELEASE =
   /(?<![\d.])0\.\d+\.\d+(?!\.?\d)|\b(?:EchoMQ|release|before|since|until|in|(?:worker|client)s? of) 0\.\d|(?<![\d.])0\.\d+ (?:or|and) (?:later|earlier)/i;
 
-const RELEASE_PAGE = "docs/reference/release-rules.md";
+const RELEASE_PAGE = "docs/reference/processes/release-rules.md";
 
 it("no rule page names a release, except the one on releases", () => {
-  const pages = trackedFiles().filter((path) => /^docs\/reference\/[^/]+\.md$/.test(path) && path !== RELEASE_PAGE);
+  const pages = trackedFiles().filter(
+    (path) => /^docs\/reference\/(?!api\/).+\.md$/.test(path) && path !== RELEASE_PAGE,
+  );
   expect(pages.flatMap((page) => hits(page, readText(page), RELEASE))).toEqual([]);
   expect(readText(RELEASE_PAGE)).toMatch(RELEASE);
 });

@@ -5,9 +5,11 @@
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { packedOf } from "../../../scripts/release/npm-pack.mjs";
+import { freePort } from "../../support/server/start-server.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
@@ -33,9 +35,9 @@ class Terminals {
     if (command === "docker compose up -d") return;
     if (command.startsWith("export ECHOMQ_URL=")) this.#project.env["ECHOMQ_URL"] = server().url;
     else if (command.startsWith("npx echomq dashboard")) await this.#openDashboard(command.split(" ").slice(2));
-    else if (command === "node worker.mjs") {
+    else if (/^node (?:--watch )?worker\.mjs$/.test(command)) {
       if (this.#stopWorker !== undefined) expect(await this.#stopWorker()).toBe(0);
-      this.#stopWorker = this.#start("worker.mjs");
+      this.#stopWorker = this.#start(...command.split(" ").slice(1));
     } else {
       this.#lastPrinted = await this.#project.run("sh", "-c", command);
     }
@@ -58,9 +60,12 @@ class Terminals {
 
   /** Returns a function that presses Ctrl-C and resolves to the exit code. */
   #start(...args: string[]): () => Promise<unknown> {
-    const child = spawn(process.execPath, args, { cwd: folder, env: this.#project.env });
+    const child = spawn(process.execPath, args, { cwd: folder, env: this.#project.env, detached: true });
     const exited = once(child, "exit");
-    onTestFinished(() => void child.kill("SIGKILL"));
+    // `--watch` runs the worker as a child of its own, so the whole process group must end.
+    onTestFinished(() => {
+      if (child.exitCode === null && child.signalCode === null) process.kill(-child.pid!, "SIGKILL");
+    });
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (this.#output += String(chunk)));
     return async () => {
       child.kill("SIGINT");
@@ -79,6 +84,8 @@ it("the tutorial prints what it shows", async () => {
   const [, lessons = ""] = readText("docs/start/getting-started.md").split("## Run your first job");
   const blocks = [...lessons.matchAll(/^```(\w+)\n([\s\S]*?)^```$/gm)];
   expect(new Set(blocks.map(([, language]) => language))).toEqual(new Set(["js", "sh", "text", "yaml"]));
+  const port = await freePort();
+  project.env["PORT"] = String(port);
   const terminals = new Terminals(project);
   for (const [, language, text = ""] of blocks) {
     if (language === "js") project.write(/^\/\/ (\S+)/.exec(text)![1]!, text);
@@ -86,4 +93,10 @@ it("the tutorial prints what it shows", async () => {
     else if (language === "text") await terminals.expectText(text);
     else for (const command of text.trim().split("\n")) await terminals.type(command);
   }
+  const served = async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).text();
+  await until(async () => (await served("/healthz")) === "ready\n", "the worker is not ready");
+  expect(await served("/_api/overview?input={}")).toContain('"reports"');
+
+  project.write("reports.mjs", `${readFileSync(join(folder, "reports.mjs"), "utf8")}console.log("Reloaded");\n`);
+  await terminals.expectText("Reloaded\n");
 });

@@ -52,7 +52,7 @@ async function clientOf(web: ReturnType<typeof start>) {
 
 it("compiles, and passes its own tests", async () => {
   project.env["NODE_TEST_CONTEXT"] = undefined;
-  expect(await project.run("npm", "test")).toMatch(/^. pass 4\n. fail 0$/m);
+  expect(await project.run("npm", "test")).toMatch(/^. pass 7\n. fail 0$/m);
 });
 
 it("starts with one command and no server", async () => {
@@ -94,6 +94,7 @@ it("continues a trial after a release with the README's commands", async () => {
   await post("ada@example.com/subscribe", "acme", '{"plan":"monthly"}');
   // At 07:00 UTC the worker also mails digests, but to the owners.
   expect(await worker.prints(/Mailed '[^']+' to ada@/)).toBe("Mailed 'Your receipt' to ada@");
+  expect(await project.run("npm", "run", "status")).toContain("No problems in 2 queues");
   expect([await worker.stop("SIGTERM"), await web.stop("SIGTERM")]).toEqual([0, 0]);
 });
 

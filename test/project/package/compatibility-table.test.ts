@@ -66,7 +66,7 @@ const TESTS: readonly (readonly [RegExp, string])[] = [
   [/^Servers: \| (?:Valkey|Redis) \|/, "test/servers/conformance/server-versions.long.test.ts"],
 ];
 
-const rows = readText("docs/operate/compatibility.md")
+const rows = readText("docs/reference/tables/tested-versions.md")
   .split("\n## ")
   .flatMap((section) => {
     const [title, ...lines] = section.split("\n");

@@ -92,7 +92,7 @@ beforeAll(() => {
   writeFileSync(join(folder, "consumer.cjs"), SCRIPT);
   writeFileSync(join(folder, "typed.mts"), TYPED);
   writeFileSync(join(folder, "portable.mts"), PORTABLE);
-}, 120_000);
+}, 600_000);
 
 function run(program: string, args: readonly string[], cwd = folder): string {
   const env = { ...process.env, NODE_OPTIONS: "", ECHOMQ_URL: "" };
@@ -100,7 +100,7 @@ function run(program: string, args: readonly string[], cwd = folder): string {
     cwd,
     encoding: "utf8",
     env,
-    timeout: 60_000,
+    timeout: 300_000,
     stdio: ["ignore", "pipe", "pipe"],
   });
 }

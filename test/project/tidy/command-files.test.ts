@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { readJson, root, trackedFiles } from "./repository.ts";
+import { readJson, readText, root, trackedFiles } from "./repository.ts";
 import { readSource } from "./source.ts";
 
 const commands = trackedFiles()
@@ -42,8 +42,13 @@ describe("every code of spec/errors.json", () => {
     wire: Record<string, { code: string }>;
   };
   const sources = trackedFiles().filter((path) => /^src\/.+\.ts$/.test(path) && !path.endsWith(".generated.ts"));
-  const messages = new Set(sources.flatMap((path) => readSource(path).strings.map((string) => string.text)));
-  for (const { code } of Object.values(wire)) messages.add(code);
+  const messages = new Set(Object.values(wire).map(({ code }) => code));
+  for (const path of sources) {
+    const text = readText(path);
+    // Parsing is slow, so it is spent only on a file that mentions a code that has not been found yet.
+    if (Object.keys(codes).some((code) => !messages.has(code) && text.includes(`"${code}"`)))
+      for (const string of readSource(path).strings) messages.add(string.text);
+  }
 
   it("is either thrown somewhere or marked as reserved", () => {
     expect(Object.keys(codes).filter((code) => messages.has(code) === (codes[code]?.reserved !== undefined))).toEqual(

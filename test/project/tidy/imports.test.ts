@@ -38,12 +38,31 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["output"],
     ["admin"],
     ["search", "stats"],
+    ["health"],
     ["queue", "worker"],
     ["definition", "limiter", "replay-check"],
   ],
   runtime: [["platform"], ["telemetry"], ["sandbox"], ["connection"]],
   integrations: [["hosting"], ["ai", "bullmq", "codec", "dashboard", "http", "outbox", "server", "testing"]],
 };
+
+/** The parts of the step engine in `src/features`, one in each row, lowest first (docs/internals/step-engine.md). */
+const STEP_ENGINE = [
+  ["steps/journal/", "recovery/journal/cancel-marks.ts"],
+  ["steps/blocking/"],
+  ["recovery/journal/"],
+  ["steps/operator/"],
+  ["steps/messages/"],
+  ["steps/contract/"],
+  ["steps/host/"],
+  ["steps/state/"],
+  ["steps/execution/"],
+  ["steps/versions/"],
+  ["steps/clean-up/"],
+  ["steps/unversioned/"],
+  ["steps/replay/"],
+  ["steps/methods/"],
+];
 
 /** Parts of `recovery` that lower folders need. Each counts as a part of that folder, and imports nothing above it. */
 const RANKED_AS: Readonly<Record<string, string>> = {
@@ -83,7 +102,7 @@ const WORKFLOW_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   // The context hands out `step`, and creates it when the handler first takes it.
   "handler/context.ts": [
     "../../steps/replay/step-run.ts",
-    "../../steps/step.ts",
+    "../../steps/contract/step.ts",
     "../workflow/children-beside-steps.ts",
     "../workflow/context-steps.ts",
   ],
@@ -129,6 +148,17 @@ it("every folder of src belongs to a layer", () => {
 
 it("a folder imports only from earlier layers", () => {
   expect(importsWhere(({ from, to = from }) => !mayImport(from, to))).toEqual([]);
+});
+
+it("a part of the step engine imports only from earlier parts, types included", () => {
+  const rank = (path: string) =>
+    STEP_ENGINE.findIndex((part) => part.some((start) => path.startsWith(`src/features/${start}`)));
+  expect(sources.filter((path) => folderOf(path) === "steps" && rank(path) < 0)).toEqual([]);
+  expect(
+    importsWhere(
+      ({ from, path, text }) => from === "steps" && rank(posix.join(posix.dirname(path), text)) > rank(path),
+    ),
+  ).toEqual([]);
 });
 
 it("features do not import an engine implementation", () => {

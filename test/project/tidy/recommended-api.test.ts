@@ -7,9 +7,9 @@ const TEACHING =
   /^(?:README\.md|docs\/start\/getting-started\.md|docs\/(?:guide|recipes)\/.+\.md|examples\/.+\.m?[jt]s)$/;
 const LOW_LEVEL_GUIDE = "docs/guide/low-level-api.md";
 
-/** The names in the first column of the page's table "Other calls". */
+/** The names in the first column of the reference's table "Other calls". */
 function otherCalls(): string[] {
-  const [, section = ""] = readText("docs/guide/which-api.md").split("## Other calls");
+  const [, section = ""] = readText("docs/reference/queues/queue-rules.md").split("## Other calls");
   return [...section.matchAll(/^\| (`.+?) \|/gm)].flatMap(([, cell]) => cell!.match(/\w+/g) ?? []);
 }
 

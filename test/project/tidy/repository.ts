@@ -8,11 +8,13 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { unignoredFiles } from "./unignored-files.ts";
 
 export const root = fileURLToPath(new URL("../../..", import.meta.url));
 
 /** Paths relative to the root, in order. */
 export function trackedFiles(): string[] {
+  if (!existsSync(join(root, ".git"))) return unignoredFiles(root).sort();
   const args = ["ls-files", "--cached", "--others", "--exclude-standard", "-z"];
   const paths = execFileSync("git", args, { cwd: root, encoding: "utf8", maxBuffer: 1 << 26 }).split("\0");
   return [...new Set(paths)].filter((path) => path !== "" && existsSync(join(root, path))).sort();

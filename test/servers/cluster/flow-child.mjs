@@ -13,7 +13,7 @@
 
 import { writeSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { UnrecoverableError, Worker } from "../../../dist/index.js";
+import { UnrecoverableError, Worker } from "echomq";
 
 const [url, queuesText] = process.argv.slice(2);
 const print = (...words) => writeSync(1, `${words.join(" ")}\n`);

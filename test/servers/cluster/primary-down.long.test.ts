@@ -109,6 +109,16 @@ describe("while a cluster primary is down", () => {
     await expectWorking(open("silent", engine), engine);
   });
 
+  it("getProblems judges the other queues", async () => {
+    const queue = new Queue("shown", { connection: await connected() });
+    onTestFinished(() => queue.drain().then(() => queue.close()));
+    await queue.add("job", {});
+    await killVictim();
+    const problems = () =>
+      Promise.all([queue.getProblems({ maxWait: 1 }), queue.getProblems({ maxWait: 1, ignore: ["no_worker"] })]);
+    await expect.poll(problems, { timeout: 60_000 }).toMatchObject([[{ code: "no_worker" }], [{ code: "long_wait" }]]);
+  });
+
   it("the dashboard shows the other queues, and BullMQ workers serve them", async () => {
     const engine = await connected();
     await killVictim();

@@ -207,10 +207,13 @@ async function operateQueue(queue: Queue, name: string, usage: Usage): Promise<v
   expect(await queue.getBlockedCount()).toBe(0);
   expect(await queue.getBlockedCounts()).toEqual({ mismatch: 0, failing: 0, stopped: 0 });
   expect(await queue.getRetryingCount()).toBe(0);
+  expect(await queue.getProblems({ maxWait: 0, ignore: ["dying"] })).toMatchObject([{ code: "long_wait" }]);
   expect(await queue.getMemory()).toBeUndefined();
   expect(await queue.limiters()).toEqual([]);
   expect([await queue.send(later.id, "hello", 1), await queue.getSteps(later.id)]).toEqual(["sent", []]);
   expect((await queue.retryFlow(later.id)).outcome).toBe("not_dead");
+  for (const method of ["completeStep", "completeUndo"] as const)
+    await expect(queue[method](later.id, "ship")).rejects.toMatchObject({ code: "invalid_step" });
   await useLane(queue, now.id, usage);
   await expect.poll(() => queue.oldestPendingAge(), { timeout: 30_000 }).toBeGreaterThan(0);
   expect(await queue.throughput()).toHaveLength(60);

@@ -17,7 +17,7 @@
 
 import { writeSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { Queue, Worker } from "../../../dist/index.js";
+import { Queue, Worker } from "echomq";
 
 const [url, queue, optionsText] = process.argv.slice(2);
 const { names, poisonQueue, holdsJobs, freezesAt, ...options } = JSON.parse(optionsText);

@@ -4,7 +4,7 @@
  * It uses the built package, as a user's program does, and replies to each command from its parent.
  */
 
-import { Queue, Worker } from "../../../dist/index.js";
+import { Queue, Worker } from "echomq";
 
 const connection = process.argv[2];
 let completed = 0;

@@ -1,6 +1,6 @@
 /**
- * The outages of a whole server, each as a function of how long it lasts: a fraction of it in `npm test`, all of it in
- * `npm run test:long`.
+ * The outages of a whole server, each as a function of how long it lasts: a fraction of it in `npm run test:long`, all
+ * of it in `npm run test:repeats`.
  */
 
 import { expect, onTestFinished } from "vitest";

@@ -2,14 +2,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { PGlite } from "@electric-sql/pglite";
-import { describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { createProgram } from "../../../src/cli/program.ts";
 import { expectOutboxRelayed, outboxOf } from "./outbox-tables.ts";
 import { publicNames } from "./public-names.ts";
-import { currentBuild, fixturesOf, RELEASES } from "./release.ts";
+import { currentBuild, fixturesOf, LATEST_RELEASE, RELEASES } from "./release.ts";
 import { closing } from "./resources.ts";
-import { expectStatistics } from "./sample-records.ts";
-import { expectOpensWhole, STORES } from "./stores.ts";
+import { expectExpiringKeys, expectOpensWhole, openStore, STORES } from "./stores.ts";
 
 function eachName(line: string): string[] {
   const [owner, names = ""] = line.split(": ");
@@ -36,21 +35,36 @@ describe.each(RELEASES)("after an upgrade from %s", (release) => {
   });
 });
 
+// A check that needs an expiring key would otherwise pass on the day of the recording, and fail on a later one.
+it("the latest release's folder still opens whole in five years", async () => {
+  const now = Date.now.bind(Date);
+  onTestFinished(() => void Object.assign(Date, { now }));
+  Date.now = () => now() + 5 * 365 * 86_400_000;
+  const [build, fixtures] = [currentBuild(), fixturesOf(LATEST_RELEASE)];
+  const connection = await openStore(build, fixtures, "folder");
+  expect(await closing(new build.api.Queue("shop", { connection })).getRetryingCount()).toBe(0);
+  await expectOpensWhole(build, fixtures, "folder", LATEST_RELEASE);
+});
+
+/** Starting one takes longer than all of its tests. */
+const database = new PGlite();
+afterAll(() => database.close());
+
 describe.each(RELEASES.slice(1))("data of %s that 0.1.0 did not have", (release) => {
   const read = (name: string) => readFileSync(join(fixturesOf(release), name), "utf8");
 
-  it("statistics are readable at the time when they were written", async () => {
+  it("keys that expire are readable at the time when they were written", async () => {
     const build = currentBuild();
     const text = read("export.ndjson");
     const { exportedAt } = JSON.parse(text.slice(0, text.indexOf("\n"))) as { exportedAt: number };
     const { connection } = closing(build.testing.createTestWorld({ now: exportedAt }));
     await build.api.importQueues(() => Readable.from([Buffer.from(text)]), { connection });
-    await expectStatistics(build, connection);
+    await expectExpiringKeys(build, connection, release);
   });
 
   it.each(["as they are", "after the current migration"])("PostgreSQL outbox rows are relayed %s", async (how) => {
     const build = currentBuild();
-    const database = closing(new PGlite());
+    await database.exec("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
     await database.exec(read("outbox-postgres.sql"));
     if (how !== "as they are") await database.exec(outboxOf(build).outboxMigration("postgres"));
     await expectOutboxRelayed(build, database);

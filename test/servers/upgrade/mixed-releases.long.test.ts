@@ -16,8 +16,9 @@ import {
   run,
 } from "./release.ts";
 import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resources.ts";
+import { expectBlockingContinues, writeBlocking } from "./sample-blocking.ts";
 import { expectReadable, expectRunnable, writeSample } from "./sample-data.ts";
-import { expectDefinitionsRun, writeDefinitions } from "./sample-definitions.ts";
+import { expectDefinitionsRun, expectRetryCounted, writeDefinitions } from "./sample-definitions.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
@@ -52,6 +53,17 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     "the old serve": () => startServe(old),
     "the new serve": () => startServe(current),
   };
+
+  it("getProblems judges the queue of an old worker", async () => {
+    const connection = (await startValkey()).url;
+    const queue = closing(new current.api.Queue("mail", { connection }));
+    const welcome = () => Promise.reject(new Error("No route"));
+    closing(new old.api.Worker("mail", { welcome }, { connection, attempts: 1 })).on("failed", () => {});
+    await queue.addBulk(["welcome", "unknown"].map((name) => ({ name, data: {} })));
+    await expect
+      .poll(() => queue.getProblems({ maxWait: 1 }), PATIENCE)
+      .toMatchObject([{ code: "no_handler" }, { code: "dying" }]);
+  });
 
   describe("old and new clients share a queue", () => {
     it.for([
@@ -169,13 +181,16 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     await writeVersions(first, url);
     await expectVersionsFinish(second, url);
     await writeDefinitions(first, url);
+    await expectRetryCounted(second, url);
     await expectDefinitionsRun(second, url);
     await writeRecovery(first, url);
     await expectRecoveryContinues(second, url);
+    await writeBlocking(first, url);
+    await expectBlockingContinues(second, url);
   });
 
   it("new clients refuse the serve of an earlier release", async () => {
-    const { url } = await startServe(await releasedBuild("0.6.0"));
+    const { url } = await startServe(await releasedBuild("0.7.0"));
     const queue = closing(new current.api.Queue("mail", { connection: url }));
     await expect(queue.add("welcome", 1)).rejects.toMatchObject({ code: "unsuitable_server" });
   });

@@ -79,7 +79,7 @@ export async function listKeys({ api, testing }: Build, connection: string): Pro
   const lease = api.connect(connection);
   const lines: string[] = [];
   const tenants: string[] = [];
-  const queues = "bookings bull files history limited mail orders secrets shop tenants versions workflows";
+  const queues = "bookings bull files history limited mail orders parcels secrets shop tenants versions workflows";
   for (const queue of queues.split(" ")) {
     for (const { key, suffix, ...content } of await testing.dumpQueue(lease.engine, queue)) {
       // Exports leave out wake-up signals and the lane index, which is a cache.

@@ -76,12 +76,16 @@ export function writeDefinitions(build: Build, connection: string): Promise<void
   });
 }
 
+/** The retry index expires 26 hours after the sample was written, so this needs fresh data or a clock of that time. */
+export async function expectRetryCounted(build: Build, connection: string): Promise<void> {
+  expect(await closing(new build.api.Queue("shop", { connection })).getRetryingCount()).toBe(1);
+}
+
 export async function expectDefinitionsRun(build: Build, connection: string): Promise<void> {
   const queue = closing(new build.api.Queue(defineShop(build), { connection }));
   const byName = closing(new build.api.Queue("shop", { connection }));
   expect(await statesOf(byName, Object.keys(LEFT))).toEqual(LEFT);
   expect(await queue.ask("asked", "quote", 1, ONCE)).toBe(42);
-  expect(await queue.getRetryingCount()).toBe(1);
   const history = await queue.searchJobs({ state: "completed", tag: "tenant:zeta" });
   expect(history.jobs).toMatchObject([{ name: "order", lane: "zeta" }]);
   expect(await queue.syncJobSchedulers("app", [scheduler("yearly")])).toMatchObject({ removed: ["dropped"] });

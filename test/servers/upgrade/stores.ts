@@ -6,24 +6,29 @@ import { pipeline } from "node:stream/promises";
 import { expect } from "vitest";
 import { type Build, RELEASES, type Release } from "./release.ts";
 import { PATIENCE, startValkey, tempFolder } from "./resources.ts";
+import { expectBlockingContinues, writeBlocking } from "./sample-blocking.ts";
 import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-data.ts";
-import { expectDefinitionsRun, writeDefinitions } from "./sample-definitions.ts";
+import { expectDefinitionsRun, expectRetryCounted, writeDefinitions } from "./sample-definitions.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
-import { expectRecordsUsable, writeRecords } from "./sample-records.ts";
+import { expectRecordsUsable, expectStatistics, writeRecords } from "./sample-records.ts";
 import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
 import { expectVersionsFinish, writeVersions } from "./sample-versions.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
 
-/** The data that later releases added to the sample. */
+/**
+ * The data that later releases added to the sample. `expectUsable` must hold however old a fixture is, so checks of
+ * keys that expire belong in `expectFresh`.
+ */
 const ADDITIONS = [
-  { since: "0.2.0", write: writeRecords, expectUsable: expectRecordsUsable },
+  { since: "0.2.0", write: writeRecords, expectUsable: expectRecordsUsable, expectFresh: expectStatistics },
   { since: "0.3.0", write: writeWorkflows, expectUsable: expectWorkflowsFinish },
   { since: "0.3.0", write: writeTenants, expectUsable: expectTenantsRun },
   { since: "0.4.0", write: writeOrders, expectUsable: expectOrdersFinish },
   { since: "0.5.0", write: writeVersions, expectUsable: expectVersionsFinish },
-  { since: "0.6.0", write: writeDefinitions, expectUsable: expectDefinitionsRun },
+  { since: "0.6.0", write: writeDefinitions, expectUsable: expectDefinitionsRun, expectFresh: expectRetryCounted },
   { since: "0.7.0", write: writeRecovery, expectUsable: expectRecoveryContinues },
+  { since: "0.8.0", write: writeBlocking, expectUsable: expectBlockingContinues },
 ] as const;
 
 function additionsOf(release: Release) {
@@ -53,6 +58,12 @@ export async function expectOpensWhole(build: Build, fixtures: string, store: St
   await expectReadable(build, connection);
   await expectRunnable(build, connection);
   for (const { expectUsable } of additionsOf(release)) await expectUsable(build, connection);
+}
+
+/** Checks the keys that expire. The store's clock must be close to the time when the data was written. */
+export async function expectExpiringKeys(build: Build, connection: string, release: Release): Promise<void> {
+  for (const addition of additionsOf(release))
+    if ("expectFresh" in addition) await addition.expectFresh(build, connection);
 }
 
 /** Writes all fixtures into the empty folder `target`. */

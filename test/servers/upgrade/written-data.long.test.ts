@@ -6,8 +6,7 @@ import { loadLibraries } from "../../ecosystem/outbox/libraries.ts";
 import { expectOutboxRelayed, recordOutbox } from "./outbox-tables.ts";
 import { publicNames } from "./public-names.ts";
 import { currentBuild, fixturesOf, RELEASES, releasedBuild } from "./release.ts";
-import { expectStatistics } from "./sample-records.ts";
-import { expectOpensWhole, openStore, recordStores, STORES } from "./stores.ts";
+import { expectExpiringKeys, expectOpensWhole, openStore, recordStores, STORES } from "./stores.ts";
 
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
 /* oxlint-disable typescript/no-unsafe-member-access -- libraries load untyped */
@@ -25,7 +24,7 @@ it.each(RELEASES)("opens data that %s has just written, including keys that expi
   if (release !== "0.1.0") {
     const { Database } = await loadLibraries();
     await recordOutbox(old, target, new Database(":memory:"));
-    for (const store of STORES) await expectStatistics(current, await openStore(current, target, store));
+    for (const store of STORES) await expectExpiringKeys(current, await openStore(current, target, store), release);
   }
   for (const store of STORES) await expectOpensWhole(current, target, store, release);
   expect(readFileSync(join(fixturesOf(release), "names.txt"), "utf8")).toBe(names);

@@ -13,6 +13,8 @@ const EXCEPTIONS: ReadonlySet<string> = new Set([
   "test/support/random/seed.test.ts",
   "test/support/server/certificates.ts",
   "test/servers/integration/connection/whole-api.ts",
+  // It never calls the generator, and only checks that it is restored.
+  "test/unit/integrations/testing/check/check-faults.test.ts",
 ]);
 
 const numbers = fc.array(fc.integer(), { minLength: 20, maxLength: 20 });

@@ -70,7 +70,7 @@ describe("findServer", () => {
     const { status, stderr } = find({});
     expect(status).toBe(1);
     expect(stderr).toContain("No valkey-server 8.0 or later was found");
-    expect(stderr).toContain("apt-get install valkey-server valkey-tools");
+    expect(stderr).toContain(process.platform === "darwin" ? "brew install valkey" : "conda-forge valkey-server");
     expect(stderr).toContain("ECHOMQ_TEST_SERVER=");
   });
 });

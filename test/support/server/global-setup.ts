@@ -11,7 +11,8 @@ export function setup(): void {
     try {
       find();
     } catch {
-      // The test that starts this server reports the reason.
+      // Without a network, each test that needs the server would wait for another download to fail.
+      process.env["ECHOMQ_DOWNLOAD"] = "off";
     }
   }
 }

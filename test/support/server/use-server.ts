@@ -1,8 +1,7 @@
 /**
  * Servers that start before a file's first test and stop after its last.
  *
- * A missing Valkey fails the test with installation advice. A missing Redis skips it with a reason, so that a machine
- * without Redis can still test everything else.
+ * A missing Valkey skips a quick test, and fails a long one with installation advice. A missing Redis skips the test.
  */
 
 import { afterAll, beforeAll } from "vitest";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { pages } from "../../../bench/publish/figures.mjs";
-import { summary, verdictOf } from "../../../bench/publish/summary.mjs";
+import { lossesTo, summary, verdictOf } from "../../../bench/publish/summary.mjs";
 
 it("the README and the benchmark page show the saved results", () => {
   expect(pages()).toHaveLength(2);
@@ -16,6 +16,12 @@ it("the README's table is short, and has no empty cell", () => {
   const rows = summary().table.match(/^\|.*/gm)!.slice(2);
   expect(rows).toHaveLength(6);
   expect(rows.filter((row) => /\| +\|/.test(row))).toEqual([]);
+});
+
+it("the README names only losses beyond the noise", () => {
+  const leads = { "is smaller": 0.5, "is a little faster": 0.9, "is cheaper": 2, "starts sooner": 0.7 };
+  expect(lossesTo("A peer", leads)).toBe("A peer is smaller and starts sooner.");
+  expect(lossesTo("A peer", { "is faster": 1, "is smaller": undefined })).toBe("");
 });
 
 it.each([

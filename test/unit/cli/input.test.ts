@@ -5,12 +5,14 @@ import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import type { Host } from "../../../src/cli/host.ts";
 import { exceededHeap, withinHeap } from "../../../src/cli/input/heap-limit.ts";
 import { readPassword, readPasswordFile } from "../../../src/cli/input/password-file.ts";
 import { readPemFile } from "../../../src/cli/input/pem-file.ts";
+import { textChunks } from "../../../src/cli/input/text-input.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 import { fakeHost } from "./fake-host.ts";
@@ -151,4 +153,9 @@ it("ignores whitespace after a folder's path, unless a folder has that name", as
   for (const path of ["jobs\r", "jobs ", "jobs?fsync=no\n", "old "]) expect((await addTo(path)).code).toBe(0);
   expect(readdirSync(join(folder, "spaces"))).toEqual(["jobs", "old "]);
   expect((await run(["add", "mail", "n", "--url", "file: "])).code).toBe(2);
+});
+
+it("recognises UTF-16 that a pipe delivers one byte at a time", async () => {
+  const input = [...Buffer.from('\uFEFF{"to":"zoë"}', "utf16le")].map((byte) => Uint8Array.of(byte));
+  expect(String(await buffer(textChunks("-", fakeHost({ input }))))).toBe('{"to":"zoë"}');
 });

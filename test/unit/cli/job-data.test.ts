@@ -31,5 +31,5 @@ it("job, logs and stats show what a worker recorded", async () => {
   await worker.close();
   expect((await run(["job", "mail", job.id])).out).toMatch(/run 1 +completed {2}\S+Z {2}\d+ms/);
   expect((await run(["logs", "mail", job.id, "--timestamps"])).out).toMatch(/^\S+Z {2}attempt 1 {2}hello\n$/);
-  expect((await run(["stats", "mail", "--last", "7d"])).out).toMatch(/ 1 +0 +0 +[\d/]+ +[\d/]+ {2}welcome\n/);
+  expect((await run(["stats", "mail", "--last", "7d"])).out).toMatch(/ 1 +0 +0 +0 +[\d/]+ +\d+ +[\d/]+ {2}welcome\n/);
 });

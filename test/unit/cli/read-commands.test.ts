@@ -194,16 +194,17 @@ describe("jobs", () => {
     );
   });
 
-  it("shows dead jobs' errors, truncated to the terminal width", async () => {
-    const { run, addDead } = setupStore();
+  it("truncates data to the terminal width, but not an error", async () => {
+    const { run, queue, addDead } = setupStore();
     await addDead();
-    const wide = await run(["jobs", "mail", "dead"], { columns: 200 });
-    expect(wide.out).toContain("attempts 1  welcome  error: no such address");
-    const narrow = await run(["jobs", "mail", "dead"], { columns: 40 });
+    await queue.add("welcome", "a long text");
+    const dead = await run(["jobs", "mail", "dead"], { columns: 40 });
+    expect(dead.out).toContain("attempts 1  welcome  error: no such address");
+    const narrow = await run(["jobs", "mail", "pending"], { columns: 40 });
     expect(narrow.out.split("\n")[0]).toHaveLength(40);
     expect(narrow.out.split("\n")[0]).toMatch(/…$/);
-    const full = await run(["jobs", "mail", "dead", "--full"], { columns: 40 });
-    expect(full.out).toContain("no such address");
+    const full = await run(["jobs", "mail", "pending", "--full"], { columns: 40 });
+    expect(full.out).toContain("a long text");
   });
 
   it("reports an empty list", async () => {

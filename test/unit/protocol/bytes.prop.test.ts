@@ -40,6 +40,19 @@ describe("byte strings", () => {
     );
   });
 
+  it("convert as they do without Buffer, for lone surrogates and invalid UTF-8 too", () => {
+    const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+    const pieces = fc.constantFrom("a", "\0", "é", "’", "😀", "\ufeff", "\ud83d", "\ude00");
+    fc.assert(
+      fc.property(fc.string({ unit: pieces }), fc.nat(30), fc.uint8Array(), (text, cut, noise) => {
+        const bytes = bytesOf(text);
+        expect(bytes).toBe(bytesFrom(new TextEncoder().encode(text)));
+        const damaged = bytes.slice(0, cut) + bytesFrom(noise) + bytes.slice(cut + 1);
+        expect(textOf(damaged)).toBe(decoder.decode(arrayOf(damaged)));
+      }),
+    );
+  });
+
   it("compare as their bytes do", () => {
     fc.assert(
       fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {

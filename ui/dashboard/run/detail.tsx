@@ -96,6 +96,8 @@ function Relations({ line: { job, step, undo, branch }, isGone }: { line: Line &
         step.isChildHidden && ["Called", "A job in a queue that is not shown"],
         step.child && ["In the queue", link(step.child.queueName)],
         step.sends !== undefined && ["Message to a job in", link(step.sends)],
+        step.byOperator && ["Completed by", "An operator"],
+        undo?.byOperator && ["Undone by", "An operator"],
         step.isCommit && ["Committed", "Earlier steps stay done"],
       ]}
     />

@@ -2,7 +2,7 @@
 
 import { RotateCw } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { clockTime, dateTime, lasting } from "../format.ts";
+import { clockTime, dateTime, lasting, tickDuration } from "../format.ts";
 import type { Axis, Piece } from "./axis.ts";
 import type { Span } from "./segments.ts";
 
@@ -102,7 +102,7 @@ export function Ruler({ axis, retries, onWidth, onZoom }: RulerProps) {
       {axis.pieces.map(label)}
       {axis.pieces.flatMap(ticksOf).map(({ ms, x }) => (
         <i key={x} style={{ left: x }}>
-          {ms === 0 ? "0" : lasting(ms)}
+          {ms === 0 ? "0" : tickDuration(ms)}
         </i>
       ))}
       {retries.filter(isInside(axis)).map((at) => {

@@ -112,7 +112,7 @@ function attemptsOf(step: Step, { run, end }: Setting): Attempt[] {
   if (aborted) attempts.push({ ...aborted, phase: "stopped" });
   const phase = step.kind === "undo" ? "undo" : "work";
   if (running !== undefined) attempts.push({ phase, attempt: failed + 1, to: end, work: [Math.max(0, end - running)] });
-  if (step.state === "completed")
+  if (step.state === "completed" && !step.byOperator)
     attempts.push(timed(phase, failed + 1, { from: failures.at(-1)?.to ?? step.from, to: end, work: step.work }));
   return attempts.sort((a, b) => a.to - b.to);
 }
@@ -144,6 +144,7 @@ function functionSegments(step: Step, setting: Setting): Segment[] {
     }
     previous = attempt;
   }
+  if (step.byOperator) track.until(setting.end, "operator");
   if (state === "completed" || state === "failed" || step.running !== undefined) return track.segments;
   // The due time of a step that waits for a retry is the end of its backoff, also after an operator has moved it.
   if (previous?.phase === "failed" && due !== undefined)

@@ -1,19 +1,29 @@
 /** The buttons for the selected step. */
 
 import { Action } from "../dialog.tsx";
-import { EndSleepForm, RetryFromStepForm, SendForm } from "../view/step-forms.tsx";
-import type { Line } from "./line.ts";
+import { CompleteForm, EndSleepForm, RetryFromStepForm, SendForm } from "../view/step-forms.tsx";
+import { isFinished, type Line } from "./line.ts";
 import { isFunction } from "./segments.ts";
 
+function retryOf({ job: { queue, id, run }, step }: Line) {
+  // A retry can start only from a step that the handler has named.
+  if (step === undefined || step.name.startsWith("{")) return undefined;
+  if (!isFinished(run) && (!run.isBlocked || run.isEnding)) return undefined;
+  const state = run.state === "completed" ? run.state : "dead";
+  return {
+    label: "Retry from here",
+    opens: <RetryFromStepForm queue={queue} id={id} step={step.name} state={state} />,
+  };
+}
+
 function actionOf({ job: { queue, id, run }, step, undo }: Line) {
-  if (step === undefined) return undefined;
+  if (step === undefined || isFinished(run)) return undefined;
   const target = { queue, id, step: step.name };
-  if (run.state === "dead" || run.state === "completed") {
-    // A retry can start only from a step that the handler has named.
-    if (step.name.startsWith("{")) return undefined;
-    return { label: "Retry from here", opens: <RetryFromStepForm {...target} state={run.state} /> };
-  }
   const open = undo ?? step;
+  if (open.mayComplete && undo?.state !== "completed") {
+    const label = undo ? "Complete undo" : step.byOperator ? "Replace result" : "Complete step";
+    return { label, opens: <CompleteForm {...target} label={label} isUndo={undo !== undefined} /> };
+  }
   if (open.state !== "waiting" || open.limiter !== undefined) return undefined;
   if (open.kind === "wait")
     return {
@@ -28,10 +38,14 @@ function actionOf({ job: { queue, id, run }, step, undo }: Line) {
 }
 
 export function StepActions({ line }: { line: Line }) {
-  const action = actionOf(line);
-  return action ? (
-    <Action class={action.isPrimary ? "small primary" : "small"} opens={action.opens}>
-      {action.label}
-    </Action>
-  ) : null;
+  const actions = [actionOf(line), retryOf(line)].filter((action) => action !== undefined);
+  return actions.length === 0 ? null : (
+    <div class="row">
+      {actions.map((action) => (
+        <Action key={action.label} class={"isPrimary" in action ? "small primary" : "small"} opens={action.opens}>
+          {action.label}
+        </Action>
+      ))}
+    </div>
+  );
 }

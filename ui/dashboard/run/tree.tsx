@@ -49,7 +49,7 @@ function undoTag({ undo, status }: Line): Tag {
 
 function tagsOf(line: Line, expected: string | undefined): Tag[] {
   const { type, step, undo, branch, below } = line;
-  const tries = (step?.failed ?? 0) + Number(step?.state === "completed");
+  const tries = (step?.failed ?? 0) + Number(step?.state === "completed" && !step.byOperator);
   const troubled = type === "group" ? stepsIn(line).filter(hasTrouble) : [];
   const failed = troubled.filter((member) => member.status === "failed").length;
   const queue = step?.child?.queueName ?? step?.adds ?? step?.sends;

@@ -16,6 +16,7 @@ import { Content } from "./job-content.tsx";
 import { Logs, Timeline } from "./job-history.tsx";
 import { JobOutput } from "./job-output.tsx";
 import { RetentionHint } from "./retention.tsx";
+import { CancelEffects } from "./step-forms.tsx";
 
 type Job = Output<"job">;
 interface Place {
@@ -86,9 +87,12 @@ function CancelActions({ isWorkflow, ...place }: Place & { isWorkflow: boolean }
   const run = (change: Input<"changeJob">["change"]) => () => perform("changeJob", { ...place, change });
   const cancel = (
     <FormDialog danger title="Cancel 1 job?" submit="Cancel job" done="Cancellation was requested." run={run("cancel")}>
-      {isWorkflow
-        ? "Its pending steps throw and the jobs that they called are cancelled. It is dead once its clean-up has run."
-        : "Its handler is asked to stop, and the job is not retried."}
+      <p class="full">
+        {isWorkflow
+          ? "Its pending steps throw and the jobs that they called are cancelled. It is dead once its clean-up has run."
+          : "Its handler is asked to stop, and the job is not retried."}
+      </p>
+      {isWorkflow && <CancelEffects {...place} />}
     </FormDialog>
   );
   const force = (
@@ -171,7 +175,7 @@ function DeadActions({ job, ...place }: Place & { job: Job }) {
     </FormDialog>
   );
   const retry =
-    isWorkflow || isParent || isCancelled ? { opens: form("retry") } : { run: run("retry"), done: REQUEUED };
+    isWorkflow || isInFlow || isCancelled ? { opens: form("retry") } : { run: run("retry"), done: REQUEUED };
   return (
     <>
       {!isCancelled && (

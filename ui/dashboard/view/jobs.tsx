@@ -92,8 +92,8 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
       "desktop",
     ],
     jobs.some((job) => job.priority) && ["Priority", (job) => job.priority, "number desktop"],
-    ["Attempts", (job) => job.retryingStep?.failed ?? job.attempt, "number desktop"],
-    jobs.some((job) => job.attempts !== job.attempt) && [
+    ["Attempts", (job) => job.stepAttempts ?? job.attempt, "number desktop"],
+    jobs.some((job) => job.attempts !== (job.stepAttempts ?? job.attempt)) && [
       <span key="runs" title="A job also runs when it resumes after a wait or a crash, which uses no attempt.">
         Runs
       </span>,

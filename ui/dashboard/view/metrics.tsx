@@ -12,33 +12,40 @@ type Stats = Output<"stats">;
 
 const RANGES = ["1h", "3h", "24h", "7d"] as const;
 
-/** These include the attempts of steps, whose failures do not fail the job's own attempt. */
-const failedAttempts = ({ failed, steps }: Stats["total"]) => failed + (steps?.failed ?? 0);
+/** A step's failure does not fail its job's attempt, so the two are shown apart. */
+const failedSteps = ({ steps }: Stats["total"]) => steps?.failed ?? 0;
 
-function failureRate(stats: Stats["total"]): string {
-  const failed = failedAttempts(stats);
-  return `${number((100 * failed) / Math.max(1, stats.completed + (stats.steps?.completed ?? 0) + failed))}%`;
+function failureRate({ completed, failed }: { completed: number; failed: number }): string {
+  return `${number((100 * failed) / Math.max(1, completed + failed))}%`;
 }
 
 function Charts({ total, points: all, stepMs }: Stats) {
-  const points = sinceFirst(all, (point) => point.completed + failedAttempts(point) + point.stalled > 0);
+  const points = sinceFirst(all, (point) => point.completed + point.failed + failedSteps(point) + point.stalled > 0);
   return (
     <>
       <div class="stats">
         <Stat label="Completed" tone="good" value={number(total.completed)} />
-        <Stat label="Failed attempts" tone="warn" value={number(failedAttempts(total))} />
+        <Stat label="Failed attempts" tone="warn" value={number(total.failed)} />
         <Stat label="Dead" tone="bad" value={number(total.dead)} />
         <Stat label="Failure rate" tone="warn" value={failureRate(total)} />
         <Stat label="Wait time, p95" tone="pending" value={optionalDuration(total.wait?.p95Ms) ?? "–"} />
-        <Stat label="Run time, p95" tone="active" value={optionalDuration(total.run?.p95Ms) ?? "–"} />
+        <Stat label="Run time, mean" tone="active" value={optionalDuration(total.run?.meanMs) ?? "–"} />
       </div>
+      {total.steps && (
+        <div class="stats">
+          <Stat label="Completed steps" tone="good" value={number(total.steps.completed)} />
+          <Stat label="Failed step attempts" tone="warn" value={number(total.steps.failed)} />
+          <Stat label="Step failure rate" tone="warn" value={failureRate(total.steps)} />
+        </div>
+      )}
       <Chart
         title={`Jobs per ${stepMs > 60_000 ? "hour" : "minute"}`}
         points={points}
         format={compact}
         series={[
           ["Completed", "good", (point) => point.completed],
-          ["Failed attempts", "warn", failedAttempts],
+          ["Failed attempts", "warn", (point) => point.failed],
+          ["Failed step attempts", "active", failedSteps],
           ["Stalled", "pending", (point) => point.stalled],
           ["Dead", "bad", (point) => point.dead],
         ]}
@@ -47,7 +54,7 @@ function Charts({ total, points: all, stepMs }: Stats) {
         {(["wait", "run"] as const).map((kind) => (
           <Chart
             key={kind}
-            title={kind === "wait" ? "Wait time" : "Run time"}
+            title={kind === "wait" ? "Wait time" : "Run time, last run only"}
             points={points}
             format={duration}
             empty={total[kind] && "Under 1 ms for nearly all jobs"}
@@ -89,7 +96,10 @@ export function Metrics({ queue }: { queue: string }) {
         {(stats) => (
           <>
             <Charts {...stats} />
-            <Card title="By job name">
+            <Card
+              title="By job name"
+              tools={<small>A workflow's last run starts after its last wait. The mean covers all runs.</small>}
+            >
               <Table
                 stacks
                 rows={stats.names}
@@ -106,11 +116,17 @@ export function Metrics({ queue }: { queue: string }) {
                   ],
                   ["Completed", (row) => number(row.completed), "number"],
                   ["Failure rate", failureRate, "number"],
+                  stats.total.steps !== undefined && [
+                    "Step failure rate",
+                    (row) => row.steps && failureRate(row.steps),
+                    "number",
+                  ],
                   ["Stalled", (row) => number(row.stalled), "number"],
                   ["Wait p95", (row) => optionalDuration(row.wait?.p95Ms), "number"],
-                  ["Run p50", (row) => optionalDuration(row.run?.p50Ms), "number"],
-                  ["Run p95", (row) => optionalDuration(row.run?.p95Ms), "number"],
-                  ["Run p99", (row) => optionalDuration(row.run?.p99Ms), "number"],
+                  ["Mean run time", (row) => optionalDuration(row.run?.meanMs), "number"],
+                  ["Last run p50", (row) => optionalDuration(row.run?.p50Ms), "number"],
+                  ["Last run p95", (row) => optionalDuration(row.run?.p95Ms), "number"],
+                  ["Last run p99", (row) => optionalDuration(row.run?.p99Ms), "number"],
                 ]}
               />
             </Card>

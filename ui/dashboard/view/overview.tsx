@@ -11,6 +11,7 @@ import { LowMemory } from "./memory.tsx";
 
 type Data = Output<"overview">;
 type Summary = Data["alerts"][number];
+type Problem = Data["problems"][number];
 
 const waiting = ({ counts, dueCount }: Summary) => `${plural(counts.pending + dueCount, "job")} waiting`;
 
@@ -23,22 +24,22 @@ function failingText({ failingAttempts, recentDead }: Summary): string {
 
 const CONCERNS = {
   "no-workers": {
-    tone: "bad",
+    tone: "warn",
     label: "No workers",
     text: (queue: Summary) => `${waiting(queue)}, and no worker is running`,
   },
   "no-handler": {
-    tone: "bad",
+    tone: "warn",
     label: "No handler",
     text: ({ unhandledNames }: Summary) => `No worker handles ${unhandledNames.map((name) => `"${name}"`).join(", ")}`,
   },
   "clean-up": {
-    tone: "bad",
+    tone: "warn",
     label: "Clean-up failed",
     text: ({ failedCleanUps }: Summary) => `${plural(failedCleanUps, "clean-up")} failed in the last hour`,
   },
   blocked: {
-    tone: "bad",
+    tone: "warn",
     label: "Blocked jobs",
     text: ({ blocked: { mismatch, failing, stopped } }: Summary) =>
       [
@@ -67,24 +68,54 @@ const CONCERNS = {
   paused: { tone: "pending", label: "Paused", text: (queue: Summary) => `Paused with ${waiting(queue)}` },
   "server-full": { tone: "bad", label: "Server full", text: waiting },
   "low-memory": { tone: "warn", label: "Low memory", text: waiting },
-  none: { tone: "good", label: "Healthy", text: waiting },
+  none: { tone: "good", label: "No problems", text: waiting },
 };
 
-/** A queue whose attempts mostly fail stands out from those in which some jobs die. */
-export function toneOf({ concern, failingAttempts }: Summary): string {
-  return concern === "failing" && failingAttempts !== undefined ? "bad" : CONCERNS[concern].tone;
+const PROBLEMS: Record<Problem["code"], string> = {
+  no_worker: "No workers",
+  no_handler: "No handler",
+  blocked: "Blocked jobs",
+  clean_up_failed: "Clean-up failed",
+  long_run: "Long run",
+  long_rate_limit: "Rate-limited",
+  dying: "Jobs dying",
+  retrying: "Retrying",
+  scheduler_held: "Skipping runs",
+  long_wait: "Long wait",
+  low_memory: "Low memory",
+};
+
+/** The problems that already say what a concern would. */
+const COVERED_BY: Partial<Record<Summary["concern"], Problem["code"][]>> = {
+  "no-workers": ["no_worker"],
+  "no-handler": ["no_handler"],
+  "clean-up": ["clean_up_failed"],
+  blocked: ["blocked"],
+  failing: ["dying", "retrying"],
+  retrying: ["dying", "retrying"],
+};
+
+/** Red is for problems. What is only happening right now may end by itself. */
+export function toneOf({ concern, problems }: Summary): string {
+  return problems.length > 0 ? "bad" : CONCERNS[concern].tone;
 }
 
 /** Whether waiting parents are healthy depends on other queues, which the Flows view examines. */
 export function ConcernBadge(queue: Summary) {
-  const { name, concern, counts } = queue;
+  const {
+    name,
+    concern,
+    counts,
+    problems: [problem],
+  } = queue;
+  if (problem !== undefined && concern !== "paused") return <Badge tone="bad">{PROBLEMS[problem.code]}</Badge>;
   if (concern === "none" && counts.awaiting_children > 0)
     return (
       <a href={href("flows", { search: name })}>
         <Badge tone="awaiting_children">Waiting on flows</Badge>
       </a>
     );
-  return <Badge tone={toneOf(queue)}>{CONCERNS[concern].label}</Badge>;
+  return <Badge tone={CONCERNS[concern].tone}>{CONCERNS[concern].label}</Badge>;
 }
 
 function concernLink({ name: queue, concern, unhandledNames: [name] }: Summary): string {
@@ -161,27 +192,75 @@ function FilteredQueues(input: Input<"overview">) {
   return <Loaded of={useRead("overview", input)}>{(data) => <QueueTable {...data} />}</Loaded>;
 }
 
-function Attention({ alerts, alertCount, errors }: Data) {
-  if (alertCount + errors.length === 0) return null;
+function problemLink({ queue, code, jobId }: Problem): string {
+  if (code === "dying" || code === "retrying") return href("failures", { queue });
+  if (jobId !== undefined) return href("job", { queue, id: jobId });
+  if (code === "clean_up_failed") return href("jobs", { queue, state: "dead", cleanUp: "failed" });
+  return href(code === "no_worker" ? "workers" : "lanes", { queue });
+}
+
+/** Only the title is a link, so that the commands in the message can be selected. */
+function ProblemNotice(problem: Problem) {
+  const { queue, code, message } = problem;
+  return (
+    <Notice
+      tone="bad"
+      title={
+        <a href={problemLink(problem)}>
+          <bdi>{queue}</bdi>: {PROBLEMS[code]}
+        </a>
+      }
+    >
+      {message
+        .split(/`(echomq (?:'[^']*'|\\'|[^`'\\])*)`/)
+        .map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>))}
+    </Notice>
+  );
+}
+
+function hasNoProblems({ problemCount, errors, lowMemory, isPartial, queueCount }: Data): boolean {
+  return problemCount + errors.length === 0 && !lowMemory && !isPartial && queueCount > 0;
+}
+
+function Attention({ problems, problemCount, errors }: Data) {
+  if (problemCount + errors.length === 0) return null;
   return (
     <>
       <h2>
         Needs attention{" "}
-        {alertCount > alerts.length && (
+        {problemCount > problems.length && (
           <small>
-            {alerts.length} of {number(alertCount)}
+            {problems.length} of {number(problemCount)}
           </small>
         )}
       </h2>
-      <div class="thirds">
+      <div class="problems">
         {errors.map(([name, message]) => (
           <Notice key={name} tone="bad" title={`Cannot read ${name}`}>
             {message}
           </Notice>
         ))}
-        {alerts.map((queue) => (
+        {problems.map((problem) => (
+          <ProblemNotice key={`${problem.queue} ${problem.code} ${problem.jobId}`} {...problem} />
+        ))}
+      </div>
+    </>
+  );
+}
+
+/** A problem waits out deploys and short outages, but a viewer wants to see those at once. */
+function RightNow({ alerts }: Data) {
+  const queues = alerts.filter(
+    ({ concern, problems }) => !problems.some(({ code }) => COVERED_BY[concern]?.includes(code)),
+  );
+  if (queues.length === 0) return null;
+  return (
+    <>
+      <h2>Right now</h2>
+      <div class="thirds">
+        {queues.map((queue) => (
           <a key={queue.name} href={concernLink(queue)}>
-            <Notice tone={toneOf(queue)} title={queue.name}>
+            <Notice tone={CONCERNS[queue.concern].tone} title={queue.name}>
               {CONCERNS[queue.concern].text(queue)}
             </Notice>
           </a>
@@ -227,13 +306,16 @@ export function Overview({ overview }: { overview: Reading<Data> }) {
             </span>
           )
         }
-      />
+      >
+        {known && !overview.error && hasNoProblems(known) && <Badge tone="good">No problems</Badge>}
+      </Heading>
       <Loaded of={overview}>
         {(data) => (
           <>
             <Totals {...data} />
             {data.lowMemory && <LowMemory {...data.lowMemory} />}
             <Attention {...data} />
+            <RightNow {...data} />
             <div class="halves">
               <Chart
                 title="Jobs per minute"

@@ -2,16 +2,16 @@
 
 import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
-import { type Input, perform, useRead, viewer } from "../api.ts";
+import { type Input, type Output, perform, useRead, viewer } from "../api.ts";
 import { Action, FormDialog, PauseAction } from "../dialog.tsx";
 import { dateTime, exactDuration, number } from "../format.ts";
-import { Loaded, Pager, QueueLink, Time } from "../parts.tsx";
+import { Loaded, Pager, QueueLink, StateBadge, Time } from "../parts.tsx";
 import { href, useView } from "../route.ts";
 
 function Actions({ queue, id, isPaused }: { queue: string; id: string; isPaused: boolean }) {
   const run = (change: Input<"changeScheduler">["change"]) => () => perform("changeScheduler", { queue, id, change });
   return (
-    <div class="row end">
+    <div class="row end wrap">
       <Action run={run("run")} done="A job was added.">
         Run now
       </Action>
@@ -62,6 +62,32 @@ function NextRuns({ next }: { next: number[] }) {
   );
 }
 
+function LastRun({ queue, lastJobId, lastAt, lastJob, skippedAt, skipReason }: Output<"schedulers">["rows"][number]) {
+  const detail = lastJob?.state === "completed" ? undefined : (lastJob?.error ?? lastJob?.activity);
+  return (
+    <>
+      {lastJobId && (
+        <div>
+          <a class="link" href={href("job", { queue, id: lastJobId })}>
+            {lastAt ? <Time at={lastAt} /> : "Manual"}
+          </a>{" "}
+          {lastJob ? <StateBadge {...lastJob} /> : <small>no longer stored</small>}
+        </div>
+      )}
+      {detail && (
+        <div>
+          <small>{detail}</small>
+        </div>
+      )}
+      {skipReason && (
+        <small class="toned warn">
+          No job for the run due <Time at={skippedAt} />: {skipReason}
+        </small>
+      )}
+    </>
+  );
+}
+
 export function Schedulers({ queue }: { queue?: string }) {
   return (
     <Loaded of={useRead("schedulers", { queue, cursor: useView().params["cursor"] }, 10_000)}>
@@ -101,15 +127,7 @@ export function Schedulers({ queue }: { queue?: string }) {
                 "Next runs, in your time zone",
                 ({ next, isPaused }) => (isPaused ? <Badge tone="pending">Paused</Badge> : <NextRuns next={next} />),
               ],
-              [
-                "Last run",
-                (row) =>
-                  row.lastJobId && (
-                    <a class="link" href={href("job", { queue: row.queue, id: row.lastJobId })}>
-                      {row.lastAt ? <Time at={row.lastAt} /> : "Manual"}
-                    </a>
-                  ),
-              ],
+              ["Last run", (row) => <LastRun {...row} />, "wrap whole"],
               [
                 "Runs",
                 ({ fired, skipped }) => (

@@ -10,10 +10,15 @@ import { href } from "../route.ts";
 const POLL_MS = 15_000;
 
 export function StepCounts({ queue }: { queue: string }) {
-  const { rows = [], isPartial } = useRead("stepCounts", { queue }, POLL_MS).data ?? {};
+  const { rows = [], isPartial, isEstimate } = useRead("stepCounts", { queue }, POLL_MS).data ?? {};
   if (rows.length === 0) return null;
   return (
-    <Card title="Workflows by step" tools={isPartial && <small>Partial: echomq steps counts more</small>}>
+    <Card
+      title="Workflows by step"
+      tools={
+        isPartial && <small>{isEstimate ? "Estimated from an even sample" : "Partial"}: echomq steps counts more</small>
+      }
+    >
       <Table
         rows={rows}
         keyOf={({ name, step, kind }) => JSON.stringify([name, step, kind])}

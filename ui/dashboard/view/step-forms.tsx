@@ -68,17 +68,63 @@ export function EndSleepForm({ label, ...input }: Input<"endSleep"> & { label: s
 export function RedoneSteps({ queue, id, step }: Input<"redoneSteps">) {
   const { data, error } = useRead("redoneSteps", { queue, id, step }, 0);
   if (data === undefined) return <p class="full muted">{error?.message ?? "Finding the steps that will run again…"}</p>;
-  const more = data.count - data.names.length;
+  return <Names title="These steps will run again" {...data} />;
+}
+
+/** Names the undos that a workflow's cancellation runs, and the messages that it leaves unread. */
+export function CancelEffects(job: Input<"cancelPreview">) {
+  const { data, error } = useRead("cancelPreview", job, 0);
+  if (data === undefined) return <p class="full muted">{error?.message ?? "Finding the undos that will run…"}</p>;
+  const { undos, messages } = data;
+  return (
+    <>
+      <Names
+        title={undos.count > 0 ? "The undos of these steps will run" : "None of its own steps has an undo to run"}
+        {...undos}
+      />
+      {messages.count > 0 && <Names title="These messages have not been read" {...messages} />}
+    </>
+  );
+}
+
+/** `names` are the first of `count`. */
+function Names({ title, names, count }: { title: string; names: readonly string[]; count: number }) {
   return (
     <div class="full">
-      <strong>These steps will run again</strong>
-      {data.names.map((name) => (
-        <p key={name}>
+      <strong>{title}</strong>
+      {names.map((name, at) => (
+        <p key={at}>
           <code>{name}</code>
         </p>
       ))}
-      {more > 0 && <p class="muted">and {more} more</p>}
+      {count > names.length && <p class="muted">and {count - names.length} more</p>}
     </div>
+  );
+}
+
+export function CompleteForm({ label, isUndo, ...input }: Input<"completeUndo"> & { label: string; isUndo: boolean }) {
+  return (
+    <FormDialog
+      title={`Complete ${isUndo ? "the undo of " : ""}${input.step} by hand?`}
+      submit={label}
+      done={`The ${isUndo ? "undo" : "step"} was completed.`}
+      run={({ payload }) =>
+        isUndo
+          ? perform("completeUndo", input)
+          : perform("completeStep", { ...input, payload: payload?.trim() || undefined })
+      }
+    >
+      <p class="full">The workflow goes on as if the function had returned, and never calls it again.</p>
+      {!isUndo && (
+        <label class="field full">
+          Result (JSON)
+          <textarea name="payload" rows={4} placeholder="Optional" spellcheck={false} />
+        </label>
+      )}
+      <p class="full muted">
+        A try can succeed while you do the work by hand, so pause the queue or the job's lane first.
+      </p>
+    </FormDialog>
   );
 }
 

@@ -11,6 +11,9 @@ const SAMPLE_ROWS = 100;
 /** Excel's way to name the separator, on the first line. */
 const DECLARED = /^\uFEFF?"?sep=([^\r\n])"?[,;\t]*[\r\n]/i;
 
+/** The first line that Windows PowerShell's `Export-Csv` writes. */
+const TYPE_LINE = /^\uFEFF?#TYPE \w+[.:\r\n]/;
+
 const FENCE = /^```\w*$/;
 
 /** What the user said about the layout. The rest is detected. */
@@ -30,9 +33,10 @@ export interface CsvLayout {
 
 /** Detects what the options leave open. Throws CliError `bad_line` if the file can be read in two ways. */
 export function detectLayout(head: Buffer, given: LayoutOptions, warn: (text: string) => void): CsvLayout {
-  const declared = DECLARED.exec(head.toString("utf8", 0, 256))?.[1];
+  const start = head.toString("utf8", 0, 256);
+  const declared = DECLARED.exec(start)?.[1];
   const known = given.delimiter ?? declared;
-  const from = given.headerLine ?? (declared === undefined ? 1 : 2);
+  const from = given.headerLine ?? (declared === undefined && !TYPE_LINE.test(start) ? 1 : 2);
   const candidates = (known === undefined ? DELIMITERS : [known]).map((delimiter) => {
     const rows = sampleRows(head, delimiter, from + SAMPLE_ROWS).filter((row) => row.row >= from && !isBlank(row));
     const table = rows.slice(given.headerLine === undefined ? titleLength(rows) : 0);

@@ -1,4 +1,4 @@
-/** Warns of rows that reports put among their data. They still become jobs, because each sign is only a guess. */
+/** Warns of rows that reports put among their data, and of short ones. They still become jobs: each sign is a guess. */
 
 import { quote } from "../../../protocol/quote.ts";
 import type { CsvRow } from "./csv-rows.ts";
@@ -13,8 +13,8 @@ const CELL_LENGTH_MAX = 60;
 
 const matches = (form: RegExp, cell = "") => cell.length <= CELL_LENGTH_MAX && form.test(cell);
 
-/** Returns a function to call with each data row in order. It warns once of each kind of row. */
-export function watchForNonData(warn: (text: string) => void): (row: CsvRow) => void {
+/** Returns a function to call with each data row in order, and the column count. It warns once of each kind of row. */
+export function watchForNonData(warn: (text: string) => void): (row: CsvRow, columns: number) => void {
   const reported = new Set<string>();
   let first: CsvRow | undefined;
   let count = 0;
@@ -23,8 +23,14 @@ export function watchForNonData(warn: (text: string) => void): (row: CsvRow) => 
     reported.add(kind);
     warn(`row ${row} looks like ${kind} (${quote(cells.find(Boolean))}), but becomes a job like any other row`);
   }
-  return (row) => {
+  return (row, columns) => {
     count++;
+    if (row.cells.length < columns && !reported.has("short")) {
+      reported.add("short");
+      warn(
+        `row ${row.row} has only ${row.cells.length} of ${columns} values, and may be cut short. Missing values are empty, in later rows too`,
+      );
+    }
     const label = row.cells.find(Boolean);
     if (matches(RULE, label)) report("a divider", row);
     else if (count === 1) first = row;

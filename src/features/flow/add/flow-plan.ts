@@ -231,10 +231,11 @@ export class FlowPlanner {
    * @throws EchoMQError `flow_cycle`, `flow_too_deep`, `flow_too_large`, `flow_duplicate_id`, `flow_parent_as_child`,
    *   `invalid_queue`, and job validation errors.
    */
-  async tree(literal: unknown, key = "", { lane = "", isCalled = false } = {}): Promise<FlowPlan> {
+  async tree(literal: unknown, key = "", { lane = "", isCalled = false, isOfStep = false } = {}): Promise<FlowPlan> {
     const items: OpenItem[] = [];
     this.#grow(literal, { items, path: [], at: key, key, parent: undefined, inherited: inheritanceFrom(lane) });
     if (isCalled) for (const item of items) item.draft = withStoredOptions(item.draft, { called: 1 });
+    else if (isOfStep) for (const item of items) item.draft = withStoredOptions(item.draft, { ofStep: 1 });
     return await closed(items, key !== "");
   }
 

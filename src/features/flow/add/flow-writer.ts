@@ -3,7 +3,7 @@
  *
  * A parent with children in its own queue is stored atomically. Any other flow takes several calls, because its queues
  * may be on different cluster nodes. Each parent records all its children before any is stored, so it cannot start
- * early (rule F2 in docs/reference/flow-rules.md).
+ * early (rule F2 in docs/reference/jobs/flow-rules.md).
  *
  * Most of this file is about writing a flow again: after a lost reply, or when a failed add is repeated (F3). The
  * difficulty is that a completed job is deleted. A child without a job hash may never have been stored, or may have
@@ -251,8 +251,8 @@ export class FlowWriter {
   }
 
   /**
-   * Throws if a backlog cap has no room for a new flow (N6 in docs/reference/lane-rules.md). A flow that was begun
-   * earlier may always be finished (F3).
+   * Throws if a backlog cap has no room for a new flow (N6 in docs/reference/queues/lane-rules.md). A flow that was
+   * begun earlier may always be finished (F3).
    */
   async #rejectIfFull({ items, root }: FlowPlan): Promise<void> {
     if (items.length === 1 || this.#options.isRootStored === true) return;

@@ -5,6 +5,7 @@
  * what they decided along with the job.
  */
 
+import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../../core/support/defaults.ts";
 import { type Definition, definitionOf } from "../../job/definition.ts";
 import { overridingOptions, type SharedJobOptions } from "../../job/job-options.ts";
 import { impliedLane, impliedTags } from "../../job/job-rules.ts";
@@ -27,11 +28,11 @@ export interface AppliedDefinition {
 /**
  * Returns a job and its descendants in a form that can be cloned. Invalid jobs are left for the worker to reject.
  *
- * @throws EchoMQError `invalid_payload`, `invalid_lane`.
+ * @throws EchoMQError `invalid_payload`, `invalid_lane`, `payload_too_large`.
  */
 export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] = []): Promise<Job> {
   if (typeof job !== "object" || job === null || ancestors.includes(job)) return job;
-  const { name = "", data = {}, children } = job as Partial<FlowJob>;
+  const { name = "", data = {}, opts, children } = job as Partial<FlowJob>;
   const copy: Record<string, unknown> = {};
   if (Array.isArray(children))
     copy["children"] = await Promise.all(children.map((child: unknown) => portableJob(child, [...ancestors, job])));
@@ -39,10 +40,13 @@ export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] =
   if (store !== undefined) {
     const { schemas = {}, laneOf, tagsOf, defaultJobOptions = {}, jobOptions = {}, codec } = store;
     const schema = Object.hasOwn(schemas, name) ? schemas[name] : undefined;
-    const valid = await whenRunnable(schema, { data, codec: new PayloadCodec(codec) }, (result) => result);
+    const defaults = overridingOptions(defaultJobOptions, jobOptions[name] ?? {});
+    // This only protects the heap. The worker applies the exact limit, after compression.
+    const bytesMax = Math.max((opts?.sizeLimit ?? defaults.sizeLimit) || 0, PAYLOAD_BYTES_MAX_DEFAULT);
+    const valid = await whenRunnable(schema, { data, codec: new PayloadCodec(codec), bytesMax }, (result) => result);
     if (valid.data !== data) copy["data"] = valid.data;
     copy[APPLIED] = {
-      defaultJobOptions: overridingOptions(defaultJobOptions, jobOptions[name] ?? {}),
+      defaultJobOptions: defaults,
       lane: laneOf && impliedLane(laneOf, valid.output),
       tags: tagsOf && impliedTags(tagsOf, valid.output),
       hasCodec: codec !== undefined,

@@ -151,8 +151,13 @@ export async function failIfNeverStored(engine: Engine, parent: JobPlace, child:
   if (state !== undefined || !(await isOpen())) return;
   // It may have ended and been deleted, with its outcome still on the way.
   await flushSignals(engine, child.queueName);
-  const signal = { parent: parent.id, child: child.id, policy: POLICY_WORDS.ignore, error: MISSING_ERROR };
-  if (await isOpen()) await new Flows(engine).fail(parent.queueName, signal);
+  if (await isOpen()) await failCalledChild(engine, parent, child.id);
+}
+
+/** Records in the parent that the child of a `step.call` does not exist. It touches only the parent's queue. */
+export async function failCalledChild(engine: Engine, parent: JobPlace, childId: string): Promise<void> {
+  const signal = { parent: parent.id, child: childId, policy: POLICY_WORDS.ignore, error: MISSING_ERROR };
+  await new Flows(engine).fail(parent.queueName, signal);
 }
 
 async function suspicionOf(engine: Engine, parent: JobPlace, child: Child): Promise<StrandedChild[]> {

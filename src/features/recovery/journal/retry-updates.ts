@@ -1,6 +1,7 @@
 /** The two things that a retry can do to a step, reopen it or discard it, and what follows for the steps around it. */
 
-import { internalName, type Journal, publicName, type StepEntry } from "../../steps/journal/journal.ts";
+import { internalName, type Journal, publicName } from "../../steps/journal/journal.ts";
+import type { StepEntry } from "../../steps/journal/step-entry.ts";
 
 /** The `order` of a step that has not ended. */
 export const NEVER: number = Number.POSITIVE_INFINITY;
@@ -125,7 +126,7 @@ export function reopened(journal: Journal, name: string, entry: StepEntry): Step
   if (entry.kind === "run" || entry.kind === "undo")
     return { ...open, failed: undefined, crashes: undefined, dueAt: undefined };
   // Its `failures` tell the next run to retry the child.
-  if (entry.child !== undefined)
+  if (open.kind === "call" && open.child !== undefined)
     return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };
   const received = { message: undefined, messageNumber: undefined, sentAt: undefined, redelivered: undefined };
   return entry.dueAt === undefined ? undefined : { ...open, failed: undefined, failures: undefined, ...received };

@@ -12,19 +12,31 @@ import { batchesByQueue, editFlow } from "../../flow/commands/flow-steps.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import { hasUndos, type Journal, type StepEntry } from "../../steps/journal/journal.ts";
+import { hasUndos, type Journal } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readOwnChildren } from "../../steps/journal/step-commands.ts";
+import type { StepEntry } from "../../steps/journal/step-entry.ts";
 import { applyRetry } from "../journal/retry-changes.ts";
+import { childrenIn } from "./retry-effects.ts";
 
-/** The children that must not run now, of a workflow in a `state` other than `dead`. */
-export async function readUnwantedChildren(engine: Engine, job: JobPlace, state?: string): Promise<JobPlace[]> {
+/**
+ * For a workflow in a `state` other than `dead`, reads the `unwanted` children, which must not run now, and those whose
+ * calls have `failed`. Only the handler knows whether it has replaced the work of the latter.
+ */
+export async function readGivenUpChildren(
+  engine: Engine,
+  job: JobPlace,
+  state?: string,
+): Promise<Record<"unwanted" | "failed", JobPlace[]>> {
   const journal = await readIntactJournal(engine, job);
-  if (journal === undefined) return [];
+  if (journal === undefined) return { unwanted: [], failed: [] };
+  // A pending retry can reopen a failed call.
+  const failed = journal.fields.has(FIELD.retry) ? [] : childrenIn(journal, "failed");
   const calls = abandonedCalls(journal, state === "completed");
   // After a retry that redoes its steps, it retries the children of `context.children` itself when it reaches them.
   const isRedoing = journal.fields.has(FIELD.baseEpoch) && state !== "awaiting_children";
-  return isRedoing ? [...calls, ...(await readOwnChildren(engine, job, "open")).map(placeOf)] : calls;
+  const own = isRedoing ? await readOwnChildren(engine, job, "open") : [];
+  return { unwanted: [...calls, ...own.map(placeOf)], failed };
 }
 
 /** Those of its calls. It applies a pending retry to `journal`. */

@@ -4,13 +4,16 @@
  * The index `blocked` can also list jobs that have finished or are gone, so the job hash decides.
  */
 
+import { ifDenied } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import { memberPages } from "../../command/id-page.ts";
-import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { readParents } from "../../flow/read/flow-parents.ts";
 import { type BlockedState, blockedOf } from "../../job/blocked-state.ts";
+import { OPERATOR_TRY } from "../../steps/journal/journal-fields.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
 
 const PAGE_JOBS = 200;
@@ -83,12 +86,30 @@ export async function tryBlockedJob(
   by: "operator" | "worker" = "operator",
 ): Promise<boolean> {
   const [state, blocked, token] = await readFields(engine, job, "state", "blocked", "attempts");
-  const reason = blockedOf(state, blocked)?.reason;
+  const { reason, stopped } = blockedOf(state, blocked) ?? {};
   if (reason === undefined) return false;
   // A worker's start says nothing about an outage, and each worker of a deploy would replay the whole backlog.
   if (reason === "failing" && by === "worker") return true;
-  await new StepCommands(engine, job).resume(Number(token), by === "operator" ? 0 : undefined);
+  await new StepCommands(engine, job).resume(Number(token), by === "operator" ? OPERATOR_TRY : undefined);
+  if (stopped !== undefined) await wakeAncestors(engine, job);
   return true;
+}
+
+/**
+ * Has the workflows that a job blocks look at it again, which restarts none of their tries. They stopped looking when
+ * its tries stopped, so they would otherwise be listed as blocked until it ends.
+ */
+export async function wakeAncestors(engine: Engine, job: JobPlace): Promise<void> {
+  const family = new Map([[keyOf(job), job]]);
+  for (const { id, queueName } of family.values()) {
+    for (const parent of await readParents(engine, queueName, id)) {
+      const fields = await readFields(engine, parent, "state", "blocked", "attempts").catch(ifDenied);
+      const [state, blocked, token] = fields ?? [];
+      const isBlocked = state === "scheduled" && blockedOf(state, blocked)?.child !== undefined;
+      if (isBlocked) await new StepCommands(engine, parent).resume(Number(token), undefined).catch(ifDenied);
+      if (isBlocked || state === "awaiting_children") family.set(keyOf(parent), parent);
+    }
+  }
 }
 
 /** Makes every blocked job ready until `isStopped`, and drops the other entries of the index. */

@@ -80,7 +80,7 @@ export class BulkRetry {
     for (const id of this.#parents) {
       if ((await this.#withoutSkipped([id], true)).length === 0) continue;
       const parent = { id, queueName: this.#source.queue };
-      const { retried } = await this.#retrier.retryWithDescendants([parent], this.#skipping, "bulk_");
+      const { retried } = await this.#retrier.retryWithDescendants(parent, this.#skipping, "bulk_");
       for (const job of retried) if (job.queueName === this.#source.queue && this.#parents.delete(job.id)) count += 1;
       onProgress?.(count);
     }
@@ -101,6 +101,10 @@ export class BulkRetry {
     const { inOrder, outOfOrder } = await this.#order.arrange(ids.filter((_, at) => found[at] === undefined));
     await this.#skip(outOfOrder.map((id) => ({ id, reason: "out_of_order", cause: undefined })));
     this.#outOfOrderCount += outOfOrder.length;
+    for (const id of inOrder) {
+      const job = { id, queueName: this.#source.queue };
+      if (await skips.isLeftBehind(job)) this.#retrier.consequences.add("parent_gave_up", job);
+    }
     return inOrder;
   }
 

@@ -6,16 +6,14 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { assertValidId } from "../../../protocol/id.ts";
-import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
+import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { decodeFeditRetry, type FeditRetry } from "../../command/reply/flow/fedit.generated.ts";
 import { POLICY_WORDS } from "../../flow/commands/flow-commands.ts";
 import { batchesByQueue, editFlow, JOBS_PER_CALL } from "../../flow/commands/flow-steps.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
-import { readParents, rowState } from "../../flow/read/flow-parents.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
 import { findStranded, resolveStranded } from "../../flow/relay/stranded-children.ts";
 import type { RetryOutcome } from "../../job/job-arguments.ts";
@@ -55,16 +53,20 @@ export class FlowRetrier {
   /** Retries one job. In the mode `leaf`, its dead required descendants go first. */
   async retryJob(job: JobPlace, mode: RetryMode = "leaf", skipping: Skipping = "none"): Promise<RetryOutcome> {
     const [outcome = "gone"] = await this.send(job.queueName, mode, [job.id]);
-    if (outcome === "has_children") return (await this.retryWithDescendants([job], skipping)).outcome;
+    if (outcome === "has_children") return (await this.retryWithDescendants(job, skipping)).outcome;
     if (outcome === "ok" || outcome === "gone") return outcome;
     return mode === "completed" ? "not_completed" : "not_dead";
   }
 
-  /** Retries jobs after their dead required descendants. The first job decides between `gone` and `not_dead`. */
-  async retryWithDescendants(jobs: JobPlace[], skipping: Skipping, modePrefix: "" | "bulk_" = ""): Promise<FlowRetry> {
+  /** Retries a job after its dead required descendants. */
+  async retryWithDescendants(job: JobPlace, skipping: Skipping, modePrefix: "" | "bulk_" = ""): Promise<FlowRetry> {
     const plan = new RetryPlan(this.engine, skipping);
-    const states: (string | undefined)[] = [];
-    for (const job of jobs) states.push(await plan.add(job));
+    const state = await plan.add(job);
+    return state === undefined ? { outcome: "gone", retried: [], missing: [] } : await this.apply(plan, modePrefix);
+  }
+
+  /** Retries the jobs of a plan, children first. */
+  async apply(plan: RetryPlan, modePrefix: "" | "bulk_" = ""): Promise<FlowRetry> {
     if (plan.missing.length > 0) return { outcome: "child_missing", retried: [], missing: plan.missing };
     for (const retry of plan.retries) await prepare(this.engine, retry);
     const retried: JobPlace[] = [];
@@ -79,22 +81,8 @@ export class FlowRetrier {
       }
       if (height > 0) await readEach(level, (parent) => recheck(this.engine, parent));
     }
-    const outcome = retried.length > 0 ? "ok" : states[0] === undefined ? "gone" : "not_dead";
-    return { outcome, retried, missing: [] };
+    return { outcome: retried.length > 0 ? "ok" : "not_dead", retried, missing: [] };
   }
-}
-
-/** Returns a job, and its ancestors as far as they are dead or wait for children. */
-export async function withAncestors(engine: Engine, job: JobPlace): Promise<JobPlace[]> {
-  const family = new Map([[keyOf(job), job]]);
-  for (const { id, queueName } of family.values()) {
-    if (family.size > FLOW_JOBS_MAX) break;
-    for (const parent of await readParents(engine, queueName, id)) {
-      const state = await rowState(engine, parent);
-      if (state === "dead" || state === "awaiting_children") family.set(keyOf(parent), parent);
-    }
-  }
-  return [...family.values()];
 }
 
 /** Records skipped children in a parent, and links the other children to it. */

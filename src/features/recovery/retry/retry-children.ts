@@ -40,7 +40,7 @@ export async function retryDeadChildren(engine: Engine, parent: JobPlace, known:
     if (child.key !== undefined && (await hasLostChildren(engine, parent, job)))
       return (await discardJobs(engine, job.queueName, "dead", [job.id], false)) > 0;
     if (overridesChildren !== "none") await retrier.retryJob(job);
-    else if ((await retrier.retryWithDescendants([job], "none", "bulk_")).outcome !== "ok") await failIfCancelled();
+    else if ((await retrier.retryWithDescendants(job, "none", "bulk_")).outcome !== "ok") await failIfCancelled();
     return false;
   });
   return removed.includes(true);

@@ -5,20 +5,15 @@ import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { SSEND_BUFFERED_BYTES_MAX, SSEND_BUFFERED_MAX } from "../../../transition/spec-names.generated.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
+import { isBlocked } from "../../steps/blocking/block-state.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import {
-  byStart,
-  counterOf,
-  type Journal,
-  publicName,
-  type StepEntry,
-  type StepState,
-} from "../../steps/journal/journal.ts";
+import { byStart, counterOf, type Journal, publicName } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readEntries } from "../../steps/journal/journal-reader.ts";
 import { isStale, storedMessageOf } from "../../steps/journal/stale-steps.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
-import { invalidStep } from "../../steps/step-errors.ts";
+import type { StepEntry, StepState } from "../../steps/journal/step-entry.ts";
+import { invalidStep } from "../../steps/journal/step-errors.ts";
 import { readMarks } from "../job-marks.ts";
 import { applyOperatorChanges } from "../journal/operator-changes.ts";
 import { mayHaveRolledBack } from "../journal/retry-changes.ts";
@@ -112,7 +107,7 @@ export async function readRedoneSteps(engine: Engine, job: JobPlace, fromStep: s
   if (read === "gone") return undefined;
   const { journal, state } = read;
   if (state === "dead" || state === "completed") journal.fields.set(FIELD.retry, state);
-  else if (!journal.fields.has(FIELD.blocked)) return undefined;
+  else if (!isBlocked(journal)) return undefined;
   if (!journal.entries.has(fromStep))
     throw invalidStep(fromStep, `is not a step of job ${job.id}. List them with getSteps.`);
   const before = [...journal.entries].sort(([, a], [, b]) => byStart(a, b));

@@ -8,10 +8,11 @@ import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { readChildrenIn } from "../../flow/read/child-pages.ts";
 import { type Child, openChildren, placeOf } from "../../flow/read/flow-children.ts";
 import { flushSignals } from "../../flow/relay/flow-delivery.ts";
-import { readMarks } from "../job-marks.ts";
+import { type JobMarks, readMarks } from "../job-marks.ts";
 
 /** A dead job to retry. */
 export interface PlannedRetry extends JobPlace {
+  readonly marks: JobMarks;
   /** 0 for a job without unfinished children, otherwise one more than its highest planned child. */
   readonly height: number;
   /** `wait`: it waits for its unfinished children first. */
@@ -28,6 +29,7 @@ export type Skipping = "none" | "gone" | "failed";
 /** What the plan needs to know of a job. */
 interface Snapshot extends JobPlace {
   readonly state: string | undefined;
+  readonly marks: JobMarks;
   readonly hasRun: boolean;
   readonly diedWaiting: boolean;
   readonly openCount: number;
@@ -58,12 +60,12 @@ export class RetryPlan {
   }
 
   async #read({ id, queueName }: JobPlace): Promise<Snapshot> {
-    const [{ state, attempts, failed_child: failedChild, cleanUp, stopReason, hasSteps }, openCount] =
-      await Promise.all([
-        readMarks(this.#engine, { id, queueName }, "attempts", "failed_child"),
-        openChildren(this.#engine, queueName, id),
-      ]);
-    const job = { id, queueName, state, hasRun: attempts !== "0" };
+    const [marks, openCount] = await Promise.all([
+      readMarks(this.#engine, { id, queueName }, "attempts", "failed_child"),
+      openChildren(this.#engine, queueName, id),
+    ]);
+    const { state, attempts, failed_child: failedChild, cleanUp, stopReason, hasSteps } = marks;
+    const job = { id, queueName, state, marks, hasRun: attempts !== "0" };
     // A workflow that has cleaned up must redo its own steps first. It retries its children when it reaches them.
     const hasCleanedUp = cleanUp !== undefined || (stopReason !== undefined && hasSteps);
     if (state === "dead" && hasCleanedUp) return { ...job, diedWaiting: false, openCount: 0 };
@@ -72,7 +74,7 @@ export class RetryPlan {
 
   /** Plans a job and returns its height. `addedBy` is the job whose handler added it, if any. */
   async #visit(job: Snapshot, addedBy?: Snapshot): Promise<number> {
-    const { id, queueName, state } = job;
+    const { id, queueName, state, marks } = job;
     if (state !== "dead" && state !== "awaiting_children") return 0;
     const known = this.#heights.get(keyOf(job));
     if (typeof known === "number") return known;
@@ -96,7 +98,7 @@ export class RetryPlan {
     this.#heights.set(keyOf(job), height);
     const mode = !job.wasInterrupted && (job.diedWaiting || awaited.length > 0) ? "wait" : "run";
     const substitutes = awaited.filter(({ substituteId }) => substituteId !== undefined);
-    if (state === "dead") this.retries.push({ id, queueName, height, mode, skipped, substitutes });
+    if (state === "dead") this.retries.push({ id, queueName, marks, height, mode, skipped, substitutes });
     return height;
   }
 

@@ -9,13 +9,14 @@ import { textOf } from "../../../protocol/bytes.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
+import { isOfWorkflow } from "../../job/stored-options.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
 import type { Journal } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { decideRetry } from "../decide-retry.ts";
 import { type JobMarks, readMarks, readUserCancelledAt } from "../job-marks.ts";
 import { applyRetry } from "../journal/retry-changes.ts";
-import { readUnwantedChildren } from "./abandoned-calls.ts";
+import { readGivenUpChildren } from "./abandoned-calls.ts";
 import { childrenIn } from "./retry-effects.ts";
 import { requiredChildren, unseen } from "./retry-plan.ts";
 import { supersededChildren } from "./superseded-children.ts";
@@ -53,7 +54,7 @@ type SkipCause = { readonly reason: RetrySkipReason; readonly job: JobPlace } | 
 /** A job as a member of its flow. */
 interface Member {
   readonly job: JobPlace;
-  readonly marks: JobMarks;
+  readonly marks: JobMarks & { readonly opts: string | undefined };
   /** Why a bulk retry skips it for its own sake. The fields below are absent then. */
   readonly reason?: RetrySkipReason | undefined;
   /** Only a dead job has this and `successor`, so a search for relatives ends at any other. */
@@ -66,6 +67,8 @@ interface Member {
   readonly replaced?: readonly JobPlace[];
   /** The children whose failure its handler has reacted to or, if it is not dead, is about to. */
   readonly caught?: readonly JobPlace[];
+  /** The children of its failed calls, if it is not dead. */
+  readonly failed?: readonly JobPlace[];
 }
 
 /** Checks one batch of jobs. It reads each job once, so do not keep it across retries. */
@@ -87,6 +90,19 @@ export class RetrySkips {
       (await this.#findInAncestors(member, new Set([keyOf(job)])));
     if (found === undefined) return undefined;
     return { id: job.id, reason: found.reason, cause: keyOf(found.job) === keyOf(job) ? undefined : found.job };
+  }
+
+  /**
+   * Whether a workflow has gone on without a job. That is no reason to skip it, because a receipt that is still owed
+   * looks the same as a parcel that another carrier has taken. After `find`, this reads nothing.
+   */
+  async isLeftBehind(job: JobPlace, seen: Set<string> = new Set()): Promise<boolean> {
+    const child = await this.#read(job);
+    if (child.parent === undefined || seen.has(keyOf(job))) return false;
+    const { marks, failed = [] } = await this.#read(child.parent);
+    if (marks.status === "gone") return isOfWorkflow(child.marks.opts ?? "");
+    if (failed.some((each) => keyOf(each) === keyOf(job))) return true;
+    return await this.isLeftBehind(child.parent, seen.add(keyOf(job)));
   }
 
   async #findInDescendants(member: Member, isParent: boolean, seen: Set<string>): Promise<SkipCause> {
@@ -177,9 +193,13 @@ export class RetrySkips {
 }
 
 async function readMember(engine: Engine, job: JobPlace): Promise<Member> {
-  const marks = await readMarks(engine, job, "parent", "parent_queue", "successor");
+  const marks = await readMarks(engine, job, "parent", "parent_queue", "successor", "opts");
   const { state, status, hasSteps, parent: id = "", parent_queue: queue = "", successor } = marks;
-  if (state !== "dead") return { job, marks, caught: hasSteps ? await readUnwantedChildren(engine, job, state) : [] };
+  if (state !== "dead") {
+    if (!hasSteps) return { job, marks };
+    const { unwanted, failed } = await readGivenUpChildren(engine, job, state);
+    return { job, marks, caught: unwanted, failed };
+  }
   const needsJournal = hasSteps && (status === "failed" || status === "undone");
   const journal = needsJournal ? await readIntactJournal(engine, job) : undefined;
   const decision = decideRetry({ marks, isBlocked: false, journal }, "bulk");

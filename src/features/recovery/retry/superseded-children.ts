@@ -13,7 +13,7 @@ import { placeOf } from "../../flow/read/flow-children.ts";
 import { hasWaitingParent } from "../../flow/read/flow-parents.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import type { StepChild, StepEntry } from "../../steps/journal/journal.ts";
+import type { StepChild, StepEntry } from "../../steps/journal/step-entry.ts";
 import { readMarks } from "../job-marks.ts";
 import { isUndone } from "../journal/retry-updates.ts";
 

@@ -1,12 +1,10 @@
-/**
- * Moves a run whose handler has ended to its next phase, and waits for the steps that the phase lets go on.
- */
+/** Moves a run whose handler has ended to its next phase, and waits for the steps that the phase lets go on. */
 
 import { RequeueError } from "../../retry/control-error.ts";
-import type { Ending } from "../execution/running-step.ts";
+import type { RunParts } from "../execution/run-parts.ts";
+import type { OpenedJournal } from "../host/step-host.ts";
 import type { Change } from "../journal/journal.ts";
-import type { RunParts } from "../replay/run-parts.ts";
-import type { OpenedJournal } from "../step-host.ts";
+import type { Ending } from "../state/step-call.ts";
 import { isBehind } from "../versions/mismatch.ts";
 
 /** How long a replay may take to declare the undos, and clean-up code may take between steps, without a job timeout. */
@@ -31,7 +29,7 @@ export async function enterPhase(run: RunParts, phase: "ending" | "undoing"): Pr
   const { state, conditions, sideCalls } = run;
   // A replay that collects undos can leave outcomes undelivered, because the code after them may crash or no longer
   // match. Only the outcomes of undos are delivered from here on, so that the handler does not go on beside them.
-  if (state.phase === "collecting" || state.phase === "stopped")
+  if (state.phase === "collecting" || state.phase === "frozen")
     run.outcomes.keepOnly(({ entry }) => entry.kind === "undo");
   Object.assign(state, { phase, endCauses: run.causes.chain() });
   const isSettled = () =>
@@ -52,10 +50,10 @@ export function replayLimitMs({ timeoutMs }: OpenedJournal): number {
   return timeoutMs || CLEAN_UP_MS_DEFAULT;
 }
 
-/** Gives the handler the full time for its next pause. A dry run, whose phase is `stopped`, sets its own limits. */
+/** Gives the handler the full time for its next pause. A dry run, whose phase is `frozen`, sets its own limits. */
 export function restartTimeout({ state, host, tasks, opened }: RunParts): void {
   if (state.phase === "collecting") host.extendTimeout(replayLimitMs(opened) + BRANCHES_MS);
-  else if (state.phase !== "stopped") tasks.extendTimeout();
+  else if (state.phase !== "frozen") tasks.extendTimeout();
 }
 
 /** Stores groups of changes, and requeues the job without using an attempt. */

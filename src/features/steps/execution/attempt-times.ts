@@ -1,8 +1,8 @@
 /** Adds to a step's entry how the time of an attempt was spent (journal/step-times.ts). */
 
-import type { StepEntry } from "../journal/journal.ts";
+import type { Deadline } from "../contract/step-request.ts";
+import type { FunctionEntry } from "../journal/step-entry.ts";
 import { WAIT_MS_MIN, type WorkTimes } from "../journal/step-times.ts";
-import type { Deadline } from "../step-request.ts";
 
 /** When an attempt ran. If it waited for permits, also how long, and for which limiter. */
 export interface AttemptTimes {
@@ -14,10 +14,10 @@ export interface AttemptTimes {
 
 /** Completes the entry that an attempt has turned `before` into. With a `deadline`, the step runs again then. */
 export function withTimes(
-  before: StepEntry,
-  { entry, deadline }: { readonly entry: StepEntry; readonly deadline?: Deadline },
+  before: FunctionEntry,
+  { entry, deadline }: { readonly entry: FunctionEntry; readonly deadline?: Deadline },
   { startedAt, finishedAt, work, via = before.limiter ?? before.via }: AttemptTimes,
-): StepEntry {
+): FunctionEntry {
   if (entry.state === "completed") {
     const isLate = startedAt - entry.startedAt >= WAIT_MS_MIN || entry.failures !== undefined;
     if (work === undefined && !isLate) return entry;
@@ -32,7 +32,7 @@ export function withTimes(
 }
 
 /** Notes an attempt that was told to stop. Returns the same entry if that was too short to show. */
-export function withAborted(entry: StepEntry, { startedAt, finishedAt, work, via }: AttemptTimes): StepEntry {
+export function withAborted(entry: FunctionEntry, { startedAt, finishedAt, work, via }: AttemptTimes): FunctionEntry {
   if (finishedAt - startedAt < WAIT_MS_MIN) return entry;
   const aborted = { at: Math.round(finishedAt), work: work ?? [Math.round(finishedAt - startedAt)] };
   return { ...entry, aborted, via: via ?? entry.via };

@@ -1,18 +1,16 @@
-/**
- * Turns what a child job reported to its parent into the outcome of a call.
- */
+/** Turns what a child job reported to its parent into the outcome of a call. */
 
 import { textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { parseJobError } from "../../job/job-error.ts";
 import { DROPPED_RESULT, meansNothing } from "../../payload/payload-codec.ts";
-import type { StepEntry, StepError } from "../journal/journal.ts";
 import type { ChildOutcome } from "../journal/step-commands.ts";
-import { stepErrorOf, storedError, withFailure } from "../step-errors.ts";
+import type { StepEntry, StepError } from "../journal/step-entry.ts";
+import { stepErrorOf, storedError, withFailure } from "../journal/step-errors.ts";
 
 /** Returns the entry of a call whose child has finished. */
-export function endedCall(entry: StepEntry, { isDone, value }: ChildOutcome, now: number): StepEntry {
-  const failed = (error: StepError): StepEntry => ({
+export function endedCall(entry: StepEntry<"call">, { isDone, value }: ChildOutcome, now: number): StepEntry {
+  const failed = (error: StepError): StepEntry<"call"> => ({
     ...withFailure(entry, { startedAt: entry.startedAt, finishedAt: now, error }),
     state: "failed",
   });
@@ -29,9 +27,9 @@ export function endedCall(entry: StepEntry, { isDone, value }: ChildOutcome, now
 /**
  * Returns the entry of a call whose child was cancelled. A child that has died reports its last error as the cause.
  */
-export function stoppedCall(entry: StepEntry, outcome: ChildOutcome | undefined): StepEntry {
+export function cancelledCall(entry: StepEntry, outcome: ChildOutcome | undefined): StepEntry {
   const childError = outcome && parseChildError(textOf(outcome.value)).cause;
-  return childError === undefined ? entry : { ...entry, childError };
+  return childError === undefined || entry.kind !== "call" ? entry : { ...entry, childError };
 }
 
 /** Reads back the text that `errorText` wrote. */

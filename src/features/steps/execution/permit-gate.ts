@@ -9,7 +9,7 @@
 import type { Clock, Timer } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { PermitWait } from "../../retry/control-error.ts";
-import type { Deadline } from "../step-request.ts";
+import type { Deadline } from "../contract/step-request.ts";
 
 /** How many steps start in place of one that has its permit or has ended. */
 const STARTS_PER_PERMIT = 2;

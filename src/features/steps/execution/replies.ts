@@ -7,8 +7,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import type { Change, StepEntry } from "../journal/journal.ts";
+import type { Change } from "../journal/journal.ts";
 import { PREFIX } from "../journal/journal-fields.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
 
 /** The server stores no larger reply. */
 const REPLY_BYTES_MAX = 2 ** 20;

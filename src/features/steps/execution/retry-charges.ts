@@ -5,10 +5,11 @@
  * every waiting step would ask and be stored again whenever the limit lets a few of them run.
  */
 
-import type { Journal, StepEntry } from "../journal/journal.ts";
-import type { StepCall } from "../replay/step-call.ts";
-import type { StepHost } from "../step-host.ts";
-import type { Deadline } from "../step-request.ts";
+import type { Deadline } from "../contract/step-request.ts";
+import type { StepHost } from "../host/step-host.ts";
+import type { Journal } from "../journal/journal.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
+import type { FunctionCall, StepCall } from "../state/step-call.ts";
 import type { WaitingSteps } from "./waiting-steps.ts";
 
 /** What {@link RetryCharges} needs from its run. */
@@ -51,7 +52,7 @@ export class RetryCharges {
   }
 
   /** Returns whether the step may run now. Otherwise it is handed back to the run, which uses no attempt. */
-  async charge(call: StepCall): Promise<boolean> {
+  async charge(call: FunctionCall): Promise<boolean> {
     const { mayStart, onIdle, onWaiting } = this.#owner;
     const before = this.#refusal;
     const asking = this.#last.then(() => (this.#refusal === before && mayStart(call) ? this.#ask() : undefined));

@@ -4,9 +4,9 @@
  */
 
 import { type RunSpan, type TracedStep, unlessThrown } from "../../job/telemetry.ts";
-import type { StepEntry } from "../journal/journal.ts";
-import type { StepContext } from "../step.ts";
-import { stepFailed } from "../step-errors.ts";
+import type { StepContext } from "../contract/step.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
+import { stepFailed } from "../journal/step-errors.ts";
 
 /** Starts a span for a step of the current job. */
 export type BeginStep = (step: Pick<TracedStep, "name" | "kind" | "attempt" | "startedAt">) => RunSpan | undefined;

@@ -10,8 +10,8 @@ import { within } from "../../../core/support/with-deadline.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
-import type { StepEntry } from "../journal/journal.ts";
-import type { StepHost } from "../step-host.ts";
+import type { StepHost } from "../host/step-host.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
 
 /** How often one value may stall its codec for the job's whole timeout. */
 const STALLS_MAX = 2;

@@ -107,7 +107,6 @@ export class JournalIndex {
 }
 
 function resumesOften({ entries }: Journal): boolean {
-  return (
-    [...entries.values()].filter(({ state, dueAt }) => state === "waiting" && dueAt !== undefined).length >= TIMERS_MIN
-  );
+  const timers = [...entries.values()].filter(({ state, dueAt }) => state === "waiting" && dueAt !== undefined);
+  return timers.length >= TIMERS_MIN;
 }

@@ -6,7 +6,7 @@
 import { createContextSlot } from "../../../core/engine/context-ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { JobPlace } from "../../command/job-place.ts";
-import { isEntryField, parseEntry, parseJournal } from "./journal.ts";
+import { isEntryField, parseEntry, parseJournal, STEPS_BYTES_MAX } from "./journal.ts";
 import { FIELD, isWorkerField, PREFIX } from "./journal-fields.ts";
 import { isIndexed, LOG_WRITES, logField, parseLogEntry } from "./journal-index.ts";
 import { MailboxReader, messageNumbers } from "./mailbox-reader.ts";
@@ -19,9 +19,6 @@ export type JournalFields = ReadonlyMap<string, Bytes>;
 /** The most messages in an outline, and their expected size. Only their names are shown. */
 const OUTLINE_MESSAGES = 100;
 const OUTLINE_MESSAGE_BYTES = 2 ** 17;
-
-/** The most that a journal's steps can have in all. */
-const STEPS_BYTES_MAX = 2 ** 24;
 
 /** Where a copy keeps the numbers of its messages. After a failover, a number can belong to another message. */
 const MESSAGE_NUMBERS = "message numbers";

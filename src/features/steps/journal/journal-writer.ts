@@ -1,6 +1,4 @@
-/**
- * Stores a run's journal changes in order, one write at a time. Changes that arrive meanwhile share the next write.
- */
+/** Stores a run's journal changes in order, one write at a time. Changes that arrive meanwhile share the next write. */
 
 import type { Change } from "./journal.ts";
 
@@ -53,7 +51,9 @@ export class JournalWriter {
       try {
         if (this.#failure !== undefined) throw this.#failure.error;
         // The server applies deletions first, so each field is sent once.
-        await this.#write([...new Map(groups.flatMap(({ changes }) => changes))]);
+        const latest = new Map<string, Change>();
+        for (const { changes } of groups) for (const change of changes) latest.set(change[0], change);
+        await this.#write([...latest.values()]);
         for (const { resolve } of groups) resolve();
       } catch (error) {
         this.#failure = { error };

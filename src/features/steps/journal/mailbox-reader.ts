@@ -80,12 +80,8 @@ export class MailboxReader {
 
   /** Returns the messages after number `seen`, unless they are few enough for a poll. */
   async #list(seen: number): Promise<Message[]> {
-    const [note, ...counters] = await this.#commands.readFields([
-      FIELD.messageNames,
-      FIELD.sent,
-      FIELD.buffered,
-      FIELD.bufferedBytes,
-    ]);
+    const wanted = [FIELD.messageNames, FIELD.sent, FIELD.buffered, FIELD.bufferedBytes];
+    const [note, ...counters] = await this.#commands.readFields(wanted);
     const [sent = 0, count = 0, bytes = 0] = counters.map((value) => Number(value ?? 0));
     if (sent - seen <= UNPAGED_MAX) return [];
     // Only inherited messages have gaps, and a successor has few steps to list.

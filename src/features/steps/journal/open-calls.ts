@@ -6,9 +6,10 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Change, Journal, StepChild } from "./journal.ts";
+import type { Change, Journal } from "./journal.ts";
 import { FIELD, PREFIX } from "./journal-fields.ts";
 import { NO_MESSAGES, type PollRequest, type Signals, type StepCommands } from "./step-commands.ts";
+import type { StepChild } from "./step-entry.ts";
 
 /** The server logs this many versions, once a job has more unfinished children than the maximum. */
 const LOGGED_VERSIONS = 1000;

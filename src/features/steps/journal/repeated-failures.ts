@@ -14,8 +14,8 @@ interface StoredFailure {
 const SHORT_MESSAGE_CHARACTERS = 60;
 
 /** Shortens each error that the next failure repeats. */
-export function packFailures(failures: readonly StoredFailure[] | undefined): StoredFailure[] | undefined {
-  return failures?.map((failure, at) => {
+export function packFailures(failures: readonly StoredFailure[]): StoredFailure[] {
+  return failures.map((failure, at) => {
     if (JSON.stringify(failure.error) !== JSON.stringify(failures[at + 1]?.error)) return failure;
     const { name, message, code } = failure.error;
     return { ...failure, error: { name, message: message.slice(0, SHORT_MESSAGE_CHARACTERS), code }, repeated: true };

@@ -7,8 +7,9 @@
  */
 
 import { bytesOf } from "../../../protocol/bytes.ts";
-import { type Change, type Journal, lastOrderOf, type StepEntry } from "./journal.ts";
+import { type Change, type Journal, lastOrderOf } from "./journal.ts";
 import { FIELD, PREFIX } from "./journal-fields.ts";
+import type { StepEntry } from "./step-entry.ts";
 
 /** The mark for the steps that were called after outcome `order`. */
 export function staleMark(journal: Journal, order: number): Change {

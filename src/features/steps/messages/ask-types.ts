@@ -1,8 +1,8 @@
 /** The types of `queue.ask`. A job map with workflows allows only the messages for which they declare a reply. */
 
 import type { Duration } from "../../../core/support/duration.ts";
-import type { IfWorkflow, MessagesOf, RepliesOf } from "../workflow-types.ts";
 import type { SendOptions, TypedJobToAdd } from "./send-message.ts";
+import type { IfWorkflow, MessagesOf, RepliesOf } from "./workflow-types.ts";
 
 /** Options of `ask`. `Job` is what `add` accepts. */
 export interface AskOptions<Job = never> extends Pick<SendOptions<Job>, "add"> {

@@ -131,7 +131,7 @@ export class MessageOrder {
 
 /** The place of the job that `later` has succeeded. */
 function before({ last, distance, laterSteps, steps, hasHandled }: Link): Omit<Link, keyof Progress> {
-  const most = hasHandled ? Number.POSITIVE_INFINITY : Math.max(laterSteps, steps);
+  const most = hasHandled ? Infinity : Math.max(laterSteps, steps);
   return { last, distance: distance + 1, laterSteps: most };
 }
 

@@ -1,6 +1,4 @@
-/**
- * The option `add` of `send`: adds the job together with its message, unless an unfinished job has the `jobId`.
- */
+/** The option `add` of `send`: adds the job together with its message, unless an unfinished job has the `jobId`. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { assertKnownOptions, assertName } from "../../../core/support/option-check.ts";

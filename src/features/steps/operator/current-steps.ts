@@ -5,20 +5,11 @@ import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
-import {
-  byStart,
-  counterOf,
-  type Journal,
-  publicName,
-  type StepEntry,
-  type StepError,
-  type StepKind,
-  type StepState,
-} from "../journal/journal.ts";
+import { byStart, counterOf, type Journal, publicName } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
-import { awaitsRetry } from "../journal/step-retry.ts";
+import { awaitsRetry, type StepEntry, type StepError, type StepKind, type StepState } from "../journal/step-entry.ts";
 import { isSameStep, type RunningFunction, readActivity } from "./running-steps.ts";
 
 /** A step that a workflow is at. */
@@ -31,6 +22,8 @@ export interface CurrentStep {
   /** While it is `waiting`: the message names that it accepts, or the limiter that had no permit for it. */
   readonly for: readonly string[] | undefined;
   readonly limiter: string | undefined;
+  /** How many of its attempts have failed. Present if any has, and it has not completed. */
+  readonly failed?: number;
   /** When its function started, once that has run for about a second. Its `state` is `waiting` meanwhile. */
   readonly runningSince?: number;
 }
@@ -123,5 +116,6 @@ export function currentSteps({ entries }: Journal, isDead: boolean): CurrentStep
 
 function stepOf([name, { kind, state, ...entry }]: [string, StepEntry]): CurrentStep {
   const { dueAt, for: names, limiter }: Partial<StepEntry> = state === "waiting" ? entry : {};
-  return { name: publicName(name), kind, state, dueAt, for: names, limiter };
+  const failed = state === "completed" ? 0 : (entry.failed ?? 0);
+  return { name: publicName(name), kind, state, dueAt, for: names, limiter, ...(failed > 0 && { failed }) };
 }

@@ -1,22 +1,13 @@
-/**
- * Reads a job's steps for `getSteps`.
- */
+/** Reads a job's steps for `getSteps`. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
-import {
-  byStart,
-  type Journal,
-  publicName,
-  type StepEntry,
-  type StepFailure,
-  type StepKind,
-  type StepState,
-} from "../journal/journal.ts";
+import { byStart, type Journal, publicName } from "../journal/journal.ts";
 import { readEntries } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
+import type { StepEntry, StepFailure, StepKind, StepState } from "../journal/step-entry.ts";
 
 /** A stored step. A function without an undo appears once an attempt has ended. Times are Unix ms. */
 export interface StepInfo<Result = unknown> {
@@ -84,7 +75,7 @@ export function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
     startedAt,
     finishedAt,
     dueAt: state === "waiting" && entry.limiter === undefined ? entry.dueAt : undefined,
-    attempts: failed + Number(state === "completed" || state === "timed_out"),
+    attempts: failed + Number((state === "completed" && entry.byOperator !== true) || state === "timed_out"),
     failures: failures.map(({ startedAt, finishedAt, error }) => ({ startedAt, finishedAt, error })),
     result: entry.result,
     decodeError: undefined,

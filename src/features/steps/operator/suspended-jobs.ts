@@ -1,6 +1,4 @@
-/**
- * Keeps bulk actions away from workflows in progress.
- */
+/** Keeps bulk actions away from workflows in progress. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";

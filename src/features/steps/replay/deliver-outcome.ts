@@ -1,18 +1,18 @@
 /** Passes the outcome of a step to the handler. */
 
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import { ALL_CHILDREN } from "../contract/step-request.ts";
+import type { RunParts } from "../execution/run-parts.ts";
 import { cancelOrderOf, endedByCancel } from "../journal/journal.ts";
-import { lostRace, stepFailed } from "../step-errors.ts";
-import { ALL_CHILDREN } from "../step-request.ts";
-import type { RunParts } from "./run-parts.ts";
-import type { StepCall } from "./step-call.ts";
+import { lostRace, stepFailed } from "../journal/step-errors.ts";
+import type { StepCall } from "../state/step-call.ts";
 
 /** The handler's side of a run. */
 export interface OutcomeReceiver {
   readonly resolve: (call: StepCall, value: unknown) => void;
   readonly reject: (call: StepCall, error: unknown) => void;
   /** Whether the run has ended, so that the handler must not go on. */
-  readonly isStopped: () => boolean;
+  readonly hasRunEnded: () => boolean;
   /** Aborts the handler's signal. */
   readonly onCancel: (reason: EchoMQError) => void;
   /** Lets other code run before the loop decides again. */
@@ -26,7 +26,7 @@ export interface OutcomeReceiver {
 /** Delivers the first outcome in the run's queue, which is that of `call`. */
 export async function deliverOutcome(run: RunParts, call: StepCall, handler: OutcomeReceiver): Promise<void> {
   const { state, ledger, tasks, undos, opened } = run;
-  run.outcomes.take();
+  run.outcomes.dropFirst();
   run.sideCalls.noteDelivered();
   const { name, entry } = call;
   const { message } = entry;
@@ -41,7 +41,7 @@ export async function deliverOutcome(run: RunParts, call: StepCall, handler: Out
     handler.onUnreadable();
     throw error;
   }
-  if (handler.isStopped()) return;
+  if (handler.hasRunEnded()) return;
   call.decoded = undefined;
   if (call.hasStarted !== true) handler.onReplayed();
   else checkMessage(run, call, data);
@@ -69,17 +69,13 @@ function checkMessage({ host, opened }: RunParts, { entry: { state, message } }:
     host.checkMessage(message, data);
 }
 
-function deliverCancelled(
-  { state: { cancel }, ledger: { journal } }: RunParts,
-  call: StepCall,
-  handler: OutcomeReceiver,
-): void {
+function deliverCancelled({ state: { cancel }, ledger }: RunParts, call: StepCall, handler: OutcomeReceiver): void {
   const { lostTo, order = 0 } = call.entry;
   if (lostTo !== undefined) return handler.reject(call, lostRace(lostTo));
   if (cancel.reason !== undefined) {
     // Several parallel steps can have thrown the cancellation. A step that a deploy has added may delay the branch with
     // the earliest of them, so the cancellation's place comes from the journal, not from the first one delivered.
-    cancel.order ??= Math.min(order, cancelOrderOf(journal));
+    cancel.order ??= Math.min(order, cancelOrderOf(ledger.journal));
     handler.onCancel(cancel.error);
   } else if (call.request !== ALL_CHILDREN) {
     // The job is ending for another reason, which its handler must not take for a cancellation.

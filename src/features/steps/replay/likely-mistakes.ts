@@ -7,9 +7,9 @@ import type { WarningCode } from "../../../core/support/mistake-log.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { KnownNames } from "../../job/job-rules.ts";
 import { enclosingPermits } from "../../permits/enclosing-permits.ts";
-import type { StepHost } from "../step-host.ts";
-import type { StepRequest } from "../step-request.ts";
-import type { StepPromise } from "./step-promise.ts";
+import type { StepRequest } from "../contract/step-request.ts";
+import type { StepHost } from "../host/step-host.ts";
+import type { StepPromise } from "../state/step-promise.ts";
 
 /** A call of a step method: the name of its step, or the method if that takes none. */
 export type HandlerCall = { readonly name: string } | { readonly method: string };

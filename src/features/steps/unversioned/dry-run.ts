@@ -7,12 +7,11 @@
  */
 
 import { replayLimitMs, runAgain } from "../clean-up/run-phases.ts";
-import type { Ending } from "../execution/running-step.ts";
+import type { RunParts } from "../execution/run-parts.ts";
 import { counterOf } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import type { Role } from "../replay/guesses.ts";
-import type { RunParts } from "../replay/run-parts.ts";
-import type { StepCall } from "../replay/step-call.ts";
+import type { Role } from "../state/guesses.ts";
+import type { Ending, StepCall } from "../state/step-call.ts";
 import { type Finding, SKIPS_MAX, withFindings } from "./findings.ts";
 import { PLACEHOLDERS } from "./placeholders.ts";
 import type { SkippedSteps } from "./skipped-steps.ts";
@@ -47,8 +46,8 @@ export async function dryRun(
   const inSequence = position.hasSlowBranch
     ? []
     : unknown.filter(({ entry }) => skipped.ahead.mayPrecedeOutcome(entry));
-  const tries = counterOf(ledger.journal, FIELD.placeholderTries);
-  state.phase = "stopped";
+  const tries = counterOf(ledger.journal, FIELD.rejectedPlaceholders);
+  state.phase = "frozen";
   const { end, chain, skips, wasSlow } = await skipAhead(run, { skipped, unknown, placeholder: tries }, handlerEnding);
   // Reaching a stored clean-up step does not show that the cancelled step is still in the code. If a deploy has removed
   // that step, the handler runs on to its `finally` block and calls the clean-up there. So it counts as a return.
@@ -71,7 +70,7 @@ export async function dryRun(
   const isOver = findings.length > 0;
   const marks = [
     ledger.mark(FIELD.findings, withFindings(skipped.findings, findings)),
-    ledger.mark(FIELD.placeholderTries, isOver ? "" : String(tries + 1)),
+    ledger.mark(FIELD.rejectedPlaceholders, isOver ? "" : String(tries + 1)),
     ledger.mark(FIELD.dryRunReturned, hasReturned && !isOver ? "1" : ""),
   ];
   return await runAgain(run, [marks]);

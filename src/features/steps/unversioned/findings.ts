@@ -3,7 +3,7 @@
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import type { Journal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import type { StepCall } from "../replay/step-call.ts";
+import type { StepCall } from "../state/step-call.ts";
 
 /** How many unknown steps a replay skips in search of a stored one. A loop could otherwise go on forever. */
 export const SKIPS_MAX = 100;

@@ -1,11 +1,10 @@
 /** Decides which steps an unversioned replay skips on its way to a clean-up, and gives them their placeholders. */
 
+import type { RunParts } from "../execution/run-parts.ts";
 import { counterOf } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import type { RunParts } from "../replay/run-parts.ts";
-import type { Fate } from "../replay/step-call.ts";
-import { hasChildren, isFirstWait, outlastsCancel, type StepCall } from "../replay/step-call.ts";
-import { fateOf } from "../replay/step-fate.ts";
+import { type Fate, hasChildren, isFirstWait, outlastsCancel, type StepCall } from "../state/step-call.ts";
+import { fateOf } from "../state/step-fate.ts";
 import { type Findings, type Passage, readFindings, SKIPS_MAX } from "./findings.ts";
 import { StepsAhead } from "./steps-ahead.ts";
 
@@ -42,7 +41,7 @@ export class SkippedSteps {
     const { kind, after } = call.entry;
     if (phase === "collecting") return this.#judgeWhileCollecting(call);
     const isDecided = kind === "undo" || kind === "restart" || call.scope.lostBranch !== undefined;
-    if (isDecided || phase === "stopped" || phase === "undoing") return fateOf(call, state);
+    if (isDecided || phase === "frozen" || phase === "undoing") return fateOf(call, state);
     const passage = this.#passageOf(call);
     // No function starts on a result that is made up.
     if (passage !== undefined && isNew(call) && (!passage.mayRun || this.madeUp.length > 0)) return "skip";
@@ -51,7 +50,7 @@ export class SkippedSteps {
     // If a deploy has removed the cancelled step, the cancellation is thrown anew, but clean-up that had begun goes on.
     const isBegunCleanUp = call.isStored && after >= position.cancelOrder;
     if (isBegunCleanUp && cancel.order !== undefined) return "go";
-    if (!cancel.isPending || phase === "ending" || kind === "race" || call.isStopped === true)
+    if (!cancel.isPending || phase === "ending" || kind === "race" || call.isReadyToThrow === true)
       return fateOf(call, state);
     if (isBegunCleanUp) return "hold";
     if (!this.#mayHidePlace(call)) return fateOf(call, state);
@@ -94,7 +93,7 @@ export class SkippedSteps {
   }
 
   #placeholderFor(call: StepCall): number {
-    return this.#passageOf(call)?.placeholder ?? counterOf(this.#run.ledger.journal, FIELD.placeholderTries);
+    return this.#passageOf(call)?.placeholder ?? counterOf(this.#run.ledger.journal, FIELD.rejectedPlaceholders);
   }
 
   /** Whether a deploy may have put this step before the place of a pending cancellation. */
@@ -111,7 +110,7 @@ export class SkippedSteps {
     if (isNew(call) && call.entry.kind === "children" && position.lastOrder === 0 && position.outcomesLeft > 0)
       return "skip";
     if (!(isNew(call) || this.ahead.mayHideUndo(call.entry)) || !this.ahead.seeksUndo) return "hold";
-    return call.isStored && hasChildren(call) && call.isStopped !== true ? "cancel" : "skip";
+    return call.isStored && hasChildren(call) && call.isReadyToThrow !== true ? "cancel" : "skip";
   }
 }
 

@@ -4,10 +4,11 @@
  * New code may have removed some of them, so every answer has to stay useful if they are never called.
  */
 
-import { endedByCancel, type Journal, mayNeedUndo, owesUndo, type StepEntry } from "../journal/journal.ts";
+import { endedByCancel, type Journal, mayNeedUndo, owesUndo } from "../journal/journal.ts";
 import { isStale } from "../journal/stale-steps.ts";
-import type { Role } from "../replay/guesses.ts";
-import { isCalledByHandler, type ReplayPosition } from "../replay/replay-position.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
+import type { Role } from "../state/guesses.ts";
+import { isCalledByHandler, type ReplayPosition } from "../state/replay-position.ts";
 
 /** The stored steps ahead of one run. */
 export class StepsAhead {

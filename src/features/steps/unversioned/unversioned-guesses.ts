@@ -6,13 +6,11 @@
  */
 
 import { quote } from "../../../protocol/quote.ts";
-import type { Ending } from "../execution/running-step.ts";
+import type { RunParts } from "../execution/run-parts.ts";
 import { type Change, cancelOrderOf, counterOf, hasUndos, publicName } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import type { Guesses, Role, SlowBranchHold } from "../replay/guesses.ts";
-import type { RunParts } from "../replay/run-parts.ts";
-import type { Fate } from "../replay/step-call.ts";
-import { outlastsCancel, type StepCall } from "../replay/step-call.ts";
+import type { Guesses, Role, SlowBranchHold } from "../state/guesses.ts";
+import { type Ending, type Fate, outlastsCancel, type StepCall } from "../state/step-call.ts";
 import { dryRun } from "./dry-run.ts";
 import { SKIPS_MAX, withFindings } from "./findings.ts";
 import { PLACEHOLDERS, placeholder } from "./placeholders.ts";
@@ -91,10 +89,10 @@ export class UnversionedGuesses implements Guesses {
     const { state, ledger } = this.#run;
     const { count, ahead, firstWaits, findings } = this.#skips;
     if (state.phase === "collecting") {
-      const tries = counterOf(ledger.journal, FIELD.placeholderTries) + 1;
+      const tries = counterOf(ledger.journal, FIELD.rejectedPlaceholders) + 1;
       const wasRejected = count >= (ending === undefined ? SKIPS_MAX : 1);
       return ahead.seeksUndo && wasRejected && tries < PLACEHOLDERS
-        ? [ledger.mark(FIELD.placeholderTries, String(tries))]
+        ? [ledger.mark(FIELD.rejectedPlaceholders, String(tries))]
         : undefined;
     }
     const [expected] = state.position.nextExpected ?? [];
@@ -105,15 +103,8 @@ export class UnversionedGuesses implements Guesses {
     if (!hasReturned || !state.cancel.isPending || firstWaits.length === 0 || state.position.lastOrder > 0)
       return undefined;
     // No stored step has followed these waits, so they were not from before the job's first step after all.
-    return [
-      ledger.mark(
-        FIELD.findings,
-        withFindings(
-          findings,
-          firstWaits.map((call) => [call, "behind"]),
-        ),
-      ),
-    ];
+    const behind = firstWaits.map((call): [StepCall, "behind"] => [call, "behind"]);
+    return [ledger.mark(FIELD.findings, withFindings(findings, behind))];
   }
 
   /**

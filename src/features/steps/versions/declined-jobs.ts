@@ -6,11 +6,12 @@
  * have matching code.
  */
 
-import { blockedOf, type Mismatch } from "../../job/blocked-state.ts";
+import type { Mismatch } from "../../job/blocked-state.ts";
+import { readBlock } from "../blocking/block-state.ts";
+import type { StepHost } from "../host/step-host.ts";
 import { counterOf, type Journal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import type { StepHost } from "../step-host.ts";
-import { lowestVersionOf } from "./workflow-version.ts";
+import { lowestVersionOf } from "../state/workflow-version.ts";
 
 /** How many jobs a worker remembers. It forgets the oldest first. */
 const JOBS_MAX = 100_000;
@@ -47,7 +48,7 @@ export class DeclinedJobs {
       this.#jobs.delete(id);
       return false;
     }
-    const stored = blockedOf("active", journal.fields.get(FIELD.blocked));
+    const stored = readBlock(journal).blocked;
     const known = stored?.reason === "failing" ? undefined : stored;
     return await host.block(known ?? { reason: declined.reason, message: RETURNED_BEFORE }, cancel !== undefined);
   }
@@ -61,5 +62,5 @@ function stillApplies(declined: Declined, journal: Journal, isCancelled: boolean
 /** Changes when an operator tries the job, when its steps are discarded, and when its undos need the handler. */
 function situationOf(journal: Journal, isCancelled: boolean): string {
   const isDying = journal.fields.has(FIELD.dying);
-  return [counterOf(journal, FIELD.operatorTries), counterOf(journal, FIELD.epoch), isCancelled, isDying].join();
+  return [readBlock(journal).operatorTries, counterOf(journal, FIELD.epoch), isCancelled, isDying].join();
 }

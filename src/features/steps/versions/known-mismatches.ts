@@ -5,7 +5,7 @@
  * concurrency limit, and in a sandbox it keeps its slot too. Five seconds for each would starve the healthy jobs.
  */
 
-import type { RunParts } from "../replay/run-parts.ts";
+import type { RunParts } from "../execution/run-parts.ts";
 
 const PLACES_MAX = 1000;
 

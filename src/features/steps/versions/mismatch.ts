@@ -4,10 +4,11 @@ import { causeText } from "../../../protocol/cause-text.ts";
 import { mismatchText } from "../../../protocol/mismatch-text.ts";
 import { quote } from "../../../protocol/quote.ts";
 import type { Mismatch } from "../../job/blocked-state.ts";
-import type { Ending } from "../execution/running-step.ts";
-import { publicName, type StepEntry, type StepKind } from "../journal/journal.ts";
-import type { RunParts } from "../replay/run-parts.ts";
-import type { RunState } from "../replay/step-fate.ts";
+import type { RunParts } from "../execution/run-parts.ts";
+import { publicName } from "../journal/journal.ts";
+import type { StepEntry, StepKind } from "../journal/step-entry.ts";
+import type { Ending } from "../state/step-call.ts";
+import type { RunState } from "../state/step-fate.ts";
 
 /** How much of an error's text is stored. */
 const ERROR_CHARACTERS_MAX = 500;
@@ -32,7 +33,7 @@ export const STARTED_AS_WORKFLOW: Mismatch = {
 
 /** Whether a versioned run has yet to reach what its journal holds. No step starts meanwhile. */
 export function isBehind({ version, position }: RunState): boolean {
-  return version.mode !== "unversioned" && (!version.isMet || position.expected.size > 0);
+  return version.rules.mustMatchJournal && (!version.isMet || position.expected.size > 0);
 }
 
 /**
@@ -51,7 +52,7 @@ export function mayCatchUp({ state: { position, version }, ledger: { journal } }
   if (!version.isMet) return false;
   const { after = 0 } = position.nextExpected?.[1] ?? {};
   return [...journal.entries].some(([name, entry]) => {
-    const isParallel = entry.after <= after && (entry.order ?? Number.POSITIVE_INFINITY) > after;
+    const isParallel = entry.after <= after && (entry.order ?? Infinity) > after;
     return entry.delayed === true || entry.staggered === true || (isParallel && !position.uncalled.has(name));
   });
 }
@@ -60,10 +61,8 @@ export function mayCatchUp({ state: { position, version }, ledger: { journal } }
 export function mismatchOf({ state: { version, position }, open }: RunParts, ending: Ending | undefined): Mismatch {
   const has = version.declared === undefined ? "no version" : `version ${version.declared}`;
   if (!version.isMet && (ending === undefined || (version.declared ?? 0) > 0)) {
-    return {
-      reason: "version",
-      message: `It needs version ${version.lowest} or later, but the handler declares ${has}.`,
-    };
+    const message = `It needs version ${version.lowest} or later, but the handler declares ${has}.`;
+    return { reason: "version", message };
   }
   if (!version.isMet && ending !== undefined && "value" in ending) return RETURNED_WITHOUT_VERSION;
   const [name, entry] = position.nextExpected ?? [];
@@ -77,22 +76,14 @@ export function mismatchOf({ state: { version, position }, open }: RunParts, end
     const sentence = message.endsWith(".") ? message : `${message}.`;
     return { reason: "error", expected, message: version.isMet ? `${sentence} ${versions}` : message };
   }
+  const help = `${versions} ${ADVICE}`;
   if (ending !== undefined)
-    return {
-      reason: "step",
-      expected,
-      message: `The handler returned before it called ${goal}. ${versions} ${ADVICE}`,
-    };
+    return { reason: "step", expected, message: `The handler returned before it called ${goal}. ${help}` };
   const [call] = [...open.unstored, ...open.idle];
   const called = call && publicName(call.name);
   const winner = entry?.winner === undefined ? "" : ` with the branch ${quote(entry.winner)}`;
   const actual = call === undefined ? "did not call it" : `called ${label(call.entry.kind, called ?? "")}`;
-  return {
-    reason: "step",
-    expected,
-    called,
-    message: `Expected ${goal}${winner}, but the handler ${actual}. ${versions} ${ADVICE}`,
-  };
+  return { reason: "step", expected, called, message: `Expected ${goal}${winner}, but the handler ${actual}. ${help}` };
 }
 
 /** Describes a replay that has thrown. */

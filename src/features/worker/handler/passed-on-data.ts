@@ -16,6 +16,9 @@ import { checksStoredForm } from "../../payload/stored-defaults.ts";
 /** The first this many runs of a name are examined, and then one in this many. */
 const SAMPLE = 100;
 
+/** A schema may decode a file into a `Buffer`. A large one is not examined, because its JSON could exhaust the heap. */
+const BUFFER_JSON_BYTES_MAX = 2 ** 16;
+
 /** A job's stored data, and what its schema has made of it. */
 interface ParsedData {
   readonly job: TurnJob;
@@ -49,7 +52,7 @@ export class PassedOnData {
     if (changedMembers(parsed).length === 0) return;
     const codec = this.#codec;
     // Two copies, because the handler or the schema may change its object in place.
-    const before = codec.asDecoded(parsed.output);
+    const before = codec.asDecoded(parsed.output, BUFFER_JSON_BYTES_MAX);
     const [path] = differences(before, codec.asDecoded(await validated(parsed.schema, codec.asDecoded(before))));
     if (path === undefined) return;
     const problem =

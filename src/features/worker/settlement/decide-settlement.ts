@@ -8,6 +8,7 @@ import { errorBytes } from "../../../core/support/error-text.ts";
 import { isServerTrouble, rerunDelayMs } from "../../../core/support/server-trouble.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { type Control, controlOf } from "../../retry/control-error.ts";
+import { waitMs } from "../../retry/retry-after.ts";
 import type { Attempt } from "../attempt.ts";
 import { cancelled, requeued, type Settlement } from "./settlement.ts";
 
@@ -32,15 +33,15 @@ export type Decision =
 type EndedAttempt = Pick<Attempt, "claimed" | "lease" | "run" | "workflow" | "permit">;
 
 /** Decides how an attempt ends. A handler that returned has completed, unless it may have skipped some of its work. */
-export function decideSettlement(attempt: EndedAttempt, ending: Ending): Decision {
-  if ("error" in ending) return afterError(attempt, ending);
+export function decideSettlement(attempt: EndedAttempt, ending: Ending, now: number): Decision {
+  if ("error" in ending) return afterError(attempt, ending, now);
   const { lease, run, workflow } = attempt;
   // A handler that could see the abort of its lost lease may have returned early. Any other has done the work.
   const mayBeUnfinished = lease.isLost && run.context?.isWatched === true;
   if (run.suspend !== undefined || mayBeUnfinished || run.stopReason?.code === "job_timeout")
-    return afterError(attempt, { error: run.stopReason });
-  if (workflow?.cancelReason !== undefined) return afterError(attempt, { error: workflow.cancelReason });
-  if (swallowedRefusal(attempt) !== undefined) return afterError(attempt, { error: undefined });
+    return afterError(attempt, { error: run.stopReason }, now);
+  if (workflow?.cancelReason !== undefined) return afterError(attempt, { error: workflow.cancelReason }, now);
+  if (swallowedRefusal(attempt) !== undefined) return afterError(attempt, { error: undefined }, now);
   return { reason: "completed", value: ending.value, result: undefined };
 }
 
@@ -55,7 +56,11 @@ export function controlOfThrown(error: unknown): Control | undefined {
 }
 
 /** The first rule that applies wins, so what happened to the job comes before what its handler threw. */
-function afterError(attempt: EndedAttempt, { error, isInvalid }: Extract<Ending, { error: unknown }>): Decision {
+function afterError(
+  attempt: EndedAttempt,
+  { error, isInvalid }: Extract<Ending, { error: unknown }>,
+  now: number,
+): Decision {
   const { lease, run, workflow } = attempt;
   const { stopReason } = run;
   const hasTimedOut = stopReason?.code === "job_timeout";
@@ -73,28 +78,32 @@ function afterError(attempt: EndedAttempt, { error, isInvalid }: Extract<Ending,
   if (hasTimedOut)
     return run.hasWaitedForServer ? serverTrouble(attempt, stopReason) : { reason: "failed", error: stopReason };
   if (isInvalid === true) return { reason: "invalid", error };
-  if (workflow?.isFinal(error) === true) return afterControl(attempt, error, UNRECOVERABLE);
+  if (workflow?.isFinal(error) === true) return afterControl(attempt, { error, now }, UNRECOVERABLE);
   const control = controlOfThrown(error) ?? swallowedRefusal(attempt);
-  if (control !== undefined) return afterControl(attempt, error, control);
+  if (control !== undefined) return afterControl(attempt, { error, now }, control);
   return isServerTrouble(error) ? serverTrouble(attempt, error) : { reason: "failed", error };
 }
 
 const UNRECOVERABLE: Control = { kind: "unrecoverable" };
 
-function afterControl(attempt: EndedAttempt, error: unknown, control: Control): Decision {
+function afterControl(
+  attempt: EndedAttempt,
+  { error, now }: { error: unknown; now: number },
+  control: Control,
+): Decision {
   switch (control.kind) {
     case "unrecoverable":
       return { reason: "unrecoverable", error, text: errorBytes(error) };
     case "delay":
       if (control.lacksSandbox) return { reason: "no_sandbox", delayMs: control.ms };
-      if (control.permit === undefined) return { reason: "snoozed", delayMs: control.ms };
+      if (control.permit === undefined) return { reason: "snoozed", delayMs: waitMs(control, now) };
       return { reason: "permit_refused", delayMs: control.ms, permit: control.permit };
     case "delayUntil":
       return { reason: "snoozed", atMs: control.atMs };
     case "limit":
-      return { reason: "rate_limited", scope: "queue", delayMs: control.ms };
+      return { reason: "rate_limited", scope: "queue", delayMs: waitMs(control, now) };
     case "limitLane":
-      return { reason: "rate_limited", scope: "lane", delayMs: control.ms };
+      return { reason: "rate_limited", scope: "lane", delayMs: waitMs(control, now) };
     case "giveBack":
       return requeued(attempt, isEchoMQError(error, "closing") ? "interrupted" : "requeued");
   }

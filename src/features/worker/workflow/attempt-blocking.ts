@@ -7,30 +7,36 @@
  */
 
 import { errorText } from "../../../core/support/error-text.ts";
-import { bytesOf } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
 import { PARKED_AT } from "../../../protocol/score.ts";
 import { type JobPlace, readEach } from "../../command/job-place.ts";
 import { type Child, placeOf } from "../../flow/read/flow-children.ts";
-import { type BlockedState, blockedOf, type TriesStopped } from "../../job/blocked-state.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
-import { errorLine } from "../../job/error-line.ts";
 import { FlowRetrier } from "../../recovery/retry/flow-retry.ts";
 import {
+  applyToBlock,
+  blockChanges,
+  type FailingState,
+  newsOf,
+  nextBlock,
+  readBlock,
+} from "../../steps/blocking/block-state.ts";
+import {
   type Failing,
-  listedError,
+  messageOf,
   type StepHealth,
-  TRIES_MS,
   TRY_MS_MAX,
   tryDelayMs,
 } from "../../steps/blocking/exhausted-steps.ts";
-import { type FailingState, failingStateOf, resume, resumptionOf } from "../../steps/blocking/failing-state.ts";
+import { resume, resumptionOf } from "../../steps/blocking/operator-try.ts";
 import { parseChildError } from "../../steps/execution/child-outcome.ts";
-import type { Change, Journal } from "../../steps/journal/journal.ts";
+import { type Change, type Journal, setFields } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { readOutline } from "../../steps/journal/journal-reader.ts";
 import { readOwnChildren, type Signals } from "../../steps/journal/step-commands.ts";
-import { restoredError } from "../../steps/step-errors.ts";
-import { fenceMark } from "../../steps/versions/workflow-version.ts";
+import { restoredError } from "../../steps/journal/step-errors.ts";
+import { fenceMark } from "../../steps/state/workflow-version.ts";
 import type { Attempt } from "../attempt.ts";
 import type { AttemptJournal } from "./attempt-journal.ts";
 import { findFailingJobs, wakeFailingJobs } from "./called-jobs.ts";
@@ -42,12 +48,6 @@ const LOOK_MS_MAX = 3_600_000;
 
 /** What the server reports of a job that has reached the crash limit. */
 const CRASHES = "stalled";
-
-const STOPPED: Readonly<Record<TriesStopped, string>> = {
-  expired: "kept failing until its tries stopped",
-  crashed: "has crashed repeatedly, so its tries have stopped",
-  unstorable: "has done its work, but its result cannot be stored",
-};
 
 /** What {@link AttemptBlocking} needs of its attempt. */
 export interface BlockingOwner {
@@ -74,7 +74,7 @@ export class AttemptBlocking {
 
   /** Whether this run is a try of a handler that keeps failing. Its attempts do not start again. */
   get isTry(): boolean {
-    return failingStateOf(this.#journal)?.of === "handler";
+    return readBlock(this.#journal).failing?.of === "handler";
   }
 
   get #journal(): Journal {
@@ -105,10 +105,9 @@ export class AttemptBlocking {
       return await this.#holdHandler({ error: CRASHES, stopped: "crashed" }, marks);
     }
     // A message or a child can resume a job whose tries have stopped.
-    const { stopped, until = Infinity } = failingStateOf(this.#journal) ?? {};
+    const { stopped, until = Infinity } = readBlock(this.#journal).failing ?? {};
     if (!this.isTry || (stopped === undefined && now < until)) return undefined;
-    const { error = stopped === "crashed" ? CRASHES : "unknown error" } =
-      blockedOf("active", fields.get(FIELD.blocked)) ?? {};
+    const { error = stopped === "crashed" ? CRASHES : "unknown error" } = readBlock(this.#journal).blocked ?? {};
     return await this.#holdHandler({ error, stopped: stopped ?? "expired" });
   }
 
@@ -130,8 +129,11 @@ export class AttemptBlocking {
   }
 
   /** Lists a job that is about to suspend as blocked, or as healthy. Returns when it must look at its children. */
-  async review({ now, failing: step, childrenSince }: StepHealth, dueAt: number): Promise<number> {
-    const before = failingStateOf(this.#journal);
+  async review({ now, failing: step, hasRetryInLine, childrenSince }: StepHealth, dueAt: number): Promise<number> {
+    // At a slow limiter, bad jobs need hours to use up their attempts, so their turns begin with the first failure.
+    if (hasRetryInLine !== this.#journal.fields.has(FIELD.retryInLine))
+      await this.#owner.journal.save(setFields(this.#journal, [[FIELD.retryInLine, hasRetryInLine ? "1" : ""]]));
+    const before = readBlock(this.#journal).failing;
     const waitedMs = now - (childrenSince ?? now);
     const looks = childrenSince !== undefined && (before !== undefined || waitedMs >= TRY_MS_MAX);
     const child = this.#crashedChild ?? (looks ? await this.#findFailingChild() : undefined);
@@ -141,11 +143,7 @@ export class AttemptBlocking {
     const lookAt = childrenSince === undefined || failing?.stopped !== undefined ? PARKED_AT : now + Math.ceil(pauseMs);
     if (failing !== undefined)
       await this.#list(failing === step ? "step" : "child", failing, { now, dueAt: Math.min(dueAt, lookAt) });
-    else if (before !== undefined)
-      await this.#owner.journal.save([
-        [FIELD.blocked, ""],
-        [FIELD.failing, ""],
-      ]);
+    else if (before !== undefined) await this.#owner.journal.save(applyToBlock(this.#journal, { type: "recovered" }));
     return lookAt;
   }
 
@@ -181,36 +179,34 @@ export class AttemptBlocking {
   /** Stores why the job is blocked. Reports that if it is new, or if the tries have just stopped. */
   async #list(
     of: FailingState["of"],
-    { subject, error, expected, child, stopped }: Failing,
+    failing: Failing,
     { now, dueAt, changes = [], thrown }: { now: number; dueAt: number; changes?: Change[]; thrown?: unknown },
   ): Promise<void> {
     const journal = this.#journal;
-    const before = failingStateOf(journal);
-    const { since = now, until = now + TRIES_MS } = before ?? {};
-    const advice = adviceOf(of, { child, stopped });
-    const blocked: BlockedState = {
-      reason: "failing",
-      expected,
-      called: undefined,
-      message: `${subject} ${stopped === undefined ? "keeps failing" : STOPPED[stopped]}: ${errorLine(error)}${advice}`,
-      since,
-      retryAt: stopped === undefined ? dueAt : PARKED_AT,
-      error: listedError(error),
-      child,
-      stopped,
-    };
-    await this.#owner.journal.save([
-      ...changes,
-      [FIELD.blocked, bytesOf(JSON.stringify(blocked))],
-      [FIELD.failing, JSON.stringify({ of, since, until, stopped } satisfies FailingState)],
-      [FIELD.blocks, journal.fields.get(FIELD.operatorTries) ?? "0"],
-      fenceMark(journal),
-    ]);
-    if (before !== undefined && (stopped === undefined || before.stopped !== undefined)) return;
+    const before = readBlock(journal);
+    const advice = adviceOf(of, failing) + (of === "handler" ? await this.#failedStepAdvice() : "");
+    const message = messageOf(failing) + advice;
+    const next = nextBlock(before, { ...failing, type: "failed", of, message, now, dueAt });
+    await this.#owner.journal.save([...changes, ...blockChanges(next), fenceMark(journal)]);
+    const blocked = newsOf(before, next);
+    if (blocked === undefined) return;
     const { attempt } = this.#owner;
-    const reported = thrown ?? restoredError(parseChildError(error));
+    const reported = thrown ?? restoredError(parseChildError(failing.error));
     if (!this.#source.onBlocked(attempt, reported, blocked))
       this.#source.warnings.failing(attempt.claimed, reported, blocked);
+  }
+
+  /**
+   * The handler may have reworded a step's error, which every try replays, or have failed for another reason. Only an
+   * operator can tell. The steps are read again, because a sandbox changes only its own copy of them.
+   */
+  async #failedStepAdvice(): Promise<string> {
+    const read = await this.#call(() => readOutline(this.#owner.journal.commands));
+    const steps = read === "gone" ? [] : [...read.journal.entries];
+    const failed = steps.filter(([, { state, kind }]) => state === "failed" && kind !== "undo");
+    const [name] = failed.sort(([, a], [, b]) => (b.order ?? 0) - (a.order ?? 0))[0] ?? [];
+    if (name === undefined) return "";
+    return `. Step ${quote(name)} has failed for good. If that is the cause, only a retry with fromStep repeats it, with a new key`;
   }
 
   /** Retrying such a child also makes its parent wait for it again. */

@@ -3,7 +3,15 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { type Change, counterOf, hasUsedSteps, type Journal, parseJournal } from "../../steps/journal/journal.ts";
+import { BLOCK_MARKS } from "../../steps/blocking/block-state.ts";
+import {
+  type Change,
+  counterOf,
+  hasUsedSteps,
+  type Journal,
+  parseJournal,
+  setFields,
+} from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { JournalIndex } from "../../steps/journal/journal-index.ts";
 import { readJournal } from "../../steps/journal/journal-reader.ts";
@@ -29,7 +37,7 @@ import { workflowOf } from "./workflow-state.ts";
 const JOURNAL_AGE_MS_MAX = 50;
 
 /** The fields by which the worker blocks a job. A sandbox changes only its own copy of the journal. */
-const FOLLOWED: ReadonlySet<string> = new Set([FIELD.blocked, FIELD.failing, FIELD.startedOn, FIELD.lowestVersion]);
+const FOLLOWED: ReadonlySet<string> = new Set([...BLOCK_MARKS, FIELD.startedOn, FIELD.lowestVersion]);
 
 /** The journal of one attempt. */
 export class AttemptJournal {
@@ -88,11 +96,7 @@ export class AttemptJournal {
     const startsWorkflow = isStart && this.#source.settings.workflows?.(this.#attempt.claimed.name) !== undefined;
     const changes: readonly Change[] = startsWorkflow ? [...given, [FIELD.workflow, "1"]] : given;
     this.openCalls.noteChanges(changes);
-    for (const [field, value] of changes) {
-      if (!FOLLOWED.has(field)) continue;
-      if (value === "") this.#journal.fields.delete(field);
-      else this.#journal.fields.set(field, value);
-    }
+    for (const change of changes) if (FOLLOWED.has(change[0])) setFields(this.#journal, [change]);
     // If the note cannot be stored, neither can the changes behind it.
     for (const note of this.mailbox.changes.splice(0)) this.#writer.save([note]).catch(() => {});
     const saving = this.#writer.save(this.#index.withHeaders(this.#advance?.addTo(changes) ?? changes));
@@ -138,7 +142,7 @@ export class AttemptJournal {
     workflow.setUnread(unread > 0 || workflow.announcedMessages > announced);
   }
 
-  #call<Reply extends Status>(send: () => Promise<Reply | "gone" | "lost">): Promise<Reply> {
+  #call<Reply extends Pick<Status, "cancel">>(send: () => Promise<Reply | "gone" | "lost">): Promise<Reply> {
     return callWithLease(this.#source, this.#attempt, send);
   }
 }

@@ -9,14 +9,14 @@ import { ifDenied } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { isParked, promoteJob } from "../../flow/actions/job-actions.ts";
+import { promoteJob } from "../../flow/actions/job-actions.ts";
 import { readChildrenIn, readFirstChildren } from "../../flow/read/child-pages.ts";
 import { type Child, placeOf } from "../../flow/read/flow-children.ts";
 import { isCalled, readOverrides } from "../../job/stored-options.ts";
 import { tryBlockedJob } from "../../recovery/retry/blocked-jobs.ts";
-import { type JobSummary, readCandidate } from "../../search/job-summary.ts";
+import { type Candidate, type JobSummary, readCandidate } from "../../search/job-summary.ts";
 import type { Failing } from "../../steps/blocking/exhausted-steps.ts";
-import type { Resumption } from "../../steps/blocking/failing-state.ts";
+import type { Resumption } from "../../steps/blocking/operator-try.ts";
 
 /** How many of the oldest unfinished children and their descendants one look examines. */
 const EXAMINED_MAX = 50;
@@ -57,7 +57,7 @@ async function readFailingJobs(engine: Engine, parent: JobPlace, most: number): 
       const child = placeOf(each);
       const read = await readCandidate(engine, new QueueKeys(child.queueName), child.id).catch(ifDenied);
       if (read?.job.state === "awaiting_children") parents.push({ job: child, root: root ?? each });
-      const failure = read && (await failureOf(engine, child, read.job, read.lastError));
+      const failure = read && (await failureOf(engine, child, read));
       const subject = `The called job ${child.id}`;
       if (read && failure) found.push({ ...failure, subject, child, root: root ?? each, job: read.job });
     });
@@ -68,14 +68,13 @@ async function readFailingJobs(engine: Engine, parent: JobPlace, most: number): 
 async function failureOf(
   engine: Engine,
   place: JobPlace,
-  { state, blocked, isWorkflow, isRetrying }: JobSummary,
-  lastError: string | undefined,
+  { job: { state, blocked, isWorkflow, isRetrying }, lastError, hasStopped }: Candidate,
 ): Promise<Pick<Failing, "error" | "stopped"> | undefined> {
   // One that has just been woken still says that its tries have stopped.
   if (blocked?.error !== undefined)
     return { error: blocked.error, stopped: state === "scheduled" ? blocked.stopped : undefined };
-  if (isWorkflow || lastError === undefined || !(isRetrying || state === "active")) return undefined;
+  if (isWorkflow || lastError === undefined || !(isRetrying || hasStopped || state === "active")) return undefined;
   const [opts = ""] = await readFields(engine, place, "opts");
   if (!isCalled(opts) || readOverrides(opts).attempts !== undefined) return undefined;
-  return { error: lastError, stopped: (await isParked(engine, place)) ? "expired" : undefined };
+  return { error: lastError, stopped: hasStopped ? "expired" : undefined };
 }

@@ -12,7 +12,7 @@ import { type JobPlace, readFields } from "../../command/job-place.ts";
 import { hasWaitingParent } from "../../flow/read/flow-parents.ts";
 import { TRIES_MS, tryDelayMs } from "../../steps/blocking/exhausted-steps.ts";
 import { parseChildError } from "../../steps/execution/child-outcome.ts";
-import { restoredError } from "../../steps/step-errors.ts";
+import { restoredError } from "../../steps/journal/step-errors.ts";
 import type { Attempt } from "../attempt.ts";
 import type { Failure, Settlement } from "../settlement/settlement.ts";
 import type { StepsSource } from "./steps-source.ts";

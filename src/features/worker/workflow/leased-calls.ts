@@ -2,14 +2,14 @@
 
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
 import type { Status } from "../../steps/journal/step-commands.ts";
-import { cancelledError } from "../../steps/step-errors.ts";
+import { cancelledError } from "../../steps/journal/step-errors.ts";
 import type { Attempt } from "../attempt.ts";
 import { leaseLost } from "../handler/child-reader.ts";
 import type { StepsSource } from "./steps-source.ts";
 import { workflowOf } from "./workflow-state.ts";
 
 /** Makes an idempotent call, and passes on a cancellation that its reply reports. */
-export async function callWithLease<Reply extends Status>(
+export async function callWithLease<Reply extends Pick<Status, "cancel">>(
   source: StepsSource,
   attempt: Attempt,
   send: () => Promise<Reply | "gone" | "lost">,

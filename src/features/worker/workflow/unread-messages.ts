@@ -1,6 +1,4 @@
-/**
- * Warns when a job ends with messages that no wait has taken. Their senders were told `sent`.
- */
+/** Warns when a job ends with messages that no wait has taken. Their senders were told `sent`. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";

@@ -6,7 +6,7 @@
  */
 
 import type { EchoMQError } from "../../../protocol/errors.ts";
-import type { StepHost } from "../../steps/step-host.ts";
+import type { StepHost } from "../../steps/host/step-host.ts";
 import type { Attempt } from "../attempt.ts";
 import type { Failure } from "../settlement/settlement.ts";
 

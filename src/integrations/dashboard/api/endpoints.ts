@@ -17,7 +17,16 @@ import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
 import { run, runStep } from "./run.ts";
 import { changeScheduler, schedulers } from "./schedulers.ts";
-import { endSleep, redoneSteps, retryFromStep, sendMessage, steps } from "./steps.ts";
+import {
+  cancelPreview,
+  completeStep,
+  completeUndo,
+  endSleep,
+  redoneSteps,
+  retryFromStep,
+  sendMessage,
+  steps,
+} from "./steps.ts";
 import { streams } from "./streams.ts";
 import { jobSuggestions, messageSuggestions } from "./suggestions.ts";
 import { changeWorker, workers } from "./workers.ts";
@@ -49,6 +58,7 @@ export const READS = {
   // An operator decides on these, so they must not be cached values.
   retryPreview: { ...retryPreview, isFresh: true },
   bulkPreview: { ...bulkPreview, isFresh: true },
+  cancelPreview: { ...cancelPreview, isFresh: true },
   redoneSteps: { ...redoneSteps, isFresh: true },
   // Each poll of a running job must show its latest chunks.
   output: { ...output, isFresh: true },
@@ -74,6 +84,8 @@ export const ACTIONS = {
   changeJob,
   sendMessage,
   endSleep,
+  completeStep,
+  completeUndo,
   retryFromStep,
   bulk,
   cancelJobs,

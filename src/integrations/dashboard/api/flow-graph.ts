@@ -1,13 +1,15 @@
 /** Reads a flow as a graph. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
+import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { readBlockersFirst } from "../../../features/flow/read/flow-blockers.ts";
 import { type ParentName, readParents } from "../../../features/flow/read/flow-parents.ts";
 import { isStepChild } from "../../../features/flow/read/step-child.ts";
+import { readCandidate } from "../../../features/search/job-summary.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
+import { WorkTimeReader } from "../work-time.ts";
 import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";
-import { readHead } from "./job-details.ts";
 
 const NODES_MAX = 150;
 const EDGES_MAX = 400;
@@ -31,6 +33,7 @@ export const flow = queueEndpoint({ id: TEXT }, async (queue, { id }, services) 
   const nodes = new Map<string, Awaited<ReturnType<typeof readNode>>>();
   const links = new Map<string, [from: string, to: string]>();
   const link = (from: string, to: string) => links.set(JSON.stringify([from, to]), [from, to]);
+  const times = new WorkTimeReader(services.engine);
   let isTruncated = false;
   for (let place = unfinished.shift(); place !== undefined; place = unfinished.shift() ?? finished.shift()) {
     const key = keyOf(place);
@@ -39,7 +42,7 @@ export const flow = queueEndpoint({ id: TEXT }, async (queue, { id }, services) 
       isTruncated = true;
       break;
     }
-    const read = await readNode(services, place);
+    const read = await readNode(services, place, times);
     nodes.set(key, read);
     isTruncated ||= read.isTruncated;
     unfinished.push(...read.parents);
@@ -60,11 +63,11 @@ export const flow = queueEndpoint({ id: TEXT }, async (queue, { id }, services) 
   };
 });
 
-async function readNode({ engine, directory }: Services, place: Place) {
+async function readNode({ engine }: Services, place: Place, times: WorkTimeReader) {
   const { id, queueName } = place;
   const read = (completed: number) => readBlockersFirst(engine, place, { blockers: NODES_MAX, completed });
   const [head, parents, { children: few, total, completed }] = await Promise.all([
-    readHead(engine, directory.open(queueName), id),
+    readCandidate(engine, new QueueKeys(queueName), id).then((found) => found?.job),
     readParents(engine, queueName, id),
     read(COMPLETED_MAX),
   ]);
@@ -79,7 +82,7 @@ async function readNode({ engine, directory }: Services, place: Place) {
       queue: queueName,
       name: head?.name ?? place.key,
       state: head?.state ?? place.state ?? "absent",
-      durationMs: head?.durationMs,
+      durationMs: head && (await times.read(queueName, head)),
     },
     parents,
     children: children.map((child) => ({

@@ -12,14 +12,15 @@ import { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { decideRetry } from "../../../features/recovery/decide-retry.ts";
 import { readMarks } from "../../../features/recovery/job-marks.ts";
-import { withAncestors } from "../../../features/recovery/retry/flow-retry.ts";
+import { isGivenUp } from "../../../features/recovery/retry/flow-ancestors.ts";
 import { OperatorRetry } from "../../../features/recovery/retry/operator-retry.ts";
+import { flowRoots } from "../../../features/recovery/retry/whole-flow.ts";
 import { readIntactJournal } from "../../../features/steps/journal/intact-journal.ts";
 import { readEntries } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
 import { arrayOf, type Bytes } from "../../../protocol/bytes.ts";
-import { EchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { definedQueue } from "../options.ts";
 import { encodeText, parseExactly } from "../payload-text.ts";
 import {
@@ -131,6 +132,13 @@ async function assertNotOver(engine: Engine, job: JobPlace): Promise<void> {
   if (decision.action === "refuse" && decision.reason === "over") assertApplied("over");
 }
 
+/** The library's refusals name its options, and the page's name its buttons. */
+function asConflict(error: unknown): never {
+  if (isEchoMQError(error, "invalid_option") && error.details["reason"] === "over") assertApplied("flow_over");
+  if (isEchoMQError(error, "invalid_option")) assertApplied(String(error.details["reason"]));
+  throw error;
+}
+
 const CHANGES = [
   "retry",
   "retryFlow",
@@ -152,7 +160,7 @@ export const changeJob = queueEndpoint(
   async (queue, { id, change, messages }) => {
     if (change === "retry") assertApplied(await queue.retry(id, { messages }));
     else if (change === "rerun") assertApplied(await queue.retry(id, { state: "completed", messages }));
-    else if (change === "retryFlow") assertApplied((await queue.retryFlow(id, { messages })).outcome);
+    else if (change === "retryFlow") assertApplied((await queue.retryFlow(id, { messages }).catch(asConflict)).outcome);
     else if (change === "retryAlone") assertApplied(await queue.retry(id, { skipFailedChildren: true, messages }));
     else if (change === "retryCleanUp") assertApplied(await queue.retry(id, { cleanUp: true }));
     else if (change === "tryBlocked")
@@ -171,8 +179,10 @@ export const retryPreview = queueEndpoint(
   async (queue, { id, fromStep, isFlow = false }, { engine }) => {
     const job = await queue[CONTEXT].placeOf(id);
     const consequences = new Consequences();
-    const jobs = isFlow ? await withAncestors(engine, job) : [job];
-    if (fromStep === undefined) for (const each of jobs) await assertNotOver(engine, each);
+    if (fromStep === undefined && !isFlow) await assertNotOver(engine, job);
+    if (!isFlow && (await isGivenUp(engine, job))) consequences.add("parent_gave_up", job);
+    const jobs = isFlow ? await flowRoots(engine, job).catch(asConflict) : [job];
+    if (jobs === "gone") return [];
     await new OperatorRetry(engine, consequences, undefined).preview(jobs, fromStep);
     return consequences.list();
   },

@@ -24,6 +24,7 @@ import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { failureOf, hasCause } from "../failure-cause.ts";
 import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
+import { WorkTimeReader } from "../work-time.ts";
 import {
   assertTagSearchable,
   assertUnredacted,
@@ -88,9 +89,13 @@ async function search(
 }
 
 /** One page. Finished jobs are listed newest first, others in queue order. */
-export const jobs = queueEndpoint(FILTER, (queue, input, services) =>
-  search(queue, { ...input, limit: input.cause === undefined ? PAGE_JOBS : BATCH_JOBS }, services),
-);
+export const jobs = queueEndpoint(FILTER, async (queue, input, services) => {
+  const page = await search(queue, { ...input, limit: input.cause === undefined ? PAGE_JOBS : BATCH_JOBS }, services);
+  const times = new WorkTimeReader(services.engine);
+  const timed = [];
+  for (const job of page.jobs) timed.push({ ...job, durationMs: await times.read(queue.name, job) });
+  return { ...page, jobs: timed };
+});
 
 /** How many scheduled jobs have each kind of wait. */
 export const waitCounts = queueEndpoint({}, (queue) => countWaits(queue[CONTEXT], WAIT_COUNT_JOBS));
@@ -98,7 +103,11 @@ export const waitCounts = queueEndpoint({}, (queue) => countWaits(queue[CONTEXT]
 /** How many unfinished workflows are at each step. */
 export const stepCounts = queueEndpoint({}, async (queue, _, { engine }) => {
   const { counts, isPartial } = await countByStep(engine, queue, STEP_COUNT_BUDGET);
-  return { rows: counts.slice(0, STEP_COUNTS_MAX), isPartial: isPartial || counts.length > STEP_COUNTS_MAX };
+  return {
+    rows: counts.slice(0, STEP_COUNTS_MAX),
+    isPartial: isPartial || counts.length > STEP_COUNTS_MAX,
+    isEstimate: isPartial,
+  };
 });
 
 /**

@@ -1,6 +1,7 @@
 /** Totals, charts and the queues that need attention. */
 
 import * as v from "valibot";
+import { PROBLEM_CODES } from "../../../features/health/problem.ts";
 import { isMemoryLow, usedShare } from "../../../features/memory/server-memory.ts";
 import { totalOf } from "../../../features/recovery/retry/blocked-jobs.ts";
 import { failingPeriod } from "../../../features/stats/recent-attempts.ts";
@@ -12,6 +13,7 @@ import { endpoint, OPTIONAL_TEXT, type Services, WHOLE } from "./endpoint.ts";
 const MINUTE_MS = 60_000;
 const PAGE_QUEUES = 50;
 const ALERTS_MAX = 6;
+const PROBLEMS_MAX = 100;
 
 /** A queue is failing once this many of its recent jobs, or this share of them, have died. */
 const FAILING_JOBS = 10;
@@ -60,6 +62,9 @@ export const overview = {
           b.recentDead - a.recentDead ||
           b.counts.pending - a.counts.pending,
       );
+      const problems = samples
+        .flatMap(({ name, health }) => health.problems.map((problem) => ({ queue: name, ...problem })))
+        .sort((a, b) => PROBLEM_CODES.indexOf(a.code) - PROBLEM_CODES.indexOf(b.code));
       const [fullest] = samples.map(({ memory }) => memory).sort((a, b) => usedShare(b) - usedShare(a));
       const all = samples.map(shownCounts);
       const totals = SHOWN_STATES.map((state) => [state, all.reduce((sum, counts) => sum + counts[state], 0)]);
@@ -70,6 +75,8 @@ export const overview = {
         totals: Object.fromEntries(totals) as Record<ShownState, number>,
         live: liveOf(sampler, history),
         history,
+        problems: problems.slice(0, PROBLEMS_MAX),
+        problemCount: problems.length,
         alerts: alerts.slice(0, ALERTS_MAX),
         lowMemory: isMemoryLow(fullest) ? fullest : undefined,
         alertCount: alerts.length,
@@ -86,7 +93,7 @@ export const overview = {
   ),
 };
 
-/** A queue's counts and its most urgent concern. */
+/** A queue's counts and problems. Its `concern` is what happens right now, which may need no action. */
 export function summaryOf(sample: QueueSample, now: number) {
   const { name, isPaused, workers, minutes, blocked } = sample;
   const blockedCount = totalOf(blocked);
@@ -128,6 +135,7 @@ export function summaryOf(sample: QueueSample, now: number) {
     recentDead,
     /** In the last hour. */
     failedCleanUps,
+    problems: sample.health.problems,
     concern: CONCERNS.find((concern) => applies[concern]) ?? "none",
   };
 }

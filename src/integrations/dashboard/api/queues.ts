@@ -1,6 +1,8 @@
 /** A queue's status, metrics, settings and integrity. */
 
 import * as v from "valibot";
+import { CONTEXT } from "../../../features/queue/queue-context.ts";
+import { backOffNotice } from "../../../features/rate-limit/back-off.ts";
 import { OPTIONAL_TEXT, queueEndpoint, WHOLE } from "./endpoint.ts";
 import { summaryOf } from "./overview.ts";
 
@@ -18,10 +20,13 @@ export const stats = queueEndpoint(
   (core, input) => core.getStats({ ...input, step: input.last === "1h" || input.last === "3h" ? "minute" : "hour" }),
 );
 
-/** Pauses or resumes a queue or one of its lanes. */
+/** Pauses or resumes a queue or one of its lanes. `notice` says why a resumed one starts no job yet. */
 export const changeQueue = queueEndpoint(
   { change: v.picklist(["pause", "resume"]), lane: OPTIONAL_TEXT },
-  (core, { change, lane }) => (lane === undefined ? core : core.lane(lane))[change](),
+  async (core, { change, lane }) => {
+    await (lane === undefined ? core : core.lane(lane))[change]();
+    return { notice: change === "resume" ? await backOffNotice(core[CONTEXT].engine, core.name, lane) : undefined };
+  },
 );
 
 /** Sets how many completed jobs the queue keeps. */

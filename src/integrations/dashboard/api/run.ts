@@ -3,18 +3,20 @@
 import * as v from "valibot";
 import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
-import { blockedOf } from "../../../features/job/blocked-state.ts";
 import { readOverrides } from "../../../features/job/stored-options.ts";
+import { mayComplete } from "../../../features/recovery/complete-by-hand.ts";
 import { retryTimesOf } from "../../../features/recovery/journal/operator-changes.ts";
+import { readBlock } from "../../../features/steps/blocking/block-state.ts";
 import {
   entryField,
   internalName,
+  type Journal,
   parseEntry,
   publicName,
-  type StepEntry,
 } from "../../../features/steps/journal/journal.ts";
 import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
+import type { StepEntry } from "../../../features/steps/journal/step-entry.ts";
 import { listSteps } from "../../../features/steps/operator/read-steps.ts";
 import { type LiveStep, readActivity, withRunning } from "../../../features/steps/operator/running-steps.ts";
 import { textOf } from "../../../protocol/bytes.ts";
@@ -71,9 +73,9 @@ async function readRun(
   const errors = new Map<string, number>();
   const stored = listSteps(journal);
   const { running, permits } = await readActivity(engine, job, read);
-  const setting = { entries: journal.entries, addedAt, errors };
+  const setting = { journal, addedAt, errors };
   const steps = withRunning(stored, running).map((step) => timesOf(step, setting, services));
-  const blocked = blockedOf(state, journal.fields.get(FIELD.blocked));
+  const blocked = readBlock(journal, state).blocked;
   const cause = journal.fields.get(FIELD.escaped);
   return {
     name: textOf(name),
@@ -85,6 +87,8 @@ async function readRun(
     started: since(startedAt),
     finished: state === "dead" || state === "completed" ? since(finishedAt) : undefined,
     isBlocked: blocked !== undefined,
+    /** Whether its clean-up has begun. */
+    isEnding: journal.fields.has(FIELD.dying),
     /** Whether it has lost all its steps, by `step.restart` or by running again after it completed. */
     isRestarted: Number(journal.fields.get(FIELD.baseEpoch) ?? journal.fields.get(FIELD.epoch)) > 0,
     /** Whether a retry or a restart has discarded steps. */
@@ -119,13 +123,13 @@ function uneventful(steps: ReturnType<typeof timesOf>[], expected: string | unde
 /** Adds the step's errors to `errors`, and refers to them by their position. */
 function timesOf(
   step: LiveStep,
-  { entries, addedAt, errors }: { entries: Map<string, StepEntry>; addedAt: number; errors: Map<string, number> },
+  { journal, addedAt, errors }: { journal: Journal; addedAt: number; errors: Map<string, number> },
   { redactor, directory }: Services,
 ) {
   const { kind } = step;
   const isInternal = kind === "undo" || kind === "children" || kind === "restart";
   const name = isInternal ? internalName(kind, step.name) : step.name;
-  const entry: Partial<StepEntry> = entries.get(name) ?? {};
+  const entry: Partial<StepEntry> = journal.entries.get(name) ?? {};
   const since = (at: number) => Math.round(at - addedAt);
   const optional = (at: number | undefined) => (at === undefined ? at : since(at));
   const shown = (queue: string | undefined) => (queue !== undefined && directory.isShown(queue) ? queue : undefined);
@@ -166,5 +170,8 @@ function timesOf(
     /** Its tries have stopped, so it waits for an operator. */
     isStopped: (step.state === "waiting" && entry.stopped !== undefined) || undefined,
     isHook: entry.hook,
+    /** An operator can complete it by hand, or has done so. */
+    mayComplete: mayComplete(journal, journal.entries.get(name)) || undefined,
+    byOperator: entry.byOperator,
   };
 }

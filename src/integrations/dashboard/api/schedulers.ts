@@ -2,7 +2,8 @@
 
 import * as v from "valibot";
 import type { JobScheduler } from "../../../features/scheduler/job-scheduler.ts";
-import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, TEXT } from "./endpoint.ts";
+import { readLastJob, skipText } from "../../../features/search/scheduler-activity.ts";
+import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 import { namesOf } from "./overview.ts";
 
 const PAGE_SCHEDULERS = 50;
@@ -19,7 +20,7 @@ export const schedulers = endpoint({ queue: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT
   let cursor: string | undefined;
   while (names.length > 0 && rows.length < PAGE_SCHEDULERS) {
     for (const page of await Promise.all(names.splice(0, QUEUES_AT_ONCE).map(readPage))) {
-      rows.push(...(await Promise.all(page.schedulers.map((scheduler) => rowOf(page.queue, scheduler)))));
+      rows.push(...(await Promise.all(page.schedulers.map((scheduler) => rowOf(services, page.queue, scheduler)))));
       cursor ??= page.cursor;
     }
   }
@@ -36,9 +37,10 @@ export const changeScheduler = queueEndpoint(
 );
 
 /** Omits the job template's payload, which may need redaction. */
-async function rowOf(queue: string, scheduler: JobScheduler) {
+async function rowOf({ engine, redactor }: Services, queue: string, scheduler: JobScheduler) {
   const { id, name, every, pattern, tz, isPaused, fired, lastJobId, lastSlotAt, skipped } = scheduler.info;
   const next = (await scheduler.preview(3)).map((date) => date.getTime());
+  const lastJob = await readLastJob(engine, queue, scheduler.info);
   return {
     queue,
     id,
@@ -50,7 +52,10 @@ async function rowOf(queue: string, scheduler: JobScheduler) {
     fired,
     lastJobId,
     lastAt: lastSlotAt?.getTime(),
+    lastJob: lastJob && redactor.summary(lastJob),
     skipped: skipped.count,
+    skippedAt: skipped.lastAt?.getTime(),
+    skipReason: skipText(scheduler.info),
     next,
   };
 }

@@ -3,8 +3,9 @@
 import * as v from "valibot";
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
+import { completeByHand } from "../../../features/recovery/complete-by-hand.ts";
 import { readRedoneSteps } from "../../../features/recovery/retry/retry-effects.ts";
-import { entryField, parseEntry } from "../../../features/steps/journal/journal.ts";
+import { byStart, entryField, needsUndo, owesUndo, parseEntry } from "../../../features/steps/journal/journal.ts";
 import { FIELD } from "../../../features/steps/journal/journal-fields.ts";
 import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
@@ -116,6 +117,33 @@ export const endSleep = queueEndpoint({ id: TEXT, step: TEXT }, async (queue, { 
   if (kind !== "sleep" && kind !== "run" && kind !== "undo")
     throw new EchoMQError("state", "Only a sleep or a backoff can be ended.");
   assertApplied(await queue.promote(id));
+});
+
+/** Finishes a blocked step with JSON text as its result, or without one. The activity log omits a `payload`. */
+export const completeStep = queueEndpoint(
+  { id: TEXT, step: TEXT, payload: v.exactOptional(v.string()) },
+  async (queue, { id, step, payload }, services) => {
+    const codec = codecOf(services, queue.name);
+    const result = payload === undefined ? undefined : await encodeText(payload, codec, "encodeResult");
+    await completeByHand(services.engine, await queue[CONTEXT].placeOf(id), { step, result, codec });
+  },
+);
+
+export const completeUndo = queueEndpoint({ id: TEXT, step: TEXT }, (queue, { id, step }) =>
+  queue.completeUndo(id, step),
+);
+
+/** The steps whose undo or hook a cancellation would run, latest first, and the messages that no wait has taken. */
+export const cancelPreview = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
+  const { journal } = await readJournal(services, queue.name, id);
+  const owed = [...journal.entries]
+    .filter(([name, entry]) => needsUndo(entry) && owesUndo(journal, name))
+    .sort(([, a], [, b]) => byStart(b, a));
+  const unread = journal.messages.slice(0, NAMES_MAX).map(({ name }) => name);
+  return {
+    undos: { names: owed.slice(0, NAMES_MAX).map(([name]) => name), count: owed.length },
+    messages: { names: unread, count: Number(journal.fields.get(FIELD.buffered) ?? 0) },
+  };
 });
 
 /** The first of the steps that a retry from `step` would run again, and how many there are. */

@@ -5,7 +5,7 @@ import { isMainThread } from "node:worker_threads";
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import { unthrownProblem } from "../../../features/retry/control-error.ts";
 import { hasUnfinishedWork } from "../../../features/retry/unfinished-work.ts";
-import type { Ending } from "../../../features/steps/execution/running-step.ts";
+import type { Ending } from "../../../features/steps/state/step-call.ts";
 import { KnownMismatches } from "../../../features/steps/versions/known-mismatches.ts";
 import type { JobContext } from "../../../features/worker/handler/context.ts";
 import type { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
@@ -101,7 +101,7 @@ export class JobRunner {
     this.#context = undefined;
     this.#calls.release();
     try {
-      const value = writesJson ? applyToJson(outcome.value) : outcome.value;
+      const value = writesJson ? applyToJson(outcome.value, true) : outcome.value;
       this.#send({ emq: "done", isOversized, ...outcome, value });
     } catch (cause) {
       const error = unsendable(cause);
@@ -113,8 +113,9 @@ export class JobRunner {
 
   #sendCall(call: Call): void {
     const isJson = this.#settings.writesJson || call.method === "updateProgress";
+    const isResult = call.method === "encode" || call.method === "write";
     try {
-      this.#send(isJson ? { ...call, args: call.args.map(applyToJson) } : call);
+      this.#send(isJson ? { ...call, args: call.args.map((arg) => applyToJson(arg, isResult)) } : call);
     } catch (cause) {
       throw unsendable(cause);
     }

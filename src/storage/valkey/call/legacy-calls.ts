@@ -8,21 +8,14 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { turnRuns } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
-import { GDRAIN_ARG } from "../../../transition/positions.generated.ts";
-import {
-  TURN_LETTER_FAIL,
-  TURN_LETTER_MISMATCH,
-  TURN_LETTER_PREFETCH_LANES,
-  TURN_LETTER_START_WITHIN,
-} from "../../../transition/spec-names.generated.ts";
+import { GREVIEW_ARG } from "../../../transition/positions.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
 export const RELEASED: { readonly version: OutdatedRelease; readonly revision: string } = {
-  version: "0.7.0",
-  revision: "d40a5104854c9f81",
+  version: "0.8.0",
+  revision: "609f36c1f41ac9ed",
 };
 
 /** The revisions of the releases before it, whose servers are refused. Release 0.1.0 does not know `EMQ.REVISION`. */
@@ -32,6 +25,7 @@ export const UNSUPPORTED_REVISIONS: readonly unknown[] = [
   "a19acc4e81b264aa",
   "75c8ad6c966869b2",
   "e391bdb858822a24",
+  "d40a5104854c9f81",
 ];
 
 /**
@@ -43,20 +37,9 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
-  GDRAIN: (args) => (args.length > GDRAIN_ARG.offset ? undefined : args),
-  TURN: withReleasedRuns,
+  GREVIEW: (args) => (args[GREVIEW_ARG.part] === "backoff" ? undefined : args),
+  SSAVE: (args) => (args.at(-2) === "holder" ? args.toSpliced(-2, 1, "unread", "", "worker") : args),
 };
-
-/** On the released server, a schema mismatch uses an attempt like any failure, and lanes are not prefetched. */
-const RELEASED_LETTERS: Readonly<Record<string, Bytes>> = {
-  [TURN_LETTER_MISMATCH]: TURN_LETTER_FAIL,
-  [TURN_LETTER_PREFETCH_LANES]: TURN_LETTER_START_WITHIN,
-};
-
-function withReleasedRuns(args: readonly Bytes[]): readonly Bytes[] {
-  const runs = turnRuns(args).filter(({ op }) => op in RELEASED_LETTERS);
-  return runs.reduce((rewritten, { op, from }) => rewritten.with(from, RELEASED_LETTERS[op] ?? op), args);
-}
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
 export function downgrade(operation: Operation): Operation | undefined {

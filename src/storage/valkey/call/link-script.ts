@@ -11,34 +11,50 @@
  */
 export type Definitions = Readonly<Record<string, string>>;
 
-/** Frequent text that the shipped definitions write as `&` and a letter of {@link MARKS}. Longer entries come first. */
+/** Frequent text that the shipped definitions write as `&` and one of {@link MARKS}. Longer entries come first. */
 export const ABBREVIATIONS: readonly string[] = [
   "ERR wrong number of arguments for 'EMQ",
   " keys do not match the wire-4 layout",
   ',"^emq:{[^{}%z]*}:$")==nil or ',
   "return redis.error_reply(",
   'string.format("%.0f",',
+  ",0,9007199254740991)",
   'awaiting_children"',
   "{nil,nil,nil,nil}",
   "9007199254740991",
+  'then c="ERR EMQ.',
   " bad argument ",
+  ' takes 2 keys"',
+  'redis.call("TY',
   'S("HEXISTS",',
   "string.find(",
   "string.sub(",
+  'S("EXISTS",',
+  'S("ZSCORE",',
+  '",nil,true)',
   "' command\"",
   '.."job:"..',
   'S("HMGET",',
   'S("ZCARD",',
   "T or `now(",
   "in ipairs(",
+  ',"state","',
+  '.."meta","',
+  "end local ",
   '"ERR EMQ.',
   'S("HGET",',
   'S("HSET",',
   "tonumber(",
+  '~=""then ',
+  'S("HDEL",',
+  'S("ZRANGE',
+  "`wholeOr(",
   "end end ",
   'pending"',
   "schedule",
   "end if ",
+  " local ",
+  ")local ",
   " then ",
   '",a.."',
   "active",
@@ -46,17 +62,23 @@ export const ABBREVIATIONS: readonly string[] = [
   "elseif",
   "local ",
   "return",
+  "=true ",
   "`int(",
   "else ",
   "false",
   "math.",
   "then ",
+  " and ",
   "(a,b",
   "+1]=",
   "and ",
   "end ",
   "not ",
   "true",
+  " or ",
+  ")if ",
+  ':"..',
+  " if ",
   '","',
   '.."',
   '=="',
@@ -65,10 +87,12 @@ export const ABBREVIATIONS: readonly string[] = [
   "[2]",
   "if ",
   "or ",
+  "[3]",
+  "end",
 ];
 
-/** The letter of each abbreviation. */
-export const MARKS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+/** The character of each abbreviation. */
+export const MARKS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789!#%*+-:;=@^_~|";
 
 const REFERENCE = /(`+)(\w+)/g;
 
@@ -125,7 +149,7 @@ export function linkScript(command: string, entry: string, shipped: Definitions)
 /** Returns the definitions that `entry` reaches, without abbreviations. */
 function expanded(entry: string, shipped: Definitions): Definitions {
   const expand = (text = ""): string =>
-    text.replace(/&(\w)/g, (mark, letter: string) => ABBREVIATIONS[MARKS.indexOf(letter)] ?? mark);
+    text.replace(/&(.)/g, (mark, letter: string) => ABBREVIATIONS[MARKS.indexOf(letter)] ?? mark);
   const texts = new Map([[entry, expand(shipped[entry])]]);
   for (const text of texts.values()) {
     for (const [, , name = ""] of text.matchAll(REFERENCE))

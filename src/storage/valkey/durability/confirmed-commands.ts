@@ -7,7 +7,7 @@ import type { Verb } from "../../../protocol/verbs.generated.ts";
 import { RESULT_ITEM_OUTCOME } from "../../../transition/spec-names.generated.ts";
 import type { Durability } from "./requirement.ts";
 
-/** Commands that store new work for a caller. */
+/** Commands that store new work for a caller, or the outcome of work that the caller has done. */
 const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
   "ADMIT",
   "PUT",
@@ -22,6 +22,7 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
   "EXPECT",
   "SSEND",
   "SSTART",
+  "SAMEND",
   "REPEAT",
   "IDSUFFIX",
   "FIRENOW",

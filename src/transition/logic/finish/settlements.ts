@@ -50,7 +50,7 @@ import {
   TURN_LETTER_STEP_JOURNAL,
   TURN_LETTER_UNCLAIM,
 } from "../../spec-names.generated.ts";
-import { hasField, isJobId, NO_JOB_ID, orEmpty } from "../../store/jobs/job.ts";
+import { hasField, isJobId, NO_JOB_ID, orEmpty, resetReadyTime } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes } from "../../store/lanes/lane.ts";
 import { startBackoff, typeCheckBackoffs, typeCheckCooldowns } from "../../store/limits/cooldowns.ts";
@@ -152,6 +152,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return kill(s, change, id, jobFields, orEmpty(jobFields[JOB_CANCEL]), retentionFor(s, settled));
   if (op === TURN_LETTER_REQUEUE) {
     requeue(s, change, id, jobFields);
+    resetReadyTime(s, jobKey(base, id));
     run.returned[run.returned.length] = id;
     return "";
   }

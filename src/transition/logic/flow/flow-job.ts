@@ -48,13 +48,13 @@ import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
 import { hasTenancy, occupyBacklog } from "../enqueue/backlog.ts";
 import { queueOf } from "./parent-links.ts";
 
-/** The shape letters allowed for a parent. */
+/** The shape letters allowed for a parent. Each stands for an option, such as `n` for a name (spec/job/admit.json). */
 export const PARENT_LETTERS = "npgoixcfey";
 
 /** The shape letters allowed for a child added with its parent. */
 export const CHILD_LETTERS = "npgoaixcfey";
 
-/** The shape letters allowed for a child added separately, which include deduplication and aliases. */
+/** The shape letters allowed for a child added separately, which add deduplication (`d`, `t`) and an alias (`j`). */
 export const NAMED_CHILD_LETTERS = "npgoaidtjxcfey";
 
 /** Encodes the child at `at` for its parent's list, with its substitute `job` and name `key` (each empty for none). */

@@ -2,6 +2,8 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { countNotice, publishNotice } from "../../store/events/watchers.ts";
+import { jobKey } from "../../store/keys.ts";
 
 /**
  * Returns each step among a journal's fields and values from `from` to `stop`, as its field, NUL and its header.
@@ -21,4 +23,12 @@ export function stepHeaders(s: Server, pairs: Bytes[], from: number, stop: numbe
     }
   }
   return headers;
+}
+
+/** Sends the headers of changed steps to a job's watchers. `notices` is the job's field `watch`. @cold */
+export function announceSteps(s: Server, base: Bytes, id: Bytes, notices: Bytes, headers: Bytes[]): void {
+  let body = "";
+  for (const header of headers) body = `${body}${header}\0`;
+  publishNotice(s, base, id, notices, "t", body);
+  countNotice(s, jobKey(base, id), notices);
 }

@@ -11,7 +11,15 @@ import type { Server } from "../../server.ts";
 import { emitDead, emitJobEvent, findAudience, NO_AUDIENCE } from "../../store/events/events.ts";
 import { notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
 import { recordAttempt } from "../../store/jobs/failed-attempts.ts";
-import { type Attribute, clearFields, countOf, readField, readFields, writeField } from "../../store/jobs/job.ts";
+import {
+  type Attribute,
+  clearFields,
+  countOf,
+  readField,
+  readFields,
+  resetReadyTime,
+  writeField,
+} from "../../store/jobs/job.ts";
 import { type Names, readNames, releaseNames } from "../../store/jobs/name-release.ts";
 import { jobKey } from "../../store/keys.ts";
 import { readLanes, releaseLane } from "../../store/lanes/lane.ts";
@@ -106,7 +114,10 @@ function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], s
     counter = "deferred";
     count = countOf(s, fields[DEFERRED]) + 1;
     writeField(s, row, "reserved", `-${token}`);
-  } else recordAttempt(s, row, readField(s, row, "owner"), false, false);
+  } else {
+    recordAttempt(s, row, readField(s, row, "owner"), false, false);
+    resetReadyTime(s, row);
+  }
   const from = fromNoSet(id, fields[GROUP], fields[PRIORITY]);
   changeState(s, nestedChange(base, NO_AUDIENCE), from, toReadyAgain(fields[KEEPS_LANE] !== false), [
     counter,

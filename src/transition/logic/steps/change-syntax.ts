@@ -21,6 +21,8 @@ function isReply(s: Server, value: Bytes): boolean {
 }
 
 function isChange(s: Server, field: Bytes, value: Bytes): boolean {
+  // Every write has this field, and a comparison costs far less than a slice.
+  if (field === "w:index") return true;
   const prefix = field.slice(0, 2);
   if (prefix === "s:") return s.name(field.slice(2));
   if (prefix === "i:" || prefix === "w:") return field.length <= FIELD_BYTES_MAX;
@@ -35,10 +37,10 @@ function isChange(s: Server, field: Bytes, value: Bytes): boolean {
   return isMark || prefix === "m:" || prefix === "c:" || field === "was_cancelled" || field === "unread";
 }
 
-/** The position after the last change. The pair `worker` and its ID may follow. */
+/** The position after the last change. `worker` or `holder` may follow, with a worker's ID. */
 export function endOfChanges(args: Bytes[], from: number): number {
   const last = args.length - 2;
-  return last >= from && args[last] === "worker" ? last : args.length;
+  return last >= from && (args[last] === "holder" || args[last] === "worker") ? last : args.length;
 }
 
 /** The name of the first invalid argument from `from` on, or an empty string. */

@@ -114,7 +114,7 @@ export function reopenKeys(
   for (let at = from; at < stop; at += 2) {
     const field = changes[at];
     if (field === "retry" || field === "from") endsRetry = true;
-    if (field.slice(0, 2) === "s:" && (isRetry || changes[at + 1] === "")) {
+    if ((isRetry || changes[at + 1] === "") && field.slice(0, 2) === "s:") {
       const number = takenBy(s, orEmpty(readJournalFields(s, row, [field])[0]));
       const key = number > 0 && number !== takenBy(s, changes[at + 1]) ? keyOfNumber(s, row, number) : "";
       // A message that is back in the mailbox keeps its key.

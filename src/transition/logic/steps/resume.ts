@@ -20,14 +20,12 @@ import {
 } from "../../store/steps/journal.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 
-/** Positions in the fields that `promoteJob` takes. */
+/** Positions in the fields of {@link readSuspension}. `promoteJob` takes the first four. */
 const STATE = 0;
 const LANE = 1;
-
-/** Positions in the fields that show a suspension. */
-const ATTEMPTS = 1;
-const STEPS = 2;
-const DEFERRED = 3;
+const ATTEMPTS = 4;
+const STEPS = 5;
+const DEFERRED = 6;
 
 const WAITS_PER_YIELD = 16;
 
@@ -39,15 +37,31 @@ const PROMPT_CHILDREN_MAX = 10;
 const DELAY_MS_PER_CHILD = 10;
 const CHILD_DELAY_MS_MAX = 5000;
 
-/** Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker. @inline */
+/** Reads whether a job is suspended, and what resuming it needs. @cold */
+function readSuspension(s: Server, base: Bytes, id: Bytes): (Bytes | false)[] {
+  return readFields(s, jobKey(base, id), ["state", "group", "priority", "owner", "attempts", "steps", "deferred"]);
+}
+
+function waitsAtStep(fields: (Bytes | false)[]): boolean {
+  return fields[STATE] === "scheduled" && isSuspended(fields[STEPS], fields[ATTEMPTS]);
+}
+
+/** Makes a job ready that is scheduled or waits for children. With `open`, wakes a worker. @cold */
 export function resumeNow(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  resumeJob(s, base, id, open, false);
+  const fields = readFields(s, jobKey(base, id), ["state", "group", "priority", "owner"]);
+  readPlace(s, base, fields[LANE]);
+  resumeJob(s, base, id, fields, open, false);
 }
 
 /** @cold */
-function resumeJob(s: Server, base: Bytes, id: Bytes, open: boolean, keepsPlace: boolean): void {
-  const fields = readFields(s, jobKey(base, id), ["state", "group", "priority", "owner"]);
-  readPlace(s, base, fields[LANE]);
+function resumeJob(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  fields: (Bytes | false)[],
+  open: boolean,
+  keepsPlace: boolean,
+): void {
   unscheduleJob(s, base, id);
   if (fields[STATE] === "awaiting_children") removeFromAwaiting(s, base, id);
   promoteJob(s, base, id, fields, keepsPlace);
@@ -58,12 +72,12 @@ function resumeJob(s: Server, base: Bytes, id: Bytes, open: boolean, keepsPlace:
 
 /** Makes a job ready if it is suspended at a step. @cold */
 export function resumeSteps(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps"]);
-  if (fields[STATE] === "scheduled" && isSuspended(fields[STEPS], fields[ATTEMPTS])) resumeNow(s, base, id, open);
+  if (waitsAtStep(readSuspension(s, base, id))) resumeNow(s, base, id, open);
 }
 
 /**
- * Like {@link resumeSteps}, for a job whose child has ended or whose message has arrived.
+ * Like {@link resumeSteps}, for a job whose child has ended or whose message has arrived. `fields` starts with those of
+ * {@link readSuspension}, and the caller has type-checked the job's place.
  *
  * Such a job keeps its place. If it yielded as a snoozing job does, each wait would start another workflow of the
  * backlog, until all were in progress and none had finished. It still yields now and then, so that workflows that call
@@ -71,16 +85,15 @@ export function resumeSteps(s: Server, base: Bytes, id: Bytes, open: boolean): v
  *
  * @cold
  */
-export function resumeInPlace(s: Server, base: Bytes, id: Bytes, open: boolean): void {
-  const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps", "deferred"]);
-  if (fields[STATE] !== "scheduled" || !isSuspended(fields[STEPS], fields[ATTEMPTS])) return;
+export function resumeInPlace(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], open: boolean): void {
+  if (!waitsAtStep(fields)) return;
   const waits = wholeOr(s, fields[DEFERRED], 0);
-  resumeJob(s, base, id, open, Math.floor(waits / WAITS_PER_YIELD) * WAITS_PER_YIELD !== waits);
+  resumeJob(s, base, id, fields, open, Math.floor(waits / WAITS_PER_YIELD) * WAITS_PER_YIELD !== waits);
 }
 
 /** Makes a job that is suspended at a step due within `ms`. Until then it can be promoted as before. @cold */
 export function resumeSoon(s: Server, base: Bytes, id: Bytes, ms: number): void {
-  const fields = readFields(s, jobKey(base, id), ["state", "attempts", "steps"]);
+  const fields = readSuspension(s, base, id);
   const due = readDueTime(s, base, id);
   const soon = s.now() + ms;
   if (due === false || !isSuspended(fields[STEPS], fields[ATTEMPTS]) || s.num(due) <= soon) return;
@@ -103,5 +116,9 @@ export function signalSteps(s: Server, base: Bytes, id: Bytes, children: Bytes[]
   advanceVersion(s, row);
   if ((left > 0 ? left : countChildren(s, row)) > UNLOGGED_CHILDREN_MAX) logVersion(s, row, children);
   if (left > PROMPT_CHILDREN_MAX) resumeSoon(s, base, id, Math.min(left * DELAY_MS_PER_CHILD, CHILD_DELAY_MS_MAX));
-  else resumeInPlace(s, base, id, open);
+  else {
+    const fields = readSuspension(s, base, id);
+    if (waitsAtStep(fields)) readPlace(s, base, fields[LANE]);
+    resumeInPlace(s, base, id, fields, open);
+  }
 }

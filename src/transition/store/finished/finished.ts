@@ -90,7 +90,7 @@ export interface Leavers {
 export function findOldest(s: Server, base: Bytes, count: number): Leavers {
   const size = countFinished(s, base, "completed");
   typeCheckExpiry(s, base);
-  const excess = count >= ALL ? 0 : Math.min(size + 1 - count, TRIM_MAX, size);
+  const excess = Math.min(size + 1 - count, TRIM_MAX, size);
   if (excess <= 0) return { ids: [], aliases: [] };
   const ids = listOldest(s, base, "completed", 0, excess - 1);
   return { ids, aliases: aliasesOf(s, base, ids) };

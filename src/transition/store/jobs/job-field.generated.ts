@@ -53,6 +53,7 @@ export type JobField =
   | "claim_expires"
   | "limiter"
   | "limiter_wait"
+  | "limiter_since"
   | "ready_at"
   | "wait"
   | "waiters"

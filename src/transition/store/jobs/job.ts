@@ -328,3 +328,13 @@ export function isUnfinished(s: Server, base: Bytes, id: Bytes): boolean {
   const state = s.branded(id) ? readField(s, jobKey(base, id), "state") : false;
   return state !== false && state !== "dead" && state !== "completed";
 }
+
+/**
+ * Makes a requeued job count as ready from now, so that its run does not count as time in the backlog. A claim without
+ * `started_at` comes from a low-level client, whose job hashes keep their released fields.
+ *
+ * @cold
+ */
+export function resetReadyTime(s: Server, row: Bytes): void {
+  if (readField(s, row, "started_at") !== false) writeField(s, row, "ready_at", s.now());
+}

@@ -19,7 +19,7 @@ import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
 import { readField, scoreOf, writeField } from "../jobs/job.ts";
-import { heldLanesKey, jobKey, laneHoldKey, laneKey } from "../keys.ts";
+import { heldLanesKey, jobKey, laneHoldKey, laneKey, laneLimitsKey, metaKey, orderedLanesKey } from "../keys.ts";
 import { resumesSteps } from "../steps/journal.ts";
 import { isExclusive } from "./exclusive-job.ts";
 import { dropInheritedLimit } from "./inherited-limits.ts";
@@ -106,9 +106,14 @@ function hasResumedJob(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("ZCOUNT", laneKey(base, lane), BEGUN_SCORE, BEGUN_SCORE) > 0;
 }
 
-/** Whether an active job would keep its lane from another started job, such as the parent that let it pass. @cold */
-export function blocksStartedJob(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
-  return (hasHoldEntries(s, base, lane) || hasResumedJob(s, base, lane)) && keepsLane(s, base, id, lane);
+/** Whether a lane has a started job that is not running, such as a parent that has let a child pass. @cold */
+export function hasStartedJob(s: Server, base: Bytes, lane: Bytes): boolean {
+  return hasHoldEntries(s, base, lane) || hasResumedJob(s, base, lane);
+}
+
+/** Whether {@link keepsLane} can be true for any job. */
+export function mayKeepLanes(s: Server, base: Bytes): boolean {
+  return s.call("EXISTS", orderedLanesKey(base), metaKey(base), laneLimitsKey(base)) > 0;
 }
 
 /** Keeps new jobs from passing a holder until the suspension with this fencing token ends. @cold */

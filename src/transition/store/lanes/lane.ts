@@ -12,20 +12,21 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { laneKey } from "../keys.ts";
-import { isThrottled, typeCheckCooldowns } from "../limits/cooldowns.ts";
+import { countThrottled, isThrottled } from "../limits/cooldowns.ts";
 import { hasSetting } from "../settings.ts";
-import { addActiveInLane, clearActiveCount, countActiveInLane } from "./active-counts.ts";
+import { addActiveInLane, clearActiveCount, countActiveInLane, storedActiveCount } from "./active-counts.ts";
 import { dropInheritedLimit } from "./inherited-limits.ts";
 import { inheritsOrder } from "./lane-defaults.ts";
 import { hasLaneIndex, laneChanged, unindexLane } from "./lane-index.ts";
 import { laneDepth } from "./lane-jobs.ts";
 import {
   clearLaneLimit,
+  countBlockingKeys,
   hasOwnOrder,
   isLanePaused,
   isUnderLimit,
+  mayHaveBlockedLanes,
   storedLaneLimit,
-  typeCheckLaneLimit,
   typeCheckLanePause,
   writeLaneLimit,
 } from "./lane-settings.ts";
@@ -46,9 +47,12 @@ export function readLanes(s: Server, base: Bytes, lanes: Bytes[], step: number):
   if (stop === 0) return;
   const seen: Record<string, boolean> = {};
   typeCheckRing(s, base);
-  typeCheckCooldowns(s, base);
-  typeCheckLanePause(s, base, lanes[0]);
-  typeCheckLaneLimit(s, base, lanes[0]);
+  storedActiveCount(s, base, lanes[0]);
+  // Most queues have none of these three keys. Each is read only while one that exists is unaccounted for.
+  let unchecked = countBlockingKeys(s, base);
+  if (unchecked > 0 && countThrottled(s, base) > 0) unchecked -= 1;
+  if (unchecked > 0 && storedLaneLimit(s, base, lanes[0]) !== false) unchecked -= 1;
+  if (unchecked > 0) typeCheckLanePause(s, base, lanes[0]);
   for (let i = 0; i < stop; i += step) {
     const key = laneKey(base, lanes[i]);
     if (seen[key] !== true) {
@@ -71,7 +75,8 @@ export function enterLane(s: Server, base: Bytes, lane: Bytes, id: Bytes, score:
   const key = laneKey(base, lane);
   const added = call("ZADD", key, score, id);
   laneChanged(s, base, lane);
-  if (added === 1 && call("ZCARD", key) === 1 && isServable(s, base, lane)) joinRing(s, base, lane);
+  if (added !== 1 || call("ZCARD", key) !== 1) return;
+  if (!mayHaveBlockedLanes(s, base) || isServable(s, base, lane)) joinRing(s, base, lane);
 }
 
 /** Removes a waiting job from its lane. An emptied lane leaves the ring. */

@@ -8,10 +8,11 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { readField, readFields, scoreOf, writeField } from "../jobs/job.ts";
+import { orEmpty, readField, readFields, scoreOf, writeField } from "../jobs/job.ts";
 import { jobKey, lineChecksKey, lineJobsKey, lineLanesKey, lineStartedKey, linesKey } from "../keys.ts";
 import { orderOf } from "../states/ready.ts";
 import { readDueTime } from "../states/schedule.ts";
+import { readJournalFields } from "../steps/journal.ts";
 import { joinWords, parseWords } from "./words.ts";
 
 /** The content of `limiter_wait`. */
@@ -31,6 +32,9 @@ const FIRST_TURN = 1024;
 /** What one turn adds to a lane of weight 1. */
 export const TURN_STEP = 720720;
 
+/** Blocked work has scores from here on, behind every priority. They are odd, so the first to come goes first. */
+const TRIES_FROM = 8388609;
+
 /** Positions in `limiter_wait`. */
 const TOKEN = 0;
 const OFFERED = 1;
@@ -44,6 +48,9 @@ const WAIT = 0;
 const ATTEMPTS = 1;
 const PRIORITY = 0;
 const LIFO = 1;
+const BLOCKED = 0;
+const LAST_ERROR = 1;
+const STEPS = 2;
 
 /** Returns a job's `limiter_wait`, unless the job has been claimed since. */
 export function readLimiterWait(s: Server, base: Bytes, id: Bytes): LimiterWait | false {
@@ -66,6 +73,12 @@ export function offeringLine(s: Server, field: Bytes | false, wait: LimiterWait)
   const words = parseWords(s, field, WIDTH);
   if (words === false) return false;
   return words.numbers[TOKEN] === wait.waitToken - 1 && words.numbers[OFFERED] === 1 ? words.tail : false;
+}
+
+/** Returns the due time in a job's `limiter_wait`, or 0 unless that has this token. */
+export function dueTimeOfWait(s: Server, field: Bytes | false, token: number): number {
+  const words = parseWords(s, field, WIDTH);
+  return words !== false && words.numbers[TOKEN] === token ? words.numbers[DUE] : 0;
 }
 
 export function writeLimiterWait(s: Server, base: Bytes, id: Bytes, wait: LimiterWait): void {
@@ -147,6 +160,31 @@ function scoreInLine(s: Server, base: Bytes, id: Bytes, lane: Bytes): number {
   return 2 * scoreOf(s, fields[PRIORITY]) + (isLifo ? 0 : 1);
 }
 
+/** Whether a job is a failing workflow, or a called job whose last error ends with the line of `called-tries.ts`. */
+function isTry(s: Server, base: Bytes, id: Bytes): boolean {
+  const fields = readFields(s, jobKey(base, id), ["blocked", "last_error", "steps"]);
+  if (fields[STEPS] !== false && readJournalFields(s, jobKey(base, id), ["w:turns"])[0] !== false) return true;
+  return fields[BLOCKED] !== false || orEmpty(fields[LAST_ERROR]).indexOf("at called job (tries stop ") >= 0;
+}
+
+/** A try waits behind the other tries. It keeps its place if it asks again meanwhile. */
+function scoreOfTry(s: Server, jobs: Bytes, id: Bytes): number {
+  const score = s.call("ZSCORE", jobs, id);
+  return score === false ? TRIES_FROM + 2 * s.now() : s.scaled(score, 1);
+}
+
+/**
+ * Gives one try of a lane its usual place, if the job that was `served` is healthy.
+ *
+ * Blocked jobs are the oldest of their lane and keep coming back, so in their usual place a few would take every
+ * permit. If they stayed at the back instead, the orders that an outage has blocked would wait for the whole backlog.
+ */
+export function advanceTry(s: Server, base: Bytes, line: Bytes, lane: Bytes, served: Bytes): void {
+  const key = lineJobsKey(base, line, lane);
+  const first = s.call("ZRANGEBYSCORE", key, TRIES_FROM, "+inf", "LIMIT", 0, 1);
+  if (first.length > 0 && !isTry(s, base, served)) s.call("ZADD", key, scoreInLine(s, base, first[0], lane), first[0]);
+}
+
 /** Makes a lane the last to have its turn. */
 export function moveLaneBack(s: Server, base: Bytes, line: Bytes, lane: Bytes): void {
   const key = lineLanesKey(base, line);
@@ -185,7 +223,7 @@ export function enterLine(s: Server, base: Bytes, id: Bytes, lane: Bytes, wait: 
   const added =
     wait.waitLevel > 0
       ? s.call("ZADD", started, s.now(), id)
-      : s.call("ZADD", jobs, scoreInLine(s, base, id, lane), id);
+      : s.call("ZADD", jobs, isTry(s, base, id) ? scoreOfTry(s, jobs, id) : scoreInLine(s, base, id, lane), id);
   countEntries(s, base, line, added - outdated);
   if (wait.waitLevel === 0 && s.call("ZSCORE", lineLanesKey(base, line), lane) === false)
     moveLaneBack(s, base, line, lane);

@@ -9,7 +9,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readFields } from "../jobs/job.ts";
-import { jobKey, resumedKey } from "../keys.ts";
+import { jobKey, metaKey, ratesKey, resumedKey } from "../keys.ts";
 import { hasSetting } from "../settings.ts";
 import { beginSilentChange, endChange, noteWorkerNeeded } from "../states/change.ts";
 import { isSuspended } from "../steps/journal.ts";
@@ -36,6 +36,7 @@ function mayBeRated(s: Server, base: Bytes, lane: Bytes | false): boolean {
 
 /** Lists a job that has left the schedule, if it resumes a workflow under a rate limit. @cold */
 export function noteResumed(s: Server, base: Bytes, id: Bytes, lane: Bytes | false): void {
+  if (lane !== false && s.call("EXISTS", metaKey(base), ratesKey(base)) === 0) return;
   if (!mayBeRated(s, base, lane) || !isResumed(s, base, id)) return;
   addResumed(s, base, id, s.now());
   // During a cooldown, the command's own wake-up is skipped.

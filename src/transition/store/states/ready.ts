@@ -119,11 +119,14 @@ export function placeReady(s: Server, base: Bytes, id: Bytes, lane: Bytes | fals
   if (lane !== false) arriveInLane(s, base, id, lane, awaitedBy);
 }
 
-/** Positions in the fields that {@link placeDue} reads. */
+/** Positions in the fields that {@link placeDue} takes. The last three are read only for a job in a lane. */
 const DUE_ATTEMPTS = 0;
 const DUE_LIFO = 1;
 const DUE_DEFERRED = 2;
 const DUE_AWAITED_BY = 3;
+const HELD = 4;
+const DUE = 5;
+const STEPS = 6;
 
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
 function placeDue(
@@ -133,8 +136,8 @@ function placeDue(
   lane: Bytes | false,
   priority: Bytes | false,
   keepsPlace: boolean,
+  fields: (Bytes | false)[],
 ): void {
-  const fields = readFields(s, jobKey(base, id), ["attempts", "lifo", "deferred", "awaited_by"]);
   const side = sideOf(orderOf(s, base, lane), fields[DUE_ATTEMPTS] === "0", fields[DUE_LIFO] !== false);
   const keepsSnoozing = !keepsPlace && fields[DUE_DEFERRED] !== false && fields[DUE_DEFERRED] !== "1";
   placeOne(s, base, id, lane, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
@@ -218,11 +221,6 @@ export function stopWaiting(s: Server, base: Bytes, id: Bytes, lane: Bytes | fal
   return leaveLane(s, base, lane, id);
 }
 
-/** Positions in the fields that decide a job's place in its lane. */
-const HELD = 0;
-const DUE = 1;
-const STEPS = 2;
-
 /** Promotes a job into its lane. A job that was blocking the lane goes to the front. */
 function returnToLane(
   s: Server,
@@ -233,11 +231,12 @@ function returnToLane(
   keepsPlace: boolean,
 ): void {
   const row = jobKey(base, id);
-  const order = readFields(s, row, ["held", "due", "steps"]);
+  const order = readFields(s, row, ["attempts", "lifo", "deferred", "awaited_by", "held", "due", "steps"]);
   if (order[DUE] !== false) clearField(s, row, "due");
   if (order[STEPS] !== false) noteResumed(s, base, id, lane);
   if (order[HELD] === false) {
-    if (order[STEPS] === false || !resumeHolder(s, base, id, lane)) placeDue(s, base, id, lane, priority, keepsPlace);
+    if (order[STEPS] === false || !resumeHolder(s, base, id, lane))
+      placeDue(s, base, id, lane, priority, keepsPlace, order);
     return;
   }
   placeAtLaneFront(s, base, id, lane);
@@ -254,8 +253,10 @@ export function placePromoted(
   wasParent: boolean,
   keepsPlace: boolean,
 ): void {
-  if (lane === false) placeDue(s, base, id, lane, priority, keepsPlace);
-  else if (!wasParent || !resumeHolder(s, base, id, lane)) returnToLane(s, base, id, lane, priority, keepsPlace);
+  if (lane === false) {
+    const fields = readFields(s, jobKey(base, id), ["attempts", "lifo", "deferred", "awaited_by"]);
+    placeDue(s, base, id, lane, priority, keepsPlace, fields);
+  } else if (!wasParent || !resumeHolder(s, base, id, lane)) returnToLane(s, base, id, lane, priority, keepsPlace);
 }
 
 /** Raises `WRONGTYPE` if `pending` is damaged. */

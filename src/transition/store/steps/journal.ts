@@ -193,6 +193,12 @@ export function markJournal(s: Server, row: Bytes, field: Bytes, value: Argument
   if (value !== "") s.call("HSET", stepsKey(row), field, value);
 }
 
+/** Stores the names of the messages that resume a suspended job. */
+export function noteAwaited(s: Server, row: Bytes, names: Bytes): void {
+  if (names === "") s.call("HDEL", stepsKey(row), "awaits");
+  else s.call("HSET", stepsKey(row), "awaits", names);
+}
+
 /** Deletes a field, and takes a message out of the mailbox's size. @cold */
 export function deleteFromJournal(s: Server, row: Bytes, field: Bytes): void {
   const journal = stepsKey(row);

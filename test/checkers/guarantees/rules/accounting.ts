@@ -30,6 +30,7 @@ export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
     const isExpected = UNCERTAIN.test(error.code)
       ? facts.hasLostReplies || !facts.history.isVirtual
       : /^invalid_(?:step|payload)$/.test(error.code) ||
+        (method === "retryFlow" && error.details["reason"] === "parent_gave_up") ||
         (error.code === "backlog_full" && (method === "runJobScheduler" || method === "reassign"));
     if (!isExpected) yield `${method} threw ${error.code}: ${error.message}`;
   }

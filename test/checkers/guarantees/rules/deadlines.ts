@@ -41,7 +41,10 @@ function hasFailed(facts: Facts, run: Run): boolean {
   // A sandbox that is busy at its timeout is terminated before it can report anything, or ends before it hears of it.
   const isSandboxed = facts.worker(run.worker)?.options?.["sandbox"] !== undefined;
   const timeoutMs = timeoutOf(facts, run);
-  return isSandboxed && Number.isFinite(timeoutMs) && (run.end ?? run.stop).at - run.start.at >= timeoutMs;
+  // A workflow reports `suspended` before its first step, so only its next run shows by when it had ended.
+  const next = facts.runsOf(run.id).find(({ start }) => start.order > run.start.order);
+  const end = run.outcome === "suspended" ? (next?.start ?? NEVER) : (run.end ?? run.stop);
+  return isSandboxed && Number.isFinite(timeoutMs) && end.at - run.start.at >= timeoutMs;
 }
 
 /** Neither waiting nor trouble on the server's side uses an attempt. */

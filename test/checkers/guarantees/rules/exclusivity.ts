@@ -1,7 +1,7 @@
 /** Guarantee 2: order and exclusivity last until a job is finished, and no operator action gets around them. */
 
 import { type Add, type Call, type Facts, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
-import type { JobSpec, Options } from "../program.ts";
+import { type JobSpec, type Options, takesDefinition } from "../program.ts";
 
 /** The groups of which only one job may be under way, among those that this run belongs to. */
 function groupsOf(facts: Facts, run: Run): string[] {
@@ -140,10 +140,9 @@ function* declaredConcurrencyHolds(facts: Facts, running: readonly Run[]): Itera
   if (!isDefined || declaredLimits?.["concurrency"] === undefined) return;
   const limit = Number(declaredLimits["concurrency"]);
   const stored = facts.callsTo("setLimits").filter(({ args: [change] }) => "concurrency" in (change as Options));
-  const bound = running.filter((run) => {
-    const { names, options = {} } = facts.worker(run.worker) ?? {};
-    return names === undefined && !("sandbox" in options) && !stored.some(({ queue }) => queue === run.queue);
-  });
+  const bound = running.filter(
+    (run) => takesDefinition(facts.worker(run.worker) ?? {}) && !stored.some(({ queue }) => queue === run.queue),
+  );
   for (const run of bound) {
     const count = countBeside(
       run,

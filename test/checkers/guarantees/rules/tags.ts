@@ -1,5 +1,6 @@
 /**
- * The promises of docs/reference/tag-rules.md: a job keeps its tags, and a call by tag reaches only jobs that have it.
+ * The promises of docs/reference/jobs/tag-rules.md: a job keeps its tags, and a call by tag reaches only jobs that have
+ * it.
  */
 
 import { type Facts, nameOf, sharedKeyOf } from "../facts.ts";

@@ -1,4 +1,4 @@
-/** What must hold while a definition changes. The numbers are those of docs/reference/definition-changes.md. */
+/** What must hold while a definition changes. The numbers are those of docs/reference/queues/definition-changes.md. */
 
 export type Event = { readonly job: string } & (
   | { readonly type: "run"; readonly isValid: boolean }

@@ -1,5 +1,6 @@
 /**
- * Plays a program's outages, its customers, and an operator who follows docs/reference/workflows-without-blocking.md.
+ * Plays a program's outages, its customers, and an operator who follows
+ * docs/reference/workflows/workflows-without-blocking.md.
  */
 
 import type * as Api from "../../../../src/index.ts";

@@ -1,5 +1,5 @@
 /**
- * The rules V1 to V10 of docs/reference/workflow-rules.md.
+ * The rules V1 to V10 of docs/reference/workflows/workflow-rules.md.
  *
  * After a guarded deploy, the reference interpreter runs the version on which the job started. After an unguarded one,
  * a job drops no stored step, or is blocked until matching code returns. The ledger checks that it repeats none.

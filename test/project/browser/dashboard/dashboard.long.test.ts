@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { bytesOf } from "../../../../src/protocol/bytes.ts";
 import { startServer } from "../../../support/server/start-server.ts";
 import { withReason } from "../../../support/skip-reason.ts";
+import { withRepeats } from "../../../support/suite/repeats.ts";
 import { whyNoChromium } from "../find-chromium.ts";
 import { behindProxy, controls, expectAccessible, runControls, serve, useBrowser } from "./site.ts";
 
@@ -14,7 +15,7 @@ const BASE = bytesOf(`emq:{${NAME}}:`);
 
 const eventually = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 30_000 });
 
-describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
+describe.skipIf(whyNoChromium()).each(withRepeats(["Valkey behind a proxy", "embedded"]))(
   withReason("the dashboard (%s)", whyNoChromium()),
   (kind) => {
     const newPage = useBrowser();
@@ -60,6 +61,37 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       return { ...controls(page), ...runControls(page), page, open, queue, connection, own, count, fail, server };
     }
 
+    it("shows a scheduler's last job and skips, and the attempts of steps apart from those of jobs", async () => {
+      const { page, open, see, queue, connection, own, count } = await setup();
+      const scheduler = await queue.upsertJobScheduler("nightly", { every: "365d" });
+      await scheduler.skipNext();
+      await scheduler.runNow();
+      const handler: Handler = async (_, { step }) => {
+        await step.version(1);
+        await step.run("read", () => 1);
+        await step.run(
+          "send",
+          () =>
+            Promise.reject(
+              new Error("the mail server has refused the message because the recipient's mailbox is full"),
+            ),
+          { attempts: 3, backoff: 0 },
+        );
+      };
+      const worker = own(new Worker(NAME, handler, { connection }))
+        .on("failed", () => {})
+        .on("attempt-failed", () => {});
+      await eventually(() => count("dead")).toBe(1);
+      await worker.close();
+      await open("schedulers");
+      await see("mailbox is full");
+      await see("it was skipped on request");
+      await expectAccessible(page);
+      await open("metrics");
+      await see(/Failure rate\s*100%/);
+      await see(/Step failure rate\s*75%/);
+    });
+
     it("shows a job's output as it is written", async () => {
       const { page, open, see, row, queue, connection, own } = await setup();
       let goOn!: () => void;
@@ -73,7 +105,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await open("job", { id: (await queue.add("ask", {})).id });
       await see(HOSTILE);
       await row("draft").locator(".run-bar.is-work").waitFor();
-      if (kind === "embedded") await expectAccessible(page);
+      if (kind !== "embedded") await expectAccessible(page);
       goOn();
       await see(`${HOSTILE} and more`);
       expect(await page.locator("body img, body script").count()).toBe(0);
@@ -119,7 +151,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
         await open(view, params);
         await see(text);
         expect(await page.locator("body img, body script").count()).toBe(0);
-        if (kind === "embedded") await expectAccessible(page);
+        if (kind !== "embedded") await expectAccessible(page);
       }
       await press("Add job");
       await expectAccessible(page);
@@ -392,12 +424,12 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await row("ship").click();
       await see("Attempt 1 failed");
       await press("Retry from here");
-      if (kind === "embedded") await expectAccessible(page);
+      if (kind !== "embedded") await expectAccessible(page);
       await see("These steps will run again");
       await submit("Retry from step");
       await see(/,\s+2\s+]/);
       expect(await page.locator("body img, body script").count()).toBe(0);
-      if (kind === "embedded") await expectAccessible(page);
+      if (kind !== "embedded") await expectAccessible(page);
     });
 
     it("forces a workflow to stop, skips it in a bulk retry, and repeats its clean-up", async () => {
@@ -420,7 +452,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await open("job", { id });
       await press("Retry clean-up");
       for (const text of ["Cleaned up", "undone"]) await see(text);
-      if (kind === "embedded") await expectAccessible(page);
+      if (kind !== "embedded") await expectAccessible(page);
     });
 
     it("separates waiting and blocked workflows from delayed jobs", async () => {
@@ -444,7 +476,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
           expect.stringContaining(text),
         ]);
       }
-      if (kind === "embedded") await expectAccessible(page);
+      if (kind !== "embedded") await expectAccessible(page);
       await page.locator("[data-row]").click();
       for (const text of ["Expected review", `Called ${HOSTILE}`, "Not called by this code"]) await see(text);
     });

@@ -40,6 +40,16 @@ function openShop(handler?: Handler, options: WorkerOptions = {}) {
   return { queue, dashboard, ledger, outage };
 }
 
+/** Returns a function that waits for some texts, checks accessibility and takes a picture. */
+function stagesOf(page: Parameters<typeof controls>[0]) {
+  return async (name: string, ...texts: string[]) => {
+    for (const text of texts) await controls(page).see(text);
+    await expectAccessible(page);
+    const folder = process.env["ECHOMQ_SCREENSHOTS"];
+    if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
+  };
+}
+
 describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoChromium()), () => {
   const newPage = useBrowser();
 
@@ -127,14 +137,9 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     for (const data of ["carrier", "carrier", "mail", "odd"]) await queue.add("order", data);
     await expect.poll(() => queue.getBlockedCount(), { timeout: 30_000 }).toBe(4);
     const page = await newPage();
-    const { see, press, submit } = controls(page);
+    const { press, submit } = controls(page);
     const pressIn = (cause: string, name: string) => page.locator(".entry", { hasText: cause }).getByText(name).click();
-    async function stage(name: string, ...texts: string[]) {
-      for (const text of texts) await see(text);
-      await expectAccessible(page);
-      const folder = process.env["ECHOMQ_SCREENSHOTS"];
-      if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
-    }
+    const stage = stagesOf(page);
     await page.goto(`${await serve(dashboard.node)}/#/failures`);
     await stage("blocked", "Blocked workflows by cause", "tries have stopped for 1");
 
@@ -151,6 +156,40 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await pressIn("BigInt", "Open a job");
     await stage("stopped", "its tries have stopped", "may outlive the provider's idempotency key");
     expect(await page.getByText("Not called by this code").count()).toBe(0);
+  });
+
+  it("completes a blocked step and a blocked undo, and says what a cancellation does", async () => {
+    const refuse = () => Promise.reject(new Error("HTTP 400"));
+    const order: Handler = async (_, { step }) => {
+      await step.run("charge", () => {}, { undo: refuse });
+      await step.run("ship", refuse);
+      await step.sleep("returns", "7d");
+    };
+    const { queue, dashboard } = openShop(order, { workflows: { order: { ifExhausted: "block" } }, logger: SILENT });
+    const url = await serve(dashboard.node);
+    const page = await newPage();
+    const { press, submit } = controls(page);
+    const stage = stagesOf(page);
+    const { id } = await queue.add("order", "ada");
+    await queue.send(id, "gift-wrap");
+    await expect.poll(() => queue.getJob(id), { timeout: 30_000 }).toMatchObject({ blocked: { expected: "ship" } });
+    await page.goto(`${url}/#/job?queue=orders&id=${id}`);
+    await page.getByRole("treeitem", { name: /ship/ }).click();
+    await stage("exits", "Complete step", "Retry from here");
+    await press("Complete step");
+    await page.getByLabel("Result (JSON)").fill('{"parcel":"P7"}');
+    await stage("complete");
+    await submit("Complete step");
+    await stage("completed", "Completed by", "P7");
+
+    await press("Cancel job");
+    await stage("cancel", "The undos of these steps will run");
+    expect(await page.getByRole("dialog").locator("code").allTextContents()).toEqual(["charge", "gift-wrap"]);
+    await submit("Cancel job");
+    await page.getByRole("treeitem", { name: /charge/ }).click();
+    await press("Complete undo");
+    await submit("Complete undo");
+    await stage("undone", "Undone by", "Cleaned up");
   });
 
   it("shows why a parent waits for its children", async () => {

@@ -293,6 +293,7 @@ describe("the users of docs/operate/access.md", () => {
     await as("operator", "delay", name, scheduled, "2h");
     await as("operator", "priority", name, laned, "3");
     for (const setting of ["limit", "weight"]) await as("operator", setting, name, "acme", "3");
+    await as("operator", "limit", name, "acme", "none");
     await as("operator", "order", name, "acme", "on");
     await as("operator", "pause", name, "--lane", "acme");
     expect(await as("operator", "clean", name, "dead", "--limit", "1", "--yes")).toBe("ok  removed one dead job\n");

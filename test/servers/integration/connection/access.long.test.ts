@@ -21,6 +21,7 @@ import { dumpQueue } from "../../../../src/integrations/testing/dump.ts";
 import { RecordingLogger } from "../../../../src/integrations/testing/test-ports.ts";
 import { startServer } from "../../../support/server/start-server.ts";
 import { until } from "../../../support/until.ts";
+import { run } from "../../../unit/cli/run.ts";
 import { DAMAGE, Patient } from "../../../unit/features/doctor/damage.ts";
 import { collect, shown } from "../../../unit/features/output/watcher.ts";
 import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
@@ -66,6 +67,15 @@ describe("a user with the documented ACL rules", () => {
       await start();
     },
   );
+
+  it("is denied nothing when echomq add writes to a queue in use as a producer", async () => {
+    const { server, connectionOf } = await setup();
+    await using queue = new Queue(QUEUE, { connection: connectionOf("producer") });
+    await queue.add("first", {});
+    const url = `redis://producer:${encodeURIComponent(PASSWORD)}@127.0.0.1:${server.port}`;
+    expect(await run(["add", QUEUE, "second", "--url", url])).toMatchObject({ code: 0, err: "" });
+    expect(await server.command("ACL", "LOG")).toEqual([]);
+  });
 
   it("can run every producer operation, through commands and through Queue", async () => {
     const { engineOf, connectionOf } = await setup();

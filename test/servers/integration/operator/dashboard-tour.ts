@@ -13,6 +13,8 @@ function own<Thing extends { close(): Promise<unknown> }>(thing: Thing): Thing {
   return thing;
 }
 
+const refuse = () => Promise.reject(new Error("HTTP 400"));
+
 async function seed(connection: string) {
   const [queue] = NAMES.map((name) => own(new Queue(name, { connection }))) as [Queue];
   const { id } = await queue.add("broken", { n: 1 });
@@ -26,15 +28,24 @@ async function seed(connection: string) {
   const handlers: Record<string, Handler> = {
     register() {},
     nap: (_, { step }) => Promise.all([step.sleep("nap", "1d"), step.wait("go")]),
+    stuck: (_, { step }) => step.run("ship", refuse, { undo: refuse }),
     once: (_, { step }) => step.run("only", () => 1),
   };
-  own(new Worker("c", handlers, { connection, removeOnComplete: false }));
+  own(
+    new Worker("c", handlers, { connection, removeOnComplete: false, workflows: { stuck: { ifExhausted: "block" } } }),
+  ).on("blocked", () => {});
   const served = own(new Queue("c", { connection }));
   await served.addAndWait("register", {});
   await expect.poll(() => served.workers(), { timeout: 30_000 }).toHaveLength(1);
   const [napping, done] = [await served.add("nap", {}), await served.add("once", {})];
   await expect.poll(() => napping.getState(), { timeout: 30_000 }).toBe("scheduled");
   await expect.poll(() => done.getState(), { timeout: 30_000 }).toBe("completed");
+  for (const jobId of ["step", "undo"]) await served.add("stuck", {}, { jobId, attempts: 1 });
+  await expect.poll(() => served.getBlockedCount(), { timeout: 30_000 }).toBe(2);
+  await served.cancel("undo");
+  await expect
+    .poll(() => served.getJob("undo"), { timeout: 30_000 })
+    .toMatchObject({ state: "scheduled", cleanUp: "running" });
   const [parent] = (await queue.listIds("awaiting_children")).ids;
   return { queue, id, parent, napping: napping.id, done: done.id, worker: (await served.workers())[0]!.id };
 }
@@ -60,9 +71,13 @@ export async function tourDashboard(connection: string): Promise<void> {
     steps: [{ queue: "c", id: napping }, { rows: [{ name: "nap" }, { name: "go" }] }],
     run: [{ queue: "c", id: napping }, { run: { steps: [{ name: "nap" }, { name: "go" }] } }],
     runStep: [{ queue: "c", id: done, step: "only" }, { errors: [] }],
-    jobSuggestions: [{ queue: "c" }, [{ name: "nap" }, { name: "once", last: { id: done } }, { name: "register" }]],
+    jobSuggestions: [
+      { queue: "c" },
+      [{ name: "nap" }, { name: "once", last: { id: done } }, { name: "register" }, { name: "stuck" }],
+    ],
     messageSuggestions: [{ queue: "c", id: napping, name: "nap" }, [{ name: "go" }]],
     redoneSteps: [{ queue: "c", id: done, step: "only" }, { names: ["only"] }],
+    cancelPreview: [{ queue: "c", id: napping }, { undos: { count: 0 } }],
     stepCounts: [{ queue: "c" }, { rows: some({ step: "go" }) }],
     waitCounts: [{ queue: "c" }, { message: 1 }],
     limiters: [{}, []],
@@ -78,6 +93,8 @@ export async function tourDashboard(connection: string): Promise<void> {
     changeJob: [{ id, change: "retry" }],
     sendMessage: [{ queue: "c", id: napping, name: "other" }],
     endSleep: [{ queue: "c", id: napping, step: "nap" }],
+    completeStep: [{ queue: "c", id: "step", step: "ship" }],
+    completeUndo: [{ queue: "c", id: "undo", step: "ship" }],
     retryFromStep: [{ queue: "c", id: done, step: "only", state: "completed" }],
     bulk: [{ change: "remove", state: "pending", name: "bulk", limit: 50 }, { count: 50 }],
     cancelCount: [{ lane: "l999" }, { count: 1 }],

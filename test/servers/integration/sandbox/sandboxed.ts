@@ -9,7 +9,7 @@ import { tempFolder } from "../../../support/temp-folder.ts";
 export const root = fileURLToPath(new URL("../../../..", import.meta.url));
 export const MODES = ["process", "thread"] as const;
 export const echomq = process.getBuiltinModule("node:module").createRequire(import.meta.url)(
-  join(root, "dist/index.js"),
+  "echomq",
 ) as typeof Package;
 
 /** Writes a file, for the length of the test, to an ignored folder in which `echomq` resolves. */

@@ -11,7 +11,7 @@ import { EventStream, FlowProducer, Queue, QueueEvents, StreamConsumer, Worker }
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../../src/storage/valkey/valkey-engine.ts";
 import { type Served, type ServedOptions, startServed } from "../../../support/server/start-served.ts";
-import { withReason } from "../../../support/skip-reason.ts";
+
 import { run, runJson } from "../../../unit/cli/run.ts";
 import { inspectAsOperator, operate, produce, read, runClasses, work } from "../connection/whole-api.ts";
 import { liveWorkflows } from "../worker/live-workflows.ts";
@@ -142,10 +142,8 @@ describe("the EchoMQ client", () => {
 });
 
 describe("valkey-cli", () => {
-  const program = findServer().client ?? "";
-  const why = program === "" && "there is none beside the server";
-
-  it.skipIf(why)(withReason("reads and writes, in both protocols", why), async () => {
+  it("reads and writes, in both protocols", async ({ skip }) => {
+    const program = findServer().client ?? skip("there is none beside the server");
     const { server } = await setup({ port: 0 });
     const cli = async (...args: string[]) => {
       const { stdout } = await promisify(execFile)(program, ["-p", String(server.port), ...args]);

@@ -180,3 +180,28 @@ describe("a blocking command", () => {
     expect(await replies).toEqual([["l", "x"], 1, "PONG"]);
   });
 });
+
+it("CLIENT LIST shows what each client does, and CLIENT KILL ends only the chosen one", async () => {
+  const { ports, open, writer, wait, blocked } = await setup();
+  const [waiting] = await wait(["BLPOP", "l", "0"]);
+  const busy = await open();
+  await ports.clock.advance(3000);
+  for (const line of ["CLIENT SETINFO lib-name own", "CLIENT NO-EVICT on", "WATCH a b", "MULTI", "GET a"])
+    await busy.command(...line.split(" "));
+  const list = async (...filter: string[]) =>
+    String(await writer.command("CLIENT", "LIST", ...filter))
+      .trimEnd()
+      .split("\n")
+      .map((line) => Object.fromEntries(line.split(" ").map((pair) => pair.split("=") as [string, string])));
+  const clients = await list("TYPE", "normal");
+  expect(clients).toMatchObject([
+    { flags: "U", cmd: "client|list", multi: "-1", watch: "0", sub: "0", db: "0", resp: "2", user: "default" },
+    { flags: "bU", cmd: "blpop", age: "3", idle: "3" },
+    { flags: "xUe", multi: "1", watch: "2", idle: "0", "lib-name": "own", "lib-ver": "" },
+  ]);
+  await writer.command("SET", "a", "1");
+  expect(await list("ID", clients[2]!["id"]!)).toMatchObject([{ flags: "xdUe", watch: "0" }]);
+  expect(await writer.command("CLIENT", "KILL", "ID", clients[1]!["id"]!, "MAXAGE", "3")).toBe(1);
+  await Promise.all([waiting, blocked(0)]);
+  expect(await list()).toHaveLength(2);
+});

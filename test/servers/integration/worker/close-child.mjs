@@ -7,7 +7,7 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { closeOnSignal, Queue, Worker } from "../../../../dist/index.js";
+import { closeOnSignal, Queue, Worker } from "echomq";
 
 const [url, does] = process.argv.slice(2);
 const queue = new Queue("close", { connection: url });

@@ -7,7 +7,7 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Queue, Worker } from "../../../../dist/index.js";
+import { Queue, Worker } from "echomq";
 
 /** Adds that are tried at once. */
 const ADDERS = 16;

@@ -1,6 +1,6 @@
 /** Prints the next slot of a scheduler without a zone, and the zone of its own process. Argument: the URL. */
 
-import { Queue } from "../../../../dist/index.js";
+import { Queue } from "echomq";
 
 const [url, name] = process.argv.slice(2);
 const queue = new Queue(name, { connection: url });

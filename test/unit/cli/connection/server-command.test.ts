@@ -31,6 +31,7 @@ const COMMANDS: readonly (readonly string[])[] = [
   ["order", "mail", "acme", "on"],
   ["order", "mail", "acme", "off"],
   ["queues"],
+  ["status", "mail"],
   ["dead", "mail"],
   ["list", "mail", "dead"],
   ["explain", "mail", ID],
@@ -192,7 +193,8 @@ describe("a missing queue", () => {
     ["repeat", "add", "mail", "digest", "--every", "1h"],
   ])("is created by %s %s", async (...args) => {
     const { run } = setupStore({ isBare: true });
-    expect(await run(args)).toMatchObject({ code: 0, err: "" });
+    const err = args[0] === "repeat" ? "" : expect.stringContaining('warning: There is no queue "mail"');
+    expect(await run(args)).toMatchObject({ code: 0, err });
     expect(await run(["doctor", "mail"])).toMatchObject({ code: 0, err: "" });
   });
 

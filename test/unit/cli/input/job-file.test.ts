@@ -35,6 +35,7 @@ describe("a CSV file", () => {
     ["tabs", CSV.replaceAll(",", "\t")],
     ["pipes", CSV.replaceAll(",", "|")],
     ["a sep= line", `sep=;\r\n${CSV.replaceAll(",", ";")}`],
+    ["PowerShell's type line", `#TYPE System.Management.Automation.PSCustomObject\r\n${CSV}`],
     ["CR line endings", CSV.replaceAll("\n", "\r")],
     ["a byte order mark and quotes", '\uFEFF"name","zip"\r\n"Zoë","01234"\r\n"Ada",""'],
     ["UTF-16", Buffer.from(`\uFEFF${CSV.replaceAll(",", "\t")}`, "utf16le")],
@@ -59,6 +60,7 @@ describe("a CSV file", () => {
     ["row 4 looks like a total", "item,n\nnut,1\nbolt,2\nTotal,3\n,\nGrand total:,3\n", 4],
     ["row 2 looks like a row of units", "item,weight\n,kg\nnut,1.5\n", 2],
     ["row 2 looks like a divider", "| a | b |\n|---|---|\n| 1 | 2 |\n", 2],
+    ["row 3 has only 2 of 3 values", "item,size,n\nnut,M4,1\nbolt,M\npin,M", 3],
     ["read as one column", "note\nyes\nno, thanks\nmaybe\n", 3],
   ])("keeps every row, with the one warning %j", async (warning, content, count) => {
     const { err, data } = await add("list.csv", content);
@@ -205,4 +207,24 @@ it("does not parse the JSON lines that --from-line skips", async () => {
 
 it("warns of a quoted CSV column that is read as JSON Lines", async () => {
   expect((await run(["-"], ['"email"\n"a@b.example"\n'])).err).toContain("--format csv");
+});
+
+describe("several files", () => {
+  function addBoth(second: string, ...flags: string[]) {
+    writeFileSync(join(folder, "second.jsonl"), second);
+    return add("first.csv", "name\nAda\n", "--file", join(folder, "second.jsonl"), ...flags);
+  }
+
+  it("are added in order, each once and in its own format", async () => {
+    const data = [{ name: "Ada" }, { name: "Zoë" }];
+    expect(await addBoth('{"name":"Zoë"}', "--file", join(folder, "first.csv"))).toEqual({ code: 0, err: "", data });
+  });
+
+  it("add nothing if the last one has a bad line, and the error names it", async () => {
+    expect(await addBoth("{}\n{,}")).toMatchObject({ err: expect.stringContaining("second.jsonl: line 2"), data: [] });
+  });
+
+  it("cannot share a --from-line", async () => {
+    expect(await addBoth("{}", "--from-line", "2")).toMatchObject({ code: 2, data: [] });
+  });
 });

@@ -1,6 +1,7 @@
 /** `echomq flow`: a tree of jobs, drawn and as JSON. */
 
 import { describe, expect, it } from "vitest";
+import { errorText } from "../../../../src/core/support/error-text.ts";
 import { deliverSignals } from "../../../../src/features/flow/relay/flow-delivery.ts";
 import { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
 import { setupStore } from "../store.ts";
@@ -51,6 +52,15 @@ describe("flow", () => {
       childCount: 3,
       children: [{ outcome: "done", state: "absent", result: { rows: 7 } }, { outcome: "open" }, {}],
     });
+  });
+
+  it("shows the cause of a child's error on a narrow terminal", async () => {
+    const { run, jobs, engine, id } = await setupFlow();
+    const error = errorText(new TypeError("fetch failed", { cause: new Error("the certificate has expired") }));
+    const lease = await jobs.claim("files", 30_000);
+    await jobs.retry("files", lease!.id, lease!.attempts, { delayMs: 0, maxAttempts: 1, error });
+    await deliverSignals(engine, "files", 100);
+    expect((await run(["flow", "mail", id], { columns: 40 })).out).toContain("the certificate has expired");
   });
 
   it("draws at most the requested number of jobs, and truncates lines to the terminal width", async () => {

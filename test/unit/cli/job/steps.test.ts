@@ -39,8 +39,8 @@ it("steps shows results, failures and waits, with control characters escaped", a
     `${id}  scheduled`,
     expect.stringMatching(/^ {2}charge +run {4}completed {2}attempts 2 {2}{"paid":30}$/),
     expect.stringMatching(/^ {4}failed at T {2}Error: busy\\\w+\[2J$/),
-    expect.stringMatching(/^ {2}mail\\\w+ {2}run {4}failed +attempts 1 {2}TypeError: no\\\w+address$/),
-    expect.stringContaining("failed at T  TypeError"),
+    expect.stringMatching(/^ {2}mail\\\w+ {2}run {4}failed +attempts 1 {2}TypeError: no$/),
+    expect.stringMatching(/failed at T {2}TypeError: no\\\w+address$/),
     expect.stringMatching(/^ {2}review +wait {3}waiting +for "yes" or "no" {2}until 2200-01-01T00:00:00.000Z$/),
     "",
   ]);
@@ -72,9 +72,8 @@ it("promote ends a sleep, and send delivers each message once", async () => {
   expect(await runJson(send)).toMatchObject({ code: 0, json: { outcome: "duplicate" } });
   expect(await run(["send", "mail", "order", "go", "{by}"])).toMatchObject({ code: 2 });
   await run(["send", "mail", id, "go"]);
-  // A message resumes the job, which then goes back to sleep.
-  await until(async () => (await queue.getState(id)) === "scheduled");
-  await run(["promote", "mail", "order"]);
+  // A message resumes the job within a second, and it cannot be promoted until it has gone back to sleep.
+  await until(async () => (await run(["promote", "mail", "order"])).code === 0);
   expect(await queue.result(id)).toEqual([{ name: "go", data: { by: "ada" } }, { name: "go" }]);
   expect(await runJson(["send", "mail", id, "go"])).toMatchObject({ code: 1, json: { outcome: "finished" } });
   expect(await runJson(["send", "mail", "other", "go"])).toMatchObject({ code: 1, json: { outcome: "gone" } });
@@ -343,4 +342,25 @@ it("search, job and steps say why a job is blocked", async () => {
     ["steps", "mail", id],
   ])
     expect((await run(command)).out).toMatch(/blocked.*"review".*"check"/);
+});
+
+it.each(["dead mail", "search mail", "job mail order", "steps mail order"])(
+  "%s shows the cause of an error on a narrow terminal",
+  async (line) => {
+    const error = new TypeError("fetch failed", { cause: new Error("the certificate has expired") });
+    const { run } = await workflow("ping", (_, { step }) => step.run("ping", () => Promise.reject(error)), {
+      attempts: 1,
+    });
+    const { out } = await run(line.split(" "), { columns: 40 });
+    expect(out).toMatch(/fetch failed\s+\(?caused by Error: the certificate has expired/);
+    expect(out).not.toContain("steps.test");
+  },
+);
+
+it.each(["dead", "search"])("%s shows the attempts of the step that a workflow has died at", async (command) => {
+  const { run, queue, id } = await workflow("ping", (_, { step }) =>
+    step.run("ping", () => Promise.reject(new Error("busy")), { attempts: 2, backoff: 0 }),
+  );
+  await until(async () => (await queue.getState(id)) === "dead");
+  expect((await run([command, "mail"])).out).toContain("  attempts 2  ");
 });

@@ -27,7 +27,7 @@ async function setup(...args: string[]) {
   const samples = async () => samplesOf(await (await get("/metrics")).text());
   const add = (count: number, opts = {}) =>
     store.queue.addBulk(Array.from({ length: count }, () => ({ name: "send", data: {}, opts })));
-  return { ...store, url, get, demand, samples, add };
+  return { ...store, host, url, get, demand, samples, add };
 }
 
 const samplesOf = (text: string) => text.split("\n").filter((line) => line.startsWith("echomq_"));
@@ -129,4 +129,11 @@ it("scales from zero and back with the recipe's trigger", async () => {
   onTestFinished(() => producer.close());
   await producer.upsertJobScheduler("digest", { every: "1h", immediately: true });
   expect(await replicas()).toBe(1);
+});
+
+it("logs why it could not read a queue", async () => {
+  const { engine, host, get } = await setup("--queue", "mail");
+  for (const method of ["act", "command"] as const) vi.spyOn(engine, method).mockRejectedValue(new Error("NOPERM"));
+  await (await get("/metrics")).text();
+  expect(host.stderr()).toMatch(/could not read from the server.*NOPERM/s);
 });

@@ -42,7 +42,7 @@ describe("an inspection", () => {
     expect(out).toContain("repair: move the job to the set");
     expect(out).toContain(`side-key        ${orphan} has no job hash`);
     expect(out).toContain("deletes: delete the key");
-    expect(out).toContain("2 findings left");
+    expect(out).toMatch(/(?<!at least )2 findings left/);
     const { json } = await runJson(["doctor", "mail"]);
     expect(json).toMatchObject({
       queue: "mail",
@@ -81,6 +81,12 @@ describe("a repair", () => {
     expect(json).toMatchObject({ findings: [{ code: "row-place", outcome: "mended" }, { outcome: "left" }] });
     expect(await queue.getState(id)).toBe("pending");
     expect(await hasOrphan()).toBe(true);
+  });
+
+  it("asks nothing if there is nothing to delete", async () => {
+    const { engine, answer, orphan } = await setup();
+    await engine.command(["DEL", orphan]);
+    expect(await answer("n")).toMatchObject({ code: 0, err: "" });
   });
 
   it("deletes after a yes, and not after a no", async () => {

@@ -81,3 +81,16 @@ describe("echomq repeat", () => {
     expect((await queue.getJobSchedulers()).schedulers).toEqual([]);
   });
 });
+
+it("lists how a scheduler's last job ended, and why it skipped a run", async () => {
+  const { run, queue, jobs } = setupStore();
+  const list = async () => (await run(["repeat", "list", "mail"])).out;
+  const scheduler = await queue.upsertJobScheduler("digest", { every: "1h" });
+  await scheduler.skipNext();
+  const { id = "" } = await scheduler.runNow();
+  await jobs.claim("mail", 30_000);
+  await jobs.retry("mail", id, 1, { delayMs: 0, maxAttempts: 1, error: "no such address" });
+  expect(await list()).toContain(`skipped on request  last job ${id} is dead, no such address\n`);
+  await queue.remove(id);
+  expect(await list()).toContain(`last job ${id} is no longer stored`);
+});

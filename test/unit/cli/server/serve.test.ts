@@ -11,7 +11,7 @@ it.each([
   [["--fsync", "sometimes"], 2, "Allowed choices are always, everysec, no"],
   [["--file", "/dev/null/store"], 2, "[invalid_folder]"],
   [["--file", "/proc/store"], 2, "[invalid_folder]"],
-  [["--socket", `/tmp/${"long".repeat(30)}`], 1, "can have at most 107 bytes"],
+  [["--socket", `/tmp/${"long".repeat(30)}`], 1, `can have at most ${process.platform === "linux" ? 107 : 103} bytes`],
   [["--socket", "/nowhere/at/all"], 1, "there is no such folder"],
   [["--file", "/tmp/never-made", "--wire-version", "echomq:3.0.0"], 2, "supports only this package's protocol version"],
   [["--file", ""], 2, "It is empty: specify a folder path, such as ./data."],

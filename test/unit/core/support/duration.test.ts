@@ -62,3 +62,7 @@ describe("durationMs", () => {
     expect(error.details["option"]).toBe("delay");
   });
 });
+
+it.each(["2030-01-31T09:00:00Z", "2030-01-31", new Date(0)])("says that %s is a time and not a duration", (time) => {
+  expect(() => durationMs(time as Duration, "deadline")).toThrow(/^deadline must be a duration.* is a point in time/);
+});

@@ -268,6 +268,9 @@ describe("explain", () => {
     expect(wordsOf({ kind: "awaiting_children", open: 1, children, inMs: undefined })).toBe(
       'It waits for 1 child: JOB0Nb1VTbfnu4 of "files".',
     );
+    expect(wordsOf({ kind: "awaiting_children", open: 2, children: [], inMs: undefined })).toBe(
+      "It waits for 2 children.",
+    );
     expect(wordsOf({ kind: "awaiting_children", open: 30, children, inMs: 2000 })).toBe(
       'It waits for 30 children: JOB0Nb1VTbfnu4 of "files" and others. The wait times out in 2000 ms.',
     );

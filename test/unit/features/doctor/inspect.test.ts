@@ -147,3 +147,11 @@ describe("an idle queue", () => {
     expect(await engine.command(["LRANGE", patient.key("wake"), "0", "-1"])).toEqual(["1"]);
   });
 });
+
+it.each(["completed", "dead"])("a repair does not run a %s job again that is missing from its set", async (state) => {
+  const { engine, patient } = setup();
+  const id = await patient.row({ state, attempts: "1" });
+  await inspectQueue(engine, "q", { repair: true });
+  expect(await engine.command(["HGET", patient.key(`job:${id}`), "state"])).toBe(state);
+  expect(await engine.command(["ZRANGE", patient.key(state), "0", "-1"])).toEqual([id]);
+});

@@ -210,7 +210,7 @@ describe("an outbox", () => {
     expect(engine.ports.logger.messages("warn").join()).toContain("to flow:outbox:bad");
   });
 
-  it("continues with other queues while one is unreachable, and retries it later", async () => {
+  it.each([1, 100])("gets past an unreachable queue in a pass of %i, and retries it later", async (limit) => {
     const world = setup();
     const children = [{ name: "one", queueName: "c" }];
     const flows = world.producer();
@@ -221,7 +221,7 @@ describe("an outbox", () => {
       const isAway = command === "FDELIVER" && world.engine.acts.at(-1)?.args[2] === away.job.id;
       return isAway ? { error: new EchoMQError("disconnected", "cut"), when: "before" } : undefined;
     };
-    const pass = await deliverSignals(world.engine, "c", 100);
+    const pass = await deliverSignals(world.engine, "c", limit);
     expect([pass.delivered, pass.left, (pass.error as EchoMQError).code]).toEqual([1, 1, "disconnected"]);
     expect(await there.job.getState()).toBe("pending");
     world.engine.faultOf = () => undefined;

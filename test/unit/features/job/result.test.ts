@@ -630,3 +630,12 @@ describe("a wait", () => {
     expect(followed(job.result({ timeout: "1s" })).isOver).toBe(false);
   });
 });
+
+it("a wait that has timed out asks a slow server no more", async () => {
+  const { clock, queue, watched } = setup();
+  const job = await queue.add("a", 1);
+  watched.lookReplyDelayMs = 5000;
+  const wait = followed(job.result({ timeout: 3000 }));
+  await clock.advance(20_000);
+  expect([wait.isOver, watched.looks]).toEqual([true, 1]);
+});

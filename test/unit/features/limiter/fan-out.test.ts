@@ -146,3 +146,20 @@ describe("a workflow that a long step keeps out of the line", () => {
     expect(names().join(" ")).toMatch(/^other other page( other){2,} page/);
   });
 });
+
+it("a step that fails before it asks for its permit again does not make its siblings share its backoff", async () => {
+  const { world, work, add, call, names, limiterOf } = setup({ concurrency: 5 });
+  const limiter = limiterOf();
+  await limiter.pauseFor(5000);
+  await add("a", 1, 0);
+  work("a", (_, context) => {
+    const fetchPage = (page: string) => () => {
+      if (page === "first" && world.elapsedMs >= 5000) throw new Error("No access token");
+      return limiter.run(context, () => call(page));
+    };
+    const options = { attempts: 2, backoff: "1h" } as const;
+    return Promise.all(["first", "second", "third"].map((page) => context.step.run(page, fetchPage(page), options)));
+  });
+  await world.advance(7000);
+  expect(names()).toEqual(["second", "third"]);
+});

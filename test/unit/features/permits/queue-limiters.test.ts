@@ -7,6 +7,7 @@ import { type Engine, Limiter } from "../../../../src/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { LIMITER_GAUGES } from "../../../../src/runtime/telemetry/limiter-samples.ts";
 import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
 import { run } from "../../cli/run.ts";
 
@@ -148,4 +149,9 @@ it.each([
   const options = { env: { ECHOMQ_URL: "valkey://store" }, openEngine: () => borrowed(world.connection) };
   const { out } = await run(["drain", "q", ...flags, "--yes", "--json"], options);
   expect(JSON.parse(out)).toMatchObject({ found: count, removed: count });
+});
+
+it("the metrics count the jobs that wait for a limiter whose status could not be read", () => {
+  const limiter = { name: "api", key: "acme", waiting: 2, status: undefined };
+  expect(LIMITER_GAUGES.map(({ samplesOf }) => samplesOf([limiter]))).toEqual([[[2, { limiter: "api" }]], []]);
 });

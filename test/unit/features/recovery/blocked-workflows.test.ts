@@ -9,8 +9,9 @@ import { expect, it, onTestFinished } from "vitest";
 import { metricsText } from "../../../../src/cli/metrics/metrics-text.ts";
 import { readQueue } from "../../../../src/cli/metrics/queue-reading.ts";
 import { sampleBlockedIds } from "../../../../src/features/recovery/retry/blocked-jobs.ts";
-import { defineQueue, type WatchEvent, watchResponse } from "../../../../src/index.ts";
+import { type Codec, defineQueue, type WatchEvent, watchResponse } from "../../../../src/index.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { createHttpApi } from "../../../../src/integrations/http/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
 import { run } from "../../cli/run.ts";
@@ -251,4 +252,123 @@ it("resumed workflows keep to the queue's limits", async () => {
   expect(shipped()).toBe(4);
   await clock.advance("3m");
   expect(shipped()).toBe(12);
+});
+
+it("the HTTP status has the error of a block, and an add that it drops is reported", async () => {
+  const { queue, place, warnings } = setup();
+  await place({ jobId: "order-1" });
+  const api = createHttpApi({ queues: [queue], token: "a-long-random-secret" });
+  const headers = { authorization: "Bearer a-long-random-secret" };
+  const response = await api.fetch(new Request("http://localhost/queues/shop/jobs/order-1", { headers }));
+  expect(await response.json()).toMatchObject({ state: "scheduled", error: "Error: ship is down" });
+  await api.close();
+  await place({ jobId: "order-1" });
+  expect(warnings.join()).toContain("That job is blocked by an error.");
+});
+
+it("the message names a step that only fromStep repeats, and the dashboard retries from it", async () => {
+  const { place, read, down, after, post } = setup((step, { work }) =>
+    step.run("ship", work("ship"), { attempts: 1 }).catch(async () => {
+      await step.run("log", work("log"));
+      throw new Error("no parcel");
+    }),
+  );
+  const id = await place();
+  expect((await read(id)).blocked?.message).toMatch(/Step "ship" has failed for good.*fromStep/);
+  down.clear();
+  await after(post("retryFromStep", { id, step: "ship", state: "dead" }));
+  expect((await read(id)).state).toBe("completed");
+});
+
+it("the command line completes a step and an undo", async () => {
+  const { queue, place, read, down, after, cli } = setup();
+  down.add("mail").add("refund");
+  const id = await place();
+  expect(await cli("complete-step", "shop", id, "charge")).toMatchObject({ code: 2, out: "" });
+  expect(await after(cli("complete-step", "shop", id, "ship", '{"id":7}'))).toMatchObject({ code: 0, err: "" });
+  expect(await queue.getSteps(id)).toMatchObject([{}, { result: { id: 7 }, attempts: 2 }, { name: "mail" }]);
+  await after(queue.cancel(id));
+  expect(await after(cli("complete-undo", "shop", id, "charge"))).toMatchObject({ code: 0, err: "" });
+  expect((await read(id)).cleanUp).toBe("done");
+});
+
+it("a result that is given in the dashboard is redacted, and stays out of the activity log", async () => {
+  const actions: unknown[] = [];
+  const { place, after, get, post } = setup(shipAndMail, {
+    redact: ["pin"],
+    onAction: (action) => actions.push(action),
+  });
+  const id = await place();
+  await after(post("completeStep", { id, step: "ship", payload: '{"pin":"secret"}' }));
+  expect(actions).toMatchObject([{ action: "completeStep", input: { id, step: "ship" }, outcome: "ok" }]);
+  const shown = [await get("run", { id }), await get("steps", { id })];
+  expect(shown[0].run.steps[1]).toMatchObject({ byOperator: true });
+  expect(JSON.stringify([actions, shown])).not.toContain("secret");
+});
+
+it.each(["data", "results"])("no route completes a step without the codec of the job's %s", async (encoded) => {
+  const codec: Codec = {
+    name: "secret",
+    encode: (value) => btoa(JSON.stringify(value)),
+    decode: (bytes) => JSON.parse(atob(new TextDecoder().decode(bytes))),
+  };
+  const { world, queue, deploy, after, post, cli } = setup();
+  const order: Code = async (step, { work }) => {
+    if (encoded === "results") await step.run("quote", () => 5);
+    return await step.run("ship", work("ship"));
+  };
+  await deploy(order, { codec });
+  const withCodec = world.queue("shop", { codec });
+  const { id } = await after((encoded === "data" ? withCodec : queue).add("order", {}));
+  const before = await withCodec.getSteps(id);
+  const refusal = { code: "unknown_codec", message: expect.stringContaining("Nothing was changed") };
+  await expect(queue.completeStep(id, "ship", 7)).rejects.toMatchObject(refusal);
+  expect(await post("completeStep", { id, step: "ship", payload: "7" })).toMatchObject(refusal);
+  expect(await cli("complete-step", "shop", id, "ship", "7")).toMatchObject({
+    code: 2,
+    out: "",
+    err: expect.stringContaining("--definitions"),
+  });
+  expect(await withCodec.getSteps(id)).toEqual(before);
+  await after(withCodec.completeStep(id, "ship", 7));
+  expect((await withCodec.getJob(id))?.returnValue).toBe(7);
+});
+
+it("a read-only dashboard completes nothing", async () => {
+  const { place, post } = setup(shipAndMail, { readOnly: true });
+  expect(await post("completeStep", { id: await place(), step: "ship" })).toMatchObject({ code: "forbidden" });
+});
+
+it("the dashboard and the command line say that a parent has given up on a job", async () => {
+  const { queue, place, get, cli } = setup(async (step, { charge, job }) => {
+    await charge();
+    await step.call("ship", job("pack", { attempts: 1 }));
+  });
+  await place();
+  const { id } = (await queue.searchJobs({ name: "pack" })).jobs[0]!;
+  expect(await get("retryPreview", { id })).toMatchObject([{ kind: "parent_gave_up" }]);
+  expect((await get("retryPreview", { id, isFlow: true })).message).toContain("Use Retry");
+  expect(await cli("retry", "shop", id, "--flow")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("without --flow"),
+  });
+});
+
+it("the message names the latest of the steps that have failed for good", async () => {
+  const { place, read } = setup(async (step, { work }) => {
+    for (const name of ["post", "courier"]) await step.run(name, work("ship"), { attempts: 1 }).catch(() => {});
+    await step.run("log", work("log"));
+    throw new Error("no parcel");
+  });
+  expect((await read(await place())).blocked?.message).toContain('Step "courier" has failed for good');
+});
+
+it("the preview of a cancellation lists the undos that are left, latest first", async () => {
+  const { place, get } = setup(async (step, { charge, work }) => {
+    await step.run("hold", work("hold"), { undo: work("release") });
+    await step.rollback("back");
+    await charge();
+    await step.run("ship", work("ship"), { undo: work("recall") });
+  });
+  expect((await get("cancelPreview", { id: await place() })).undos).toEqual({ names: ["ship", "charge"], count: 2 });
 });

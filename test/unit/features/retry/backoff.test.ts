@@ -75,6 +75,7 @@ describe("checkedBackoff", () => {
     [{ delay: 5 }, "invalid_option"],
     [{ type: "fixed", delay: "soon" }, "invalid_option"],
     [{ type: "exponential", cap: "soon" }, "invalid_option"],
+    [{ type: "fixed", jitter: -0.5 }, "invalid_option"],
     [{ type: "fixed", jitter: 2 }, "invalid_option"],
     [{ type: "fixed", jitter: "some" }, "invalid_option"],
     [{ type: "fixed", dealy: 5 }, "unknown_option"],

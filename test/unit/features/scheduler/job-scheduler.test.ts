@@ -181,7 +181,7 @@ describe("an upsert", () => {
   ] as const)("returns %j as it was stored, although another process removes it at once", async (repeat) => {
     const { world, queue } = await setup();
     const template = { name: "digest", data: { to: "ops" } };
-    const slow = world.racedQueue("SHOW", () => queue.removeJobScheduler("brief"));
+    const slow = world.racedQueue("SHOW", () => queue.removeJobScheduler("brief"), Number.POSITIVE_INFINITY);
     const removed = await slow.upsertJobScheduler("brief", repeat, template);
     expect(await queue.getJobScheduler("brief")).toBeUndefined();
     expect(removed.info).toEqual((await queue.upsertJobScheduler("brief", repeat, template)).info);

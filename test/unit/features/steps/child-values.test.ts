@@ -127,3 +127,17 @@ describe("outside steps", () => {
     expect(await queue.getState(job.id)).toBe("dead");
   });
 });
+
+it("a child that ends before a function wins their race, however long its result takes to decode", async () => {
+  const pause = (ms: number): Promise<void> => new Promise((end) => world.clock.after(ms, end));
+  const codec = slowCodec((value, verb) => verb === "decode" && value === "child" && pause(8000));
+  const flow: Handler = (_, { step }) =>
+    Promise.race([step.call("c", CHILD), step.run("own", () => pause(21).then(() => "function"))]);
+  const handlers = { flow, child: () => pause(19).then(() => "child") };
+  const { world, started, worker } = timedWorld(0, handlers, { worker: { codec, concurrency: 2 }, queue: { codec } });
+  const results: unknown[] = [];
+  worker.on("completed", ({ name }, result) => name === "flow" && results.push(result));
+  await started();
+  await world.clock.advance("20s");
+  expect(results).toEqual(["child"]);
+});

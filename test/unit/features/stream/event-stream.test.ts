@@ -322,3 +322,14 @@ describe("bad options", () => {
     expect(() => setup(options as EventStreamOptions)).toThrow(expect.objectContaining({ code }));
   });
 });
+
+it("a tail continues after a record's entry ID", async () => {
+  await using stream = setup().stream;
+  for (const n of ["a", "b"]) await stream.append({ n });
+  const firstOf = async (options: TailOptions) => {
+    for await (const record of stream.tail(options)) return record;
+    throw new Error("The tail has ended");
+  };
+  const { entryId } = await firstOf({ from: "start" });
+  expect(await firstOf({ from: { after: entryId } })).toMatchObject({ fields: { n: "b" } });
+});

@@ -313,6 +313,25 @@ describe("a record in flight", () => {
     await peer.close();
   });
 
+  it("is given up at the next renewal once a peer has taken it, whether it runs or waits", async () => {
+    const world = new StreamWorld();
+    const started: unknown[] = [];
+    const reasons: unknown[] = [];
+    await world.append("running", "waiting", "kept");
+    await using consumer = world.consumer(async ({ fields }, { signal }) => {
+      if (started.push(fields["n"]) > 1) return;
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      reasons.push(signal.reason);
+      signal.throwIfAborted();
+    });
+    await world.advance(0);
+    await world.run("XAUTOCLAIM", KEY, "g", "peer", "0", "0", "COUNT", "2");
+    await world.advance(IDLE_MS / 3);
+    expect([started, reasons]).toMatchObject([["running", "kept"], [{ code: "lease_lost" }]]);
+    await consumer.idle();
+    expect(await world.pending()).toBe(2);
+  });
+
   it("counts towards the prefetch limit", async () => {
     const world = new StreamWorld();
     const ends: (() => void)[] = [];

@@ -37,7 +37,7 @@ describe("the attempt-failed event", () => {
       "undo charge #1 bank closed, retried",
       expect.stringMatching(/^flow #1 .*ship.*, final$/),
     ]);
-    expect(world.logger.messages("warn")).toEqual([]);
+    expect(world.logger.messages("warn")).toEqual([expect.stringContaining('("flow") is dead')]);
   });
 
   it("leaves out snoozes and cancellations", async () => {

@@ -122,7 +122,7 @@ describe("explain, with workers", () => {
     const worker = world.worker(() => world.pause(60_000), { prefetch: 0 });
     await world.advance(2000);
     expect((await explain(held)).reasons).toEqual([
-      { kind: "active", worker: worker.id, token: 1, leaseLeftMs: 28_000, isCancelled: false },
+      { kind: "active", worker: worker.id, token: 1, leaseLeftMs: 28_000, runningMs: 2000, isCancelled: false },
     ]);
     expect((await explain(next)).reasons).toEqual([{ kind: "busy", active: 1, concurrency: 1 }]);
     expect((await explain(last)).reasons).toEqual([

@@ -255,3 +255,20 @@ it.each([
   await done;
   expect(events.map((event) => (event.type === "output" ? event.data : event.type))).toEqual(expected);
 });
+
+it.each(["completed", "dead", "gone"])("stops following a job that is %s", async (type) => {
+  const { world } = stepWorld(() => {});
+  const headers = { "content-type": "text/event-stream" };
+  const { events } = collect(
+    remoteWatch({
+      url: "/answer",
+      headers: {},
+      signal: new AbortController().signal,
+      clock: world.clock,
+      mayBeBlocked: () => false,
+      request: async () => new Response(`data: {"type":"${type}","cursor":"g-1"}\n\n`, { headers }),
+    }),
+  );
+  await world.clock.advance("2s");
+  expect(events).toMatchObject([{ type }]);
+});

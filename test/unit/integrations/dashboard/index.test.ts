@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import { Hono } from "hono";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { errorText } from "../../../../src/core/support/error-text.ts";
-import { EchoMQError, FlowProducer, Queue, Worker } from "../../../../src/index.ts";
+import { EchoMQError, FlowProducer, Queue, RateLimitError, Worker } from "../../../../src/index.ts";
 import { ACTIONS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
 import { summaryOf } from "../../../../src/integrations/dashboard/api/overview.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
@@ -37,6 +37,18 @@ async function setup(options: Partial<DashboardOptions> = {}) {
 }
 
 describe("lanes", () => {
+  it("says when a rate limit still holds the resumed lane", async () => {
+    const { post, queue, connection, clock } = await setup();
+    await queue.add("sync", {}, { lane: "acme" });
+    const refuse = () => Promise.reject(new RateLimitError("1h", { scope: "lane" }));
+    const worker = new Worker("mail", { welcome() {}, sync: refuse }, { connection });
+    await clock.advance("1s");
+    await worker.close();
+    const resume = async (lane: string) => await (await post("changeQueue", { change: "resume", lane })).text();
+    expect(await resume("acme")).toContain("still holds the lane");
+    expect(await resume("other")).not.toContain("still holds");
+  });
+
   it("opens on the backlog, however many idle lanes have settings", async () => {
     const { get, queue } = await setup();
     await Promise.all(Array.from({ length: 200 }, (_, n) => queue.lane(`idle-${n}`).limit(2)));
@@ -244,7 +256,7 @@ it("sends as many commands for fifty viewers as for one, and none without viewer
     await Promise.all(
       Array.from({ length }, () => [get("overview", { queue: undefined }), get("queue"), get("jobs")]).flat(),
     );
-    await clock.advance("10m");
+    await clock.advance("20m");
     return spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0);
   }
   expect(await commandsFor(1)).toBeGreaterThan(0);
@@ -400,9 +412,50 @@ it.each([
   const sample = {
     counts: { pending: 0, dead: failed },
     workers: [],
+    health: { problems: [] },
     trouble: { retryingCount: 0, attempts: new Map(), dueCount: 0, unhandledNames: [] },
     blocked: { mismatch: 0, failing: 0, stopped: 0 },
     minutes: [{ atMs: 0, failed, completed, cancelled: 0, failedCleanUps: 0 }],
   };
   expect(summaryOf(sample as never, 0).concern).toBe(concern);
+});
+
+describe("single jobs", () => {
+  it("adds a custom ID once, and promotes, reruns and removes its job", async () => {
+    const { post, queue, connection, clock } = await setup();
+    await queue.setRetention({ removeOnComplete: 10 });
+    const add = () => post("addJob", { name: "report", payload: "1", jobId: "june", delay: "1h" });
+    const { id } = (await (await add()).json()) as { id: string };
+    expect((await add()).status).toBe(409);
+    const report = vi.fn();
+    const worker = new Worker("mail", { welcome() {}, report }, { connection });
+    const outcomes: string[] = [];
+    for (const change of ["rerun", "tryBlocked", "promote", "retry", "rerun", "remove"]) {
+      const { status } = await post("changeJob", { id, change });
+      await clock.advance("1s");
+      outcomes.push(`${status} ${report.mock.calls.length}`);
+    }
+    await worker.close();
+    expect(outcomes).toEqual(["409 0", "409 0", "200 1", "409 1", "200 2", "200 2"]);
+    expect(await queue.getJob(id)).toBeUndefined();
+  });
+
+  it("changes nothing in a preview, or in an edit that cannot retry", async () => {
+    const { get, post, queue, id } = await setup();
+    expect((await post("editJob", { id, payload: "1", retry: true })).status).toBe(409);
+    for (const selection of [{}, { ids: [id] }]) {
+      const preview = await get("bulkPreview", { state: "pending", change: "remove", ...selection });
+      expect(await preview.json()).toEqual({ consequences: [], skips: [] });
+    }
+    expect(await queue.getJob(id)).toMatchObject({ data: { token: "secret" } });
+  });
+});
+
+it("lists workers in the order of their IDs", async () => {
+  const { get, connection, clock } = await setup();
+  const workers = Array.from({ length: 6 }, () => new Worker("mail", () => {}, { connection }));
+  await clock.advance("1s");
+  const { rows } = (await (await get("workers")).json()) as { rows: { id: string }[] };
+  expect(rows.map(({ id }) => id)).toEqual(workers.map(({ id }) => id).sort());
+  await Promise.all(workers.map((worker) => worker.close()));
 });

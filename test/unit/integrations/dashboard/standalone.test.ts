@@ -20,3 +20,17 @@ it("accepts the host name that it listens on, and no other", async () => {
   }
   expect([await statusFor(host), await statusFor("other.test")]).toEqual([200, 403]);
 });
+
+it("serves its page only with the password, compressed or not", async () => {
+  const server = await listen({ connection: "memory:standalone", host: "127.0.0.1", port: 0, password: "secret" });
+  onTestFinished(() => server.close());
+  const open = (password: string, encoding = "gzip") =>
+    fetch(server.url, { headers: { Authorization: `Basic ${btoa(`ada:${password}`)}`, "Accept-Encoding": encoding } });
+  for (const { status, headers } of [await fetch(server.url), await open("wrong")])
+    expect([status, headers.has("WWW-Authenticate")]).toEqual([401, true]);
+  for (const encoding of ["gzip", "identity"]) {
+    const page = await open("secret", encoding);
+    expect(page.headers.get("Content-Encoding") ?? "identity").toBe(encoding);
+    expect(await page.text()).toMatch(/^<!doctype html>/i);
+  }
+});

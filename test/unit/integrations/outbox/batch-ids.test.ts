@@ -4,7 +4,9 @@ import { expect, it } from "vitest";
 import { BatchTokens, idsOfBatch } from "../../../../src/integrations/outbox/batch-ids.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { idTime } from "../../../../src/protocol/id.ts";
+import { ID_COUNTERS_KEY } from "../../../../src/protocol/key-names.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
+import { RemoteEngine } from "../../features/worker/remote-engine.ts";
 
 async function idsOf(tokens: BatchTokens, count: number): Promise<string[]> {
   const token = await tokens.next();
@@ -38,4 +40,16 @@ it("stay with the clock when batches are small", async () => {
 
 it("are absent from the tokens of earlier releases", () => {
   expect([idsOfBatch(crypto.randomUUID()), idsOfBatch("8".repeat(32))]).toEqual([undefined, undefined]);
+});
+
+it("come from a newly reserved block after a failover, which may have reset the counter", async () => {
+  const engine = new RemoteEngine(createTestPorts());
+  const tokens = new BatchTokens(engine);
+  await idsOf(tokens, 1);
+  engine.goDown();
+  await engine.store.command(["DEL", ID_COUNTERS_KEY]);
+  engine.comeBack();
+  await engine.ports.clock.advance(10);
+  await idsOf(tokens, 1);
+  expect(await engine.command(["EXISTS", ID_COUNTERS_KEY])).toBe(1);
 });

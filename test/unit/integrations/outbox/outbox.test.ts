@@ -86,3 +86,12 @@ it.each([undefined, null, ""])(
     );
   },
 );
+
+it.each([
+  [{}, [false, false, true]],
+  [{ databaseSchema: "public", notify: false }, [true, false, false]],
+  [{ databaseSchema: "echomq" }, [true, true, true]],
+])("the migration for %j has a schema, a guard against drops and a trigger: %j", (options, expected) => {
+  const sql = outboxMigration("postgres", options);
+  expect(["CREATE SCHEMA", "drop_guard", "NOTIFY"].map((part) => sql.includes(part))).toEqual(expected);
+});

@@ -76,6 +76,7 @@ it.each<[string | object, RegExp]>([
   ["redis://db.test:$PORT/0", /port comes from a variable/],
   ["redis://:1 #secret@db.test", /encodeURIComponent/],
   ["redis-cli -h db.test secret", /redis-cli flags/],
+  ["  A=redis://db.test\n  B=secret", /several variables/],
   ["A=redis://db.test\nB=secret", /several variables/],
   ["redis://redis://db.test:6380", /two schemes/],
   ["./jobs", /put file:/],

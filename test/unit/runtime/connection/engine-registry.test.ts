@@ -235,3 +235,15 @@ describe("EngineRegistry", () => {
     expect(opened).toEqual([]);
   });
 });
+
+it("logs to a logger that shares a connection until its last user has closed", async () => {
+  const { registry, opened, warnings } = setup();
+  const { logger } = createTestPorts();
+  const leases = [1, 2].map(() => registry.lease("valkey://db.test", { logger }));
+  await registry.lease("valkey://db.test").engine.ready();
+  for (const [at, lease] of leases.entries()) {
+    await lease.release();
+    opened[0]?.options.ports.logger.warn(`${at + 1} closed`);
+  }
+  expect([logger.messages("warn"), warnings()]).toEqual([["1 closed"], ["2 closed"]]);
+});

@@ -124,3 +124,7 @@ describe("a connection", () => {
     }
   });
 });
+
+it("reads a database number of several digits from a URL", () => {
+  for (const url of ["valkey://one/12", "valkey://one?db=12"]) expect(parseConnection(url)).toMatchObject({ db: 12 });
+});

@@ -1,5 +1,6 @@
 /**
- * Deduplication together with lanes, aliases, TTLs and retries (J14 to J21 in docs/reference/deduplication-rules.md).
+ * Deduplication together with lanes, aliases, TTLs and retries (J14 to J21 in
+ * docs/reference/jobs/deduplication-rules.md).
  */
 
 import { expect, it } from "vitest";

@@ -19,6 +19,17 @@ it("a write is stale if it comes from another worker or follows a lost write", a
   ).toEqual([START, null, 0]);
 });
 
+it("a write with `holder` is fenced, and reports messages and a cancellation, also when it is repeated", async () => {
+  const save = (worker: string) => q.act("SSAVE", { id: A, token: 1, write: 2, rest: ["s:b", "{}", "holder", worker] });
+  await q.started(A);
+  await expect(save("w2")).rejects.toThrow("EMQSTALE");
+  expect(await save("w1")).toEqual([0, null, 0]);
+  expect(await q.journal(A)).toEqual({ writes: "2", "s:a": "{}", "s:b": "{}" });
+  await q.act("SSEND", { id: A, name: "go", data: "", key: "" });
+  await q.act("CANCEL", { id: A, reason: "why" });
+  expect(await save("w1")).toEqual([0, "why", 1]);
+});
+
 it.each([
   ["epoch", "x"],
   ["clean_up", "later"],

@@ -539,3 +539,15 @@ it("taking an inherited read-only ask is progress", async () => {
   await take(B, 2);
   expect(await complete(B, C)).toBe("passed_on");
 });
+
+it("a cancelled job in line passes on its own new message together with those of the holder", async () => {
+  await retriedLine();
+  await q.claim();
+  await q.act("CANCEL", { id: B, reason: "stop" });
+  await start(E, "c");
+  await q.act("SSEND", { id: A, name: "go", data: "d" });
+  await complete(A, C, 2);
+  await q.claim();
+  await die(B, D, 2);
+  expect(await q.mailbox(D)).toEqual(["c", "d"]);
+});

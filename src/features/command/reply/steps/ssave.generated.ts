@@ -8,11 +8,11 @@ import { bytesReply, listOf, numberReply } from "../../command-reply.ts";
 
 /** The reply of `SSAVE`. */
 export interface SsaveReply {
-  /** The server time in ms. */
+  /** The server time in ms, or 0 with `holder`. */
   readonly now: number;
   /** The reason if the job is cancelled, otherwise nil. */
   readonly cancelReason: Bytes | undefined;
-  /** If the last change is `unread` with an empty value: the number of buffered messages. */
+  /** With `holder`, or if the last change is `unread` with an empty value: the number of buffered messages. */
   readonly unread: number | undefined;
 }
 

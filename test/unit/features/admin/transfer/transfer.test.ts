@@ -13,6 +13,7 @@ import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
+import { laneLimitsKey } from "../../../../../src/transition/store/keys.ts";
 import { errorOf } from "../../queue/scripted-engine.ts";
 import { contentOf, POPULATED, populate } from "./populated-queue.ts";
 
@@ -366,4 +367,14 @@ describe("an export of changing queues", () => {
     await source.command(["HSET", "emq:{mail}:job:JOB0000000000A", "state", "pending"]);
     expect(await errorOf(() => exported(source))).toMatchObject({ code: "queue_unsound", details: { queue: "mail" } });
   });
+});
+
+it("copies a hash and a list that are too large for one read", async () => {
+  const { source, target, queue } = setup();
+  const { id } = await queue(source).add("welcome", {});
+  const names = Array.from({ length: 250 }, (_, at) => `n${at}`);
+  await source.command(["RPUSH", `emq:{mail}:job:${id}:logs`, ...names]);
+  await source.command(["HSET", laneLimitsKey("emq:{mail}:"), ...names.flatMap((name) => [name, "1"])]);
+  await importChunks(target, exportChunks(source, {}));
+  expect(await contentOf(target, "mail")).toEqual(await contentOf(source, "mail"));
 });

@@ -210,6 +210,12 @@ describe("a formatted local time", () => {
 
 it.each([
   ["CRON_TZ=Asia/Tokyo 0 9 * * *", "tz option"],
+  ["0 9 * * * America/Argentina/Buenos_Aires", "tz option"],
+  ["0 9 * * MON-FRI UTC", "tz option"],
+  ["0 0 9 * * * (CEST)", "tz option"],
+  ["@daily +02:00", "tz option"],
+  ["0 9, 17 * * *", "remove the space"],
+  ["0 9 * * MON, WED, THU, FRI", "remove the space"],
   ["@every 5m", "every option"],
   ["cron(0 12 * * ? *)", "AWS"],
   ["0 10 ? * MON-FRI *", "AWS"],

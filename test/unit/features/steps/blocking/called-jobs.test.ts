@@ -1,6 +1,7 @@
 /** Under `ifExhausted: "block"`, a called job that keeps failing blocks its parent. */
 
 import { expect, it } from "vitest";
+import { activityText } from "../../../../../src/features/search/activity-text.ts";
 import { UnrecoverableError } from "../../../../../src/index.ts";
 import { blockingWorld, type Code, type Tools } from "./blocking-world.ts";
 
@@ -41,6 +42,9 @@ it.each(Object.keys(CALLS))("the tries of %s stop within a day, and a retry of i
   await skip(0);
   expect((await read(id)).blocked?.stopped).toBe("expired");
   down.clear();
+  for (const job of (await queue.searchJobs({ state: "scheduled" })).jobs)
+    expect(activityText(job, false)).toContain("has failed, and waits for a retry");
+  expect([await queue.getRetryingCount(), (await queue.searchJobs({ retrying: true })).jobs]).toEqual([0, []]);
   expect(await queue.promoteJobs({ retrying: true })).toBe(0);
   await clock.advance("1h");
   expect(done).toEqual(["charge"]);

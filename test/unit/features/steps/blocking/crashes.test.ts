@@ -8,6 +8,8 @@ import { SILENT } from "../../../../checkers/guarantees/target.ts";
 
 type Code = (context: api.Context, crash: () => Promise<void>) => Promise<unknown>;
 
+const reject = () => Promise.reject(new api.UnrecoverableError("No such address"));
+
 const PDF = { queueName: "shop", name: "pdf" };
 
 /** `crash` kills its worker until the repair, and another one starts. The plain job `pdf` calls it. */
@@ -33,7 +35,7 @@ async function crashingWorld(code: Code, removeOnFail = false, setting = (): "bl
     };
     const workflows = { order: { ifExhausted: setting() } };
     const options = { connection: process.connection, logger: SILENT, lease: "20s", heartbeatInterval: "5s" } as const;
-    worker = new api.Worker("shop", { order, pdf: crash }, { ...options, workflows, removeOnFail });
+    worker = new api.Worker("shop", { order, pdf: crash, reject }, { ...options, workflows, removeOnFail });
     worker.on("blocked", (_job, _error, { stopped }) => void state.stops.push(stopped));
   }
   start();
@@ -48,9 +50,9 @@ async function crashingWorld(code: Code, removeOnFail = false, setting = (): "bl
 it.each<[string, Code, boolean?]>([
   ["a step", ({ step }, crash) => step.run("pdf", crash)],
   ["a called job", ({ step }) => step.call("pdf", PDF)],
-  ["a called job that retention removes", ({ step }) => step.call("pdf", PDF), true],
+  ["a called job with removeOnFail", ({ step }) => step.call("pdf", PDF), true],
   ["a job of children.run", ({ children }) => children.run({ pdf: PDF })],
-])("%s that keeps crashing its worker waits for a retry", async (_, code, removeOnFail) => {
+])("repeated crashes make the job wait for a retry: %s", async (_, code, removeOnFail) => {
   const { clock, queue, id, state } = await crashingWorld(code, removeOnFail);
   await clock.advance("20m");
   await queue.send(id, "hello");
@@ -116,4 +118,38 @@ it("a job that began its undos before a deploy set block finishes them", async (
   const { clock, state } = await crashingWorld(code, false, () => (isDeployed ? "block" : "dead"));
   await clock.advance("20m");
   expect(state).toMatchObject({ done: ["charge", "refund"], stops: [] });
+});
+
+it("a retry gives an undo that keeps crashing all its tries again", async () => {
+  const { clock, queue, id, state } = await crashingWorld(async ({ step }, crash) => {
+    await step.run("reject", () => state.done.push("reject"), { undo: crash });
+  });
+  await clock.advance("5m");
+  expect(state.crashes).toBe(3);
+  await queue.retry(id);
+  await clock.advance("5m");
+  expect(state.crashes).toBe(6);
+});
+
+it("a child that has crashed does not hide its sibling's decision to fail", async () => {
+  const label = { queueName: "shop", name: "reject", opts: { delay: 300_000 } };
+  const { clock, state } = await crashingWorld(({ children }) => children.run({ pdf: PDF, label }));
+  await clock.advance("4m");
+  expect(state).toMatchObject({ done: ["charge"], stops: ["crashed"] });
+  await clock.advance("2m");
+  expect(state.done).toEqual(["charge", "catch"]);
+});
+
+it("the undo of a race's loser does not let later crashes undo the job", async () => {
+  const { clock, queue, id, state } = await crashingWorld(async ({ step }, crash) => {
+    const undo = () => state.done.push("release");
+    await step.race("first", {
+      slow: (step) => step.run("reserve", () => {}, { undo }).then(() => step.wait("confirmed")),
+      timer: (step) => step.sleep("patience", "1s"),
+    });
+    await step.run("pdf", crash);
+  });
+  await clock.advance("3m");
+  expect(state).toMatchObject({ done: ["charge", "release"], stops: ["crashed"] });
+  expect((await queue.getJob(id))?.blocked?.message).toMatch(/its tries have stopped: stalled$/);
 });

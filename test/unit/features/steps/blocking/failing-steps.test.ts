@@ -1,7 +1,7 @@
 /** Under `ifExhausted: "block"`, a step that keeps failing blocks its job, and only a decision ends it. */
 
 import { expect, it } from "vitest";
-import { defineQueue, Limiter, type StepContext, UnrecoverableError } from "../../../../../src/index.ts";
+import { defineQueue, Limiter, type StepContext, snooze, UnrecoverableError } from "../../../../../src/index.ts";
 import { writeAnswer } from "../../../../../src/integrations/ai/index.ts";
 import { blockingWorld, type Code, chargeAndShip } from "./blocking-world.ts";
 
@@ -36,10 +36,12 @@ it("stops the tries within a day, says so once, and gives a retry a new day", as
   const { clock, skip, queue, place, after, read, down, done, notices, triesOf } = blockingWorld(chargeAndShip);
   const id = await place();
   await skip(20);
+  expect((await queue.searchJobs({ retrying: true })).jobs).toHaveLength(1);
   // A retry before the stop does not extend the day.
   await after(queue.retry(id));
   await skip(3);
   const tried = triesOf("ship");
+  expect([await queue.getRetryingCount(), (await queue.searchJobs({ retrying: true })).jobs]).toEqual([0, []]);
   expect(await after(queue.promoteJobs({ retrying: true }))).toBe(0);
   await clock.advance("1h");
   expect(triesOf("ship")).toBe(tried);
@@ -75,6 +77,41 @@ it("makes no such try either if the pause began before the step had used its att
   expect([triesOf("ship"), (await read(id)).blocked?.stopped]).toEqual([1, "expired"]);
 });
 
+it.each<[string, Code]>([
+  ["step", chargeAndShip],
+  ["handler", (_, { charge, work }) => charge().then(work("ship"))],
+])("promoting the retries during such a pause gives a failing %s no new day", async (_, code) => {
+  const { clock, queue, place, after, read, triesOf } = blockingWorld(code);
+  const id = await place();
+  await queue.pause();
+  expect(await queue.promoteJobs({ retrying: true })).toBe(1);
+  clock.shift(23 * 3_600_000);
+  await after(queue.resume());
+  expect([triesOf("ship"), (await read(id)).blocked?.stopped]).toEqual([2, "expired"]);
+});
+
+it("a retry after such a pause gives a new day to a step that has attempts left, too", async () => {
+  const { clock, queue, place, after, down, done } = blockingWorld((step, { work }) =>
+    Promise.all([step.run("ship", work("ship")), step.run("mail", work("mail"), { backoff: "1h" })]),
+  );
+  down.add("mail");
+  const id = await place();
+  await queue.pause();
+  clock.shift(23 * 3_600_000);
+  down.clear();
+  await queue.retry(id);
+  await after(queue.resume());
+  expect([done.sort(), await queue.getState(id)]).toEqual([["mail", "ship"], "completed"]);
+});
+
+it("makes no try that was planned shortly before the end of the day for after it", async () => {
+  const { clock, place, read, triesOf } = blockingWorld(chargeAndShip);
+  const id = await place();
+  clock.shift((22 * 60 - 4) * 60_000);
+  await clock.advance("12m");
+  expect([triesOf("ship"), (await read(id)).blocked?.stopped]).toEqual([3, "expired"]);
+});
+
 it("keeps a backoff that is longer than the day", async () => {
   const { skip, place, down, done } = blockingWorld(chargeAndShip);
   await place({ backoff: "30h" });
@@ -93,6 +130,36 @@ it("stays blocked while a try waits for a permit, and that wait does not extend 
   expect([triesOf("ship"), notices.length, await queue.getBlockedCount()]).toEqual([4, 1, 1]);
   await skip(23);
   expect([triesOf("ship"), notices.at(-1)?.blocked.stopped]).toEqual([4, "expired"]);
+});
+
+/** An order whose `ship` fails `failures` times, and then throws what `next` returns, if anything. */
+function failsAndThen(failures: number, next: () => Error | undefined) {
+  return blockingWorld((step) =>
+    step.run("ship", ({ attempt }) => {
+      const error = attempt <= failures ? new Error("no reply") : next();
+      if (error !== undefined) throw error;
+    }),
+  );
+}
+
+const refusal = () => snooze(new Headers({ "retry-after": "3600" }));
+
+it.each([1, 2])("a snooze for a provider's refusal does not extend the day, after %i failures", async (failures) => {
+  let isRefused = true;
+  const shop = failsAndThen(failures, () => (isRefused ? refusal() : undefined));
+  const id = await shop.place();
+  await shop.clock.advance("11m");
+  isRefused = false;
+  await shop.skip(25);
+  expect((await shop.read(id)).blocked).toMatchObject({ stopped: "expired" });
+});
+
+it.each([1, 2])("a step may poll for days after %i failures, even if one poll is refused", async (failures) => {
+  const answers = [snooze("1d"), refusal(), snooze("1d")];
+  const shop = failsAndThen(failures, () => answers.shift());
+  const id = await shop.place();
+  for (const hours of [0, 24, 1, 24]) await shop.skip(hours);
+  expect(await shop.read(id)).toMatchObject({ state: "completed" });
 });
 
 it("is no longer listed as blocked while the next step runs", async () => {
@@ -284,4 +351,11 @@ it.each([
     await step.run("model", () => writeAnswer(context.output, stream, (source) => source.stream));
   });
   expect([(await read(await place())).state, done]).toEqual([state, effects]);
+});
+
+it("of two steps that block a job, it shows the one that needs an operator", async () => {
+  const { place, read } = blockingWorld((step, { work }) =>
+    Promise.all([step.run("ship", work("ship")), step.sleep("pause", "10s").then(() => step.run("label", () => 1n))]),
+  );
+  expect((await read(await place())).blocked).toMatchObject({ expected: "label", stopped: "unstorable" });
 });

@@ -132,6 +132,40 @@ describe("retries", () => {
   });
 });
 
+describe("a rate limit in a parallel step", () => {
+  /** A call that is refused once, after 10 ms, beside one that takes `ms` unless it is aborted. */
+  const besideRefusal = (ms: number, error = new RateLimitError(1000)): Flow => {
+    let refusals = 0;
+    return ({ step, note, pause }) =>
+      Promise.all([
+        step.run("refused", () => pause(10).then(() => (refusals++ === 0 ? Promise.reject(error) : note("accepted")))),
+        step.run("slow", async (own) => {
+          note("sent");
+          own.signal.addEventListener("abort", () => note("aborted"));
+          await Promise.race([pause(ms), untilAborted(own)]);
+        }),
+      ]);
+  };
+
+  it.each(["queue", "lane"] as const)("of the %s lets the other calls finish, so none is repeated", async (scope) => {
+    const t = await tracedFlow(besideRefusal(500, new RateLimitError(1000, { scope })));
+    expect(await t.traceAfter(5000)).toBe("sent@0 accepted@1510");
+  });
+
+  it("aborts a call that still runs after a minute", async () => {
+    const t = await tracedFlow(besideRefusal(3_600_000));
+    expect(await t.traceAfter(61_010)).toBe("sent@0 aborted@60010 sent@61010");
+  });
+
+  it("does not delay the abort by a cancellation", async () => {
+    const t = await tracedFlow(besideRefusal(3_600_000));
+    await t.pass(100);
+    await t.cancel();
+    expect(await t.traceAfter(5000)).toBe("sent@0 aborted@100");
+    expect(await t.stored()).toMatchObject({ state: "dead", deathReason: "cancelled" });
+  });
+});
+
 describe("a timeout", () => {
   it.each([
     [50, undefined, "job_timeout@50"],

@@ -1,4 +1,4 @@
-/** When a later job of a `jobId` counts as having overtaken a dead one (docs/reference/message-rules.md). */
+/** When a later job of a `jobId` counts as having overtaken a dead one (docs/reference/workflows/message-rules.md). */
 
 import { expect, it } from "vitest";
 import { type Code, child, loggedWorld } from "../logged-world.ts";
@@ -90,4 +90,12 @@ it("retries a job that has no message, although its successor has completed", as
   });
   for (const name of ["ship", "flow"]) await settled(queue.send("ada", "go", 1, { add: { name } }));
   expect([await queue.getState("ada"), await queue.retryJobs({})]).toEqual(["completed", 1]);
+});
+
+it("skips a job whose successor has completed a newer message", async () => {
+  const { queue, code, settled } = await deadJobs("wait run");
+  code["flow"] = (step) => step.wait("go");
+  await queue.send("zoë", "go", 1, { add: { name: "flow" } });
+  await settled(queue.resume());
+  expect([await queue.getState("zoë"), await queue.retryJobs({})]).toEqual(["completed", 0]);
 });

@@ -65,6 +65,15 @@ describe("a queue's rate limit", () => {
     expect(await t.traceAfter(1300)).toBe(trace);
   });
 
+  it("does not hold back a retry until the end of a sleep beside it", async () => {
+    const t = await tracedFlow(
+      (tools) => Promise.all([tools.step.sleep("nap", "1h"), tools.step.run("pay", failsOnce(tools, "pay"))]),
+      { job: { delay: 10, backoff: 30_000 } },
+    );
+    await t.queue.setLimits({ rate: { max: 10, duration: 500 } });
+    expect(await t.traceAfter(31_000)).toBe("pay@10 pay@30010");
+  });
+
   it("does not hold back a retry in the shield of a cancelled job", async () => {
     const t = await tracedFlow((tools) => tools.step.shield((own) => own.run("pay", failsOnce(tools, "pay"))), {
       job: { delay: 10, backoff: 30 },

@@ -59,7 +59,7 @@ it.each<[Events, string, Ending]>([
   [["refusal", "message"], "permit_refused", THREW],
   [["refusal", "steps"], "completed", RETURNED],
 ])("after %j, an attempt ends as %s", (events, reason, ending) => {
-  expect(decideSettlement(after(events), ending).reason).toBe(reason);
+  expect(decideSettlement(after(events), ending, 0).reason).toBe(reason);
 });
 
 it.each<[Events, Ending, Ending]>([

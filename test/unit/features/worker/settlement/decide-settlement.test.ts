@@ -23,18 +23,18 @@ test.each([
   ["requeued", "requeue", new RequeueError()],
   ["interrupted", "requeue", new EchoMQError("closing", "The worker is closing")],
 ])("%s is sent as a %s", (reason, op, error) => {
-  const decision = decideSettlement(setup(), { error });
+  const decision = decideSettlement(setup(), { error }, 0);
   expect([decision.reason, opOf(decision as Settlement)]).toEqual([reason, op]);
 });
 
 test("a handler that swallows a refusal has not completed", () => {
   const attempt = setup();
   permitOf(attempt).noteRefusal("api", { ms: 5, permit: PERMIT });
-  expect(decideSettlement(attempt, { value: 1 })).toEqual({ reason: "permit_refused", delayMs: 5, permit: PERMIT });
+  expect(decideSettlement(attempt, { value: 1 }, 0)).toEqual({ reason: "permit_refused", delayMs: 5, permit: PERMIT });
 });
 
 test("a plain job completes without workflow or permit state", () => {
   const attempt = setup();
-  expect(decideSettlement(attempt, { value: 1 })).toMatchObject({ reason: "completed", value: 1 });
+  expect(decideSettlement(attempt, { value: 1 }, 0)).toMatchObject({ reason: "completed", value: 1 });
   expect([attempt.workflow, attempt.permit, attempt.settlement]).toEqual([undefined, undefined, undefined]);
 });

@@ -285,3 +285,11 @@ it("names the folder in its error", async () => {
   const error = await errorOf(() => engine.command(["SET", "a", "1"]));
   expect(error.details).toMatchObject({ folder: FOLDER });
 });
+
+it("keeps its data if it is closed twice at once", async () => {
+  const { engine, files } = await openStore();
+  await engine.command(["SET", "text", "kept"]);
+  await Promise.all([engine.close(), engine.close()]);
+  const reopened = await openStore(files);
+  expect(await reopened.engine.command(["GET", "text"])).toBe("kept");
+});

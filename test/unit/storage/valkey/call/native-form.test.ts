@@ -102,6 +102,7 @@ describe("choosing between native commands and Lua", () => {
     ["0.3.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "062a20470df3ae48" }],
     ["0.5.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "75c8ad6c966869b2" }],
     ["0.6.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "e391bdb858822a24" }],
+    ["0.7.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "d40a5104854c9f81" }],
   ])("refuses serve %s in mode %s", async (_, mode, server) => {
     await expect(setup(mode).connect(server)).rejects.toMatchObject({ code: "unsuitable_server" });
   });
@@ -168,8 +169,9 @@ it("a downgrade can replace the keys and the command", () => {
   expect(downgrade(operation)).toEqual({ command: "EXPLAIN", keys: ["k"], args: ["a"] });
 });
 
-it("the released server gets no request about prefetch in lanes", () => {
-  const turn = (letter: string) => ["y", "30000", "1", "r", "1", "id", "1", "y", "q", "1", "2", "0", letter, "1", "5"];
-  expect(downgrade({ command: "TURN", keys: [], args: turn("y") })?.args).toEqual(turn("i"));
-  expect(downgrade({ command: "GDRAIN", keys: [], args: ["a", "1000", "spare", "0"] })).toBeUndefined();
+it("asks the released serve for a step's unread messages in the form that it knows", () => {
+  const write = ["id", "1", "2", "s:a", "holder"];
+  const argsOf = (...last: string[]) => downgrade({ command: "SSAVE", keys: [], args: [...write, ...last] })?.args;
+  expect(argsOf("holder", "w1")).toEqual([...write, "unread", "", "worker", "w1"]);
+  expect(argsOf()).toEqual(write);
 });

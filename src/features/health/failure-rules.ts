@@ -1,0 +1,246 @@
+/** Finds failures that retries have not absorbed. The jobs themselves decide, so repairing them ends the problem. */
+
+import { spanText } from "../../core/support/duration-text.ts";
+import { quote } from "../../protocol/quote.ts";
+import { metricsMinutesKey, retryIndexKey } from "../../transition/store/keys.ts";
+import { pairsOf } from "../command/command-reply.ts";
+import { readEach } from "../command/job-place.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import type { BlockedState } from "../job/blocked-state.ts";
+import { DEADLINE_REASON } from "../job/job-deadline.ts";
+import { sampleBlockedIds } from "../recovery/retry/blocked-jobs.ts";
+import { type Candidate, type JobSummary, readCandidate } from "../search/job-summary.ts";
+import { withStepFailures } from "../search/workflow-steps.ts";
+import type { JobStats } from "../stats/job-counters.ts";
+import {
+  ageMsOf,
+  commandText,
+  countCompleted,
+  counted,
+  type Finding,
+  GRACE_MS,
+  HOUR_MS,
+  MINUTE_MS,
+  namesText,
+  type QueueCheck,
+  readEntries,
+  readStatsByName,
+} from "./queue-check.ts";
+
+/** How many blocked or retrying jobs are examined, how many dead ones, and how many minutes with a failed clean-up. */
+const SAMPLE_MAX = 100;
+const DEAD_MAX = 500;
+const MINUTES_MAX = 20;
+
+/** Cancelled workflows are dead too, so this many dead jobs are searched for those that failed. */
+const DEAD_SEARCHED_MAX = 10_000;
+
+const CLEAN_UP_PERIOD_MS = 24 * HOUR_MS;
+const DYING_SHARE = 0.02;
+const RETRYING_MIN = 5;
+
+/** A handler rejects some jobs on purpose, such as declined cards, so ten of those weigh as much as one other death. */
+const REJECTION = /\bUnrecoverableError\b/;
+const REJECTION_WEIGHT = 0.1;
+
+/** Fewer rejections than this are judged over a longer period, which leaves out the previous run of a nightly job. */
+const REJECTIONS_MIN = 3;
+const QUIET_PERIOD_MS = 20 * HOUR_MS;
+
+type Death = JobSummary & { readonly isRejection: boolean };
+
+/** Errors and mismatches have different remedies, so each is a problem of its own. */
+export async function findBlocked(check: QueueCheck): Promise<Finding[]> {
+  const { ids, size } = await sampleBlockedIds(check.engine, check.keys.queue, SAMPLE_MAX);
+  // Stopped tries need a person even after the fix, so they come first.
+  const all = (await readJobs(check, ids))
+    .flatMap(({ job: { id, name, blocked } }) => (blocked === undefined ? [] : { id, name, ...blocked }))
+    .sort((a, b) => Number(!a.stopped) - Number(!b.stopped) || a.since - b.since);
+  // An error has already outlasted the job's attempts, but a mismatch may end with the deploy.
+  const failing = all.filter(({ reason }) => reason === "failing");
+  const mismatched = all.filter(({ reason, since }) => reason !== "failing" && check.now - since >= GRACE_MS);
+  return [failing, mismatched].flatMap((jobs) => {
+    const [first] = jobs;
+    if (first === undefined) return [];
+    const count =
+      (size > ids.length ? "about " : "") + counted(Math.ceil((jobs.length * size) / ids.length), "workflow");
+    const cause = jobs === failing ? `An error blocks ${count}.` : `The deployed code does not match ${count}.`;
+    const step = first.expected === undefined ? "" : ` at step ${quote(first.expected)}`;
+    const which = `Job ${first.id} (${quote(first.name)}) has been blocked${step} for ${spanText(check.now - first.since)}.`;
+    const explains = (job: JobSummary) =>
+      job.blocked !== undefined ||
+      jobs.some(({ name, child }) => job.id === child?.id || (job.isRetrying && job.name === name));
+    return { message: `${cause} ${which} ${unblockText(check, first, jobs.length)}`, jobId: first.id, explains };
+  });
+}
+
+function unblockText(
+  check: QueueCheck,
+  { id, reason, expected, stopped, child }: BlockedState & { id: string },
+  count: number,
+): string {
+  const explain =
+    child === undefined
+      ? commandText(check, "explain", id)
+      : commandText({ ...check, keys: new QueueKeys(child.queueName) }, "explain", child.id);
+  if (reason !== "failing") return `See the difference with ${explain}, and deploy code that matches its steps.`;
+  const resume =
+    stopped === undefined
+      ? "The next try follows within ten minutes, or at once with"
+      : "Its tries have stopped, so check whether the step has taken effect before you run";
+  const byHand =
+    expected === undefined
+      ? ""
+      : " If you do the step by hand, record that with echomq complete-step or complete-undo.";
+  // A stopped job may have outlived its idempotency key, so those are checked before they are resumed in bulk.
+  const all = commandText(check, "search", "--blocked", "--promote");
+  const retry = count > 1 && stopped === undefined ? all : commandText(check, "retry", id);
+  const others = count > 1 && stopped !== undefined ? ` Once you have checked them all, run ${all}.` : "";
+  const cancel = `To give it up, run ${commandText(check, "cancel", id)}.${byHand}`;
+  return `Fix the error that ${explain} shows. ${resume} ${retry}.${others} ${cancel}`;
+}
+
+/** The server counts failed clean-ups by the minute, which says where to look among the dead jobs. */
+export async function findFailedCleanUps(check: QueueCheck): Promise<Finding[]> {
+  const { engine, keys, now } = check;
+  const counts = pairsOf(await engine.command(["HGETALL", metricsMinutesKey(keys.base, "failed_clean_ups")]));
+  const starts = [...counts.keys()]
+    .map((minute) => Number(minute) * MINUTE_MS)
+    .filter((at) => at > now - CLEAN_UP_PERIOD_MS);
+  const ids: string[] = [];
+  for (const at of starts.sort((a, b) => b - a).slice(0, MINUTES_MAX)) {
+    const entries = await readEntries(check, { key: keys.dead, count: DEAD_MAX - ids.length }, [
+      at,
+      `(${at + MINUTE_MS}`,
+    ]);
+    ids.push(...entries.map(({ member }) => member));
+  }
+  const failed = (await readJobs(check, ids)).filter(({ job }) => job.cleanUp === "failed");
+  const job = failed[0]?.job;
+  const list = `List such jobs with ${commandText(check, "search", "dead", "--clean-up", "failed")}.`;
+  if (job === undefined)
+    return ids.length < DEAD_MAX ? [] : [{ message: `A clean-up failed in the last day. ${list}` }];
+  const cause = `The clean-up of job ${job.id} (${quote(job.name)}) failed, so some of its work is not undone.`;
+  const retry = `Fix the error that ${commandText(check, "steps", job.id)} shows, and run ${commandText(check, "retry", job.id, "--clean-up")}.`;
+  const others = failed.length > 1 ? ` ${counted(failed.length - 1, "other clean-up")} failed too. ${list}` : "";
+  return [{ message: `${cause} ${retry} If you undo it by hand, remove the job.${others}`, jobId: job.id }];
+}
+
+/** Judged by name, so that a busy queue does not hide the death of its one nightly job. */
+export async function findDying(check: QueueCheck): Promise<Finding[]> {
+  const { dead, periodMs } = await readDeaths(check);
+  if (dead.length === 0) return [];
+  const [stats, completed, longer] = await Promise.all([
+    readStatsByName(check, periodMs),
+    countCompleted(check, periodMs),
+    readStatsByName(check, QUIET_PERIOD_MS),
+  ]);
+  const jobs = withNames(dead, (name, count) => {
+    const rejected = dead.filter((job) => job.name === name && job.isRejection).length;
+    if (rejected === count && count < REJECTIONS_MIN && rarelyDies(longer.get(name))) return false;
+    // Until a worker has reported a name's deaths, it has not reported the completions beside them either.
+    const own = stats.get(name);
+    const weight = count - rejected + rejected * REJECTION_WEIGHT;
+    return weight >= (count + (own !== undefined && own.dead > 0 ? own.completed : completed)) * DYING_SHARE;
+  });
+  const job = jobs.find(({ isRejection }) => !isRejection) ?? jobs[0];
+  if (job === undefined) return [];
+  const count = (periodMs < HOUR_MS ? "At least " : "") + counted(jobs.length, "job");
+  const cause = `${count} named ${namesText(jobs.map(({ name }) => name))} died in the last hour.`;
+  const explain = commandText(check, "explain", job.id);
+  const fix = job.isRejection
+    ? `${explain} shows an UnrecoverableError. If that is intended, do not retry, and have the handler return a result instead. Otherwise fix the error.`
+    : `Fix the error that ${explain} shows.`;
+  return [{ message: `${cause} ${fix} ${retryDeadText(check, job, jobs.length)}`, jobId: job.id }];
+}
+
+/** In a quiet queue, one declined card may be the only job of its hour. */
+function rarelyDies(stats: JobStats | undefined): boolean {
+  if (stats === undefined || stats.completed === 0) return false;
+  const deaths = stats.dead - stats.cancelled;
+  return deaths < REJECTIONS_MIN || deaths * REJECTION_WEIGHT < (deaths + stats.completed) * DYING_SHARE;
+}
+
+/** Returns the latest deaths that no problem explains, and their period: an hour, or less if there are too many. */
+async function readDeaths(check: QueueCheck): Promise<{ dead: Death[]; periodMs: number }> {
+  const { keys, now } = check;
+  // A death during the search shifts the pages, so a job can be read twice.
+  const dead = new Map<string, Death>();
+  let periodMs = HOUR_MS;
+  for (let offset = 0; offset < DEAD_SEARCHED_MAX && dead.size < SAMPLE_MAX; offset += DEAD_MAX) {
+    const page = await readEntries(check, { key: keys.dead, count: DEAD_MAX, offset }, ["+inf", now - HOUR_MS, "REV"]);
+    const ids = page.map(({ member }) => member);
+    for (const { job, lastError = "" } of await readJobs(check, ids)) {
+      const hasFailed = !job.isCancelled || lastError.includes(DEADLINE_REASON);
+      if (hasFailed && job.cleanUp !== "failed" && !check.isExplained(job))
+        dead.set(job.id, { ...job, isRejection: REJECTION.test(lastError) });
+    }
+    periodMs = Math.max(0, now - (page[DEAD_MAX - 1]?.score ?? now - HOUR_MS));
+    if (page.length < DEAD_MAX) break;
+  }
+  return { dead: [...dead.values()], periodMs };
+}
+
+function retryDeadText(check: QueueCheck, { id, name }: JobSummary, count: number): string {
+  if (count === 1) return `Then run ${commandText(check, "retry", id)}, or remove the job if it should not run again.`;
+  const retry = commandText(check, "search", "dead", "--name", name, "--newer-than", "1h", "--retry");
+  return `Remove any that should not run again, and run ${retry}, with a longer time if the deaths began earlier.`;
+}
+
+/** An outage, including the jobs whose attempts it has used up. */
+export async function findRetrying(check: QueueCheck): Promise<Finding[]> {
+  const { engine, keys, now } = check;
+  if (check.isPaused) return [];
+  const entries = await readEntries(check, { key: retryIndexKey(keys.base), count: SAMPLE_MAX }, [
+    "+inf",
+    now - GRACE_MS,
+    "REV",
+  ]);
+  const ids = entries.map(({ member }) => member);
+  if (ids.length < RETRYING_MIN || ids.every((id) => ageMsOf(check, id) < GRACE_MS)) return [];
+  const { candidates } = await withStepFailures({ engine, queue: keys.queue }, await readJobs(check, ids));
+  // A retry that is running counts too, or slow failures would make the problem come and go.
+  const retrying = candidates
+    .map(({ job }) => (job.state === "active" ? { ...job, isRetrying: true } : job))
+    .filter((job) => job.isRetrying && job.blocked === undefined && !check.isExplained(job));
+  if (retrying.length < RETRYING_MIN) return [];
+  const [recent, hour] = await Promise.all([readStatsByName(check, GRACE_MS), readStatsByName(check, HOUR_MS)]);
+  const jobs = withNames(retrying, (name, count) => {
+    const failures = failuresOf(recent.get(name));
+    // Old jobs whose failures are all new were only delayed, or in a backlog.
+    const hasLasted = failures === 0 || failuresOf(hour.get(name)) > failures;
+    // A full sample does not say how many jobs retry, so their failures stand in for that.
+    const failing = ids.length === SAMPLE_MAX ? Math.max(count, failures) : count;
+    return hasLasted && (recent.get(name)?.completed ?? 0) < failing;
+  });
+  const job = jobs.find(({ state }) => state !== "active");
+  if (job === undefined || jobs.length < RETRYING_MIN) return [];
+  const names = new Set(jobs.map(({ name }) => name));
+  const count = (ids.length === SAMPLE_MAX ? "At least " : "") + counted(jobs.length, "job");
+  const cause = `${count} named ${namesText(names)} are retrying, and fewer completed in ten minutes.`;
+  const promote = commandText(check, "search", "--retrying", "--promote");
+  const message = `${cause} Fix the error that ${commandText(check, "search", "--id", job.id)} shows. Then ${promote} retries them at once.`;
+  const { dead, periodMs } = await readDeaths(check);
+  const lost = dead.filter(({ name, isRejection }) => names.has(name) && !isRejection);
+  const died = `${periodMs < HOUR_MS ? "At least " : ""}${lost.length} more died in the last hour.`;
+  const deaths = lost[0] === undefined ? "" : ` ${died} ${retryDeadText(check, lost[0], lost.length)}`;
+  return [{ message: message + deaths, jobId: job.id, explains: ({ name }) => names.has(name) }];
+}
+
+function failuresOf(stats: JobStats | undefined): number {
+  return (stats?.failed ?? 0) + (stats?.steps?.failed ?? 0);
+}
+
+/** Keeps the jobs of the names that `isKept` selects, given how many jobs have each. */
+function withNames<Job extends JobSummary>(
+  jobs: readonly Job[],
+  isKept: (name: string, count: number) => boolean,
+): Job[] {
+  const counts = new Map<string, number>();
+  for (const { name } of jobs) counts.set(name, (counts.get(name) ?? 0) + 1);
+  return jobs.filter(({ name }) => isKept(name, counts.get(name) ?? 0));
+}
+
+async function readJobs({ engine, keys }: QueueCheck, ids: readonly string[]): Promise<Candidate[]> {
+  return (await readEach(ids, (id) => readCandidate(engine, keys, id))).filter((found) => found !== undefined);
+}

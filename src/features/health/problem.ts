@@ -1,0 +1,36 @@
+/** The options and results of `getProblems` (docs/reference/queues/problems.md). */
+
+import type { Duration } from "../../core/support/duration.ts";
+
+/** Most urgent first. A released code keeps its meaning, but its thresholds may be tuned. */
+export const PROBLEM_CODES = [
+  "no_worker",
+  "no_handler",
+  "blocked",
+  "clean_up_failed",
+  "long_run",
+  "long_rate_limit",
+  "retrying",
+  "dying",
+  "scheduler_held",
+  "long_wait",
+  "low_memory",
+] as const;
+
+/** Something in a queue that needs a person. */
+export interface QueueProblem {
+  /** Later releases may add codes. */
+  readonly code: (typeof PROBLEM_CODES)[number];
+  /** The cause and the next action. It quotes names, also of lanes and steps, but no payloads or errors. */
+  readonly message: string;
+  /** The job to look at first. */
+  readonly jobId?: string;
+}
+
+/** Options of `getProblems`. */
+export interface ProblemOptions {
+  /** Also reports a job that has been ready for longer, even behind your own limit or pause. */
+  readonly maxWait?: Duration | undefined;
+  /** Codes to leave out. `maxWait` still reports the waits that they cause. */
+  readonly ignore?: readonly QueueProblem["code"][] | undefined;
+}

@@ -1,0 +1,66 @@
+/** Judges a queue from what is stored now. It writes nothing, and every read is bounded. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { durationMs } from "../../core/support/duration.ts";
+import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { badOption } from "../admin/list-key.ts";
+import { isLive, readWorkers } from "../admin/worker-registry.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { readServerNow } from "../command/server-clock.ts";
+import { isMemoryLow, readServerMemory, usageText } from "../memory/server-memory.ts";
+import { findBlocked, findDying, findFailedCleanUps, findRetrying } from "./failure-rules.ts";
+import { findHeldSchedulers } from "./held-schedulers.ts";
+import { PROBLEM_CODES, type ProblemOptions, type QueueProblem } from "./problem.ts";
+import type { Finding, QueueCheck } from "./queue-check.ts";
+import { findLongRateLimit, findLongWait } from "./wait-rules.ts";
+import { findLongRuns, findNoHandler, findNoWorker } from "./worker-rules.ts";
+
+const RULES: Record<QueueProblem["code"], (check: QueueCheck) => Promise<Finding[]>> = {
+  no_worker: findNoWorker,
+  no_handler: findNoHandler,
+  blocked: findBlocked,
+  clean_up_failed: findFailedCleanUps,
+  long_run: findLongRuns,
+  long_rate_limit: findLongRateLimit,
+  retrying: findRetrying,
+  dying: findDying,
+  scheduler_held: findHeldSchedulers,
+  long_wait: findLongWait,
+  low_memory: findLowMemory,
+};
+
+/** Returns a queue's problems, most urgent first. Throws `invalid_option` or `unknown_option`. */
+export async function readProblems(engine: Engine, queue: string, options: ProblemOptions): Promise<QueueProblem[]> {
+  const example = 'getProblems({ maxWait: "30m" })';
+  assertKnownOptions(options, { owner: "getProblems", example, known: ["maxWait", "ignore"] });
+  const { maxWait, ignore = [] } = options;
+  const maxWaitMs = maxWait === undefined ? Infinity : durationMs(maxWait, "maxWait");
+  if (!Array.isArray(ignore) || ignore.some((code) => !Object.hasOwn(RULES, String(code))))
+    throw badOption("ignore", ignore, `must be an array of these codes: ${PROBLEM_CODES.join(", ")}`);
+  const keys = new QueueKeys(queue);
+  const [now, paused, workers] = await Promise.all([
+    readServerNow(engine),
+    engine.command(["HGET", keys.meta, "paused"]),
+    readWorkers({ engine, keys }),
+  ]);
+  const findings: (Finding & QueueProblem)[] = [];
+  const check: QueueCheck = {
+    engine,
+    keys,
+    now,
+    maxWaitMs,
+    isPaused: paused !== null,
+    liveWorkers: workers.filter((worker) => isLive(worker, now)),
+    workerSeenAt: workers[0]?.lastSeenAt ?? 0,
+    isExplained: (job) => findings.some(({ explains }) => explains?.(job)),
+  };
+  for (const code of PROBLEM_CODES.filter((each) => !ignore.includes(each)))
+    for (const finding of await RULES[code](check)) findings.push({ code, ...finding });
+  return findings.map(({ explains: _, ...problem }) => problem);
+}
+
+async function findLowMemory({ engine, keys }: QueueCheck): Promise<Finding[]> {
+  const memory = await readServerMemory(engine, keys.queue);
+  if (memory === undefined || !isMemoryLow(memory)) return [];
+  return [{ message: `Memory is low: ${usageText(memory)}. Raise maxmemory, or remove jobs.` }];
+}

@@ -1,0 +1,172 @@
+/**
+ * Lets an operator finish the step or undo that blocks a workflow.
+ *
+ * It stores what a worker would have stored if the function had returned, so no release calls that function again. It
+ * does not count as an operator's try, which would also restart the stopped tries of parallel steps.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
+import { assertName } from "../../core/support/option-check.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { type JobPlace, readFields } from "../command/job-place.ts";
+import { placeOf } from "../flow/read/flow-children.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { applyToBlock, isBlocked, readBlock } from "../steps/blocking/block-state.ts";
+import { failingOf, isBlocking } from "../steps/blocking/exhausted-steps.ts";
+import { asCommitted } from "../steps/journal/commits.ts";
+import {
+  byStart,
+  type Change,
+  counterOf,
+  entryChange,
+  internalName,
+  type Journal,
+  lastOrderOf,
+  STEPS_BYTES_MAX,
+} from "../steps/journal/journal.ts";
+import { FIELD } from "../steps/journal/journal-fields.ts";
+import { readEntries } from "../steps/journal/journal-reader.ts";
+import { hasStale, isStale } from "../steps/journal/stale-steps.ts";
+import { StepCommands } from "../steps/journal/step-commands.ts";
+import { awaitsRetry, type FunctionEntry, type StepEntry } from "../steps/journal/step-entry.ts";
+import { invalidStep, resultTooLarge } from "../steps/journal/step-errors.ts";
+import { wakeAncestors } from "./retry/blocked-jobs.ts";
+
+/** The most changes in one command. If a commit discards more undos, the next replay stores the rest. */
+const CHANGES_MAX = 1000;
+
+/** What an operator has done. */
+interface Completion {
+  readonly step: string;
+  readonly isUndo?: boolean;
+  readonly result?: Bytes | undefined;
+  /** The codec of the result. An undo has none. */
+  readonly codec?: PayloadCodec;
+}
+
+/** @throws EchoMQError `invalid_name`, `invalid_step`, `job_removed`, `state`, `step_limit` or the codec's error. */
+export async function completeByHand(engine: Engine, job: JobPlace, completion: Completion): Promise<void> {
+  const { step, isUndo, result, codec } = completion;
+  assertName(step, "step name", { mayBeEmpty: false });
+  const name = isUndo === true ? internalName("undo", step) : step;
+  const commands = new StepCommands(engine, job);
+  const [token = "0"] = await readFields(engine, job, "attempts");
+  const read = await readEntries(commands);
+  if (read === "gone") throw new EchoMQError("job_removed", "The job is not stored, so nothing was changed.");
+  const { journal, state, now } = read;
+  if (state === "dead" || state === "completed") throw wrongState(job, `is ${state}, and not blocked.`);
+  if (state === "active") throw wrongState(job, "is running. Check its steps, and try again.");
+  if (journal.fields.has(FIELD.from) || journal.fields.has(FIELD.retry))
+    throw wrongState(job, "has been retried. Try again once a worker has run it.");
+  const entry = journal.entries.get(name);
+  if (!mayComplete(journal, entry)) throw invalidStep(step, whyNot(journal, job, completion));
+  if (result !== undefined && journal.bytes - (entry.result?.length ?? 0) + result.length > STEPS_BYTES_MAX)
+    throw new EchoMQError("step_limit", resultTooLarge(step, STEPS_BYTES_MAX).message, { details: { step } });
+  if (codec !== undefined) await assertReadable(engine, job, { journal, codec });
+  const given = { ...entry, result, finishedAt: now };
+  const changes = entry.state === "completed" ? [entryChange(name, given)] : finish(journal, name, given);
+  if (!(await commands.amend(token, counterOf(journal, FIELD.writes) + 1, changes.slice(0, CHANGES_MAX))))
+    throw wrongState(job, "has just run or changed. Check its steps, and try again.");
+  await wakeAncestors(engine, job);
+}
+
+/** Whether a step or an undo of an unfinished job can be completed by hand. */
+export function mayComplete(journal: Journal, entry: StepEntry | undefined): entry is FunctionEntry {
+  if (entry?.kind !== "undo" && (entry?.kind !== "run" || journal.fields.has(FIELD.dying))) return false;
+  // A mistyped result can be replaced, because the only other repair is `fromStep`, which repeats the work.
+  const isOpen = isBlocking(entry) || (entry.byOperator === true && entry.order === lastOrderOf(journal));
+  return isOpen && firstStaleStep(journal) === undefined;
+}
+
+/**
+ * A codec that cannot read the job is not its workers' codec, and could store plain text in an encrypted queue. A
+ * result is checked too, because a producer without the codec may have added the job.
+ */
+async function assertReadable(
+  engine: Engine,
+  job: JobPlace,
+  { journal, codec }: { readonly journal: Journal; readonly codec: PayloadCodec },
+): Promise<void> {
+  const [payload] = await readFields(engine, job, "payload");
+  const steps = [...journal.entries.values()].sort((a, b) => byStart(b, a));
+  const latest = steps.find(({ kind, result, byOperator }) => kind === "run" && result && byOperator !== true);
+  try {
+    if (payload !== undefined) await codec.decode(payload, PAYLOAD_BYTES_MAX);
+    if (latest?.result !== undefined) await codec.decodeResult(latest.result, PAYLOAD_BYTES_MAX);
+  } catch (cause) {
+    if (!isEchoMQError(cause)) throw cause;
+    const message = `Nothing was changed, because job ${job.id} cannot be read without its workers' codec (on the command line, pass --definitions). ${cause.message}`;
+    throw new EchoMQError(cause.code, message, { cause, details: { ...cause.details, id: job.id } });
+  }
+}
+
+/** Only a replay can tell which steps reacted to a retried failure, and keeping those would skip their work. */
+function firstStaleStep(journal: Journal): string | undefined {
+  if (!hasStale(journal)) return undefined;
+  const stale = [...journal.entries].filter(([, entry]) => isStale(journal, entry));
+  return stale.sort(([, a], [, b]) => byStart(a, b))[0]?.[0];
+}
+
+/** Updates `journal`, and returns the changes to store. */
+function finish(journal: Journal, name: string, entry: FunctionEntry & { finishedAt: number }): Change[] {
+  const ended = { state: "completed", order: lastOrderOf(journal) + 1, byOperator: true } as const;
+  const waits = { dueAt: undefined, limiter: undefined, line: undefined, sharedLine: undefined, throttled: undefined };
+  const done = { ...entry, ...ended, ...waits, stopped: undefined, inDoubt: undefined };
+  // Only the handler knows a step's options, but each failed try of a commit step has marked it as in doubt.
+  const stored: StepEntry = done.kind === "run" && entry.inDoubt === true ? { ...done, commit: true } : done;
+  journal.entries.set(name, stored);
+  const changes: Change[] = [entryChange(name, stored), [FIELD.stale, ""], ...unblock(journal, entry.finishedAt)];
+  // An earlier retry has now got further. Otherwise it could still reopen a caught failure, and discard this step.
+  if (stored.kind === "run") changes.push([FIELD.reopen, ""]);
+  return stored.commit === true ? [...changes, ...commit(journal, name, stored.after)] : changes;
+}
+
+/** Lists the job for the next step that keeps failing, or ends its block. */
+function unblock(journal: Journal, now: number): Change[] {
+  const blocking = [...journal.entries].flatMap(([name, entry]) => (isBlocking(entry) ? { name, entry } : []));
+  const next = failingOf(blocking.sort((a, b) => byStart(a.entry, b.entry)));
+  const changes = applyToBlock(journal, { type: "completed", next, now });
+  if (changes.length === 0 || isBlocked(journal)) return changes;
+  // A request for a try may be pending. In a job that is not blocked, it would end the sleeps.
+  return [...changes, [FIELD.due, ""], [FIELD.busyAtCalls, ""]];
+}
+
+function commit(journal: Journal, name: string, after: number): Change[] {
+  const steps = [...journal.entries];
+  const rolledBackAt = Math.max(0, ...steps.flatMap(([, { kind, order = 0 }]) => (kind === "rollback" ? order : [])));
+  const undoable = steps.filter(([, { undo, hook }]) => undo === true && hook !== true);
+  const changes = undoable.flatMap(([other]) => {
+    const committed = asCommitted(journal, other, { name, after, rolledBackAt });
+    return committed === undefined ? [] : [entryChange(other, committed)];
+  });
+  return changes.length > 0 && changes.length === undoable.length ? [...changes, [FIELD.committed, "1"]] : changes;
+}
+
+function whyNot(journal: Journal, { id }: JobPlace, { step, isUndo }: Completion): string {
+  const entry = journal.entries.get(step);
+  const undo = journal.entries.get(internalName("undo", step));
+  if (entry === undefined) return `is not a stored step of job ${id}.`;
+  const stale = firstStaleStep(journal);
+  if (stale !== undefined)
+    return `cannot be completed yet, because other steps had followed a failure that was retried. To have those run again, first retry with fromStep ${quote(stale)}.`;
+  const target = isUndo === true ? undo : entry;
+  if (target !== undefined && awaitsRetry(target) && !isBlocking(target))
+    return `does not block job ${id}, because ${isUndo === true ? "its undo" : "it"} has attempts left.`;
+  if (isUndo === true) return `has no undo that blocks job ${id}.`;
+  if (undo !== undefined && isBlocking(undo))
+    return `does not block job ${id}, but its undo does. If you have done that, complete the undo.`;
+  if (entry.child !== undefined) {
+    const child = placeOf(entry.child);
+    return `calls job ${child.id} of queue ${quote(child.queueName)}. Complete a step of that job, or repair it. Cancelling it fails this step, which can run the undos.`;
+  }
+  const { expected = step } = readBlock(journal).blocked ?? {};
+  const hint = expected === step ? "" : ` The job is blocked at ${quote(expected)}.`;
+  return `does not block job ${id}. Its state is ${entry.state}.${hint}`;
+}
+
+function wrongState({ id }: JobPlace, problem: string): EchoMQError {
+  return new EchoMQError("state", `Nothing was changed, because job ${id} ${problem}`, { details: { id } });
+}

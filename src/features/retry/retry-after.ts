@@ -1,0 +1,107 @@
+/**
+ * Reads the wait that a provider asks for in `Retry-After`.
+ *
+ * The header's bare text cannot be taken for that, because `"30"` is a duration of 30 ms.
+ */
+
+import { readIso } from "../../core/support/due-time.ts";
+
+/** A `Response`, its headers, or the response or error of an HTTP client or SDK. */
+export type RetryAfterSource =
+  | Error
+  | { readonly headers: object | null | undefined }
+  | { get(name: string): unknown; has(name: string): boolean }
+  | { readonly "retry-after"?: unknown; readonly "content-type"?: unknown };
+
+/** A wait that a handler has asked for. */
+export interface Wait {
+  readonly ms: number;
+  /** When it ends. An error has no clock, so the worker computes the wait. One of an earlier release uses `ms`. */
+  readonly endsAt?: number;
+  /** Where the value came from: a provider's response, or text without a unit. */
+  readonly source?: "header" | "unitless";
+}
+
+/** The lower bound keeps a time in the past from flooding the provider. The upper one applies only to headers. */
+const WAIT_MS_MIN = 1000;
+const WAIT_MS_MAX = 86_400_000;
+export const WAIT_MS_DEFAULT = 30_000;
+
+/** A plain object counts as headers only with one of these, so that `{ minutes: 5 }` is still rejected. */
+const COMMON_HEADERS = ["retry-after", "date", "content-type", "content-length"];
+
+/** A repeated header arrives as a list. Ten digits would be over 31 years, so they are not seconds. */
+const SECONDS = /^\d{1,9}(?:\.\d+)?(?=,|$)/;
+
+/** The three forms of an HTTP date. The oldest names no zone, but is in GMT too. */
+const HTTP_DATE = /^[A-Z][a-z]{2,8},? [\w -]+ \d\d:\d\d:\d\d (?:GMT|\d{4})$/;
+
+interface HeaderHolder {
+  readonly headers?: object | null;
+  /** axios, got and ky. */
+  readonly response?: HeaderHolder;
+  /** The AWS SDK. */
+  readonly $response?: HeaderHolder;
+  /** The AI SDK, which wraps the error as `lastError` after its own retries. */
+  readonly responseHeaders?: object;
+  readonly lastError?: HeaderHolder;
+  readonly cause?: HeaderHolder;
+}
+
+/** Returns the wait that `source` asks for, or `undefined` if it is no {@link RetryAfterSource}. */
+export function readRetryAfter(source: unknown): Wait | undefined {
+  const headers = typeof source === "object" && source !== null ? headersOf(source) : undefined;
+  return headers === undefined ? undefined : { ...waitIn(headers), source: "header" };
+}
+
+/** Returns the length of a wait that starts `now`. */
+export function waitMs({ ms, endsAt, source }: Wait, now: number): number {
+  if (endsAt === undefined) return ms;
+  return bounded(endsAt - now, source === "header" ? WAIT_MS_MAX : Number.POSITIVE_INFINITY);
+}
+
+function waitIn(headers: object): Wait {
+  const text = headerText(headers, "retry-after");
+  const [seconds] = SECONDS.exec(text) ?? [];
+  if (seconds !== undefined) return { ms: bounded(Number(seconds) * 1000) };
+  const endsAt = timeOf(text);
+  if (Number.isNaN(endsAt)) return { ms: WAIT_MS_DEFAULT };
+  // The provider's clock may differ from the worker's, so its own date is the better start.
+  const sentAt = timeOf(headerText(headers, "date"));
+  return Number.isNaN(sentAt) ? { ms: WAIT_MS_DEFAULT, endsAt } : { ms: bounded(endsAt - sentAt) };
+}
+
+function bounded(ms: number, msMax = WAIT_MS_MAX): number {
+  return Math.min(Math.max(Math.ceil(ms), WAIT_MS_MIN), msMax);
+}
+
+function headersOf(source: HeaderHolder): object | undefined {
+  const headers = heldHeaders(source) ?? heldHeaders(source.lastError ?? source.cause ?? {});
+  if (typeof headers === "object") return headers ?? {};
+  // An error may come from another realm, as under Jest.
+  if ("headers" in source || "stack" in source) return {};
+  return isHeaderMap(source) || COMMON_HEADERS.some((name) => headerText(source, name) !== "") ? source : undefined;
+}
+
+function heldHeaders({ response, $response, headers, responseHeaders }: HeaderHolder): HeaderHolder["headers"] {
+  return response?.headers ?? $response?.headers ?? headers ?? responseHeaders;
+}
+
+/** The dates and durations of Luxon and Day.js have `get` too, but not `has`. */
+function isHeaderMap(headers: object): headers is ReadonlyMap<string, unknown> {
+  return "has" in headers && "get" in headers && typeof headers.get === "function";
+}
+
+function headerText(headers: object, name: string): string {
+  const value: unknown = isHeaderMap(headers)
+    ? headers.get(name)
+    : Object.entries(headers).find(([key]) => key.toLowerCase() === name)?.[1];
+  return typeof value === "string" || typeof value === "number" || Array.isArray(value) ? String(value).trim() : "";
+}
+
+/** Returns NaN for other text, in which `Date.parse` would find dates such as `"-1"`. */
+function timeOf(text: string): number {
+  if (HTTP_DATE.test(text)) return Date.parse(text.endsWith("GMT") ? text : `${text} GMT`);
+  const iso = readIso(text);
+  return iso?.hasOffset === true ? iso.ms : Number.NaN;
+}

@@ -1,0 +1,239 @@
+/** The types of `context.step`. */
+
+import type { DueTime } from "../../../core/support/due-time.ts";
+import type { Duration } from "../../../core/support/duration.ts";
+import type { Signal } from "../../../core/support/signal.ts";
+import type { FlowJob, FlowNodeLiteral, Returning } from "../../flow/add/flow-literal.ts";
+import type { DefinedQueue, QueueSource } from "../../job/definition.ts";
+import type { JobBackoff } from "../../retry/backoff.ts";
+import type { SendArguments } from "../messages/send-message.ts";
+import type { MessagesOf } from "../messages/workflow-types.ts";
+
+/** The argument of a step's function. */
+export interface StepContext {
+  /** An idempotency key. It is constant across attempts and replays, and new after a restart or `fromStep`. */
+  readonly key: string;
+  /** Aborted when the step times out or its job must stop. */
+  readonly signal: Signal;
+  /** The step's attempt number, starting at 1. */
+  readonly attempt: number;
+  /** Whether the step fails for good if this attempt throws. */
+  readonly isLastAttempt: boolean;
+}
+
+/** The argument of an undo. Its `key` differs from that of its step. */
+export interface UndoContext<Result = unknown> extends StepContext {
+  /** The step's result, or `undefined` if the step started but stored none. Its effect may still have happened. */
+  readonly result: Result | undefined;
+  /** The idempotency key that the step had. */
+  readonly stepKey: string;
+}
+
+/** Reverses a step's effect. It must tolerate work that never happened. */
+export type Undo<Result = unknown> = (context: UndoContext<Result>) => unknown;
+
+/** Options of {@link Step.run}. The defaults are the job's. */
+export interface StepRunOptions<Result = unknown> {
+  /** Runs before the job dies, in a rollback, or when the step's branch loses a race. It gets its step's options. */
+  readonly undo?: Undo<Result> | undefined;
+  /**
+   * How often the undo may fail, including its first run. Default: the step's `attempts`, or no limit under
+   * `ifExhausted: "block"`.
+   */
+  readonly undoAttempts?: number | undefined;
+  /**
+   * Marks the point of no return. Once the function has returned, neither this step nor one that had ended before it
+   * was called is undone. Give it an `undo` for the time until then, because a call whose reply is lost may have gone
+   * through. Adding or removing it needs no version guard.
+   */
+  readonly commit?: boolean | undefined;
+  /**
+   * How often the step may fail, including the first run. Using them up fails it, even under `ifExhausted: "block"`.
+   */
+  readonly attempts?: number | undefined;
+  /** The delay before each retry. */
+  readonly backoff?: JobBackoff | undefined;
+  /** The time limit of one attempt; 0 for none. */
+  readonly timeout?: Duration | undefined;
+}
+
+/** Options of {@link Step.call}. */
+export interface StepCallOptions<Result = unknown> {
+  /** Like the `undo` of {@link Step.run}, but without `commit` it runs only if the child completed. */
+  readonly undo?: Undo<Result> | undefined;
+  /**
+   * How often the undo may fail, including its first run. Default: this job's `attempts`, or no limit under
+   * `ifExhausted: "block"`.
+   */
+  readonly undoAttempts?: number | undefined;
+  /** Like the `commit` of {@link Step.run}, once the child has completed. */
+  readonly commit?: boolean | undefined;
+  /** How long the child may take, or until when. It is then cancelled, and the step throws. Default: no limit. */
+  readonly deadline?: Duration | Date | undefined;
+}
+
+/** Options of {@link Step.send}. */
+export interface StepSendOptions {
+  /** With `"keep"`, a dead job keeps the message for its retry. That is the default if the queue is a definition. */
+  readonly ifDead?: "keep" | undefined;
+}
+
+/** The messages that a definition declares. A queue by name accepts any. */
+type MessagesFor<Queue> =
+  Queue extends DefinedQueue<infer Jobs> ? MessagesOf<Jobs[keyof Jobs]> : Record<string, unknown>;
+
+/** The branches of {@link Step.race} by name. */
+export type RaceBranches<Steps = Step> = Readonly<Record<string, (step: Steps) => unknown>>;
+
+/** The result of {@link Step.race}. Checking `winner` narrows `value`. */
+export type RaceResult<Branches extends RaceBranches<never>> = {
+  [Name in keyof Branches & string]: { readonly winner: Name; readonly value: Awaited<ReturnType<Branches[Name]>> };
+}[keyof Branches & string];
+
+/** Options of {@link Step.wait}. */
+export interface StepWaitOptions<Name extends string = string> {
+  /** The message names to accept. Default: the step's name. */
+  readonly for?: Name | readonly Name[] | undefined;
+  /** How long to wait, or until when. Default: no limit. */
+  readonly timeout?: Duration | Date | undefined;
+}
+
+/** A received message. Checking `name` narrows `data`. */
+export type StepMessage<Messages = Record<string, unknown>> = {
+  [Name in keyof Messages & string]: { readonly name: Name; readonly data: Messages[Name] };
+}[keyof Messages & string];
+
+/**
+ * Durable steps. Each outcome is stored under the step's name, and a later run of the handler gets it back without
+ * running the step again. Names are 1 to 256 bytes without braces, and unique within a job.
+ *
+ * Every method throws `invalid_step` for a repeated name or a nested step, `step_limit` if the journal is full, and
+ * `cancelled` if the job is cancelled before the step ends. A suspended job leaves its promises pending.
+ */
+export interface Step {
+  /**
+   * Declares the version of this handler, a whole number from 1, and returns the version on which the job started. That
+   * is 0 if it started without one. Call it once, before any other step.
+   *
+   * A job whose stored steps do not match the handler is then blocked until matching code is deployed.
+   *
+   * @example
+   * const version = await step.version(2);
+   * if (version >= 2) await step.run("fraud", check);
+   */
+  version(current: number): Promise<number>;
+  /**
+   * Whether the job has stored this step, in any state. Use it to repair a release that added, removed or renamed a
+   * step without a check of the version. The answer can differ between runs, so it may guard only that step, or the one
+   * that it replaced.
+   *
+   * @throws EchoMQError `invalid_step` unless `step.version` has returned.
+   * @example
+   * if (version >= 2 || step.has("fraud")) await step.run("fraud", check);
+   */
+  has(name: string): boolean;
+  /**
+   * Runs a function until it succeeds, stores its result and returns it as the codec decodes it.
+   *
+   * @throws EchoMQError `step_failed` once the step has used its attempts. `cause` is a copy of the last error.
+   */
+  run<Result>(
+    name: string,
+    work: (context: StepContext) => Result,
+    options?: StepRunOptions<NoInfer<Awaited<Result>>>,
+  ): Promise<Awaited<Result>>;
+  /** Suspends the job for a duration, or until a `Date` or its ISO string by the server's clock. */
+  sleep<Text extends string = never>(name: string, until: DueTime<Text>): Promise<void>;
+  /** Suspends the job until a message from `queue.send` arrives. Earlier messages are kept for it. */
+  wait<Messages = Record<string, unknown>>(
+    name: string,
+    options?: StepWaitOptions<keyof NoInfer<Messages> & string> & { readonly timeout?: undefined },
+  ): Promise<StepMessage<Messages>>;
+  /** Suspends the job until a message arrives. Returns `undefined` if the timeout comes first. */
+  wait<Messages = Record<string, unknown>>(
+    name: string,
+    options: StepWaitOptions<keyof NoInfer<Messages> & string>,
+  ): Promise<StepMessage<Messages> | undefined>;
+  /**
+   * Replies to a message from `queue.ask`. Pass the object that {@link Step.wait} has returned. The first reply counts,
+   * and one to a message from `send` does nothing. The value is encoded like a result, and can have 1 MiB.
+   *
+   * @throws EchoMQError `step_failed` if no wait has returned `message`, or the value cannot be encoded.
+   * @example
+   * const message = await step.wait("item-1", { for: "add" });
+   * await step.reply("total-1", message, total);
+   */
+  reply(name: string, message: { readonly name: string; readonly data: unknown }, value?: unknown): Promise<void>;
+  /**
+   * Adds a child job, suspends this job until it finishes, and returns its result.
+   *
+   * @throws EchoMQError `step_failed` if the child is invalid, dies, is removed or misses its deadline.
+   */
+  call<Result = unknown>(
+    name: string,
+    job: FlowJob & Returning<Result>,
+    options?: StepCallOptions<Result>,
+  ): Promise<Result>;
+  /**
+   * Adds a job once, and returns its ID without waiting for it. The job is no child, so a cancellation does not reach
+   * it. An undo can call this too.
+   *
+   * @throws EchoMQError `step_failed` at once if the job is invalid, and otherwise when the step has used its attempts.
+   * @example
+   * await step.add("welcome", mail.job("send", { to: "ada@example.com" }));
+   */
+  add(name: string, job: FlowNodeLiteral): Promise<string>;
+  /**
+   * Sends a message once to the job with this ID or `jobId`. The outcomes are those of `queue.send`. An undo can call
+   * this too.
+   *
+   * @throws EchoMQError `step_failed` at once if the message is invalid, and otherwise when the step has used its
+   *   attempts.
+   * @example
+   * await step.send("tell", orders, "order-7", "paid", { cents: 900 });
+   */
+  send<Queue extends QueueSource>(
+    name: string,
+    queue: Queue,
+    id: string,
+    ...message: SendArguments<MessagesFor<Queue>, StepSendOptions>
+  ): Promise<"sent" | "kept" | "finished" | "gone">;
+  /**
+   * Runs the branches together, and stores which one returns or throws first. The steps of the others throw
+   * `cancelled`, their children are cancelled, and their undos run before the race ends.
+   *
+   * @throws the winner's error; EchoMQError `step_failed` if an undo fails.
+   */
+  race<Branches extends RaceBranches>(name: string, branches: Branches): Promise<RaceResult<Branches>>;
+  /**
+   * Waits for the functions and calls in progress, runs the undos of all steps so far, latest first, and lets the
+   * handler go on. A cancellation does not interrupt the undos.
+   *
+   * @throws EchoMQError `step_failed` if an undo fails. The others have still run.
+   */
+  rollback(name: string): Promise<void>;
+  /**
+   * Registers a hook that runs durably each time the job dies, and is retried like an undo. It reverses nothing, so
+   * rollbacks and commits leave it alone, and a retry keeps the results after it. `error` is a copy of what ends the
+   * job, with the `code` `cancelled` after a cancellation or a deadline.
+   *
+   * @example
+   * await step.onFailure("notice", ({ error, key }) => mailer.send({ key, text: error.message }));
+   */
+  onFailure(name: string, hook: (context: StepContext & { readonly error: Error }) => unknown): Promise<void>;
+  /** Runs steps that a cancellation must not interrupt. It waits until `work` has ended. */
+  shield<Result>(work: (step: Step) => Result): Promise<Awaited<Result>>;
+  /**
+   * Runs the handler again with an empty journal, and with `data` if given. Buffered messages stay, and undos are
+   * discarded. Never resolves.
+   */
+  restart(data?: unknown): Promise<never>;
+  /**
+   * Calls `listener` if this run ends before the handler does, as at a suspension, which runs no `finally` block.
+   * The listener may abort the handler's work: if the handler rejects as the listener runs or settles, the job stays
+   * suspended. Returns a function that removes the listener.
+   */
+  onSuspend(listener: () => unknown): () => void;
+  /** Whether the handler is repeating code that an earlier run has passed. It is `false` inside a step's function. */
+  readonly isReplaying: boolean;
+}

@@ -1,0 +1,343 @@
+/**
+ * The steps of a run that have no outcome yet. It starts, holds or cancels each one as its fate demands, and turns the
+ * waits that have ended into outcomes.
+ */
+
+import { MS_MAX } from "../../../core/support/defaults.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import { cancelMarksOf } from "../../recovery/journal/cancel-marks.ts";
+import type { Deadline } from "../contract/step-request.ts";
+import { type Change, takeChanges } from "../journal/journal.ts";
+import { FIELD, PREFIX } from "../journal/journal-fields.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
+import { deadlineMissed, lostRace, withFailure } from "../journal/step-errors.ts";
+import {
+  type Fate,
+  type FunctionCall,
+  hasChildren,
+  hasLost,
+  isKind,
+  outlastsCancel,
+  type StepCall,
+} from "../state/step-call.ts";
+import { fateOf, type RunState } from "../state/step-fate.ts";
+import type { StepLedger } from "../state/step-ledger.ts";
+import type { StepTasks } from "./step-tasks.ts";
+import type { EndedWait, WaitingSteps } from "./waiting-steps.ts";
+
+/** Dependencies of {@link OpenSteps}. */
+export interface OpenStepsSource {
+  readonly state: RunState;
+  readonly ledger: StepLedger;
+  readonly tasks: StepTasks;
+  readonly waiting: WaitingSteps;
+  /** The step returns this value, and nothing is stored. */
+  readonly onPass: (call: StepCall, value: unknown) => void;
+  /** Whether functions are left to another worker, because this one is closing. */
+  readonly isHandingOver: () => boolean;
+}
+
+/** The open steps of one run. Each is idle, lost, waiting, releasing the job, or the subject of a task. */
+export class OpenSteps {
+  /** Waiting steps whose deadline starts at the next snapshot. */
+  readonly deadlines: Map<StepCall, Deadline | undefined> = new Map();
+  /** A restart, or a wait for a failed required child. It releases the job once no task is left. */
+  releasing: StepCall | undefined;
+  readonly #source: OpenStepsSource;
+  #idle: StepCall[] = [];
+  /** The steps that have lost a `Promise.race`. They do nothing unless the handler awaits them again. */
+  readonly #lost = new Set<StepCall>();
+
+  constructor(source: OpenStepsSource) {
+    this.#source = source;
+  }
+
+  /** Whether the handler waits for a step that is held. */
+  get hasHeld(): boolean {
+    return this.#idle.some((call) => this.fateOf(call) === "hold" && !hasLost(call));
+  }
+
+  /** The idle steps that the journal lacks. */
+  get unstored(): StepCall[] {
+    return this.#idle.filter(({ isStored }) => !isStored);
+  }
+
+  get idle(): readonly StepCall[] {
+    return this.#idle;
+  }
+
+  /** Whether a function could start, but is left to another worker. */
+  get hasHandedOver(): boolean {
+    return this.#idle.some((call) => this.isHandedOver(call) && this.fateOf(call) === "go");
+  }
+
+  get isAllHeld(): boolean {
+    return this.#idle.every((call) => this.fateOf(call) === "hold");
+  }
+
+  fateOf(call: StepCall): Fate {
+    const { state } = this.#source;
+    return state.guesses?.fateOf(call) ?? fateOf(call, state);
+  }
+
+  add(call: StepCall): void {
+    this.#idle.push(call);
+  }
+
+  addWaiting(call: StepCall, deadline: Deadline | undefined): void {
+    if (deadline !== undefined) this.deadlines.set(call, deadline);
+    this.#source.waiting.calls.add(call);
+  }
+
+  /** Takes back a step that had lost a `Promise.race`. Returns whether it had. */
+  revive(call: StepCall): boolean {
+    if (!this.#lost.delete(call)) return false;
+    this.add(call);
+    return true;
+  }
+
+  /** Starts or cancels idle steps. With `all`, also stops others that may not go on. Returns whether any changed. */
+  review(all: boolean): boolean {
+    let hasChanged = all && this.#recall();
+    for (const call of this.#idle.splice(0)) {
+      const fate = this.fateOf(call);
+      if (fate === "cancel" || (fate === "go" && !this.isHandedOver(call))) {
+        this.#source.state.guesses?.noteDecided(call, fate);
+        if (fate === "go") this.#start(call);
+        else this.#cancel(call);
+        hasChanged = true;
+      } else this.#idle.push(call);
+    }
+    return hasChanged;
+  }
+
+  /** Lets an idle step return a value without storing it. */
+  pass(call: StepCall, value: unknown): void {
+    this.#idle = this.#idle.filter((other) => other !== call);
+    this.#source.onPass(call, value);
+  }
+
+  /**
+   * Stops the waits outside shields, which nothing before the cancellation has ended. Returns whether there were any.
+   */
+  stopWaits(): boolean {
+    const { waiting, tasks, state } = this.#source;
+    const calls = [...waiting.calls].filter((call) => !outlastsCancel(call) && call.isStopping !== true);
+    for (const call of calls) {
+      waiting.calls.delete(call);
+      if (hasChildren(call)) tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
+      else this.#readyToThrow(call);
+    }
+    return calls.length > 0;
+  }
+
+  /** Keeps the losers of `Promise.race` from taking messages and resuming the job. The stored mark is for readers. */
+  setLosersAside(): void {
+    const { waiting, tasks } = this.#source;
+    for (const call of waiting.calls) {
+      const lost = hasLost(call) || undefined;
+      if (lost !== call.entry.lost) tasks.spawn(tasks.record(call, { ...call.entry, lost }));
+      if (lost === undefined) continue;
+      waiting.calls.delete(call);
+      this.#lost.add(call);
+    }
+  }
+
+  /** Stores the deadlines that were waiting for the server's time. */
+  startDeadlines(deadlines: Iterable<[StepCall, Deadline | undefined]>, now: number): void {
+    const { tasks } = this.#source;
+    for (const [call, deadline] of deadlines) {
+      this.deadlines.delete(call);
+      call.isTimedFromRun ||= deadline !== undefined && "inMs" in deadline;
+      const dueAt = deadline && ("atMs" in deadline ? deadline.atMs : Math.min(now + deadline.inMs, MS_MAX));
+      if (this.#isRefusedAgain(call)) call.entry = { ...call.entry, dueAt };
+      else tasks.spawn(tasks.record(call, { ...call.entry, dueAt }));
+    }
+  }
+
+  /** Records the waits that have ended. A message is delivered before the next one is assigned. */
+  async end(waits: readonly EndedWait[]): Promise<void> {
+    const { tasks } = this.#source;
+    for (const wait of waits) {
+      const { call, entry, message } = wait;
+      if (call.isStopping === true) await this.#childrenEnded(wait);
+      else if (entry.state === "waiting") this.#goOn(call);
+      else if (entry.kind === "children") this.endChildren(call, entry);
+      else if (message === undefined) tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
+      else await tasks.record(call, await tasks.readable(wait), ...takeChanges(message));
+    }
+  }
+
+  /** Ends a wait for the children of `context.children`. */
+  endChildren(call: StepCall, entry: StepEntry): void {
+    const { tasks, onPass, state } = this.#source;
+    const isNamed = call.request.kind === "children" && call.request.add !== undefined;
+    if ((isNamed && !state.position.isBeforeStoredSteps) || call.isStored || state.version.rules.storesChildWaits)
+      tasks.spawn(tasks.record(call, entry));
+    else onPass(call, undefined);
+  }
+
+  /** Whether the journal already says that it waits for its limiter. No later run uses such a step's due time. */
+  #isRefusedAgain({ name, entry }: StepCall): boolean {
+    const stored = this.#source.ledger.journal.entries.get(name);
+    return (
+      entry.kind === "run" &&
+      entry.limiter !== undefined &&
+      stored?.limiter === entry.limiter &&
+      stored.sharedLine === entry.sharedLine &&
+      stored.startedAfter === entry.startedAfter
+    );
+  }
+
+  isHandedOver(call: StepCall): boolean {
+    const { kind } = call.entry;
+    return (kind === "run" || kind === "undo") && this.#source.isHandingOver() && !this.#wouldLoseRace(call);
+  }
+
+  /**
+   * Whether holding a function back could decide a race (rule V9). Suppose that one branch renders a video while the
+   * other waits for Stop and then runs a step. The job cannot be handed over until the render ends. If the step waited
+   * for that, the render would win although the user had stopped it.
+   */
+  #wouldLoseRace(call: StepCall): boolean {
+    const running = [...this.#source.tasks.attempting];
+    if (call.scope.isInUndecidedRace || isInPromiseRace(call)) return running.length > 0;
+    // An undo belongs to no branch, but a branch may be waiting for it, as after a rollback or an inner race. Of a
+    // `Promise.race`, only the steps that are passed to it directly are known, so any step may be in its other branch.
+    const isUndo = call.entry.kind === "undo";
+    return running.some((other) => isInPromiseRace(other) || (isUndo && other.scope.isInUndecidedRace));
+  }
+
+  /** Takes back the steps that are in progress but may not go on. */
+  #recall(): boolean {
+    const { waiting, tasks, state } = this.#source;
+    tasks.abortRunning((call) => (this.fateOf(call) === "go" ? undefined : this.#reasonFor(call)));
+    const calls = [...waiting.calls, ...this.#lost].filter((call) => {
+      const fate = this.fateOf(call);
+      if (fate === "go") return call.isStopping !== true && tasks.givesUp(call);
+      return fate === "cancel" ? call.isStopping !== true : fate === "hold" && state.phase !== "forward";
+    });
+    for (const call of calls) {
+      waiting.calls.delete(call);
+      this.#lost.delete(call);
+      this.deadlines.delete(call);
+      this.add(call);
+    }
+    return calls.length > 0;
+  }
+
+  #start(call: StepCall): void {
+    const { tasks, waiting } = this.#source;
+    const { entry } = call;
+    call.hasStarted = true;
+    if (tasks.givesUp(call)) tasks.spawn(tasks.record(call, { ...entry, state: "failed" }));
+    else if (entry.stopped !== undefined || (entry.kind === "run" && hasLost(call)))
+      tasks.watchChildren(call, undefined);
+    else if (isKind(call, "run", "undo")) this.#startFunction(call);
+    else if (isKind(call, "call", "children")) this.#startChildren(call);
+    else if (isKind(call, "sleep", "wait")) {
+      if (isKind(call, "wait")) call.entry = { ...call.entry, for: call.request.names };
+      if (!call.isStored) this.deadlines.set(call, call.request.deadline);
+      waiting.calls.add(call);
+    } else if (isKind(call, "race")) {
+      const { winner, startedAfter } = call.request;
+      tasks.spawn(tasks.record(call, { ...call.entry, state: "completed", winner, startedAfter }));
+    } else if (entry.kind === "rollback") tasks.spawn(tasks.record(call, { ...entry, state: "completed" }));
+    else this.releasing ??= call;
+  }
+
+  #startFunction(call: FunctionCall): void {
+    const { tasks, waiting } = this.#source;
+    const { entry } = call;
+    // A limiter resumes the job when it has a permit, whatever the step's due time.
+    if (entry.limiter !== undefined && call.permit === undefined) call.entry = { ...entry, dueAt: undefined };
+    else call.entry = { ...entry, dueAt: tasks.charges.heldUntil(entry) ?? entry.dueAt };
+    if (call.entry.dueAt === undefined) tasks.spawn(tasks.attempt(call));
+    else waiting.calls.add(call);
+  }
+
+  #startChildren(call: StepCall<"call" | "children">): void {
+    const { tasks, state } = this.#source;
+    const { entry } = call;
+    // A cancelled job adds no children, except to clean up. Once the handler has ended, a call without a child gets
+    // here only as the reaction of a parallel branch to a failure, such as a refund, so it counts as clean-up.
+    const isCleanUp = state.phase === "ending" && entry.kind === "call" && entry.child === undefined;
+    const mayAdd = !state.cancel.isPending || isCleanUp || call.scope.isShielded;
+    call.isTimedFromRun = !call.isStored;
+    if (mayAdd && entry.stopBy === undefined) tasks.spawn(tasks.addChildren(call));
+    else if (entry.kind === "call" && entry.failures === undefined) tasks.watchChildren(call, undefined);
+    // The job is cancelled, and an earlier run may have crashed before it added or retried these children. A wait
+    // would find none of them running and report success. Stopping them makes the step throw instead (rule C6).
+    else tasks.spawn(tasks.stopChildren(call, state.cancel.reason ?? ""));
+  }
+
+  #cancel(call: StepCall): void {
+    const { tasks, ledger, state } = this.#source;
+    const reason = String(this.#reasonFor(call).details["reason"]);
+    const lostTo = call.scope.lostBranch?.lostRace;
+    if (hasChildren(call) && call.isReadyToThrow !== true) {
+      tasks.spawn(tasks.stopChildren(call, reason));
+      return;
+    }
+    const isByCancel = lostTo === undefined && state.cancel.reason !== undefined;
+    const marks =
+      isByCancel && cancelMarksOf(ledger.journal).thrownReason === undefined
+        ? [ledger.mark(FIELD.cancelled, bytesOf(reason))]
+        : [];
+    tasks.spawn(tasks.record(call, { ...call.entry, state: "cancelled", lost: undefined, lostTo }, ...marks));
+  }
+
+  #reasonFor({ scope }: StepCall): EchoMQError {
+    const race = scope.lostBranch?.lostRace;
+    return race === undefined ? this.#source.state.cancel.error : lostRace(race);
+  }
+
+  /** A function's backoff is over, a call has missed its deadline, or a required child has failed. */
+  #goOn(call: StepCall): void {
+    const { tasks } = this.#source;
+    if (call.entry.kind === "children") this.releasing = call;
+    else if (isKind(call, "call")) tasks.spawn(tasks.stopLateChild(call));
+    else {
+      call.entry = { ...call.entry, dueAt: tasks.charges.heldUntil(call.entry), throttled: undefined };
+      this.add(call);
+    }
+  }
+
+  /** The cancelled children of a step have ended, or the step has given up on them. */
+  async #childrenEnded(wait: EndedWait): Promise<void> {
+    const { tasks } = this.#source;
+    const { call, entry, at } = wait;
+    if (call.isLate === true && entry.kind === "call") {
+      const failure = { startedAt: entry.startedAt, finishedAt: at, error: deadlineMissed(entry.childError) };
+      const childCompleted = entry.state === "completed" || entry.childCompleted;
+      const failed = {
+        ...withFailure({ ...entry, failed: call.entry.failed, failures: call.entry.failures }, failure),
+        state: "failed",
+        childCompleted,
+        childError: undefined,
+      } as const;
+      tasks.spawn(tasks.record(call, failed, ...childTime(entry)));
+    } else if (entry.state === "completed") {
+      tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
+    } else {
+      call.entry = entry;
+      this.#readyToThrow(call);
+    }
+  }
+
+  #readyToThrow(call: StepCall): void {
+    call.isReadyToThrow = true;
+    this.add(call);
+  }
+}
+
+/** Whether it was passed to a `Promise.race` with another step, and that race has no winner yet. */
+function isInPromiseRace({ outcome }: StepCall): boolean {
+  return outcome.hasRival && !outcome.isAbandoned;
+}
+
+/** Deletes the time at which a call's child finished, once its outcome has a place in the order. */
+function childTime({ child }: StepEntry): Change[] {
+  return child === undefined ? [] : [[`${PREFIX.childTime}${child.id}`, ""]];
+}

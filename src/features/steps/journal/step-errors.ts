@@ -1,0 +1,181 @@
+/**
+ * The errors of steps. A failure is thrown as it was stored, so that the first run and a replay take the same branch.
+ */
+
+import { errorBytes, innermostCause } from "../../../core/support/error-text.ts";
+import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import { textOf } from "../../../protocol/bytes.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { mismatchText } from "../../../protocol/mismatch-text.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { type JobError, parseJobError } from "../../job/job-error.ts";
+import { controlOf } from "../../retry/control-error.ts";
+import { endedByCancel, type Journal, publicName } from "./journal.ts";
+import type { FallibleEntry, StepEntry, StepError, StepFailure } from "./step-entry.ts";
+
+/** How many of a step's latest failures are kept. */
+const FAILURES_KEPT = 5;
+
+/** Bounds on a stored error. */
+const MESSAGE_CHARACTERS_MAX = 1000;
+const STACK_CHARACTERS_MAX = 1000;
+const NAME_CHARACTERS_MAX = 100;
+
+/** Tells the journal's own limit from a `step_limit` that a function or a child threw. */
+const LIMIT_ERROR_NAME = "JournalLimit";
+
+/** How many levels of `cause` are searched, which also ends a cycle. */
+const CAUSE_DEPTH_MAX = 5;
+
+/** Copies as much of a thrown value as a job's own error would keep, including its causes. Never throws. */
+export function storedError(thrown: unknown): StepError {
+  const text = textOf(errorBytes(thrown));
+  const { name, message, code } = membersOf(thrown);
+  return stepErrorOf({
+    ...parseJobError(text),
+    name: typeof name === "string" ? name : undefined,
+    message: mismatchText(thrown) ?? (typeof message === "string" ? message : text),
+    code: typeof code === "string" ? code : Number.isFinite(code) ? Number(code) : undefined,
+  });
+}
+
+/** Converts a job's error to the bounded form that a step stores. */
+export function stepErrorOf({ name = "Error", message, code, stack, cause, errors }: JobError): StepError {
+  const frames = stack.map((frame) => `    ${frame}`).join("\n");
+  return {
+    name: name.slice(0, NAME_CHARACTERS_MAX),
+    message: message.slice(0, MESSAGE_CHARACTERS_MAX),
+    code: typeof code === "string" ? code.slice(0, NAME_CHARACTERS_MAX) : code,
+    stack: frames === "" ? undefined : frames.slice(0, STACK_CHARACTERS_MAX),
+    ...(cause !== undefined && { cause: stepErrorOf(cause) }),
+    ...(errors.length > 0 && { errors: errors.map(stepErrorOf) }),
+  };
+}
+
+/** Rebuilds a stored error, with its causes. Its class is not kept. */
+export function restoredError({ name, message, code, stack, cause, errors }: StepError): Error {
+  const error = new Error(message, cause && { cause: restoredError(cause) });
+  error.stack = stack === undefined ? `${name}: ${message}` : `${name}: ${message}\n${stack}`;
+  return Object.assign(
+    error,
+    { name },
+    code !== undefined && { code },
+    errors && { errors: errors.map(restoredError) },
+  );
+}
+
+function membersOf(thrown: unknown): { name?: unknown; message?: unknown; code?: unknown } {
+  try {
+    const { name, message, code } = thrown as Record<string, unknown>;
+    return { name, message, code };
+  } catch {
+    return {};
+  }
+}
+
+/** Returns the entry with one more failed attempt. */
+export function withFailure<Entry extends FallibleEntry>(entry: Entry, failure: StepFailure): Entry {
+  const failures = [...(entry.failures ?? []), failure].slice(-FAILURES_KEPT);
+  return { ...entry, failed: (entry.failed ?? 0) + 1, failures };
+}
+
+/** The error that a failed step throws. */
+export function stepFailed(stepName: string, { kind, failures = [], failed = 1, child }: StepEntry): EchoMQError {
+  const step = publicName(stepName);
+  const cause = restoredError(failures.at(-1)?.error ?? { name: "Error", message: "unknown error" });
+  const { name, message } = cause;
+  const times = failed > 1 ? ` after ${failed} attempts` : "";
+  const details = { step, attempts: failed, ...(child && { childId: child.substituteId ?? child.id }) };
+  if (name === LIMIT_ERROR_NAME) return new EchoMQError("step_limit", message, { details });
+  const subject = kind === "undo" ? "The undo of step" : "Step";
+  return new EchoMQError("step_failed", `${subject} ${quote(step)} failed${times}: ${message}`, { cause, details });
+}
+
+/** The failure to store for a result that does not fit in the journal. The step throws it as `step_limit`. */
+export function resultTooLarge(step: string, bytesMax: number): StepError {
+  const message = `The result of step ${quote(step)} was not stored, because the job has reached its limit of ${bytesMax} bytes. Use step.restart or child jobs.`;
+  return { name: LIMIT_ERROR_NAME, message, code: "step_limit" };
+}
+
+/** Whether a stored error is that of {@link resultTooLarge}. */
+export function isLimitError(error: StepError | undefined): boolean {
+  return error?.name === LIMIT_ERROR_NAME;
+}
+
+/** The failure to store for a call whose child did not finish in time. `cause` is the child's last error. */
+export function deadlineMissed(cause: StepError | undefined): StepError {
+  const error = storedError(new EchoMQError("step_deadline", "The child job did not finish by its deadline"));
+  return cause === undefined ? error : { ...error, cause };
+}
+
+/** The latest error of the steps that a cancellation has ended, if one of them was waiting for a retry. */
+export function interruptedFailure({ entries }: Journal): Error | undefined {
+  let latest: { readonly at: number; readonly error: Error } | undefined;
+  for (const [name, entry] of entries) {
+    const failure = entry.kind === "run" ? entry.failures?.at(-1) : undefined;
+    const at = failure?.finishedAt ?? entry.finishedAt ?? 0;
+    if (!endedByCancel(entry) || at < (latest?.at ?? 0)) continue;
+    if (entry.childError !== undefined) latest = { at, error: restoredError(entry.childError) };
+    else if (failure !== undefined) latest = { at, error: stepFailed(name, entry) };
+  }
+  return latest?.error;
+}
+
+/** The message of an error, and that of its innermost cause if it lacks it. Never throws. */
+export function failureText(thrown: unknown): string {
+  const text = causeText(thrown);
+  const cause = innermostCause(thrown);
+  const { message, code } = storedError(cause);
+  if (cause === undefined || text.includes(message || String(code))) return text;
+  return `${text} (${code === undefined || message.includes(String(code)) ? message : `${code} ${message}`.trim()})`;
+}
+
+/** The error for a step in a branch that lost a race. */
+export function lostRace(race: string): EchoMQError {
+  const reason = `its branch lost the race ${quote(race)}`;
+  return new EchoMQError("cancelled", `The step was cancelled: ${reason}`, { details: { reason, race } });
+}
+
+/** Whether a thrown value makes the job run again without using an attempt. */
+export function isInterruption(thrown: unknown): boolean {
+  const { kind = "unrecoverable" } = controlOf(thrown) ?? {};
+  return kind !== "unrecoverable" || isEchoMQError(thrown, "closing") || isServerTrouble(thrown);
+}
+
+/** The error for a cancelled job. */
+export function cancelledError(reason: string): EchoMQError {
+  const text = reason === "" ? "no reason was given" : reason;
+  return new EchoMQError("cancelled", `The job was cancelled: ${text}`, { details: { reason: text } });
+}
+
+/** The error for a wrong use of a step. */
+export function invalidStep(step: string, problem: string): EchoMQError {
+  return new EchoMQError("invalid_step", `Step ${quote(step)} ${problem}`, { details: { step } });
+}
+
+/** Finds, in a thrown value or its causes, a step error that every replay would throw again. Never throws. */
+export function finalStepError(thrown: unknown): EchoMQError | undefined {
+  return findError(thrown, ["step_failed", "step_limit", "invalid_step"]);
+}
+
+/**
+ * Whether a thrown value ends even a workflow that errors only block. A step of such a job fails only by a decision.
+ */
+export function isDecision(thrown: unknown): boolean {
+  return controlOf(thrown)?.kind === "unrecoverable" || finalStepError(thrown)?.code === "step_failed";
+}
+
+/** Finds an error with one of the codes in a thrown value or its causes. Never throws. */
+export function findError(thrown: unknown, codes: readonly string[]): EchoMQError | undefined {
+  let error = thrown;
+  try {
+    for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
+      if (isEchoMQError(error) && codes.includes(error.code)) return error;
+      error = error instanceof AggregateError ? error.errors.at(0) : error.cause;
+    }
+  } catch {
+    // A handler may throw an object whose getters throw. That is an ordinary failure.
+  }
+  return undefined;
+}

@@ -1,0 +1,38 @@
+/**
+ * Runs `step.add` and `step.send`.
+ *
+ * Each is an ordinary `run` step whose function asks the worker to act under the step's key. The journal prevents a
+ * repeat on replay. If the worker crashes before the step is stored, the receipt for that key prevents it.
+ */
+
+import type { StepContext } from "../contract/step.ts";
+import { RunningStep } from "../execution/running-step.ts";
+import { isInvalidOutgoing, type Outgoing } from "../host/outgoing.ts";
+import { invalidStep } from "../journal/step-errors.ts";
+import type { StepRun } from "../replay/step-run.ts";
+import type { Scope } from "../state/step-scope.ts";
+
+/** The names that each running undo has used. */
+const namesInUndo = new WeakMap<RunningStep, Set<string>>();
+
+/** Returns the job's ID, or what became of the message. Throws `invalid_step`. */
+export function runOutgoing(
+  run: StepRun,
+  { name, scope }: { readonly name: string; readonly scope: Scope },
+  outgoing: Outgoing,
+): Promise<unknown> {
+  const act = async (key: string) => await (await run.parts).host.sendOut(key, outgoing);
+  const caller = RunningStep.enclosing(run);
+  if (caller?.isUndo !== true) {
+    const work = ({ key }: StepContext) => act(key);
+    const target = outgoing.kind === "add" ? { adds: outgoing.job.queueName } : { sends: outgoing.queueName };
+    return run.call(name, { kind: "run", work, isFinal: isInvalidOutgoing, target }, scope);
+  }
+  // An undo cannot have steps of its own, so nothing is stored. When it runs again, the receipt recognises the repeat.
+  // A second use of the name would look like such a repeat, and be dropped.
+  const names = namesInUndo.get(caller) ?? new Set();
+  if (names.has(name)) throw invalidStep(name, "was called twice. Give each step its own name.");
+  namesInUndo.set(caller, names.add(name));
+  // No name contains a brace, so this is never the key of a step.
+  return act(`${caller.key}}${name}`);
+}

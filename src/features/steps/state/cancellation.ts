@@ -1,0 +1,51 @@
+/**
+ * A job's cancellation as one run sees it.
+ *
+ * It is pending until the replay reaches the place where the job was. The steps there then throw it. Later ones are
+ * refused, or are clean-up in a job of version 0. A stored cancellation is pending again in each replay, until its
+ * first step is delivered.
+ */
+
+import { textOf } from "../../../protocol/bytes.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import { cancelMarksOf } from "../../recovery/journal/cancel-marks.ts";
+import type { Journal } from "../journal/journal.ts";
+import type { CancelPlace } from "../journal/step-commands.ts";
+import { cancelledError } from "../journal/step-errors.ts";
+import { RefusedSteps } from "./refused-steps.ts";
+
+/** The cancellation of one run. */
+export class Cancellation {
+  /** `undefined` while the job is not cancelled. */
+  reason: string | undefined;
+  /** When it happened. `undefined` until that has been read. */
+  place: CancelPlace | undefined;
+  /** The `order` of the first step that throws it. */
+  order: number | undefined;
+  readonly refused: RefusedSteps = new RefusedSteps();
+  /** Whether the replay must look for its place. Otherwise the job is wherever the handler is now. */
+  isSeeking = false;
+
+  get isPending(): boolean {
+    return this.reason !== undefined && this.order === undefined;
+  }
+
+  get error(): EchoMQError {
+    return cancelledError(this.reason ?? "the job is ending");
+  }
+
+  /** Notes a request to cancel. Only the first counts. */
+  note(reason: string, isReplaying: boolean): void {
+    if (this.reason !== undefined) return;
+    this.reason = reason;
+    this.isSeeking = isReplaying;
+  }
+
+  /** Reads what an earlier run has stored. */
+  load({ fields, entries }: Journal): void {
+    const stored = cancelMarksOf({ fields }).thrownReason;
+    if (stored !== undefined) this.reason = textOf(stored);
+    if (this.reason === undefined) return;
+    this.isSeeking = entries.size > 0;
+  }
+}

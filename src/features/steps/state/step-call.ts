@@ -1,0 +1,120 @@
+/** A step that the handler has called, and the queue that orders outcomes on their way back to it. */
+
+import type { PermitWait } from "../../retry/control-error.ts";
+import type { StepRequest } from "../contract/step-request.ts";
+import type { StepEntry, StepKind } from "../journal/step-entry.ts";
+import type { StepPromise } from "./step-promise.ts";
+import type { Scope } from "./step-scope.ts";
+
+/**
+ * What is to become of a step without an outcome:
+ *
+ * - `go`: it starts, or keeps waiting.
+ * - `hold`: it does nothing for now.
+ * - `cancel`: it is stopped, and throws `cancelled`.
+ * - `guess`: it is left to the guesses of an unversioned run.
+ */
+export type Fate = "go" | "hold" | "cancel" | "guess";
+
+/** What a function returned or threw. */
+export type Ending = { readonly value: unknown } | { readonly error: unknown };
+
+/** A step between its call and the delivery of its outcome. */
+export interface StepCall<Kind extends StepKind = StepKind> {
+  readonly name: string;
+  readonly request: StepRequest & { readonly kind: Kind };
+  /** Its latest state, which may not be stored yet. */
+  entry: StepEntry<Kind>;
+  /** Whether the journal has an entry for it. */
+  isStored: boolean;
+  readonly scope: Scope;
+  /** The failure that the handler was reacting to when it made this call, as `FailureCauses` identifies it. */
+  readonly cause: number;
+  /** This run has started it, or has begun to wait for it. */
+  hasStarted?: boolean;
+  /** It runs in spite of a pending cancellation, because a deploy added it before that cancellation's place. */
+  isSpared?: boolean;
+  /** This run has started its timer or its children, so a run that is late has delayed its end by as much. */
+  isTimedFromRun?: boolean;
+  /** Its function has returned in this run, even if the result could not be stored. */
+  hasReturned?: boolean;
+  /** It is a call that has missed its deadline. */
+  isLate?: boolean;
+  /** Its children were cancelled, and it waits only for them to end. */
+  isStopping?: boolean;
+  /** It has ended as far as a cancellation lets it, and only waits to throw. */
+  isReadyToThrow?: boolean;
+  /** Set while a limiter has no permit for its function. */
+  permit?: PermitWait | undefined;
+  /** The decoded result of an outcome from this run. */
+  decoded?: { readonly value: unknown } | undefined;
+  /** Runs a function in the async context of the call. */
+  readonly inContext: <Result>(action: () => Result) => Result;
+  readonly outcome: StepPromise;
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** A step or an undo that calls a function. */
+export type FunctionCall = StepCall<"run" | "undo">;
+
+export function isKind<Kind extends StepKind>(call: StepCall, ...kinds: Kind[]): call is StepCall<Kind> {
+  return kinds.includes(call.entry.kind as Kind);
+}
+
+/**
+ * Whether it is a sleep or wait that has lost a race. Functions and children go on, because their work has begun. An
+ * exhausted function does not: it would have its effect when the outage ends, long after the winner.
+ */
+export function hasLost({ request: { kind }, entry, outcome }: StepCall): boolean {
+  return (kind === "sleep" || kind === "wait" || (kind === "run" && entry.exhausted === true)) && outcome.isAbandoned;
+}
+
+/** Whether it waits for children before the job's first step. Such a wait has no entry if it ended before that step. */
+export function isFirstWait({ entry }: StepCall): boolean {
+  return entry.kind === "children" && entry.after === 0;
+}
+
+/** Whether a pending cancellation lets it go on. */
+export function outlastsCancel({ scope, isSpared }: StepCall): boolean {
+  return scope.isShielded || isSpared === true;
+}
+
+/** Whether child jobs may be working for it. */
+export function hasChildren(call: Pick<StepCall, "entry">): call is StepCall<"call" | "children"> {
+  return call.entry.child !== undefined || call.entry.kind === "children";
+}
+
+/** Steps with a stored outcome, by the order of those outcomes. */
+export class OutcomeQueue {
+  /** Latest first. */
+  #calls: StepCall[] = [];
+
+  add(call: StepCall): void {
+    const order = orderOf(call);
+    let [low, high] = [0, this.#calls.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (orderOf(this.#calls[middle]) > order) low = middle + 1;
+      else high = middle;
+    }
+    this.#calls.splice(low, 0, call);
+  }
+
+  /** The step with the earliest outcome. */
+  get first(): StepCall | undefined {
+    return this.#calls.at(-1);
+  }
+
+  keepOnly(isKept: (call: StepCall) => boolean): void {
+    this.#calls = this.#calls.filter(isKept);
+  }
+
+  dropFirst(): void {
+    this.#calls.pop();
+  }
+}
+
+function orderOf(call: StepCall | undefined): number {
+  return call?.entry.order ?? 0;
+}

@@ -1,0 +1,85 @@
+/** The version that a handler declares with `step.version`, and the one on which its job started. */
+
+import type { OpenedJournal } from "../host/step-host.ts";
+import { type Change, counterOf, type Journal } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
+import { RunRules } from "./run-rules.ts";
+
+/** Whether a job has ever stored a version. The server notes that in its options, so that every claim shows it. */
+export function isVersioned(opts: string): boolean {
+  return opts.includes('"versioned":1');
+}
+
+/** The lowest version that may run a job. */
+export function lowestVersionOf({ fields }: Pick<Journal, "fields">): number {
+  return Number.parseInt(fields.get(FIELD.lowestVersion) ?? fields.get(FIELD.startedOn) ?? "0", 10);
+}
+
+/** A suffix for a version. Release 0.7.0 reads "2.1e999" with `Number`, as Infinity. `parseInt` still reads it as 2. */
+const FENCE = ".1e999";
+
+/**
+ * The change that keeps 0.7.0 from running a blocked or committed job, which it would undo. That release reads the
+ * lowest version as infinite, and leaves the job to another worker.
+ */
+export function fenceMark(journal: Journal): Change {
+  return [FIELD.lowestVersion, `${lowestVersionOf(journal)}${FENCE}`];
+}
+
+/** The versions of one run, and the rules that follow from them. */
+export class WorkflowVersion {
+  /** `undefined` until the handler calls `step.version`, and 0 if that call was invalid. */
+  declared: number | undefined;
+  /** The version that the first step declares if the handler has not. */
+  assumed: number | undefined;
+  startedOn = 0;
+  /** The lowest version that may run the job. */
+  lowest = 0;
+  readonly #isCheck: boolean;
+  #blocksIfExhausted = false;
+  #rules: RunRules | undefined;
+
+  constructor(purpose: "work" | "check" = "work") {
+    this.#isCheck = purpose === "check";
+  }
+
+  /** They can change until the handler has received the result of `step.version`. */
+  get rules(): RunRules {
+    this.#rules ??= new RunRules({
+      hasVersion: this.declared !== undefined || this.assumed !== undefined || this.lowest !== 0,
+      startedOn: this.startedOn,
+      blocksIfExhausted: this.#blocksIfExhausted,
+      isCheck: this.#isCheck,
+    });
+    return this.#rules;
+  }
+
+  /** Whether the handler may run the job. */
+  get isMet(): boolean {
+    return (this.declared ?? 0) >= this.lowest;
+  }
+
+  set(which: "declared" | "assumed" | "startedOn", version: number): void {
+    this[which] = version;
+    this.#rules = undefined;
+  }
+
+  load({ journal, blocksIfExhausted = false }: OpenedJournal): void {
+    this.#blocksIfExhausted = blocksIfExhausted;
+    this.lowest = lowestVersionOf(journal);
+    this.set("startedOn", counterOf(journal, FIELD.startedOn));
+  }
+
+  /** Gives a job that has not started the declared version, and returns the changes to store. */
+  start({ fields, entries }: Journal): Change[] {
+    // After a restart, the only write so far can be that of a worker which found its version too low.
+    // A job that was blocked before its first step has the fence.
+    const hasStarted = entries.size > 0 || (fields.has(FIELD.writes) && !fields.has(FIELD.lowestVersion));
+    if (this.startedOn > 0 || hasStarted) return [];
+    this.set("startedOn", this.declared ?? 0);
+    const started: Change = [FIELD.startedOn, String(this.startedOn)];
+    const lowest = fields.get(FIELD.lowestVersion);
+    if (lowest === undefined) return [started];
+    return [started, [FIELD.lowestVersion, lowest.endsWith(FENCE) ? `${this.startedOn}${FENCE}` : ""]];
+  }
+}

@@ -1,0 +1,56 @@
+/**
+ * Makes `Date` and `Math.random` follow a trial, for the code in its async context only. With the real clock, a replay
+ * "hours later" would see the same time, and a story with a random branch could not be repeated.
+ */
+
+import { createContextSlot } from "../../../core/engine/context-ports.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+
+export interface Ambient {
+  readonly now: () => number;
+  readonly random?: () => number;
+}
+
+const slot = createContextSlot<Ambient>();
+
+/** Checks can run concurrently. The first one patches the globals, and the last one restores them. */
+const patch = { users: 0, restore: (): void => {} };
+
+export function withAmbient<Result>(ambient: Ambient, action: () => Result): Result {
+  return slot.run(ambient, action);
+}
+
+/** Runs `action` with the globals that {@link withAmbient} needs. */
+export async function withPatchedGlobals(action: () => Promise<void>): Promise<void> {
+  const isFollowed = await slot.run({ now: () => 0 }, () =>
+    Promise.resolve().then(() => slot.getStore() !== undefined),
+  );
+  if (!isFollowed) throw new EchoMQError("unsupported", "checkFaults needs AsyncLocalStorage. Run it in Node.js.");
+  if (patch.users === 0) patch.restore = patchGlobals();
+  patch.users += 1;
+  try {
+    await action();
+  } finally {
+    patch.users -= 1;
+    if (patch.users === 0) patch.restore();
+  }
+}
+
+function patchGlobals(): () => void {
+  const RealDate = Date;
+  const real = { now: Date.now, random: Math.random, dateClass: Date.prototype.constructor };
+  const now = () => Math.floor(slot.getStore()?.now() ?? real.now.call(RealDate));
+  globalThis.Date = new Proxy(RealDate, {
+    construct: (target, args, made) => Reflect.construct(target, args.length === 0 ? [now()] : args, made) as Date,
+  });
+  RealDate.now = now;
+  // Some libraries recognise a date by `value.constructor === Date`.
+  RealDate.prototype.constructor = Date;
+  Math.random = () => (slot.getStore()?.random ?? real.random)();
+  return () => {
+    globalThis.Date = RealDate;
+    RealDate.now = real.now;
+    RealDate.prototype.constructor = real.dateClass;
+    Math.random = real.random;
+  };
+}

@@ -1,0 +1,202 @@
+/**
+ * Runs a test again with each fault at each job, step, undo and service call that it passes. Single faults come before
+ * pairs, and mild ones before harsh ones, so the first failure is the shortest story.
+ */
+
+import { assertKnownOptions, invalidOption } from "../../../core/support/option-check.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { printable } from "../../../protocol/printable.ts";
+import type { TestWorldOptions } from "../test-world.ts";
+import { withPatchedGlobals } from "./ambient-ports.ts";
+import { covers, FAULT_KINDS, faultsAfter, planOf, storyName } from "./fault-plan.ts";
+import { hintFor } from "./hint.ts";
+import { SecondFaults } from "./second-faults.ts";
+import { type FaultScenario, Trial, type TrialOptions } from "./trial.ts";
+
+/** The most runs with faults in one check. */
+const RUNS_MAX = 1000;
+
+/** The most places that an error lists. */
+const PLACES_SHOWN_MAX = 20;
+
+const RESET = "Create or reset its fakes and its database inside it, because beforeEach runs only once.";
+
+/** Options of {@link checkFaults}. */
+export interface CheckFaultsOptions extends Omit<TestWorldOptions, "inline"> {
+  /** Runs only this story, as a failure names it. */
+  readonly only?: string | undefined;
+  /** The faults that you accept: a kind such as `"cancel"`, or a kind and a place such as `"crash at order/mail"`. */
+  readonly skip?: string | readonly string[] | undefined;
+}
+
+interface Check {
+  readonly baseline: Trial;
+  readonly run: (options: Pick<TrialOptions, "plan" | "hasEmptyHandlers">) => Promise<Trial>;
+}
+
+/**
+ * Runs a scenario without faults, and then with each fault at each job, step, undo and service call.
+ *
+ * @throws EchoMQError `fault_found` with the shortest story that fails, and the assertion's error as its `cause`;
+ *   `uncheckable` if it fails without a fault, or if a pass would mean nothing; `invalid_option`, `unknown_option`.
+ * @example
+ * await checkFaults(async (world, { service }) => {
+ *   const payments = service("payments", new FakePayments());
+ *   world.worker(shop, createHandlers({ payments }));
+ *   await world.queue(shop).addAndWait("order", { euros: 30 });
+ *   assert.equal(payments.charges.size, 1);
+ * });
+ */
+export async function checkFaults(scenario: FaultScenario, options: CheckFaultsOptions = {}): Promise<void> {
+  if (typeof scenario !== "function") throw invalidOption("The scenario", "a function", scenario);
+  assertKnownOptions(options, { owner: "checkFaults", known: ["only", "skip", "now", "seed", "patience", "codec"] });
+  const { only, skip = [], ...world } = options;
+  const skipped = [skip].flat();
+  for (const entry of skipped) assertFaultName("skip", entry);
+  if (only !== undefined) assertFaultName("only", only);
+  await withPatchedGlobals(async () => {
+    const baseline = await new Trial({ world, plan: [] }).run(scenario);
+    if (baseline.failure !== undefined) throw cleanFailure(baseline);
+    const check: Check = { baseline, run: (own) => new Trial({ ...own, world, baseline }).run(scenario) };
+    await assertCheckable(check);
+    await (only === undefined ? tryAll(check, skipped) : tryOnly(check, only));
+  });
+}
+
+function assertFaultName(option: string, name: unknown): void {
+  if (typeof name === "string" && FAULT_KINDS.some((kind) => covers(kind, [name]))) return;
+  throw invalidOption(
+    option,
+    `a fault such as "crash at order/charge" (the kinds are ${FAULT_KINDS.join(", ")})`,
+    name,
+  );
+}
+
+async function assertCheckable({ baseline, run }: Check): Promise<void> {
+  const pathOf = ({ injector }: Trial) =>
+    injector.points
+      .map(({ id }) => id)
+      .sort()
+      .join();
+  if (baseline.injector.points.length === 0) {
+    throw uncheckable(
+      "No handler ran. Start a worker with world.worker or on world.connection, add a job, and wait for it.",
+    );
+  }
+  const again = await run({ plan: [] });
+  if (again.failure !== undefined || pathOf(again) !== pathOf(baseline)) throw differentRuns(again);
+  if ((await run({ plan: [], hasEmptyHandlers: true })).failure === undefined) {
+    throw uncheckable(
+      "The scenario also passes if the handlers do nothing. Assert their effects. If an undo reverses them all, " +
+        `assert that the job fails, with addAndWait. ${RESET}`,
+    );
+  }
+}
+
+async function tryOnly(check: Check, only: string): Promise<void> {
+  const plan = planOf(only);
+  let trial = check.baseline;
+  for (const [index, name] of plan.entries()) {
+    if (!faultsAfter(index, trial.injector.points).some((fault) => fault.name === name))
+      throw noMatch("only", only, trial);
+    trial = await tryPlan(check, plan.slice(0, index + 1));
+  }
+  assertUndosJudged([undoVerdict(trial)]);
+}
+
+async function tryAll(check: Check, skip: readonly string[]): Promise<void> {
+  const { baseline } = check;
+  const unmatched = new Set(skip);
+  const isSkipped = (plan: readonly string[]): boolean => {
+    const entries = skip.filter((entry) => covers(entry, plan));
+    for (const entry of entries) unmatched.delete(entry);
+    return entries.length > 0;
+  };
+  const firsts = faultsAfter(0, baseline.injector.points).filter(({ name }) => !isSkipped([name]));
+  const seconds = new SecondFaults(baseline, isSkipped);
+  const verdicts: UndoVerdict[] = [];
+  assertRunCount(firsts.length);
+  for (const first of firsts) {
+    const trial = await tryPlan(check, [first.name]);
+    if (!trial.injector.points.some(({ id }) => id === first.point.id)) throw differentRuns(trial);
+    seconds.collect(first, trial);
+    verdicts.push(undoVerdict(trial));
+  }
+  for (const entry of unmatched) throw noMatch("skip", entry, baseline);
+  assertRunCount(firsts.length + seconds.plans.size);
+  for (const plan of seconds.plans.values()) verdicts.push(undoVerdict(await tryPlan(check, plan)));
+  assertUndosJudged(verdicts);
+  if (baseline.services.wrappers.size > 0 && baseline.services.resultKinds.size === 0) {
+    throw uncheckable("No handler called a service. Give the handlers what service returns, and not the fake itself.");
+  }
+}
+
+/** Returns the trial if it passes. */
+async function tryPlan({ baseline, run }: Check, plan: readonly string[]): Promise<Trial> {
+  const trial = await run({ plan });
+  if (trial.failure === undefined) return trial;
+  const cause = trial.failure.error;
+  if (isEchoMQError(cause, "uncheckable")) throw cause;
+  const fault = trial.injector.struck.at(-1);
+  if (fault === undefined) throw differentRuns(trial);
+  const only = storyName(plan);
+  const paragraphs = [
+    `The scenario fails after: ${printable(only)}`,
+    failureText(trial),
+    `Hint: ${printable(hintFor(fault, trial, baseline))}`,
+    `To run only this story, pass { only: ${printable(JSON.stringify(only))} }.`,
+  ];
+  throw new EchoMQError("fault_found", paragraphs.join("\n\n"), { cause, details: { only } });
+}
+
+/** An error of the set-up needs no story. A later one does, because an assertion does not show a handler's error. */
+function cleanFailure(trial: Trial): unknown {
+  const error = trial.failure?.error;
+  if (trial.injector.points.length === 0 || isEchoMQError(error, "uncheckable")) return error;
+  return uncheckable(`The scenario fails without any fault.\n\n${failureText(trial)}`, error);
+}
+
+function failureText({ parts, failure }: Trial): string {
+  const message: unknown = (failure?.error as Error | undefined)?.message ?? failure?.error;
+  return `${parts.story.toString()}\n\n${String(message).trim()}`;
+}
+
+type UndoVerdict = "none" | "judged" | "unjudged";
+
+function undoVerdict({ injector, functions, hasRunAtEnd }: Trial): UndoVerdict {
+  if (!injector.has("cancel") || !functions.hasUndone) return "none";
+  return hasRunAtEnd ? "judged" : "unjudged";
+}
+
+function assertUndosJudged(verdicts: readonly UndoVerdict[]): void {
+  if (!verdicts.includes("unjudged") || verdicts.includes("judged")) return;
+  throw uncheckable(
+    "Cancellations ran undos, and nothing judged them. Say with atEnd what must hold after a cancellation, in a " +
+      'scenario that leaves no other job waiting, or pass { skip: ["cancel"] }.',
+  );
+}
+
+function assertRunCount(count: number): void {
+  if (count === 0) throw uncheckable("skip leaves no fault to try.");
+  if (count <= RUNS_MAX) return;
+  throw uncheckable(
+    `The scenario needs ${count} runs, and the limit is ${RUNS_MAX}. Check one job at a time, with about three items.`,
+  );
+}
+
+function noMatch(option: string, value: string, { injector }: Trial): EchoMQError {
+  const places = [...new Set(injector.points.map(({ place }) => place))].slice(0, PLACES_SHOWN_MAX).join(", ");
+  const message = `${option}: ${JSON.stringify(value)} matches no fault of this scenario. Its places include: ${places}`;
+  return new EchoMQError("invalid_option", printable(message), { details: { option, value } });
+}
+
+function differentRuns({ failure }: Trial): EchoMQError {
+  return uncheckable(
+    `Two runs of the scenario differ without any fault. ${RESET} Give steps stable names.`,
+    failure?.error,
+  );
+}
+
+function uncheckable(message: string, cause?: unknown): EchoMQError {
+  return new EchoMQError("uncheckable", message, { cause });
+}

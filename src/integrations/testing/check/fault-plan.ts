@@ -1,0 +1,94 @@
+/** The kinds of fault, the points at which they strike, and their names in `only` and `skip`. */
+
+/** From the mildest to the harshest, which is the order in which they are tried. */
+export const FAULT_KINDS = ["replay", "error", "http-503", "lost-reply", "crash", "slow", "outage", "cancel"] as const;
+
+export type FaultKind = (typeof FAULT_KINDS)[number];
+
+/** A function or a service call that one run has passed. */
+export interface Point {
+  /** `job/step/call`, without the numbers and IDs in the step's name. */
+  readonly place: string;
+  /** The place, with `#2` for the run's second visit, and so on. */
+  readonly id: string;
+  /** Identifies the function across its attempts. */
+  readonly owner: string;
+  /** The faults that could have struck here, each with the number of faults that had struck by then. */
+  readonly chances: Map<FaultKind, number>;
+  /** Whether it can throw or be slow. For a function, that is known only once it has ended. */
+  canFail?: boolean;
+  hasResponse?: boolean;
+  /** A call's first argument, without IDs. It tells apart the queries or URLs that go through one method. */
+  subject?: string;
+}
+
+export interface Fault {
+  readonly kind: FaultKind;
+  readonly point: Point;
+  /** `kind at point`. */
+  readonly name: string;
+}
+
+/** A loop with more turns than this is tried only at its first two and its last. */
+const VISITS_MAX = 5;
+
+/** A place with more subjects than this is one loop, say over names. */
+const SUBJECTS_MAX = 20;
+
+const VARYING = /[\da-f]{8}-[\da-f-]{27}|(?=[a-z]*\d)[\da-z]{12,}|\d+/gi;
+
+/** Replaces UUIDs, long IDs and numbers, so that the turns of a loop have one name. */
+export function withoutIds(name: string): string {
+  return name.replaceAll(VARYING, "*");
+}
+
+export function faultAt(kind: FaultKind, point: Point): Fault {
+  return { kind, point, name: `${kind} at ${point.id}` };
+}
+
+/** The faults that can follow a run's first `struckCount` faults, with loops sampled. */
+export function faultsAfter(struckCount: number, points: readonly Point[]): Fault[] {
+  return FAULT_KINDS.flatMap((kind) => {
+    const possible = points.filter((each) => each.chances.get(kind) === struckCount && isPossible(kind, each));
+    return groupsOf(possible, "place")
+      .flatMap(sampleOf)
+      .map((point) => faultAt(kind, point));
+  });
+}
+
+/** The visits of one place that are tried, in their order. */
+function sampleOf(visits: readonly Point[]): Point[] {
+  const bySubject = groupsOf(visits, "subject");
+  const loops = bySubject.length > SUBJECTS_MAX ? [visits] : bySubject;
+  const leftOut = new Set(loops.flatMap((turns) => (turns.length > VISITS_MAX ? turns.slice(2, -1) : [])));
+  return visits.filter((point) => !leftOut.has(point));
+}
+
+function groupsOf(points: readonly Point[], field: "place" | "subject"): Point[][] {
+  const groups = new Map<string | undefined, Point[]>();
+  for (const point of points) {
+    const group = groups.get(point[field]) ?? [];
+    group.push(point);
+    groups.set(point[field], group);
+  }
+  return [...groups.values()];
+}
+
+function isPossible(kind: FaultKind, { canFail, hasResponse }: Point): boolean {
+  if (kind === "http-503") return hasResponse === true;
+  return canFail === true || kind === "crash" || kind === "replay" || kind === "cancel";
+}
+
+export function storyName(plan: readonly string[]): string {
+  return plan.join(", then ");
+}
+
+export function planOf(story: string): string[] {
+  return story.split(/, then (?=[\w-]+ at )/);
+}
+
+/** Whether an entry of `skip` names this story, or the kind, job, step or service of its last fault. */
+export function covers(entry: string, plan: readonly string[]): boolean {
+  const last = plan.at(-1) ?? "";
+  return entry === storyName(plan) || (last.startsWith(entry) && /^(?:$| at |[/.#])/.test(last.slice(entry.length)));
+}

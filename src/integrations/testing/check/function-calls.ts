@@ -1,0 +1,85 @@
+/** Runs the handlers, step functions and undos of one trial, with the faults that strike a whole function. */
+
+import type { ProbedCall } from "../../../core/engine/probe.ts";
+import { controlOf } from "../../../features/retry/control-error.ts";
+import { createRandom } from "../test-ports.ts";
+import { type Frame, ownerOf, type SeenJob } from "./activity.ts";
+import { type Ambient, withAmbient } from "./ambient-ports.ts";
+import { withoutIds } from "./fault-plan.ts";
+import type { Injector, TrialParts } from "./injector.ts";
+import { never, type WorkerProcess } from "./worker-process.ts";
+
+export class FunctionCalls {
+  hasUndone = false;
+  readonly #parts: TrialParts;
+  readonly #injector: Injector;
+  readonly #ambient: Ambient;
+
+  constructor(parts: TrialParts, injector: Injector, seed: number) {
+    this.#parts = parts;
+    this.#injector = injector;
+    this.#ambient = { now: () => parts.engine.ports.clock.now(), random: createRandom(seed + 1) };
+  }
+
+  async run(host: WorkerProcess, call: ProbedCall, action: () => unknown): Promise<unknown> {
+    if (host.isDead) return await never();
+    const { activity, story } = this.#parts;
+    const frame = this.#frameOf(host, call);
+    frame.job.isWorkflow ||= call.kind !== "job";
+    this.hasUndone ||= call.kind === "undo";
+    const again = frame.step === undefined && frame.job.isWorkflow ? "is replayed" : "runs again";
+    story.add(`${frame.label} ${activity.latest.has(frame.owner) ? again : "runs"}`);
+    try {
+      return await withAmbient(this.#ambient, () => activity.run(frame, () => this.#runWithFaults(frame, action)));
+    } finally {
+      // Neither the worker nor the rest of the workflow learns how a crashed function ended.
+      if (host.isDead) await never();
+    }
+  }
+
+  async #runWithFaults(frame: Frame, action: () => unknown): Promise<unknown> {
+    const injector = this.#injector;
+    const { kind, job, host } = frame;
+    const visit = injector.visit(frame, frame);
+    try {
+      injector.beforeEffect(visit, frame.place);
+      const delay = injector.slow(visit);
+      if (delay !== undefined) await delay;
+      injector.assertAlive(frame);
+      const value = await action();
+      injector.afterEffect(visit);
+      frame.hasReturned = true;
+      return value;
+    } catch (error) {
+      // A snooze or a rate limit is no failed attempt, so the worker does not report it.
+      const control = controlOf(error);
+      const isRefused = control?.kind === "delay" && control.permit !== undefined && injector.struck.length > 0;
+      if (isRefused || (frame.isHit && control !== undefined && control.kind !== "unrecoverable"))
+        injector.awaitRetry(frame);
+      throw error;
+    } finally {
+      if (!host.isDead && (kind === "run" || kind === "built-in")) await injector.afterStep(visit);
+      // Where a function calls services, only those calls can fail. It may well catch their errors.
+      visit.point.canFail = frame.callCount === 0 && (kind === "run" || kind === "undo" || !job.isWorkflow);
+    }
+  }
+
+  #frameOf(host: WorkerProcess, call: ProbedCall): Frame {
+    const { id, name, kind } = call;
+    const job = this.#parts.activity.jobs.get(id) ?? this.#addJob(host, call);
+    const step = kind === "job" || kind === "workflow" ? undefined : name;
+    const isUndo = kind === "undo";
+    const place = step === undefined ? job.name : `${job.name}/${isUndo ? "undo " : ""}${withoutIds(step)}`;
+    const label = step === undefined ? job.label : `${job.label}: ${isUndo ? "the undo of" : "step"} "${step}"`;
+    const counts = { callCount: 0, pendingCalls: 0, pendingTimers: 0 };
+    return { job, host, kind, step, place, label, owner: ownerOf(id, { step, isUndo }), isHit: false, ...counts };
+  }
+
+  #addJob({ queue }: WorkerProcess, { id, name }: ProbedCall): SeenJob {
+    const { jobs } = this.#parts.activity;
+    const earlier = [...jobs.values()].filter((job) => job.name === name).length;
+    const job = { id, name, queue, label: earlier === 0 ? name : `${name} #${earlier + 1}`, isWorkflow: false };
+    jobs.set(id, job);
+    return job;
+  }
+}

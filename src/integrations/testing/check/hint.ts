@@ -1,0 +1,123 @@
+/** Chooses the hint for a failed trial, from how its calls differ from those of the run without faults. */
+
+import type { Fault, FaultKind } from "./fault-plan.ts";
+import type { ServiceCall } from "./service-calls.ts";
+import type { Trial } from "./trial.ts";
+
+const KEY = "an idempotency key that every attempt shares (a step's key, or job.id)";
+const COUNT_KEYS = "make the fake drop the repeat as the real service does, and count keys, not calls";
+const ADD_ONCE = "In a workflow, add jobs with step.add. Otherwise, pass them an idempotency key in their data.";
+
+const BY_KIND: Readonly<Record<FaultKind, string>> = {
+  replay:
+    "Code outside steps runs again on every replay, and a stored step's function does not. Put effects, reads, the time and random values in a step, and use what it returns.",
+  error: "A retry runs the whole function again, at a later time. Other jobs and steps can overtake it.",
+  "http-503": "fetch does not throw on an error status. Check response.ok, and throw to get a retry.",
+  "lost-reply": `A call that throws may have gone through. Pass ${KEY}, and let a retry finish what is half done.`,
+  crash:
+    "After a crash, the function runs again from its start, and so does the code outside steps. Its effects, including the jobs that it adds, must be safe to repeat.",
+  slow: "Other steps and jobs go on during a slow call. Do not rely on their order, or on a value that you read earlier.",
+  outage: "Time passes during an outage. What was true before it may have expired, and other jobs and timeouts go on.",
+  cancel:
+    "An undo also runs for a step that has thrown, even one without a result, whether or not its call went through. Look the effect up by stepKey.",
+};
+
+export function hintFor({ kind, point }: Fault, trial: Trial, baseline: Trial): string {
+  const { watch, parts } = trial;
+  const frame = parts.activity.latest.get(point.owner);
+  const hasThrown = kind === "error" || kind === "lost-reply" || kind === "http-503";
+  if (kind === "cancel") return cancelHint(point, trial);
+  if (kind === "slow" && watch.hasTimedOut)
+    return `The attempt timed out, but its call still went through, and a retry can overtake it. Pass ${KEY}.`;
+  if (kind === "slow" || kind === "replay") return BY_KIND[kind];
+  if (kind === "outage" && watch.hasGivenUp) return exhaustionHint(frame?.job.isWorkflow === true, trial);
+  if (kind === "outage" && frame?.isHit === true && frame.hasReturned === true)
+    return "The function gave up during the outage without throwing. Rethrow the last error, so that the queue retries it.";
+  if (kind === "outage") return BY_KIND.outage;
+  if (frame?.place === point.place && parts.activity.jobs.size > baseline.parts.activity.jobs.size && kind !== "error")
+    return `${point.place} ran again, and more jobs ran than without the fault. ${ADD_ONCE}`;
+  if (hasThrown && frame?.place === point.place) {
+    return `${point.place} calls no service, so it fails as a whole${watch.hasGivenUp ? ", and it has no further attempt" : " and runs again"}. Wrap its fakes in service, and give each effect ${KEY}. If it cannot fail, add ${JSON.stringify(`${kind} at ${point.place}`)} to skip.`;
+  }
+  const doubt = kind === "lost-reply" ? " A call that throws may have gone through." : "";
+  if (watch.hasGivenUp)
+    return `The function was not tried again. Check its attempts, and what you do when it fails.${doubt}`;
+  if (kind === "http-503" && frame?.isHit === true) return BY_KIND[kind];
+  const repeats = repeatedCalls(trial);
+  const isSwallowed = hasThrown && frame?.isHit === true && !repeats.some(([first]) => first.point === point);
+  if (isSwallowed)
+    return `The function did not throw the error, so it was not retried. Await the call, and rethrow.${doubt}`;
+  return retryHint(trial, baseline, repeats) ?? BY_KIND[kind];
+}
+
+function cancelHint({ owner }: Fault["point"], { injector, functions }: Trial): string {
+  const rest = "Put the steps that must still run in step.shield. atEnd must also hold for a cancelled job.";
+  if (!functions.hasUndone)
+    return `No undo ran, and a cancellation skips later steps, even in a finally block. Give each effect an undo. ${rest}`;
+  if (injector.struck.length > 1 && injector.struck[0]?.point.owner === owner) return BY_KIND.cancel;
+  return `The cancellation ran undos, and skipped later steps. Give each effect an undo, and the point of no return also commit: true. ${rest}`;
+}
+
+function exhaustionHint(isWorkflow: boolean, { injector, functions, watch }: Trial): string {
+  if (injector.has("lost-reply"))
+    return "The attempts ran out, but the first call went through. Look it up or reverse it before you fall back.";
+  const isDead = watch.deadOfOutage.length > 0;
+  const advice = isWorkflow ? 'Check attempts, and ifExhausted: "block".' : "Raise attempts.";
+  if (!isWorkflow && !isDead) return `The job's attempts ran out during the outage, and its parent went on. ${advice}`;
+  const rest = isDead && !functions.hasUndone ? " If the job may stay dead, say with atEnd what must hold then." : "";
+  return `The attempts ran out during the outage. ${advice}${rest}`;
+}
+
+type Repeat = readonly [first: ServiceCall, again: ServiceCall];
+
+function retryHint(trial: Trial, baseline: Trial, repeats: readonly Repeat[]): string | undefined {
+  const { injector, watch, services } = trial;
+  const point = injector.struck.at(-1)?.point;
+  const [spent] = repeats.find(([first, again]) => first.outcome === "value" && again.outcome === "nothing") ?? [];
+  if (spent !== undefined) {
+    return `${spent.label} returned nothing when it was repeated. If it is a mock, it must reply every time: avoid mockResolvedValueOnce. Otherwise, the first attempt has used up what the retry needs.`;
+  }
+  if (watch.failingJobs.size > 0)
+    return "Every retry throws an error of its own. It must accept what an earlier attempt has done.";
+  const countIn = (calls: readonly ServiceCall[], { place }: ServiceCall["point"]) =>
+    calls.filter((call) => call.point.place === place).length;
+  const expected = injector.struck.length === 1 ? baseline.services.calls : [];
+  const missing =
+    expected.find((call) => countIn(services.calls, call.point) === 0) ??
+    expected.find((call) => countIn(services.calls, call.point) < countIn(expected, call.point)) ??
+    expected.find((call) => call.point.id === point?.id && isLeftOut(call, trial));
+  if (missing !== undefined) {
+    return `The retry left out a call of ${missing.label}. Record work as done only after it, and let a retry finish what is half done. A crash runs no catch or finally block.`;
+  }
+  const changed = repeats.find(([first, again]) => first.argumentText !== again.argumentText);
+  const [call] = changed ?? repeats.find(([first]) => first.point === point) ?? repeats.at(-1) ?? [];
+  if (call === undefined) return undefined;
+  if (changed !== undefined) {
+    return `${call.label} was repeated with other arguments. Use ${KEY}, and do not compute arguments from the time, a random value or what the first attempt has changed.`;
+  }
+  // Its calls have passed their own faults, so a crash at a function's end shows an effect that is not wrapped.
+  if (call.frame.place === point?.place) return undefined;
+  if (call.argumentText.includes(call.frame.job.id))
+    return `${call.label} was repeated with the same key. If the service accepts that key, ${COUNT_KEYS}.`;
+  return `${call.label} was repeated. Pass ${KEY}. If it has one, ${COUNT_KEYS}. If the service takes none, nothing can prevent the repeat: assert "at least once".`;
+}
+
+/** Where every query uses one method, the retry's reads hide a missing write from a count of calls. */
+function isLeftOut({ frame, argumentText }: ServiceCall, { parts, services }: Trial): boolean {
+  const isShorter = (parts.activity.latest.get(frame.owner)?.callCount ?? 0) < frame.callCount;
+  return isShorter && !services.calls.some((call) => call.argumentText === argumentText);
+}
+
+/** Pairs each call of the attempt that the fault struck with the same call of the next attempt. */
+function repeatedCalls({ injector, services }: Trial): Repeat[] {
+  const point = injector.struck.at(-1)?.point;
+  const calls = services.calls.filter(({ frame }) => frame.owner === point?.owner);
+  const later = calls.filter(({ frame }) => !frame.isHit);
+  // A function that was not run again may have repeated the call by itself.
+  const firsts = calls.filter((call) => (later.length > 0 ? call.frame.isHit : call.point === point));
+  if (later.length === 0) later.push(...calls.slice(calls.findIndex((call) => call.point === point) + 1));
+  return firsts.flatMap((first) => {
+    const index = later.findIndex(({ label }) => label === first.label);
+    return index < 0 ? [] : later.splice(index, 1).map((again): Repeat => [first, again]);
+  });
+}

@@ -1,0 +1,51 @@
+/**
+ * Tracks the connections that handlers take from a real pool, which outlives the trial. A real crash or network error
+ * closes a connection, so an injected one must not leave it taken, in a transaction or holding a lock.
+ */
+
+import type { Frame } from "./activity.ts";
+import type { WrappedCall } from "./wrap-service.ts";
+
+interface Connection {
+  /** With `true`, pg closes the connection instead of reusing it. */
+  release(isBroken: boolean): unknown;
+}
+
+export class PoolConnections {
+  readonly #holders = new Map<unknown, Frame>();
+
+  /** Ignores anything but a connection. Locks have a `release` too. */
+  note(value: unknown, frame: Frame): void {
+    const { query, release } = Object(value) as Record<string, unknown>;
+    if (typeof query === "function" && typeof release === "function") this.#holders.set(value, frame);
+  }
+
+  isRelease({ self, path }: WrappedCall): boolean {
+    return this.#holders.has(self) && path.endsWith(".release");
+  }
+
+  release({ self, invoke }: WrappedCall): unknown {
+    if (this.#holders.get(self)?.isHit === true) return this.destroy(self);
+    this.#holders.delete(self);
+    return invoke();
+  }
+
+  destroy(value: unknown): unknown {
+    return this.#holders.delete(value) ? (value as Connection).release(true) : undefined;
+  }
+
+  /** Destroys the connections that a fault has kept their functions from releasing. */
+  close(): void {
+    for (const [connection, { isHit }] of this.#holders) if (isHit) this.destroy(connection);
+  }
+}
+
+/**
+ * No fault can prevent a rollback, because a database also rolls back when it loses the connection. Libraries send
+ * `BEGIN` outside their `try` block, and a fault there would show nothing that one at the next query does not.
+ */
+export function isBeginOrRollback({ path, isOnResult, args: [query] }: WrappedCall): boolean {
+  if (isOnResult && /\.(?:rollback|rollbackTransaction|abortTransaction)$/.test(path)) return true;
+  const text: unknown = typeof query === "object" && query !== null ? Reflect.get(query, "text") : query;
+  return typeof text === "string" && /^(?:rollback|begin(?: (?:isolation|read) [a-z ]+)?);?$/i.test(text);
+}

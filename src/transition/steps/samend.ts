@@ -1,0 +1,55 @@
+/**
+ * `SAMEND`: writes to a waiting job's journal for an operator, and resumes the job.
+ *
+ * The caller has decided on the changes from an earlier read. The token shows that no worker has claimed the job since,
+ * and the write's number that no other operator has come first.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSamend } from "../check/steps/samend.generated.ts";
+import { announceSteps, stepHeaders } from "../logic/output/step-headers.ts";
+import { resumeSteps } from "../logic/steps/resume.ts";
+import { SAMEND_ARG, SAMEND_CHANGE, SAMEND_KEY } from "../positions.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { readFields, wholeOr } from "../store/jobs/job.ts";
+import { isOpen } from "../store/settings.ts";
+import { markBlocked, markJournal, readJournalFields } from "../store/steps/journal.ts";
+
+/** Positions in the job's fields. */
+const STATE = 0;
+const ATTEMPTS = 1;
+const WATCH = 2;
+
+/** Positions in the journal's fields. */
+const WRITES = 0;
+const FROM = 1;
+const RETRY = 2;
+
+function isAmendable(field: Bytes): boolean {
+  const prefix = field.slice(0, 2);
+  return prefix === "s:" || prefix === "i:" || prefix === "w:" || field === "busy" || field === "due";
+}
+
+/** Keys: row, base. Arguments: id, token, write number, changes. Returns 1, or 0 if the job runs or has changed. */
+export function samend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const rejection = checkSamend(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
+  const row = keys[SAMEND_KEY.row];
+  const base = keys[SAMEND_KEY.base];
+  const id = args[SAMEND_ARG.id];
+  const job = readFields(s, row, ["state", "attempts", "watch"]);
+  if (job[ATTEMPTS] !== args[SAMEND_ARG.token] || (job[STATE] !== "scheduled" && job[STATE] !== "pending")) return 0;
+  const marks = readJournalFields(s, row, ["writes", "from", "retry"]);
+  if (wholeOr(s, marks[WRITES], 0) + 1 !== s.num(args[SAMEND_ARG.write])) return 0;
+  if (marks[FROM] !== false || marks[RETRY] !== false) return 0;
+  resumeSteps(s, base, id, isOpen(s, base));
+  markJournal(s, row, "writes", args[SAMEND_ARG.write]);
+  for (let at = SAMEND_ARG.rest; at < args.length; at += 2) {
+    const value = args[at + SAMEND_CHANGE.value];
+    if (args[at] === "w:blocked") markBlocked(s, base, row, id, value);
+    if (isAmendable(args[at])) markJournal(s, row, args[at], value);
+  }
+  const notices = job[WATCH];
+  if (notices !== false) announceSteps(s, base, id, notices, stepHeaders(s, args, SAMEND_ARG.rest, args.length));
+  return 1;
+}

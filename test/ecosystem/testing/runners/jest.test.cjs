@@ -1,0 +1,3 @@
+/** Runs the suite in Jest. */
+
+require("./suite.cjs")(test, jest.fn);

@@ -1,0 +1,5 @@
+/** Runs the suite in node:test. */
+
+const { mock, test } = require("node:test");
+
+require("./suite.cjs")(test, (action) => mock.fn(action));

@@ -1,0 +1,52 @@
+/** The alerting recipe, with a webhook and a monitor on loopback. */
+
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { json } from "node:stream/consumers";
+import { expect, it, onTestFinished } from "vitest";
+import { defineQueue } from "../../../src/index.ts";
+import { fail, problemWorld } from "../../unit/features/health/problem-world.ts";
+import { runInScope } from "./load-recipe.ts";
+import { blocksOf } from "./page.ts";
+
+async function urlOf(server: Server): Promise<string> {
+  onTestFinished(() => server.close().closeAllConnections());
+  if (!server.listening) await once(server, "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+it("posts each change once, repeats a failed post, and tells the monitor", async () => {
+  const { queue, add, start, advance } = problemWorld("mail");
+  const posts: unknown[] = [];
+  const chat = createServer((request, response) => {
+    void json(request).then((body) => response.writeHead(posts.push(body) === 1 ? 500 : 200).end());
+  }).listen(0, "127.0.0.1");
+  function Queue() {
+    return queue;
+  }
+  const env = { PORT: "0", CHAT_WEBHOOK_URL: await urlOf(chat) };
+  const { check, server } = await runInScope<{ check: () => Promise<void>; server: Server }>(
+    blocksOf("docs/recipes/alerts.md")[0]!.code,
+    { createServer, defineQueue, Queue, process: { env }, setInterval() {} },
+    ["check", "server"],
+  );
+  const url = await urlOf(server);
+  async function nextStatus() {
+    await advance("1m");
+    await check();
+    return (await fetch(url)).status;
+  }
+  expect([await nextStatus(), posts]).toEqual([200, []]);
+
+  start({ "<!channel>": fail }, { attempts: 1 });
+  const [job] = await add(1, "<!channel>");
+  await expect(nextStatus()).rejects.toThrow("500");
+  expect([await nextStatus(), await nextStatus()]).toEqual([503, 503]);
+  await job!.remove();
+  expect(await nextStatus()).toBe(200);
+  await queue.close();
+  expect(await nextStatus()).toBe(503);
+  const died = 'mail: 1 job named "&lt;!channel&gt;" died';
+  expect(posts).toEqual([died, died, "No problems", "closed"].map((text) => ({ text: expect.stringContaining(text) })));
+});

@@ -1,0 +1,40 @@
+/** A workflow goes on after the server has refused to store the child of its `step.call`. */
+
+import { expect, it } from "vitest";
+import { type Handlers, Queue, Worker } from "../../../../src/index.ts";
+import { recordingPorts } from "../valkey/setup-engine.ts";
+import { closing, ownServer } from "./everyday-use.ts";
+
+it.for([
+  ["only read", "a catch"],
+  ["not use", "a catch"],
+  ["only read", "a retry"],
+  ["not use", "a retry"],
+  ["not use", "fromStep"],
+])("if the worker may %s the child's queue, later children end after %s", async ([access, exit]) => {
+  const server = await ownServer({ tcp: true });
+  const keys = ["~emq:{orders}:*", "~{emq}:*", ...(access === "only read" ? ["%R~emq:{mail}:*"] : [])];
+  await server.command("ACL", "SETUSER", "worker", "on", ">secret", "+@all", "&*", ...keys);
+  const options = { connection: server.url, logger: recordingPorts().logger };
+  const done: string[] = [];
+  const handlers: Handlers = {
+    async order(_, { step, children }) {
+      await step.version(1);
+      const call = step.call("mail", { queueName: "mail", name: "mail" });
+      await (exit === "a catch" ? call.catch(() => {}) : call);
+      await children.run({ ship: { queueName: "orders", name: "ship" } });
+    },
+    ship: () => void done.push("ship"),
+  };
+  closing(new Worker("orders", handlers, { ...options, connection: server.url.replace("//", "//worker:secret@") }));
+  closing(new Worker("mail", () => void done.push("mail"), options));
+  const queue = closing(new Queue("orders", options));
+  const { id } = await queue.add("order", {}, { attempts: 1, removeOnComplete: false });
+  if (exit !== "a catch") {
+    await expect.poll(() => queue.getState(id)).toBe("dead");
+    await server.command("ACL", "SETUSER", "worker", "~emq:{mail}:*");
+    await queue.retry(id, exit === "fromStep" ? { fromStep: "mail" } : {});
+  }
+  await expect.poll(() => queue.getState(id)).toBe("completed");
+  expect(done).toEqual(exit === "a catch" ? ["ship"] : ["mail", "ship"]);
+});

@@ -1,0 +1,39 @@
+/** Large inputs in a process with a heap of 256 MB. */
+
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { expect, it } from "vitest";
+import { readJson, root } from "../../project/tidy/repository.ts";
+import { useServer } from "../../support/server/use-server.ts";
+
+const server = useServer({ tcp: true });
+const { bin } = readJson("package.json") as { bin: { echomq: string } };
+
+async function node(...args: string[]): Promise<string> {
+  const options = { cwd: root, env: { ECHOMQ_URL: server().url }, maxBuffer: 2 ** 28 };
+  return (await promisify(execFile)(process.execPath, ["--max-old-space-size=256", ...args], options)).stdout;
+}
+
+function withQueue(name: string, code: string): Promise<string> {
+  // On a busy machine, the adds themselves can delay the first reply past its timeout.
+  const program = `import { Queue } from "echomq";
+    const queue = new Queue("${name}", { retryOnDisconnect: "2m" }); ${code}; await queue.close();`;
+  return node("--input-type=module", "--eval", program);
+}
+
+it("100,000 single adds at start-up get their IDs in call order", async () => {
+  const code = `const jobs = await Promise.all(Array.from({ length: 100_000 }, (_, at) => queue.add("a", { at })));
+    console.log(jobs.filter(({ id }, at) => at === 0 || jobs[at - 1].id < id).length)`;
+  expect(await withQueue("many", code)).toBe("100000\n");
+});
+
+it("a Buffer of 40 MB is rejected", async () => {
+  const code = 'await queue.add("a", { file: Buffer.alloc(40e6) }).catch(({ code }) => console.log(code))';
+  expect(await withQueue("buffer", code)).toBe("payload_too_large\n");
+});
+
+it("echomq jobs lists 1,000 jobs of 100 KB", async () => {
+  await withQueue("large", 'for (let at = 0; at < 1000; at++) await queue.add("a", { text: "x".repeat(100_000) })');
+  const list = [bin.echomq, "jobs", "large", "pending", "--limit", "1000"];
+  expect((JSON.parse(await node(...list, "--json")) as { jobs: unknown[] }).jobs.length).toBe(1000);
+});

@@ -1,0 +1,98 @@
+/** How the files of the long suite are divided and ordered. A new file runs with the real-time ones unless listed. */
+
+const globs = (names: readonly string[]): string[] => names.map((name) => `test/**/${name}.long.test.ts`);
+
+/**
+ * The long suite: stress runs, the native module, every server but a standalone Valkey, and tests that start many
+ * processes.
+ */
+export const LONG = globs(["*"]);
+
+/**
+ * The files that repeat what others check, with more rounds or with other servers, clients or builds. They run every
+ * night. One conformance run for each engine, one for the oldest Redis and all upgrade tests must stay out of this
+ * list. `repeats.ts` marks the repeats within a file.
+ */
+export const REPEATS = globs([
+  "*-stress",
+  "bullmq/engines",
+  "checkers/*/released",
+  "conformance/native-resp2",
+  "conformance/redis",
+  "conformance/serve",
+  "conformance/serve-clients",
+  "conformance/server-versions",
+  "conformance/valkey-clients",
+  "differential/plain-commands",
+  "differential/served",
+  "fault/outage-minutes",
+  "package/toolchains",
+  "protocol/id",
+  "server/conformance-full",
+  "simulation/wake-model-large",
+  "soak/soak",
+]);
+
+/**
+ * The files that keep a core busy, and pass however slowly they run. They finish before the others start, whose leases
+ * and failovers would otherwise compete with them for the processor.
+ */
+export const COMPUTING = globs([
+  "checkers/*/{memory,prefetch,simulated-outage}",
+  "checkers/{differential,simulation}/*",
+  "health/large-queues",
+  "conformance/{embedded,file}",
+  "docs/faults/samples",
+  "guarantees/backlog",
+  "project/package/*",
+  "project/browser/site",
+  "unit/{features,protocol,transition}/**/*",
+  "unit/integrations/**/*.prop",
+  "unit/integrations/testing/check/*",
+  "unit/storage/embedded/{journal,store}/*",
+  "upgrade/conformance",
+  "upgrade/transitions/*",
+  "workflows/blocking/*",
+]);
+
+/** The files that take minutes, longest first. A run prints its slowest files, from which to update this list. */
+export const SLOWEST = [
+  "conformance/server-versions.long",
+  "package/toolchains.long",
+  "fault/outage-minutes.long",
+  "simulation/flow-storm-stress.long",
+  "upgrade/conformance.long",
+  "browser/site.long",
+  "journal/fault-stress.long",
+  "upgrade/written-data.long",
+  "upgrade/fixtures.long",
+  "upgrade/mixed-releases.long",
+  "conformance/valkey.long",
+  "conformance/serve-clients.long",
+  "conformance/valkey-clients.long",
+  "differential/driver-stress.long",
+  "fault/outage.long",
+  "conformance/serve.long",
+  "package/installed.long",
+  "conformance/redis.long",
+  "fault/network.long",
+  "server/conformance-full.long",
+  "fault/rejected-writes.long",
+  "conformance/oldest-redis.long",
+  "transitions/embedded.long",
+  "package/release.long",
+  "cli/connection.long",
+  "simulation/wake-model-large.long",
+  "failover/deployments.long",
+  "conformance/native.long",
+  "simulation/worker-storm-stress.long",
+  "differential/driver.long",
+  "differential/native.long",
+  "worker/idle-requests.long",
+  "worker/heap.long",
+  "crash/folder-stress.long",
+  "guarantees/memory.long",
+  "conformance/embedded",
+  "workflows/memory.long",
+  "limits/memory.long",
+];

@@ -1,0 +1,137 @@
+/** `retryFlow` runs a job that its parent has given up on only through that parent, and `retry` warns. */
+
+import { expect, it } from "vitest";
+import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
+
+const SHIP = child("ship", { attempts: 1 });
+const REFUSAL = { code: "invalid_option", message: expect.stringContaining("use retry") };
+
+const calls: Code = (step) => step.call("ship", SHIP);
+const requires: Code = (_step, _work, { children }) => children.run({ ship: SHIP });
+const nests: Code = (step) => step.call("pack", { ...child("pack"), children: [SHIP] });
+const paidFor =
+  (ship: Code): Code =>
+  async (step, work, context) => {
+    await step.run("charge", work("charge"), { undo: work("refund") });
+    await ship(step, work, context);
+  };
+
+/** Runs an order while the carrier and the mail server are down, and then repairs both. */
+async function failed(flow: Code, ifExhausted: "block" | "dead" = "dead") {
+  const site = loggedWorld({ flow }, { worker: { workflows: { flow: { ifExhausted } } } });
+  site.down.add("mail");
+  const id = await site.run();
+  const shipId = (await site.queue.searchJobs({ name: "ship" })).jobs[0]!.id;
+  site.down.clear();
+  return { ...site, id, shipId };
+}
+
+it.each([
+  ["called child", calls, []],
+  ["required child", requires, []],
+  ["grandchild", nests, ["pack"]],
+])("retryFlow on the %s of a refunded order charges first, and ships once", async (_, ship, rest) => {
+  const { queue, id, shipId, done, settled } = await failed(paidFor(ship));
+  expect((await settled(queue.retryFlow(shipId))).retried).toEqual([{ id, queueName: "q" }]);
+  expect(done).toEqual(["charge", "refund", "charge", "ship", ...rest]);
+});
+
+it("retryFlow does not run a child that a fallback has replaced", async () => {
+  const { queue, shipId, done, settled } = await failed(async (step, work) => {
+    await step.call("ship", SHIP).catch(() => step.run("courier", work("courier")));
+    await step.run("mail", work("mail"));
+  });
+  await settled(queue.retryFlow(shipId));
+  expect(done).toEqual(["courier", "mail"]);
+});
+
+const rollsBack =
+  (after: Code): Code =>
+  async (step, ...tools) => {
+    await step.call("ship", SHIP).catch(() => step.rollback("back"));
+    await after(step, ...tools);
+  };
+
+it.each<[string, Code]>([
+  ["over", calls],
+  ["gone", calls],
+  ["completed", rollsBack(() => {})],
+  ["waiting", rollsBack((step) => step.wait("complaint"))],
+])("if the refunded order is %s, retryFlow changes nothing, and retry warns", async (state, ship) => {
+  const { queue, id, shipId, done, settled, consequences } = await failed(paidFor(ship), "block");
+  if (state === "gone") await queue.remove(id);
+  const before = await queue.getJob(id);
+  await settled(expect(queue.retryFlow(shipId)).rejects.toMatchObject(REFUSAL));
+  expect([done, await queue.getJob(id)]).toEqual([["charge", "refund"], before]);
+  await settled(queue.retry(shipId));
+  expect([done.at(-1), consequences()]).toEqual(["ship", ["parent_gave_up"]]);
+});
+
+it.each([
+  ["child", calls],
+  ["grandchild", nests],
+])("retryFlow still refuses a %s that has been retried alone, and has died again", async (_, ship) => {
+  const { queue, shipId, down, settled } = await failed(paidFor(ship), "block");
+  down.add("ship");
+  await settled(queue.retry(shipId));
+  await expect(queue.retryFlow(shipId)).rejects.toMatchObject(REFUSAL);
+});
+
+it("retryFlow refuses a workflow that is over, also from its parent", async () => {
+  const { queue, code, run, down, id } = await failed(paidFor(calls), "block");
+  down.add("ship");
+  code["basket"] = (_step, _work, { children }) => children.run({ order: child("flow") });
+  for (const each of [id, await run("basket")])
+    await expect(queue.retryFlow(each)).rejects.toMatchObject({ details: { reason: "over" } });
+});
+
+it.each(["retry", "retryFlow"] as const)("%s runs a child that is still wanted without a warning", async (method) => {
+  const { queue, shipId, done, settled, consequences } = await failed(calls);
+  await settled<unknown>(queue[method](shipId));
+  expect([done, consequences()]).toEqual([["ship"], []]);
+});
+
+const ORDERS = [
+  ["waiting", "block"],
+  ["completed", "block"],
+  ["gone", "block"],
+  ["gone", "dead"],
+] as const;
+
+/** The order has sent a courier instead. */
+async function replaced(state: string, ifExhausted: "block" | "dead") {
+  const site = await failed(async (step, work) => {
+    await step.call("ship", SHIP).catch(() => step.run("courier", work("courier")));
+    if (state === "waiting") await step.wait("complaint");
+  }, ifExhausted);
+  if (state === "gone") await site.queue.remove(site.id);
+  return site;
+}
+
+it.each(ORDERS)("a bulk retry and its dry run warn of a caught child whose order is %s (%s)", async (state, mode) => {
+  const { queue, consequences } = await replaced(state, mode);
+  await queue.retryJobs({ name: "ship" }, { dryRun: true });
+  expect(consequences()).toEqual(["parent_gave_up"]);
+  expect([await queue.retryDead(), consequences()]).toEqual([1, ["parent_gave_up", "parent_gave_up"]]);
+});
+
+it("a bulk retry does not warn of a child that is still wanted", async () => {
+  const { queue, done, settled, consequences } = await failed(calls);
+  await settled(queue.retryDead());
+  expect([done, consequences()]).toEqual([["ship"], []]);
+});
+
+it.each(ORDERS)("retryFlow refuses a replaced child whose order is %s (%s)", async (state, mode) => {
+  const { queue, shipId, done, settled, consequences } = await replaced(state, mode);
+  await expect(queue.retryFlow(shipId)).rejects.toMatchObject(REFUSAL);
+  await settled(queue.retry(shipId));
+  expect([done, consequences()]).toEqual([["courier", "ship"], ["parent_gave_up"]]);
+});
+
+it("retry warns each time that it runs the grandchild of a refunded order", async () => {
+  const { queue, shipId, down, settled, consequences } = await failed(paidFor(nests), "block");
+  down.add("ship");
+  await settled(queue.retry(shipId));
+  await settled(queue.retry(shipId));
+  expect(consequences()).toEqual(["parent_gave_up", "parent_gave_up"]);
+});

@@ -1,0 +1,102 @@
+/** How long `snooze` and `RateLimitError` wait for what a provider returns, and when they warn. */
+
+import { describe, expect, it, onTestFinished } from "vitest";
+import { controlOf, restoreControl } from "../../../../src/features/retry/control-error.ts";
+import { readRetryAfter, waitMs } from "../../../../src/features/retry/retry-after.ts";
+import { RateLimitError, type RetryAfterSource, snooze } from "../../../../src/index.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
+
+const NOW = Date.parse("2030-03-01T00:00:00Z");
+const DAY_MS = 86_400_000;
+const IN_A_MINUTE = "Fri, 01 Mar 2030 00:01:00 GMT";
+
+const waitOf = (source: RetryAfterSource) => waitMs(readRetryAfter(source)!, NOW);
+const response = (value: string) => new Response(null, { status: 429, headers: { "Retry-After": value } });
+
+it.each([
+  ["7", 7000],
+  ["1.5", 1500],
+  ["7, 7", 7000],
+  ["0", 1000],
+  ["999999", DAY_MS],
+  [IN_A_MINUTE, 60_000],
+  ["Friday, 01-Mar-30 00:01:00 GMT", 60_000],
+  ["Fri Mar  1 00:01:00 2030", 60_000],
+  ["2030-03-01T01:01:00+01:00", 60_000],
+  ["Thu, 01 Jan 1970 00:00:00 GMT", 1000],
+  ["Sat, 01 Mar 2031 00:00:00 GMT", DAY_MS],
+  ["", 30_000],
+  ["-1", 30_000],
+  ["soon", 30_000],
+  ["1898553660", 30_000],
+])("Retry-After: %j waits %i ms", (value, ms) => {
+  expect(waitOf(response(value))).toBe(ms);
+});
+
+it("measures a date by the provider's clock", () => {
+  expect(waitOf(new Headers({ "retry-after": IN_A_MINUTE, date: "Fri, 01 Mar 2030 00:00:55 GMT" }))).toBe(5000);
+});
+
+it("finds headers in any case and container, and waits 30 seconds for an error without them", () => {
+  const headers: Record<string, string> = { "Retry-After": "7" };
+  const errors = [{ headers }, { response: { headers } }, { responseHeaders: headers }, { headers: null }, {}];
+  const sources = [headers, ...errors.map((members) => Object.assign(new Error("429"), members))];
+  expect(sources.map(waitOf)).toEqual([7000, 7000, 7000, 7000, 30_000, 30_000]);
+});
+
+it.each([
+  { $response: { headers: { "retry-after": "7" } } },
+  { lastError: { responseHeaders: { "retry-after": "7" } } },
+  { cause: { headers: { "retry-after": "7" } } },
+])("finds the header in an error with %j", (members) => {
+  expect(waitOf(Object.assign(new Error("429"), members))).toBe(7000);
+});
+
+it.each([null, undefined, {}, { minutes: 5 }, { get: () => 5 }, new Date(Number.NaN)])("rejects %j", (value) => {
+  for (const create of [snooze, (wait: never) => new RateLimitError(wait)])
+    expect(() => create(value as never)).toThrow(expect.objectContaining({ code: "invalid_option" }));
+});
+
+it("keeps a date on the way out of a sandbox", () => {
+  const received = new Error("copy");
+  restoreControl(received, structuredClone(controlOf(new RateLimitError(response(IN_A_MINUTE))))!);
+  expect(controlOf(received)).toMatchObject({ kind: "limit", endsAt: NOW + 60_000, source: "header" });
+});
+
+describe.each(["handler", "step"])("in a %s", (place) => {
+  /** Throws the error at the first two calls. */
+  async function run(error: Error) {
+    const world = createTestWorld({ now: NOW });
+    onTestFinished(() => world.close());
+    const seconds: number[] = [];
+    const call = () => {
+      if (seconds.push(Math.floor((world.clock.now() - NOW) / 1000)) <= 2) throw error;
+    };
+    world.worker("api", (_job, { step }) => (place === "step" ? step.run("call", call) : call()));
+    await world.queue("api").add("call", {}, { lane: "acme", attempts: 1 });
+    await world.clock.advance("70s");
+    return { seconds, warnings: world.logger.lines.filter(({ message }) => message.includes("suspicious_wait")) };
+  }
+
+  it.each<[string, Error, number[]]>([
+    ["a snooze in seconds", snooze(response("7")), [0, 7, 14]],
+    ["a snooze until an HTTP date", snooze(response(IN_A_MINUTE)), [0, 60, 61]],
+    ["a snooze of zero", snooze(0), [0, 0, 0]],
+    ["a rate limit in seconds", new RateLimitError(response("7")), [0, 7, 14]],
+    ["a rate limit until a Date", new RateLimitError(new Date(IN_A_MINUTE)), [0, 60, 61]],
+    ["a lane's until an ISO time", new RateLimitError(new Date(IN_A_MINUTE).toJSON(), { scope: "lane" }), [0, 60, 61]],
+    ["a rate limit of 14 days", new RateLimitError("14d"), [0]],
+  ])("%s waits without a warning", async (_, error, seconds) => {
+    expect(await run(error)).toEqual({ seconds, warnings: [] });
+  });
+
+  it.each<[string, Error, number[]]>([
+    ["means 30 ms", snooze("30"), [0, 0, 0]],
+    ["means 2000 ms", new RateLimitError("2000"), [0, 2, 4]],
+    ["nothing waits", new RateLimitError(0), [0, 0, 0]],
+    ["22 days", new RateLimitError(NOW / 1000), [0]],
+    ["--lane NAME --lift-rate-limit", new RateLimitError(new Date(NOW + 15 * DAY_MS), { scope: "lane" }), [0]],
+  ])("warns once with %j, and still waits that long", async (text, error, seconds) => {
+    expect(await run(error)).toMatchObject({ seconds, warnings: [{ message: expect.stringContaining(text) }] });
+  });
+});
