@@ -53,18 +53,18 @@ async function letLosersReplay({ conditions }: RunParts, left: () => string[], e
  *
  * A loser may be in an await of its own then, such as a database query, and call a step after the race has ended. If a
  * replay's query is faster, the race would wait for that step, which in turn waits for the stored steps behind the
- * race. So the race records where it stopped waiting, and a replay with stored steps to reach waits no longer (rule
+ * race. So the race records where its wait ended, and a replay with stored steps to reach waits no longer (rule
  * S16).
  */
-async function letLosersStop(parts: RunParts, race: string, losers: readonly Scope[]): Promise<number> {
+async function awaitIdleLosers(parts: RunParts, race: string, losers: readonly Scope[]): Promise<number> {
   const { ledger, conditions, sideCalls } = parts;
   const { position } = parts.state;
   const stored = ledger.journal.entries.get(race)?.stoppedAfter;
-  const hadStopped = () => stored !== undefined && position.lastOrder >= stored && position.expected.size > 0;
+  const isAtStoredEnd = () => stored !== undefined && position.lastOrder >= stored && position.expected.size > 0;
   // A replay skips calls such as `job.log`, so the first run must let a loser get past them too.
-  const hasStopped = () => losers.every(({ steps, shields }) => steps + shields === 0) && !sideCalls.holdsOutcome();
-  await conditions.until(() => hadStopped() || hasStopped());
-  if (stored !== undefined && hadStopped()) return stored;
+  const areIdle = () => losers.every(({ steps, shields }) => steps + shields === 0) && !sideCalls.holdsOutcome();
+  await conditions.until(() => isAtStoredEnd() || areIdle());
+  if (stored !== undefined && isAtStoredEnd()) return stored;
   if (position.expected.size === 0 && position.lastOrder > (stored ?? 0)) ledger.noteRaceEnd(race, position.lastOrder);
   return position.lastOrder;
 }
@@ -82,7 +82,7 @@ async function giveUp({ ledger, tasks, host }: RunParts, race: string, steps: st
   return errors;
 }
 
-/** Runs a race, and returns its winner once the losers have stopped and been undone. */
+/** Runs a race, and returns its winner once the losers are idle and have been undone. */
 export async function runRace(run: StepRun, { name, scope, branches }: Race): Promise<unknown> {
   const wasCancelled = run.hasThrownCancel;
   const { lastOrder, placeholders } = run;
@@ -119,7 +119,7 @@ export async function runRace(run: StepRun, { name, scope, branches }: Race): Pr
     await run.call(name, { kind: "race", winner: key, startedAfter }, scope);
     const left = () => state.position.leftByLosers(name, key);
     if (left().length > 0) await letLosersReplay(parts, left, Promise.all(runners.map(({ ended }) => ended)));
-    const lateFrom = await letLosersStop(parts, name, losers);
+    const lateFrom = await awaitIdleLosers(parts, name, losers);
     const missing = await giveUp(parts, name, left());
     const lost = undos.within(losers).filter(({ entry }) => entry.after < lateFrom);
     return [...(await undos.run(lost, name)), ...missing];
