@@ -11,6 +11,7 @@
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { isNodeFailure, unlessNodeDown } from "../../core/engine/node-status.ts";
+import { groupBy } from "../../core/support/group-by.ts";
 import { cappedLaneOf, isDuplicate, mayHaveCaps, readBacklogRoom } from "../../features/command/backlog-room.ts";
 import { bytesReply } from "../../features/command/command-reply.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
@@ -37,17 +38,6 @@ export interface BatchRecord {
 
 const markerOf = (lane: Bytes): string => DEFERRED_PREFIX + encodeURIComponent(lane);
 const laneOf = (marker: string): Bytes => decodeURIComponent(marker.slice(DEFERRED_PREFIX.length));
-
-/** Groups items in their order. */
-function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item)) ?? [];
-    group.push(item);
-    groups.set(keyOf(item), group);
-  }
-  return groups;
-}
 
 export class DeferredRows {
   readonly #engine: Engine;

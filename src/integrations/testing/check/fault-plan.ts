@@ -1,5 +1,7 @@
 /** The kinds of fault, the points at which they strike, and their names in `only` and `skip`. */
 
+import { groupBy } from "../../../core/support/group-by.ts";
+
 /** From the mildest to the harshest, which is the order in which they are tried. */
 export const FAULT_KINDS = ["replay", "error", "http-503", "lost-reply", "crash", "slow", "outage", "cancel"] as const;
 
@@ -65,13 +67,7 @@ function sampleOf(visits: readonly Point[]): Point[] {
 }
 
 function groupsOf(points: readonly Point[], field: "place" | "subject"): Point[][] {
-  const groups = new Map<string | undefined, Point[]>();
-  for (const point of points) {
-    const group = groups.get(point[field]) ?? [];
-    group.push(point);
-    groups.set(point[field], group);
-  }
-  return [...groups.values()];
+  return [...groupBy(points, (point) => point[field]).values()];
 }
 
 function isPossible(kind: FaultKind, { canFail, hasResponse }: Point): boolean {
