@@ -15,5 +15,10 @@ export function compare(
   baseline: Readonly<Record<string, number>>,
   measured: Readonly<Record<string, number>>,
 ): GuardLine[];
+export function countReliably(
+  baseline: Readonly<Record<string, number>>,
+  count: () => Promise<Record<string, number>>,
+  onDoubt: (figures: string[]) => void,
+): Promise<Record<string, number>>;
 export function isWithinBaseline(lines: readonly GuardLine[]): boolean;
 export function guardTable(lines: readonly GuardLine[], lacks: readonly string[]): string;

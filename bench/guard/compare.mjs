@@ -25,6 +25,33 @@ export function compare(baseline, measured) {
   });
 }
 
+/**
+ * Instructions differ by about this share between runs of one build. The server seeds its hash tables and skip lists at
+ * random, and scripts do some upkeep only at certain times.
+ */
+const INSTRUCTION_NOISE = 0.01;
+
+/**
+ * Returns the figures of `count`. If one is above its limit, or could be below it only by chance, it counts twice more
+ * and returns the medians. `onDoubt` gets those figures as text.
+ */
+export async function countReliably(baseline, count, onDoubt) {
+  const first = await count();
+  const highest = mapValues(
+    first,
+    (value, name) => value * (name.includes("instructions") ? 1 + INSTRUCTION_NOISE : 1),
+  );
+  const doubtful = compare(baseline, highest).filter(({ verdict }) => verdict === "grown");
+  if (doubtful.length === 0) return first;
+  onDoubt(doubtful.map(({ name }) => `${name} (${first[name].toPrecision(4)})`));
+  const counts = [first, await count(), await count()];
+  return mapValues(first, (_, name) => counts.map((figures) => figures[name]).sort((one, other) => one - other)[1]);
+}
+
+function mapValues(figures, map) {
+  return Object.fromEntries(Object.entries(figures).map(([name, value]) => [name, map(value, name)]));
+}
+
 /** Whether every figure has a baseline and is within its margin of it, or lower. */
 export function isWithinBaseline(lines) {
   return lines.length > 0 && lines.every(({ verdict }) => verdict !== "grown" && verdict !== "new");

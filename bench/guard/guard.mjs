@@ -12,7 +12,7 @@ import { writeFigures } from "../publish/figures.mjs";
 import { ROWS } from "../rows.mjs";
 import { selectRows } from "../runner/options.mjs";
 import { runRows } from "../runner/run-rows.mjs";
-import { compare, guardTable, isWithinBaseline } from "./compare.mjs";
+import { compare, countReliably, guardTable, isWithinBaseline } from "./compare.mjs";
 import { featureCosts } from "./feature-costs.mjs";
 import { footprintCosts } from "./footprint-costs.mjs";
 import { growthCosts } from "./growth-costs.mjs";
@@ -34,8 +34,9 @@ function resized(name, jobs) {
 }
 
 export async function guard(options) {
-  const { measured, lacking, hasFailed } = await (options.instructions ? countInstructions : measureTraffic)(options);
   const baseline = JSON.parse(readFileSync(BASELINE, "utf8"));
+  const measuring = options.instructions ? countInstructions(options, baseline) : measureTraffic(options);
+  const { measured, lacking, hasFailed } = await measuring;
   if (options.save) {
     const round = (_, value) => (typeof value === "number" ? Number(value.toPrecision(4)) : value);
     writeFileSync(BASELINE, `${JSON.stringify({ ...baseline, ...measured }, round, 2)}\n`);
@@ -54,12 +55,22 @@ async function measureTraffic(options) {
   return { measured, lacking, hasFailed };
 }
 
+async function countInstructions(options, baseline) {
+  const countsInstructions = spawnSync("valgrind", ["--version"]).status === 0;
+  const measured = await countReliably(
+    baseline,
+    () => countOnce(options, countsInstructions),
+    (figures) => console.error(`Counting twice more, because of ${figures.join("; ")}`),
+  );
+  const lacking = countsInstructions ? [] : ["Instructions were not counted: Valgrind is not installed."];
+  return { measured, lacking, hasFailed: false };
+}
+
 /**
  * Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, `footprint`, `growth`, `workers`,
  * `workflows`, or one of the rows that make up the last two.
  */
-async function countInstructions({ column, row }) {
-  const countsInstructions = spawnSync("valgrind", ["--version"]).status === 0;
+async function countOnce({ column, row }, countsInstructions) {
   const names = row?.filter((name) => !/^(?:growth$|footprint$|workers|workflows)/.test(name));
   const chosen = (rows, group) =>
     Object.keys(rows).filter((name) => row?.some((one) => [name, group].includes(one)) ?? true);
@@ -68,7 +79,7 @@ async function countInstructions({ column, row }) {
     names?.length !== 0 && countFeatures(column, { names, countsInstructions }),
     (row?.includes("footprint") ?? true) && footprintCosts(),
   ]);
-  const measured = {
+  return {
     ...features,
     ...footprint,
     ...((row?.includes("growth") ?? true) && (await growthCosts())),
@@ -78,8 +89,6 @@ async function countInstructions({ column, row }) {
       countsInstructions: countsInstructions && row !== undefined,
     })),
   };
-  const lacking = countsInstructions ? [] : ["Instructions were not counted: Valgrind is not installed."];
-  return { measured, lacking, hasFailed: false };
 }
 
 async function countFeatures(wanted = SERVERS, settings = {}) {

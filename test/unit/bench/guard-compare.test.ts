@@ -1,7 +1,7 @@
 /** The guard reports increases that timing noise cannot explain. */
 
 import { describe, expect, it } from "vitest";
-import { compare, guardTable, isWithinBaseline } from "../../../bench/guard/compare.mjs";
+import { compare, countReliably, guardTable, isWithinBaseline } from "../../../bench/guard/compare.mjs";
 
 const baseline = { "add lua: commands a job": 1, "add lua: bytes to the server a job": 100, "add: server time": 0.5 };
 
@@ -38,6 +38,21 @@ describe("the cost check", () => {
     ["unsaved single lua: commands a job", 1, false],
   ])("with %s of %d, passes: %s", (name, value, passes) => {
     expect(isWithinBaseline(compare(saved, { ...saved, [name]: value }))).toBe(passes);
+  });
+
+  it.each([
+    ["one count that is clearly within its limit", [1030], 1030],
+    ["the median if the first count is too high by chance", [1052, 1030, 1035], 1035],
+    ["the median if the first count passes only by chance", [1045, 1056, 1053], 1053],
+    ["the median if one later count passes", [1060, 1049, 1055], 1055],
+  ])("takes %s", async (_, counts, taken) => {
+    const name = "plain single lua: instructions a job";
+    const left = [...counts];
+    const doubts: string[] = [];
+    const count = () => Promise.resolve({ [name]: left.shift()! });
+    expect(await countReliably(saved, count, (figures) => doubts.push(...figures))).toEqual({ [name]: taken });
+    expect(left).toEqual([]);
+    expect(doubts).toEqual(counts.length > 1 ? [`${name} (${counts[0]})`] : []);
   });
 
   it("fails if nothing was measured", () => {
