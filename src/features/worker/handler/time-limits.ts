@@ -26,6 +26,7 @@ interface TimeLimitsOptions {
 /** The time limits of one worker's handlers. */
 export class TimeLimits {
   readonly #options: TimeLimitsOptions;
+  readonly #extendedForOutput = new WeakSet<Attempt>();
   #abandoned = 0;
 
   constructor(options: TimeLimitsOptions) {
@@ -47,9 +48,11 @@ export class TimeLimits {
   startTimeout(attempt: Attempt, timeoutMs: number, leftMs: number = timeoutMs): void {
     const { ports, isHosted } = this.#options;
     const timer = ports.clock.after(leftMs, () => {
-      if (!isHosted) return this.#timeOut(attempt, timeoutMs);
-      // After this event loop has stalled, timers run before it reads the result that a sandbox sent in time.
-      ports.later(() => attempt.run.timer === timer && this.#timeOut(attempt, timeoutMs));
+      const waitedForServer = attempt.workflow?.isWaitingForServer === true;
+      if (!isHosted && attempt.run.handler !== "idle") return this.#timeOut(attempt, timeoutMs, waitedForServer);
+      // After this event loop has stalled, timers run first: before it reads the result that a sandbox sent in time,
+      // and before the turn in which the step engine passes on the result of a workflow that has already returned.
+      ports.later(() => attempt.run.timer === timer && this.#timeOut(attempt, timeoutMs, waitedForServer));
     });
     attempt.run.setLimit("timeout", timer);
   }
@@ -77,15 +80,23 @@ export class TimeLimits {
     run.setHandler("idle");
   }
 
-  #timeOut(attempt: Attempt, timeoutMs: number): void {
-    const excusedMs = attempt.permit?.takeExcusedMs() ?? 0;
+  #timeOut(attempt: Attempt, timeoutMs: number, waitedForServer: boolean): void {
+    const excusedMs = (attempt.permit?.takeExcusedMs() ?? 0) || this.#takeOutputMs(attempt, timeoutMs);
     if (excusedMs > 0) {
       this.startTimeout(attempt, timeoutMs, excusedMs);
       return;
     }
-    if (attempt.workflow?.isWaitingForServer === true) attempt.run.noteServerWait();
+    if (waitedForServer || attempt.workflow?.isWaitingForServer === true) attempt.run.noteServerWait();
     const message = `The handler ran longer than its timeout of ${timeoutMs} ms`;
     this.abort(attempt, new EchoMQError("job_timeout", message, { details: { timeoutMs } }));
+  }
+
+  /** A handler that has ended in time gets more time for its unstored output. Only once, because a codec may hang. */
+  #takeOutputMs(attempt: Attempt, timeoutMs: number): number {
+    const isStoring = attempt.run.handler === "idle" && attempt.output?.pending !== undefined;
+    if (!isStoring || this.#extendedForOutput.has(attempt)) return 0;
+    this.#extendedForOutput.add(attempt);
+    return timeoutMs;
   }
 
   #takeSlot(attempt: Attempt): void {

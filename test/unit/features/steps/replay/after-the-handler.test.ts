@@ -1,0 +1,86 @@
+/** An attempt outlasts its handler by a turn of the event loop, and by the last writes of its output. */
+
+import { expect, it, vi } from "vitest";
+import { type Codec, type Handler, snooze } from "../../../../../src/index.ts";
+import { effectLog, timedWorld } from "../step-world.ts";
+
+const TIMEOUT_MS = 1000;
+
+/** A workflow with one attempt. The turn after its last stored outcome comes only after its timeout has passed. */
+function stallingWorkflow(end: () => unknown, isVersioned: boolean) {
+  const { done, effect } = effectLog();
+  let hasEnded = false;
+  const t = timedWorld(
+    "1m",
+    async (_, { step }) => {
+      if (isVersioned) await step.version(1);
+      await step.run("charge", effect("charge"), { undo: effect("refund") });
+      if (done.includes("end")) return "ok";
+      done.push("end");
+      hasEnded = true;
+      return end();
+    },
+    { worker: { timeout: TIMEOUT_MS, attempts: 1 } },
+  );
+  const { clock } = t.world;
+  const later = clock.later.bind(clock);
+  vi.spyOn(clock, "later").mockImplementation((action) =>
+    later(() => (hasEnded ? void clock.after(2 * TIMEOUT_MS, action) : action())),
+  );
+  clock.after(2 * TIMEOUT_MS, () => (hasEnded = false));
+  return { ...t, done };
+}
+
+const snoozing = () => {
+  throw snooze("10s");
+};
+
+it.each([
+  ["a workflow that has returned", () => "ok", true],
+  ["an unversioned workflow that has returned", () => "ok", false],
+  ["a workflow that has snoozed", snoozing, true],
+])("%s does not time out afterwards", async (_, end, isVersioned) => {
+  const t = stallingWorkflow(end, isVersioned);
+  expect(await t.finished(await t.started())).toMatchObject({ returnValue: "ok", failures: 0 });
+  expect(t.done).toEqual(["charge", "end"]);
+});
+
+it("a callback that a workflow leaves for the same turn can still write output", async () => {
+  let writing: Promise<unknown> | undefined;
+  const t = timedWorld("1m", async (_, { step, output }) => {
+    await step.run("work", () => {});
+    process.nextTick(() => (writing = output("end").then(() => "stored", String)));
+  });
+  await t.finished(await t.started());
+  expect(await writing).toBe("stored");
+});
+
+/** A job with one attempt that returns shortly before its timeout. Its last chunk takes `encodeMs` to encode. */
+function slowOutput(encodeMs: number) {
+  const pause = (ms: number) => new Promise<void>((resolve) => t.world.clock.after(ms, resolve));
+  const codec: Codec = {
+    name: "slow",
+    async encode(value) {
+      if (value === "chunk") await pause(encodeMs);
+      return Buffer.from(JSON.stringify(value));
+    },
+    decode: (bytes) => JSON.parse(Buffer.from(bytes).toString()) as unknown,
+  };
+  const handler: Handler = async (_, { output }) => {
+    await pause(TIMEOUT_MS - 1);
+    output("chunk").catch(() => {});
+    return "ok";
+  };
+  const t = timedWorld("1m", handler, { worker: { codec, timeout: TIMEOUT_MS, attempts: 1 }, queue: { codec } });
+  return t;
+}
+
+it("a job that has returned in time does not time out while its last output is stored", async () => {
+  const t = slowOutput(TIMEOUT_MS / 2);
+  expect(await t.result(await t.started())).toBe("ok");
+});
+
+it("the last output gets one more timeout at most", async () => {
+  const t = slowOutput(1.5 * TIMEOUT_MS);
+  expect((await t.finished(await t.started(), "dead")).lastError).toContain("timeout of 1000 ms");
+});
