@@ -55,8 +55,8 @@ it("a callback that a workflow leaves for the same turn can still write output",
   expect(await writing).toBe("stored");
 });
 
-/** A job with one attempt that returns shortly before its timeout. Its last chunk takes `encodeMs` to encode. */
-function slowOutput(encodeMs: number) {
+/** A job with one attempt that writes shortly before its timeout, and returns. The chunk takes `encodeMs` to encode. */
+function slowOutput(encodeMs: number, { isAwaited = false } = {}) {
   const pause = (ms: number) => new Promise<void>((resolve) => t.world.clock.after(ms, resolve));
   const codec: Codec = {
     name: "slow",
@@ -68,7 +68,8 @@ function slowOutput(encodeMs: number) {
   };
   const handler: Handler = async (_, { output }) => {
     await pause(TIMEOUT_MS - 1);
-    output("chunk").catch(() => {});
+    const writing = output("chunk").catch(() => {});
+    if (isAwaited) await writing;
     return "ok";
   };
   const t = timedWorld("1m", handler, { worker: { codec, timeout: TIMEOUT_MS, attempts: 1 }, queue: { codec } });
@@ -83,4 +84,43 @@ it("a job that has returned in time does not time out while its last output is s
 it("the last output gets one more timeout at most", async () => {
   const t = slowOutput(1.5 * TIMEOUT_MS);
   expect((await t.finished(await t.started(), "dead")).lastError).toContain("timeout of 1000 ms");
+});
+
+it("a handler that is still running gets no more time for its output", async () => {
+  const t = slowOutput(TIMEOUT_MS / 2, { isAwaited: true });
+  expect((await t.finished(await t.started(), "dead")).lastError).toContain("timeout of 1000 ms");
+});
+
+it("a shield that outlasts its handler gets no more time", async () => {
+  const pause = () => new Promise<void>((resolve) => t.world.clock.after(1.5 * TIMEOUT_MS, resolve));
+  const handler: Handler = async (_, { step }) => {
+    await step.run("work", () => {});
+    void step.shield(pause);
+  };
+  const t = timedWorld("1m", handler, { worker: { timeout: TIMEOUT_MS, attempts: 1 } });
+  expect((await t.finished(await t.started(), "dead")).lastError).toContain("timeout of 1000 ms");
+});
+
+it("a reply that arrives between the timeout and the next turn uses no attempt", async () => {
+  const handler: Handler = async (_, { step, token }) => {
+    if (token === 1) throw snooze(1);
+    // The second run returns while its journal is being read, and leaves a shield that keeps the attempt open.
+    if (token === 2) void step.shield(() => new Promise(() => {}));
+    return await Promise.resolve("ok");
+  };
+  const t = timedWorld("1m", handler, { worker: { timeout: TIMEOUT_MS, attempts: 1 } });
+  const { clock, connection } = t.world;
+  const [act, later] = [connection.act.bind(connection), clock.later.bind(clock)];
+  let isLate = false;
+  vi.spyOn(clock, "later").mockImplementation((action) => (isLate ? void clock.after(10, action) : later(action)));
+  vi.spyOn(connection, "act").mockImplementation(async (...args) => {
+    if (args[0] === "SREAD" && !isLate) {
+      isLate = true;
+      await new Promise<void>((resolve) => clock.after(TIMEOUT_MS + 5, resolve));
+    }
+    return await act(...args);
+  });
+  const job = await t.finished(await t.started());
+  expect(job).toMatchObject({ returnValue: "ok", failures: 0, interruptions: 2 });
+  isLate = false;
 });
