@@ -9,13 +9,16 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Queue, Worker } from "../../dist/index.js";
 import { processorUs, signal } from "../meter.mjs";
 import { ask, countedOf, infoOf } from "../wire.mjs";
-import { table, whole } from "./table.mjs";
+import { median, table, whole } from "./table.mjs";
 
 const QUEUE = "sleeping";
 const BASE = `emq:{${QUEUE}}:`;
 const WORKERS = 10;
 const JOBS_PER_CALL = 1000;
 const SIZE_TOLERANCE = 0.15;
+
+/** One garbage collection of the setup's objects would outweigh all that idle workers do in a period. */
+const IDLE_PERIODS = 3;
 
 /** Arguments: key prefix, the original's ID, and the first and last number. Returns the last copy's ID. */
 const COPY_JOBS = `
@@ -59,7 +62,8 @@ export async function sleepingJobs(valkey, { originals, jobs, idleMs }) {
     ];
     return `${table(head, rows)}
 
-Calls and CPU are for ${WORKERS} idle workers in one process over ${idleMs / 1000} s, and include the server's own timers.
+Calls and CPU are for ${WORKERS} idle workers in one process, and include the server's own timers.
+They are medians of ${IDLE_PERIODS} periods of ${idleMs / 1000} s.
 Each job has an empty payload and one step. A worker suspended ${whole(originals)} jobs, which took
 ${whole(originalBytes)} bytes each, and the others are copies of one of them.`;
   } finally {
@@ -89,9 +93,13 @@ async function idleCost({ url: connection, pid }, idleMs) {
   try {
     // Workers poll more often just after they start, and the process is still settling after the setup.
     await pause(idleMs * 3);
-    const before = await read();
-    await pause(idleMs);
-    const [calls, ...cpuUs] = (await read()).map((value, at) => ((value - before[at]) * 1000) / idleMs);
+    const periods = [];
+    while (periods.length < IDLE_PERIODS) {
+      const before = await read();
+      await pause(idleMs);
+      periods.push((await read()).map((value, at) => ((value - before[at]) * 1000) / idleMs));
+    }
+    const [calls, ...cpuUs] = periods[0].map((_, at) => median(periods.map((period) => period[at])));
     return [calls.toFixed(1), ...cpuUs.map(whole)];
   } finally {
     await Promise.all(workers.map((worker) => worker.close()));
