@@ -6,22 +6,18 @@ import { parseJobError } from "../../job/job-error.ts";
 import { DROPPED_RESULT, meansNothing } from "../../payload/payload-codec.ts";
 import type { ChildOutcome } from "../journal/step-commands.ts";
 import type { StepEntry, StepError } from "../journal/step-entry.ts";
-import { stepErrorOf, storedError, withFailure } from "../journal/step-errors.ts";
+import { failedEntry, stepErrorOf, storedError } from "../journal/step-errors.ts";
 
 /** Returns the entry of a call whose child has finished. */
 export function endedCall(entry: StepEntry<"call">, { isDone, value }: ChildOutcome, now: number): StepEntry {
-  const failed = (error: StepError): StepEntry<"call"> => ({
-    ...withFailure(entry, { startedAt: entry.startedAt, finishedAt: now, error }),
-    state: "failed",
-  });
-  if (!isDone) return failed(parseChildError(textOf(value)));
+  if (!isDone) return failedEntry(entry, now, parseChildError(textOf(value)));
   if (!value.startsWith(DROPPED_RESULT)) {
     return { ...entry, state: "completed", result: meansNothing(value) ? undefined : value };
   }
   const { code, message } = parseChildError(textOf(value.slice(DROPPED_RESULT.length)));
   const known = code === "payload_too_large" || code === "job_timeout" ? code : "invalid_payload";
   const error = new EchoMQError(known, `The child job completed, but its result could not be stored: ${message}`);
-  return { ...failed({ ...storedError(error), stack: undefined }), childCompleted: true };
+  return { ...failedEntry(entry, now, { ...storedError(error), stack: undefined }), childCompleted: true };
 }
 
 /**

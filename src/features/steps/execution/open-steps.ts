@@ -11,7 +11,7 @@ import type { Deadline } from "../contract/step-request.ts";
 import { type Change, takeChanges } from "../journal/journal.ts";
 import { FIELD, PREFIX } from "../journal/journal-fields.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
-import { deadlineMissed, lostRace, withFailure } from "../journal/step-errors.ts";
+import { deadlineMissed, failedEntry, lostRace } from "../journal/step-errors.ts";
 import {
   type Fate,
   type FunctionCall,
@@ -309,15 +309,10 @@ export class OpenSteps {
     const { tasks } = this.#source;
     const { call, entry, at } = wait;
     if (call.isLate === true && entry.kind === "call") {
-      const failure = { startedAt: entry.startedAt, finishedAt: at, error: deadlineMissed(entry.childError) };
+      const earlier = { ...entry, failed: call.entry.failed, failures: call.entry.failures };
+      const failed = failedEntry(earlier, at, deadlineMissed(entry.childError));
       const childCompleted = entry.state === "completed" || entry.childCompleted;
-      const failed = {
-        ...withFailure({ ...entry, failed: call.entry.failed, failures: call.entry.failures }, failure),
-        state: "failed",
-        childCompleted,
-        childError: undefined,
-      } as const;
-      tasks.spawn(tasks.record(call, failed, ...childTime(entry)));
+      tasks.spawn(tasks.record(call, { ...failed, childCompleted, childError: undefined }, ...childTime(entry)));
     } else if (entry.state === "completed") {
       tasks.spawn(tasks.record(call, await tasks.readable(wait), ...childTime(entry)));
     } else {

@@ -22,11 +22,6 @@ export function hasStale({ fields }: Journal): boolean {
   return fields.has(FIELD.stale);
 }
 
-/** Whether this new state of a step discards the stale ones. */
-export function dropsStale(journal: Journal, { state }: StepEntry): boolean {
-  return hasStale(journal) && state !== "waiting";
-}
-
 /**
  * Whether a step is stale unless the replay calls it in time. A race that began before the failure stays decided, and
  * its losers stay cancelled and undone.

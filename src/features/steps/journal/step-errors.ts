@@ -80,6 +80,11 @@ export function withFailure<Entry extends FallibleEntry>(entry: Entry, failure: 
   return { ...entry, failed: (entry.failed ?? 0) + 1, failures };
 }
 
+/** Returns the entry of a step that ends with this error. The failure counts from the start of the step. */
+export function failedEntry<Entry extends FallibleEntry>(entry: Entry, finishedAt: number, error: StepError): Entry {
+  return { ...withFailure(entry, { startedAt: entry.startedAt, finishedAt, error }), state: "failed" };
+}
+
 /** The error that a failed step throws. */
 export function stepFailed(stepName: string, { kind, failures = [], failed = 1, child }: StepEntry): EchoMQError {
   const step = publicName(stepName);

@@ -3,6 +3,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { JobPlace } from "../../command/job-place.ts";
+import { placeOf } from "../../flow/read/flow-children.ts";
 import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
 import { byStart, type Journal, publicName } from "../journal/journal.ts";
 import { readEntries } from "../journal/journal-reader.ts";
@@ -82,7 +83,7 @@ export function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
     for: entry.for,
     message,
     winner: entry.winner,
-    child: child && { id: child.substituteId ?? child.id, queueName: child.queueName },
+    child: child && placeOf(child),
     // Members after a spread are slow to add (bench/suite/dashboard.mjs).
     ...(state === "waiting" && entry.limiter !== undefined && { limiter: entry.limiter }),
   };

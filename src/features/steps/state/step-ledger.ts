@@ -16,10 +16,10 @@ import {
   STEPS_BYTES_MAX,
 } from "../journal/journal.ts";
 import { FIELD, type JournalField } from "../journal/journal-fields.ts";
-import { dropsStale, isStale, returnedMessage } from "../journal/stale-steps.ts";
+import { hasStale, isStale, returnedMessage } from "../journal/stale-steps.ts";
 import type { StepEntry, StepState } from "../journal/step-entry.ts";
 import { epochFor, newKey, wasJustDiscarded } from "../journal/step-epochs.ts";
-import { invalidStep, resultTooLarge, withFailure } from "../journal/step-errors.ts";
+import { failedEntry, invalidStep, resultTooLarge } from "../journal/step-errors.ts";
 import { WAIT_MS_MIN } from "../journal/step-times.ts";
 import { isKind, type StepCall } from "./step-call.ts";
 import type { RunState } from "./step-fate.ts";
@@ -208,8 +208,7 @@ export class StepLedger {
   fitted(name: string, entry: StepEntry, now: number): StepEntry {
     if (entry.result === undefined || entry.kind === "wait") return entry;
     if (this.#bytes + entry.result.length <= this.#limits.bytes) return entry;
-    const failure = { startedAt: entry.startedAt, finishedAt: now, error: resultTooLarge(name, LIMITS.bytes) };
-    const failed = { ...withFailure(entry, failure), state: "failed", result: undefined } as const;
+    const failed = { ...failedEntry(entry, now, resultTooLarge(name, LIMITS.bytes)), result: undefined } as const;
     return failed.kind === "call" ? { ...failed, childCompleted: true } : failed;
   }
 
@@ -228,8 +227,9 @@ export class StepLedger {
     if (kind === "rollback") this.#rolledBackAt = Math.max(this.#rolledBackAt, order);
   }
 
-  #dropStale(outcome: StepEntry): Change[] {
-    if (!dropsStale(this.journal, outcome)) return [];
+  /** The first new outcome discards the stale steps. */
+  #dropStale({ state }: StepEntry): Change[] {
+    if (!hasStale(this.journal) || state === "waiting") return [];
     const { uncalled } = this.#state.position;
     // A step whose effect has not been undone keeps its result, so that its undo is not forgotten.
     const isDropped = (name: string, entry: StepEntry) => isStale(this.journal, entry) && !owesUndo(this.journal, name);
