@@ -25,7 +25,7 @@ export type JobStatus =
   /** Dead of an error, and its clean-up has succeeded. */
   | "undone"
   /** Dead without steps, because a deadline or its parent stopped it. */
-  | "stopped"
+  | "aborted"
   /** Dead, and a user cancelled it before or after that. Also a workflow that a deadline or its parent stopped. */
   | "cancelled"
   /** Dead, and an undo or a clean-up step has failed or never ran. */
@@ -105,6 +105,6 @@ function statusOf(marks: Omit<JobMarks, "status">, isUndoing: boolean): JobStatu
   }
   if (cleanUp === "failed") return "clean_up_failed";
   if (userReason !== undefined) return "cancelled";
-  if (stopReason !== undefined) return hasSteps ? "cancelled" : "stopped";
+  if (stopReason !== undefined) return hasSteps ? "cancelled" : "aborted";
   return cleanUp === "done" ? "undone" : "failed";
 }
