@@ -46,6 +46,7 @@ export const COMPUTING = globs([
   "guarantees/backlog",
   "project/package/*",
   "project/browser/site",
+  "unit/cli/demo/file-ids",
   "unit/{features,protocol,transition}/**/*",
   "unit/integrations/**/*.prop",
   "unit/integrations/testing/check/*",

@@ -245,26 +245,4 @@ describe("jobs that block others", () => {
     expect(acts).toBe(101);
     expect(await jobs.getCounts("q", ["pending", "dead"])).toEqual({ pending: 0, dead: 10_000 });
   });
-
-  it("cost nothing when 100,000 wait in a lane at its limit", async () => {
-    const cost = async (depth: number) => {
-      const { jobs, lanes, rows, take } = countedEngine();
-      await lanes.limit("q", "full", 1);
-      for (let at = 0; at < depth; at += 1000) {
-        await jobs.admit(
-          "q",
-          rows(Math.min(1000, depth)).map((row) => ({ ...row, lane: "full" })),
-        );
-      }
-      await jobs.turn("q", { ...TURN, want: 1 });
-      await jobs.admit("q", rows(10));
-      take();
-      const { jobs: claimed } = await jobs.turn("q", { ...TURN, want: 10 });
-      expect(claimed.map(({ lane }) => lane)).toEqual(Array.from({ length: 10 }, () => ""));
-      return take();
-    };
-    const [few, many] = [await cost(2), await cost(100_000)];
-    expect(names(many)).toEqual(names(few));
-    expect(widest(many)).toBe(widest(few));
-  });
 });

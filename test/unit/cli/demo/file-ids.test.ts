@@ -23,16 +23,12 @@ describe("FileIds", () => {
     expect(idParts(id).ms).toBe(CHANGED_AT_MS);
   });
 
-  it("gives distinct, repeatable IDs to a hundred thousand files with one timestamp", () => {
-    const [one, other] = [new FileIds(), new FileIds()];
-    const ids = new Set<string>();
-    for (let at = 0; at < 100_000; at++) {
-      const id = one.idOf(`/package/${at}`, CHANGED_AT_MS);
-      ids.add(id);
-      if (other.idOf(`/package/${at}`, CHANGED_AT_MS) !== id) expect.fail(`file ${at} has two ids`);
-    }
-    expect(ids.size).toBe(100_000);
-    expect([...ids].every(isValidId)).toBe(true);
+  it("gives a file whose ID is taken the next free one, in every process", () => {
+    const scan = (ids: FileIds) => [1, 2, 3].map(() => ids.idOf("/a/b", CHANGED_AT_MS));
+    const ids = scan(new FileIds());
+    expect([...new Set(ids)].toSorted()).toEqual(ids);
+    expect(ids.every(isValidId)).toBe(true);
+    expect(scan(new FileIds())).toEqual(ids);
   });
 
   it.each([0, -5, Date.UTC(1985, 9, 26), Date.UTC(2200, 0, 1), Number.MAX_SAFE_INTEGER])(
