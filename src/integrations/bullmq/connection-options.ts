@@ -99,7 +99,9 @@ export function connectionOf(connection: unknown): ConnectionInput {
     // Following `select()` would hide the jobs that 0.2.0 stored in the database of these options.
     options = connection.options ?? {};
     if (connection.isCluster === true && connection.startupNodes !== undefined) {
-      const own = { ...(options["redisOptions"] as Options), ...pick(options, ["natMap", "enableOfflineQueue"]) };
+      const ofNodes = (options["redisOptions"] ?? {}) as Options;
+      const enableOfflineQueue = options["enableOfflineQueue"] ?? ofNodes["enableOfflineQueue"];
+      const own = { ...ofNodes, ...pick(options, ["natMap"]), enableOfflineQueue };
       return { ...settingsOf(own), cluster: connection.startupNodes.map(addressOf) };
     }
     if (Object.keys(pick(options, ["url", "host", "path"])).length === 0) throw unsupported("this kind of client");

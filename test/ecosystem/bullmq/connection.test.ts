@@ -45,6 +45,16 @@ it("translates ioredis options and clients", () => {
 });
 
 it.each([
+  [{ enableOfflineQueue: false }, "fail"],
+  [{ enableOfflineQueue: false, redisOptions: { enableOfflineQueue: true } }, "fail"],
+  [{ redisOptions: { enableOfflineQueue: false } }, "fail"],
+  [{ enableOfflineQueue: true, redisOptions: { enableOfflineQueue: false } }, undefined],
+])("a cluster client with %j has offline: %s", (options, offline) => {
+  const cluster = { duplicate: () => cluster, isCluster: true, startupNodes: ["b:7001"], options };
+  expect(connectionOf(cluster)).toEqual({ cluster: [{ host: "b", port: 7001 }], offline });
+});
+
+it.each([
   [{}, 120_000],
   [{ maxRetriesPerRequest: null }, 120_000],
   [{ maxRetriesPerRequest: 0 }, 5000],
