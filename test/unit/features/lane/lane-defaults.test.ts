@@ -203,7 +203,9 @@ describe("slot fairness", () => {
     world.worker(handler, { concurrency: 4 });
     await world.advance(2000);
     const [next = ""] = (await world.queue.listIds("pending", { lane: "slow" })).ids;
-    expect((await world.queue.explain(next)).text).toContain("less busy lanes get free slots first");
+    expect((await world.queue.explain(next)).text).toMatch(
+      /In its lane "\w+", \d+ jobs? (is|are) active, and less busy lanes get free slots first/,
+    );
     expect(fastMs / (4 * 2000)).toBeCloseTo(share, 1);
   });
 
