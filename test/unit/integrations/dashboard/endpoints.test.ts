@@ -1,0 +1,526 @@
+/** The replies of the page's endpoints, and what each action changes and leaves alone. */
+
+/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
+/* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
+
+import { describe, expect, it, onTestFinished } from "vitest";
+import { FlowProducer, type Handler, UnrecoverableError } from "../../../../src/index.ts";
+import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { VIRTUAL_EPOCH_MS as START, type TestWorld } from "../../../../src/integrations/testing/index.ts";
+import { blockingWorld, chargeAndShip } from "../../features/steps/blocking/blocking-world.ts";
+import { failing, stepWorld, untilAborted } from "../../features/steps/step-world.ts";
+
+const HOUR_MS = 3_600_000;
+
+function pageOf({ connection }: TestWorld, queue: string, options: Partial<DashboardOptions> = {}) {
+  const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
+  onTestFinished(() => dashboard.close());
+  const open = (path: string, init?: RequestInit) => dashboard.fetch(new Request(`http://localhost/${path}`, init));
+  const read = (name: string, input = {}) =>
+    open(`_api/${name}?input=${encodeURIComponent(JSON.stringify({ queue, ...input }))}`);
+  const headers = { "Content-Type": "application/json; charset=utf-8" };
+  return {
+    open,
+    read,
+    get: async (name: string, input = {}) => await (await read(name, input)).json(),
+    post: async (name: string, input = {}) =>
+      await (await open(`_api/${name}`, { method: "POST", headers, body: JSON.stringify({ queue, ...input }) })).json(),
+  };
+}
+
+function setup(handler: Handler = () => {}, options: Partial<DashboardOptions> = {}) {
+  const site = stepWorld(handler);
+  return { ...site, ...pageOf(site.world, "q", { queues: ["q", "idle"], ...options }) };
+}
+
+/** The page of a queue without a worker. In the queue `q`, a `part` completes, and a `bad` job dies and is deleted. */
+function idleSetup() {
+  const { world } = stepWorld({ part() {}, bad: failing("no") }, { worker: { attempts: 1, removeOnFail: true } });
+  const flows = new FlowProducer({ connection: world.connection });
+  onTestFinished(() => flows.close());
+  return { world, flows, queue: world.queue("idle"), ...pageOf(world, "idle", { queues: ["idle", "q"] }) };
+}
+
+const many = (length: number, fields = {}) => Array.from({ length }, () => ({ name: "part", data: {}, ...fields }));
+const conflict = (text: string) => ({ code: "state", message: expect.stringContaining(text) });
+
+const giveUp = () => Promise.reject(new UnrecoverableError("no"));
+
+describe("a job's page", () => {
+  const PLAIN = {
+    hasJournal: false,
+    isWorkflow: false,
+    hasFailingChildren: false,
+    waitsForMessage: false,
+    isRetrying: false,
+    isCancelled: false,
+    hasUndosLeft: false,
+    hasChildren: false,
+    hasParents: false,
+    isInFlow: false,
+    diedOfChild: false,
+    isOver: false,
+  };
+  const flagsOf = (job: object) => Object.keys(PLAIN).filter((flag) => job[flag] !== false);
+
+  it("shows a delayed job's options, and only the absence of a removed one", async () => {
+    const { get, post, queue } = setup();
+    const options = { jobId: "june", priority: 3, attempts: 4, timeout: 5000, tags: ["eu"], delay: "1h" } as const;
+    const { id } = await queue.add("report", {}, options);
+    const details = { jobId: "june", priority: 3, tags: ["eu"], attemptsMax: 4, timeoutMs: 5000, createdAt: START };
+    expect(await get("job", { id })).toEqual({
+      ...PLAIN,
+      state: "scheduled",
+      reasons: expect.arrayContaining([{ kind: "delayed", text: expect.any(String), blockers: [] }]),
+      dueAt: START + HOUR_MS,
+      logs: [],
+      logCount: 0,
+      details: { ...details, name: "report", attempts: 0, attempt: 0, history: [] },
+    });
+    await post("changeJob", { id, change: "remove" });
+    const gone = { ...PLAIN, state: "absent", reasons: expect.any(Array), logs: [], logCount: 0 };
+    expect(await get("job", { id })).toEqual(gone);
+    expect(await get("steps", { id })).toMatchObject({ code: "job_removed" });
+    expect(await get("flow", { id })).toMatchObject({ nodes: [{ id, state: "absent" }], edges: [] });
+    expect(await get("output", { id })).toEqual({ rows: [], isCut: false });
+    expect(await get("retryPreview", { id, isFlow: true })).toEqual([]);
+  });
+
+  it("shows a dead job's error and times, shortens its log lines, and notes a later cancellation", async () => {
+    const { get, post, started, worker } = setup(async (job) => {
+      for (const length of [2000, 2001]) await job.log("x".repeat(length));
+      throw new RangeError("no");
+    });
+    const { id } = await started({ attempts: 1 });
+    const job = await get("job", { id });
+    const error = { name: "RangeError", message: "no" };
+    expect(job).toMatchObject({
+      ...PLAIN,
+      logs: [{ line: "x".repeat(2000) }, { line: `${"x".repeat(2000)}…` }],
+      details: { error, history: [{ error }], worker: worker.id, startedAt: START, finishedAt: START },
+    });
+    expect(await post("changeJob", { id, change: "cancel" })).toEqual({});
+    expect(flagsOf(await get("job", { id }))).toEqual(["isCancelled"]);
+  });
+
+  const child = { queueName: "idle", name: "box" };
+  const workflow = ["hasJournal", "isWorkflow"];
+
+  it.each<[object, string[], Handler]>([
+    [{ kind: "sleep", names: [] }, workflow, (_, { step }) => step.sleep("nap", "1h")],
+    [
+      { kind: "call", names: [] },
+      [...workflow, "hasChildren", "isInFlow"],
+      (_, { step }) => Promise.all([step.sleep("nap", "1h"), step.call("ship", child)]),
+    ],
+    [
+      { kind: "wait", names: ["a", "b", "c"] },
+      [...workflow, "waitsForMessage"],
+      (_, { step }) => Promise.all([step.sleep("nap", "1h"), step.wait("vote", { for: ["a", "b", "c", "d"] })]),
+    ],
+  ])("says that a workflow waits for %j", async (waitsFor, flags, handler) => {
+    const { get, queue, world } = setup(handler);
+    const { id } = await queue.add("flow", {});
+    await world.clock.settle();
+    const job = await get("job", { id });
+    expect([job.waitsFor, flagsOf(job)]).toEqual([waitsFor, flags]);
+  });
+
+  it("links a parent to five children, and says when one has taken it down", async () => {
+    const { get, flows, world } = idleSetup();
+    const { job, children } = await flows.add({ ...child, children: many(6, { queueName: "idle" }) });
+    const [parent, first] = [{ id: job.id }, { id: children[0]!.job.id }];
+    const waiting = await get("job", parent);
+    expect(waiting.reasons[0].blockers).toHaveLength(5);
+    expect([flagsOf(waiting), flagsOf(await get("job", first))]).toEqual([
+      ["hasChildren", "isInFlow"],
+      ["hasParents", "isInFlow"],
+    ]);
+    const doomed = await flows.add({ ...child, children: [{ name: "bad", queueName: "q" }] });
+    await world.clock.settle();
+    const dead = await get("job", { id: doomed.job.id });
+    expect([flagsOf(dead), dead.failedChild]).toEqual([["hasChildren", "isInFlow", "diedOfChild"], undefined]);
+  });
+
+  it("reads a value above 1 MiB only on request, and downloads it as it is", async () => {
+    const { get, read, queue } = idleSetup();
+    const add = async (bytes: number) => ({ id: (await queue.add("a", "x".repeat(bytes - 2))).id, field: "payload" });
+    const [fits, large, small] = [await add(2 ** 20), await add(2 ** 20 + 1), await add(3)];
+    expect(await get("content", large)).toEqual({ preview: { kind: "large", text: "", bytes: 2 ** 20 + 1 } });
+    for (const input of [fits, { ...large, force: true }])
+      expect((await get("content", input)).preview.kind).toBe("truncated");
+    const file = await read("download", small);
+    expect([await file.text(), file.headers.get("Content-Disposition")]).toEqual(['"x"', "attachment"]);
+    const missing = { ...small, field: "result" };
+    expect([await get("content", missing), (await read("download", missing)).status]).toEqual([{}, 404]);
+  });
+});
+
+describe("a workflow", () => {
+  it("previews what a cancellation undoes and what a retry repeats", async () => {
+    const { get, started, queue, world } = setup(async (_, { step }) => {
+      await step.run("reserve", () => 1, { undo() {} });
+      await step.run("log", () => "x".repeat(200));
+      await step.run("charge", () => 1, { undo() {} });
+      await step.wait("go");
+    });
+    const { id } = await started();
+    for (let sent = 0; sent < 21; sent++) await queue.send(id, "note");
+    await world.drain();
+    expect(await get("cancelPreview", { id })).toEqual({
+      undos: { names: ["charge", "reserve"], count: 2 },
+      messages: { names: Array.from({ length: 20 }, () => "note"), count: 21 },
+    });
+    const page = await get("steps", { id, search: " LOG " });
+    expect(page.rows).toMatchObject([{ name: "log", excerpt: `"${"x".repeat(159)}`, resultBytes: 202 }]);
+    expect([page.messages.length, page.earlier, page.later, page.pollMs]).toEqual([20, undefined, undefined, 2000]);
+    await queue.send(id, "go");
+    await world.drain();
+    expect(await get("redoneSteps", { id, step: "charge" })).toEqual({ names: ["charge", "go"], count: 2 });
+  });
+
+  it("that was undone is neither edited nor retried without a step to rerun from", async () => {
+    const { world, queue } = blockingWorld((_, { charge }) => charge().then(giveUp));
+    const { get, post } = pageOf(world, "shop");
+    const { id } = await queue.add("order", {});
+    await world.drain();
+    expect(await get("job", { id })).toMatchObject({ isOver: true, hasUndosLeft: false });
+    const edit = { id, payload: "1", retry: true, keepResults: true };
+    expect([await post("editJob", edit), await get("retryPreview", { id })]).toEqual([
+      conflict("This workflow was undone"),
+      conflict("This workflow was undone"),
+    ]);
+    expect(await post("changeJob", { id, change: "retryFlow" })).toEqual(conflict("of this flow was undone"));
+    expect(await get("retryPreview", { id, fromStep: "charge" })).toMatchObject([{ kind: "repeats_undone" }]);
+    expect(await queue.getJob(id)).toMatchObject({ state: "dead", data: {} });
+    expect(await post("editJob", { ...edit, retry: false })).toEqual({});
+    expect(await queue.getJob(id)).toMatchObject({ state: "dead", data: 1 });
+  });
+
+  it("whose clean-up failed warns before a removal, and is left out of a retry", async () => {
+    const { get, post, started } = setup((_, { step }) => step.run("charge", () => 1, { undo: giveUp }).then(giveUp));
+    const { id } = await started();
+    expect(await get("job", { id })).toMatchObject({ cleanUp: "failed", hasUndosLeft: true });
+    expect(await post("editJob", { id, payload: "1", retry: true })).toEqual(conflict("clean-up failed"));
+    const preview = (change: string, more = {}) => get("bulkPreview", { state: "dead", change, ...more });
+    const nothing = { consequences: [], skips: [] };
+    expect([await preview("retry"), await preview("remove", { ids: [id] })]).toEqual([
+      { ...nothing, skips: ["clean_up_failed"] },
+      { ...nothing, consequences: [{ kind: "loses_undos", count: 1, jobs: [{ id, queueName: "q" }] }] },
+    ]);
+    expect(await preview("remove", { ids: [id], state: "completed" })).toEqual(nothing);
+  });
+
+  it("can be edited once it has completed, but not while it runs", async () => {
+    const { post, queue, world, started } = setup(({ data }, { step }) =>
+      step.run("work", data === "long" ? untilAborted : () => 1),
+    );
+    const [completed, running] = [await started(), await queue.add("flow", "long")];
+    await world.clock.settle();
+    const edit = ({ id }: { id: string }) => post("editJob", { id, payload: "2", retry: false });
+    expect([await edit(completed), await edit(running)]).toEqual([{}, conflict("is running")]);
+    expect([(await queue.getJob(completed.id))?.data, (await queue.getJob(running.id))?.data]).toEqual([2, "long"]);
+  });
+
+  it("that is blocked is one failure, which can be tried again or completed by hand", async () => {
+    const { world, place, triesOf, read } = blockingWorld(chargeAndShip);
+    const { get, post } = pageOf(world, "shop");
+    const id = await place({ removeOnComplete: false });
+    const { blocked } = await read(id);
+    const group = { cause: "Error: ship is down", count: 1, stoppedCount: 0, names: ["order"], steps: ["ship"] };
+    expect(await get("failures")).toMatchObject({
+      total: 0,
+      retrying: { total: 0, groups: [] },
+      blocked: { total: 1, groupCount: 1, groups: [{ ...group, codes: [], nextAttemptAt: blocked?.retryAt }] },
+    });
+    expect(await get("count", { blocked: true })).toMatchObject({ count: 1, stopped: 0 });
+    const tries = triesOf("ship");
+    expect(await post("changeJob", { id, change: "tryBlocked" })).toEqual({});
+    await world.clock.advance(10);
+    expect(triesOf("ship")).toBe(tries + 1);
+    await post("completeStep", { id, step: "ship", payload: '"parcel"' });
+    await world.clock.advance("1m");
+    expect((await get("steps", { id })).rows[1]).toMatchObject({ state: "completed", excerpt: '"parcel"' });
+  });
+});
+
+describe("a list", () => {
+  it("is counted up to now, or up to an earlier time", async () => {
+    const { get, queue, world } = idleSetup();
+    await queue.addBulk(many(2));
+    world.clock.shift(10);
+    await queue.add("other", {});
+    const counted = (count: number, until = START + 10) => ({ count, suspended: 0, stopped: 0, until });
+    expect(await get("count", { state: "pending" })).toEqual(counted(3));
+    expect(await get("count", { state: "pending", name: "other" })).toEqual(counted(1));
+    expect(await get("count", { until: START + 5 })).toEqual(counted(2, START + 5));
+    expect(await get("cancelCount", { until: START + 5 })).toEqual({ count: 2, marked: 0, until: START + 5 });
+  });
+
+  it("is changed in batches of 200 and never beyond the limit, and logged as one action", async () => {
+    const { get, post, queue } = idleSetup();
+    await queue.addBulk(many(203));
+    expect((await get("jobs", { state: "pending" })).jobs).toHaveLength(50);
+    const remove = (more: object) => post("bulk", { state: "pending", change: "remove", ...more });
+    expect(await remove({ limit: 0 })).toMatchObject({ count: 0 });
+    const { count, cursor } = await remove({ limit: 202 });
+    expect([count, await remove({ limit: 2, cursor }), await queue.count()]).toEqual([200, { count: 2 }, 1]);
+    expect(await get("activity", { queue: undefined })).toMatchObject([{ count: 202 }, { count: 0 }]);
+  });
+
+  it("has the latest dead job first, and its groups have their codes, the largest first", async () => {
+    const { get, queue, world } = setup(({ name, data }) => {
+      throw Object.assign(new Error(String(data)), { code: name.toUpperCase() });
+    });
+    for (const name of "abcde") {
+      await queue.add(name, name === "e" ? "rare" : "common", { attempts: 1 });
+      await world.drain();
+      world.clock.shift(10);
+    }
+    expect((await get("jobs", { state: "dead" })).jobs.map(({ name }) => name).join("")).toBe("edcba");
+    expect(await get("failures")).toMatchObject({
+      examined: 5,
+      total: 5,
+      groups: [
+        { cause: "Error: common", count: 4, names: ["d", "c", "b"], codes: ["D", "C", "B"], latest: { name: "d" } },
+        { cause: "Error: rare", count: 1, steps: [] },
+      ],
+    });
+  });
+
+  it("of retrying jobs shows the earliest next attempt", async () => {
+    const { get, started } = setup(failing("no"));
+    for (const delay of ["2h", "1h"] as const) await started({ attempts: 2, backoff: { type: "fixed", delay } });
+    expect((await get("failures")).retrying.groups).toMatchObject([{ count: 2, nextAttemptAt: START + HOUR_MS }]);
+  });
+
+  it("of all queues goes on with the next state after a full page, and is searched by custom ID", async () => {
+    const { get, queue } = idleSetup();
+    await queue.addBulk(many(50));
+    await queue.add("late", {}, { delay: "1h", jobId: "Order-7" });
+    const list = (input: object) => get("allJobs", { queue: undefined, ...input });
+    const { rows, cursor } = await list({});
+    const late = { rows: [expect.objectContaining({ name: "late", queue: "idle" })] };
+    expect([rows.length, await list({ cursor }), await list({ search: " ORDER-7 " })]).toEqual([50, late, late]);
+  });
+
+  it("of flows has the latest dead one first, and then the oldest that waits", async () => {
+    const { get, flows, world } = idleSetup();
+    for (const name of ["old dead", "new dead", "old", "new"]) {
+      const children = [{ name: "bad", queueName: name.endsWith("dead") ? "q" : "idle" }];
+      await flows.add({ name, queueName: "idle", children });
+      await world.clock.settle();
+      world.clock.shift(10);
+    }
+    const { rows, roots, isTruncated } = await get("flows", { queue: undefined });
+    expect(rows.map(({ name, cause }) => `${name}: ${cause.problem}`)).toEqual([
+      "new dead: missing",
+      "old dead: missing",
+      "old: no-workers",
+      "new: no-workers",
+    ]);
+    expect([roots.map(({ name }) => name), isTruncated]).toEqual([["old", "new"], false]);
+  });
+});
+
+describe("a flow's graph", () => {
+  it("has every child once all have completed, with edges to their parent", async () => {
+    const { get, flows, world } = idleSetup();
+    const { job, children } = await flows.add({ name: "a", queueName: "idle", children: many(9, { queueName: "q" }) });
+    await world.clock.settle();
+    const { nodes, edges, isTruncated } = await get("flow", { id: job.id });
+    expect([nodes.map(({ collapsed }) => collapsed), isTruncated]).toEqual([many(10).map(() => 0), false]);
+    expect(edges.sort()).toEqual(children.map((child) => [`${child.job.id}:q`, `${job.id}:idle`]).sort());
+  });
+
+  it("ends at 150 jobs, also when it is opened on a child", async () => {
+    const { get, flows } = idleSetup();
+    const { children } = await flows.add({ name: "a", queueName: "idle", children: many(150, { queueName: "idle" }) });
+    const { nodes, edges, isTruncated } = await get("flow", { id: children[0]!.job.id });
+    expect([nodes.length, nodes[1].name, edges.length, isTruncated]).toEqual([150, "a", 149, true]);
+  });
+});
+
+describe("a queue's page", () => {
+  it("runs, skips, pauses, resumes and removes a scheduler", async () => {
+    const { get, post, queue, world } = setup();
+    const pattern = "0 * * * *";
+    world.clock.shift(HOUR_MS - 1000);
+    await queue.upsertJobScheduler("hourly", { pattern }, { name: "tick", data: "secret" });
+    const change = (change: string) => post("changeScheduler", { id: "hourly", change });
+    const hours = (...each: number[]) => each.map((hour) => START + hour * HOUR_MS);
+    const row = { queue: "q", id: "hourly", name: "tick", pattern, tz: "UTC", isPaused: false, fired: 0, skipped: 0 };
+    expect(await get("schedulers")).toEqual({ rows: [{ ...row, next: hours(1, 2, 3) }], isTruncated: false });
+    await world.clock.advance("2s");
+    expect([await change("skip"), await change("run")]).toEqual([{}, {}]);
+    await world.drain();
+    expect(await world.added("q")).toHaveLength(2);
+    expect((await get("schedulers")).rows).toMatchObject([
+      {
+        fired: 1,
+        lastAt: world.clock.now(),
+        lastJob: { name: "tick", state: "completed" },
+        skipped: 1,
+        skippedAt: expect.any(Number),
+        skipReason: "it was skipped on request",
+        next: hours(3, 4, 5),
+      },
+    ]);
+    const paused: unknown[] = [];
+    for (const each of ["pause", "resume", "remove"]) {
+      await change(each);
+      paused.push((await get("schedulers")).rows[0]?.isPaused);
+    }
+    expect(paused).toEqual([true, false, undefined]);
+    expect([await change("pause"), await change("run")]).toEqual([conflict("no longer"), conflict("no longer")]);
+  });
+
+  it("sets and exempts a lane's limits, and writes nothing if the rate is invalid", async () => {
+    const { get, post, queue } = idleSetup();
+    const rate = { max: 5, duration: "1s", way: "window" };
+    const form = { lane: "a", concurrency: 3, weight: 2, rate, maxWaiting: 7, isOrdered: null };
+    const ownAfter = async (change: object) => {
+      await post("setLane", { ...form, ...change });
+      return (await queue.lane("a").status()).own;
+    };
+    expect(await ownAfter({ rate: { ...rate, duration: "soon" } })).toEqual({});
+    expect(await ownAfter({})).toMatchObject({ limit: 3, rate: { max: 5 }, maxWaiting: 7 });
+    expect(await ownAfter({ concurrency: false, maxWaiting: undefined })).toMatchObject({
+      limit: false,
+      maxWaiting: 7,
+    });
+    expect(await ownAfter({ isOrdered: true, maxWaiting: false })).toMatchObject({ ordered: true, maxWaiting: false });
+    expect(await get("lanes", { lane: "a" })).toMatchObject({
+      lanes: [{ lane: "a", weight: 2, limit: 1, isOrdered: true }],
+      isTruncated: false,
+    });
+  });
+
+  it("limits one job name, sets the retention, and pauses a worker or a lane", async () => {
+    const { get, post, queue, worker, started } = setup();
+    await started();
+    await post("setLimits", { name: "sms", rate: { max: 5, duration: "1s", way: "window" } });
+    await post("keepCompleted", { count: 7 });
+    expect(await post("changeQueue", { change: "pause", lane: "a" })).toEqual({});
+    expect(await post("changeWorker", { id: worker.id, change: "pause" })).toEqual({});
+    expect(await post("changeWorker", { id: "nobody", change: "resume" })).toEqual(conflict("no longer"));
+    const page = await get("queue");
+    expect(page).toMatchObject({ isPaused: false, workerCount: 0, limits: { names: { sms: { max: 5 } } } });
+    expect([page.limits.rate, page.retention]).toEqual([undefined, (await queue.retention()).removeOnComplete]);
+    expect(JSON.stringify(page.retention)).toContain("7");
+    expect(await get("workers")).toMatchObject({ rows: [{ queue: "q", isPaused: true }], total: 1 });
+    expect(await get("definition")).toEqual({ isDefined: false });
+  });
+
+  it("has statistics by the minute for three hours, and by the hour beyond", async () => {
+    const { get } = idleSetup();
+    const periods = await Promise.all(["1h", "3h", "24h"].map((last) => get("stats", { last })));
+    expect(periods.map(({ points }) => points.length)).toEqual([60, 180, 24]);
+  });
+
+  it("deletes a foreign key only in a repair that may destroy data", async () => {
+    const { get, post, world } = idleSetup();
+    const key = "emq:{idle}:stray";
+    await world.connection.command(["SET", key, "1"]);
+    expect(await get("doctor")).toMatchObject({ isClean: false, findings: [{ key }] });
+    const existsAfter = async (destroy: boolean) => {
+      await post("repair", { destroy });
+      return await world.connection.command(["EXISTS", key]);
+    };
+    expect([await existsAfter(false), await existsAfter(true)]).toEqual([1, 0]);
+  });
+
+  it("adds JSON without rounding it, with the form's options", async () => {
+    const { post, read, world } = idleSetup();
+    const options = { lane: "a", priority: 2, jobId: "june" };
+    const { id } = await post("addJob", { name: "sum", payload: "[ 9007199254740993 ]", delay: "1m", ...options });
+    expect(await (await read("download", { id, field: "payload" })).text()).toBe("[9007199254740993]");
+    expect(await world.added("idle")).toMatchObject([{ id, name: "sum", delayMs: 60_000, ...options }]);
+  });
+});
+
+describe("the server", () => {
+  it("lists the streams of the shown queues by name, with their groups", async () => {
+    const { get, world } = idleSetup();
+    for (const key of ["q}:stream:b", "q}:stream:a", "hidden}:stream:c"])
+      await world.connection.command(["XADD", `emq:{${key}`, "*", "a", "1"]);
+    await world.connection.command(["XGROUP", "CREATE", "emq:{q}:stream:a", "audit", "0"]);
+    expect(await get("streams", { queue: undefined })).toMatchObject({
+      rows: [
+        { queue: "q", name: "a", length: 1, groups: [{ name: "audit", lag: 1 }] },
+        { queue: "q", name: "b", length: 1, groups: [] },
+      ],
+      isTruncated: false,
+    });
+    await world.connection.command(["DEL", "emq:{q}:stream:a", "emq:{q}:stream:b"]);
+  });
+
+  it("repeats a list for almost two seconds, but never a value that an operator decides on", async () => {
+    const { get, queue, world } = idleSetup();
+    const { id } = await queue.add("a", 1);
+    const readAfter = async (ms: number) => {
+      world.clock.shift(ms);
+      const counts = [(await get("jobs")).jobs.length, (await get("count")).count, (await get("cancelCount")).count];
+      return [...counts, (await get("content", { id, field: "payload" })).preview.text].join();
+    };
+    await readAfter(0);
+    await queue.add("b", 1);
+    await queue.updateData(id, 5);
+    expect([await readAfter(1979), await readAfter(1)]).toEqual(["1,2,2,5", "2,2,2,5"]);
+  });
+
+  it("rejects a change during an outage, instead of applying it afterwards", async () => {
+    const { post, read, queue, world } = idleSetup();
+    const outage = world.faults.outage();
+    expect([await post("changeQueue", { change: "pause" }), (await read("jobs")).status]).toMatchObject([
+      { code: "disconnected" },
+      503,
+    ]);
+    outage.end();
+    expect(await queue.isPaused()).toBe(false);
+  });
+
+  it("logs a failed action, and hides an unexpected error from the page", async () => {
+    const error = new Error("secret");
+    const codec = () => {
+      throw error;
+    };
+    const { get, post, world } = setup(undefined, { codec });
+    await post("changeQueue", { queue: "other", change: "pause" });
+    expect(await post("changeQueue", { change: "pause" })).toEqual({
+      code: "internal",
+      message: "The request failed. See the dashboard's log.",
+    });
+    expect(await get("activity", { queue: undefined })).toMatchObject([
+      { outcome: "internal" },
+      { outcome: "queue_absent" },
+    ]);
+    expect(world.logger.lines).toMatchObject([{ level: "error", fields: { error } }]);
+  });
+
+  it.each([
+    [{}, { isReadOnly: false, isRedacted: false, isTextRedacted: false }],
+    [
+      { authorize: () => ({ user: "ada" }), redact: ["pin"], redactText: false },
+      { user: "ada", isReadOnly: false, isRedacted: true, isTextRedacted: false },
+    ],
+    [
+      { readOnly: true, redactText: true },
+      { isReadOnly: true, isRedacted: false, isTextRedacted: true },
+    ],
+  ])("with %j describes the viewer as %j", async (options, viewer) => {
+    expect(await setup(undefined, options).get("viewer")).toEqual(viewer);
+  });
+
+  it("lets browsers keep scripts but no pages, and compresses nothing for a framework", async () => {
+    const { open } = idleSetup();
+    const page = await open("admin/playground/", { headers: { "Accept-Encoding": "gzip" } });
+    const script = await open(`admin${/\?asset=[\w.-]+\.js/.exec(await page.text())?.[0]}`);
+    const names = ["Content-Type", "Cache-Control", "Content-Encoding"];
+    expect([page, script].map(({ headers }) => names.map((name) => headers.get(name)))).toEqual([
+      [expect.stringContaining("text/html"), "no-store", null],
+      [expect.stringContaining("javascript"), "private, max-age=31536000, immutable", null],
+    ]);
+    expect((await open("?asset=missing.js", { method: "HEAD" })).status).toBe(404);
+  });
+});

@@ -1,0 +1,243 @@
+/** The hint for each kind of mistake, and the failures that a check finds without an assertion. */
+
+import assert from "node:assert/strict";
+import { describe, expect, it } from "vitest";
+import { defineQueue, type JobOptions, type Step, snooze, UnrecoverableError } from "../../../../../src/index.ts";
+import { checkFaults, type FaultScenario, VIRTUAL_EPOCH_MS } from "../../../../../src/integrations/testing/index.ts";
+import { billing, createFakes, failureOf, jobs } from "./scenarios.ts";
+
+type Fakes = ReturnType<typeof createFakes>;
+
+const QUICK_RETRY = { attempts: 3, backoff: "1s" } as const;
+
+/** A plain job that must have its effect once. `use` gets that effect and a way to make it a service. */
+function once(
+  use: (effect: () => void, service: Parameters<FaultScenario>[1]["service"]) => (job: { id: string }) => unknown,
+  options: JobOptions = QUICK_RETRY,
+): FaultScenario {
+  return async (world, { service }) => {
+    let count = 0;
+    const effect = () => void count++;
+    world.worker(jobs, use(effect, service));
+    await world.queue(jobs).add("bill", {}, options);
+    await world.drain();
+    assert.equal(count, 1);
+  };
+}
+
+const flows = defineQueue("flows", { workflows: { order: {}, part: {} } });
+
+/** A workflow that must charge 30 euros, in a scenario that does not wait for its result. */
+function flowing(
+  order: (fakes: Fakes, step: Step) => Promise<unknown>,
+  atEnd = (): unknown => undefined,
+): FaultScenario {
+  return async (world, tools) => {
+    const fakes = createFakes(tools);
+    tools.atEnd(atEnd);
+    const handlers = flows.handlers({
+      order: (_job, { step }) => order(fakes, step as Step),
+      part: (_job, { step }) => step.run("pay", ({ key }) => fakes.pay.charge(30, key)),
+    });
+    world.worker(flows, handlers);
+    await world.queue(flows).add("order", {});
+    await world.drain();
+    assert.equal(fakes.paid(), 30);
+  };
+}
+
+const giveUp = () => Promise.reject(new UnrecoverableError("declined"));
+
+const sending = (argumentsOf: (id: string) => unknown[]) =>
+  once((effect, service) => {
+    const send = service("send", async (..._: unknown[]) => effect());
+    return ({ id }) => send(...argumentsOf(id));
+  });
+
+it.each<[string, RegExp, FaultScenario]>([
+  ["lost-reply at bill/send", /^send was repeated with other arguments/, sending(() => [Math.random()])],
+  ["lost-reply at bill/send", /^send was repeated with the same key/, sending((id) => ["to", `mail-${id}`])],
+  ["crash at bill/send", /^send was repeated\. Pass/, sending(() => [1n])],
+  [
+    "lost-reply at bill/pay.charge",
+    /^pay.charge was repeated\. Pass/,
+    billing(({ pay }) => pay.charge(30).catch(() => pay.charge(30))),
+  ],
+  [
+    "error at bill/pay.charge",
+    /^The function did not throw the error.*rethrow\.$/,
+    billing(({ pay, db }, id) => pay.charge(30, id).catch(() => db.set("failed", true))),
+  ],
+  [
+    "lost-reply at bill/pay.charge",
+    /^The function did not throw the error.*may have gone through\.$/,
+    billing(({ pay }, id) => pay.charge(30, id).catch(() => pay.refund(id))),
+  ],
+  [
+    "error at bill/pay.charge",
+    /^The function was not tried again.*when it fails\.$/,
+    billing(({ pay }, id) => pay.charge(30, id).catch(giveUp)),
+  ],
+  [
+    "outage at bill/pay.charge",
+    /^The function gave up during the outage without throwing/,
+    billing(({ pay }, id) => pay.charge(30, id).catch(() => "later")),
+  ],
+  ["lost-reply at bill", /^bill calls no service.* and runs again.*"lost-reply at bill"/, once((effect) => effect)],
+  ["error at bill", /^bill calls no service.*no further attempt/, once((effect) => effect, { attempts: 1 })],
+  [
+    "crash at bill",
+    /^After a crash, the function runs again/,
+    once((effect, service) => {
+      const read = service("read", async () => 1);
+      return () => read().then(effect);
+    }),
+  ],
+  [
+    "http-503 at bill/post",
+    /^fetch does not throw on an error status/,
+    once((effect, service) => {
+      const post = service("post", async () => {
+        effect();
+        return new Response();
+      });
+      return () => post().then(({ status }) => status);
+    }),
+  ],
+  [
+    "lost-reply at bill/take",
+    /^take returned nothing when it was repeated/,
+    once((effect, service) => {
+      const inbox = ["letter"];
+      const take = service("take", async () => inbox.pop());
+      return async () => (await take()) && effect();
+    }),
+  ],
+  [
+    "lost-reply at bill/db.set",
+    /^The retry left out a call of pay.charge/,
+    billing(async ({ db, pay, rows }, id) => {
+      if (rows.has("billed")) return;
+      await db.set("billed", true);
+      await pay.charge(30, id);
+    }),
+  ],
+  [
+    "slow at bill/db.get",
+    /^Other steps and jobs go on during a slow call/,
+    billing(async ({ db, pay }, id) => {
+      await db.get("price");
+      await pay.charge(Date.now() - VIRTUAL_EPOCH_MS === 3000 ? 31 : 30, id);
+    }),
+  ],
+  [
+    "error at bill/pay.charge",
+    /^A retry runs the whole function again, at a later time/,
+    billing(({ pay }, id) => pay.charge(Date.now() === VIRTUAL_EPOCH_MS ? 30 : 31, id)),
+  ],
+  [
+    "replay at order/plan",
+    /^Code outside steps runs again on every replay/,
+    flowing(async ({ pay }, step) => {
+      await pay.charge(30);
+      for (const name of ["plan", "ship"]) await step.run(name, () => {});
+    }),
+  ],
+])("after %s, the hint is %s", async (only, hint, scenario) => {
+  const { message } = await failureOf(scenario, { only });
+  expect(/^Hint: (.*)/m.exec(message)?.[1], message).toMatch(hint);
+});
+
+it("numbers the jobs that a repeated handler has added, and says so in the hint", async () => {
+  const scenario: FaultScenario = async (world, tools) => {
+    const { pay, paid } = createFakes(tools);
+    const queue = world.queue(jobs);
+    world.worker(jobs, ({ data }) => (data === "plan" ? queue.add("bill", "pay").then(() => {}) : pay.charge(30)));
+    await queue.add("bill", "plan", QUICK_RETRY);
+    await world.drain();
+    assert.equal(paid(), 30);
+  };
+  const { message } = await failureOf(scenario, { only: "lost-reply at bill" });
+  expect(message).toMatch(/bill #2 completes.*bill runs again.*bill #3 runs.*Hint: bill ran again, and more jobs/s);
+});
+
+describe("although the assertions hold, a check fails for", () => {
+  it("a retry that dies of an error of its own", async () => {
+    const scenario = once((effect, service) => {
+      let isStored = false;
+      const insert = service("insert", async () => {
+        if (isStored) throw new Error("duplicate row");
+        isStored = true;
+        effect();
+      });
+      return () => insert();
+    });
+    const { message } = await failureOf(scenario, { only: "lost-reply at bill/insert" });
+    expect(message).toMatch(/bill died, although the fault was over: duplicate row\n\nHint: Every retry throws/);
+  });
+
+  it("a replay that calls other steps", async () => {
+    const scenario = flowing(async ({ pay }, step) => {
+      await step.run("pay", ({ key }) => pay.charge(30, key));
+      await step.run(`ship-${Date.now()}`, () => {});
+      await step.run("mail", () => {});
+    });
+    const { message } = await failureOf(scenario, { only: "replay at order/ship-*" });
+    expect(message).toMatch(/order is replayed.*order is blocked, although the fault is over/s);
+  });
+
+  it("an undo that gives up", async () => {
+    const scenario = flowing(({ pay }, step) => step.run("pay", ({ key }) => pay.charge(30, key), { undo: giveUp }));
+    const { message } = await failureOf(scenario, { only: "cancel at order/pay" });
+    expect(message).toMatch(/order: the undo of "pay" runs.*The clean-up of order failed/s);
+  });
+});
+
+it("cancels the outermost workflow, and reports a thrown value that is no error", async () => {
+  let runs = 0;
+  const scenario = flowing(
+    (_, step) => step.call("part", flows.job("part", {})),
+    // The two runs without faults come first.
+    () => (++runs > 2 ? Promise.reject("half done" as unknown as Error) : undefined),
+  );
+  const { message } = await failureOf(scenario, { only: "cancel at part/pay" });
+  expect(message).toMatch(/order is dead \(cancelled\).*\n\nhalf done\n\n/s);
+});
+
+it("waits for a handler that snoozes after a synchronous service has thrown", async () => {
+  const errors: unknown[] = [];
+  const scenario = once((effect, service) => {
+    const write = service("write", effect);
+    return () => {
+      try {
+        write();
+      } catch (error) {
+        errors.push(error);
+        throw snooze("5s");
+      }
+    };
+  });
+  await checkFaults(scenario, { only: "error at bill/write" });
+  expect(errors).toMatchObject([{ code: "ECONNRESET" }]);
+  expect((await failureOf(scenario, { only: "slow at bill/write" })).code).toBe("invalid_option");
+});
+
+it("does not count a slow call towards the scenario's own clock, and repeats random values", async () => {
+  const [times, randoms] = [[] as number[], new Set<number>()];
+  const scenario: FaultScenario = async (world, tools) => {
+    const { pay, paid } = createFakes(tools);
+    world.worker(jobs, ({ id }) => randoms.add(Math.random()) && pay.charge(30, id));
+    await world.queue(jobs).add("bill", {}, { delay: "1s" });
+    await world.clock.settle();
+    await world.clock.advance("2s");
+    assert.equal(paid(), 30);
+    times.push(world.clock.now() - new Date(VIRTUAL_EPOCH_MS).getTime());
+  };
+  await checkFaults(scenario, { only: "slow at bill/pay.charge" });
+  expect([times, randoms.size]).toEqual([[2000, 2000, 5000], 1]);
+});
+
+it("rejects a scenario or a final assertion that is no function", async () => {
+  const errors = [await failureOf({} as never), await failureOf((_, { atEnd }) => atEnd(true as never))];
+  expect(errors).toMatchObject([{ code: "invalid_option" }, { code: "invalid_option" }]);
+});
