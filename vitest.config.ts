@@ -89,7 +89,7 @@ export default defineConfig({
     teardownTimeout: 20_000,
     expect: { poll: { timeout: 60_000 } },
     globalSetup: ["test/support/server/global-setup.ts"],
-    setupFiles: ["test/support/random/setup.ts"],
+    setupFiles: ["test/support/random/setup.ts", ...(long ? [] : ["test/support/suite/restored-globals.ts"])],
     typecheck: {
       enabled: !long,
       include: ["test/project/types/**/*.test-d.ts"],

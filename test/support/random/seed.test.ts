@@ -15,6 +15,8 @@ const EXCEPTIONS: ReadonlySet<string> = new Set([
   "test/servers/integration/connection/whole-api.ts",
   // It never calls the generator, and only checks that it is restored.
   "test/unit/integrations/testing/check/check-faults.test.ts",
+  // It calls the generator only inside `checkFaults`, which seeds it.
+  "test/unit/integrations/testing/check/hint.test.ts",
 ]);
 
 const numbers = fc.array(fc.integer(), { minLength: 20, maxLength: 20 });

@@ -15,7 +15,8 @@ const NEXT = "next-server (v16.5.3)";
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] }));
 afterEach(() => {
   vi.runAllTimers();
-  vi.useRealTimers().restoreAllMocks().unstubAllEnvs().unstubAllGlobals();
+  // Restoring a spy on `setTimeout` puts the fake one back, so the real timers come after it.
+  vi.restoreAllMocks().useRealTimers().unstubAllEnvs().unstubAllGlobals();
 });
 
 /** Gives the process a title and signal listeners that last as long as the test. */
