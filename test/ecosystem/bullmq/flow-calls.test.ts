@@ -37,7 +37,7 @@ describe.each(["main", "other"])("with children in the queue %s", (queueName) =>
 
   it("a flow under a missing parent is rejected, and adds nothing", async () => {
     const { app } = await virtualApplication();
-    const added = await outcome(app.flows.add(leaf("a", queueName, under("none")) as FlowJob));
+    const added = await outcome(app.flows.add(leaf("a", queueName, under("none"))));
     expect(added).toEqual(["Missing key for parent job bull:main:none. addJob", -5]);
     expect(await app.otherQueue(queueName).count()).toBe(0);
   });
@@ -198,7 +198,7 @@ describe("reading children", () => {
       ...leaves("f0 f1 f2", { failParentOnFailure: true }),
       ...leaves(open(0, width)),
     ];
-    const { job } = await app.flows.add(parent("root", children as FlowJob[], "leaves"));
+    const { job } = await app.flows.add(parent("root", children, "leaves"));
     const worker = app.worker(null, {}, "leaves");
     const first = await Promise.all(Array.from({ length: 9 }, () => take(worker)));
     await Promise.all(first.map((child, at) => (at < 3 ? complete(child, { at }) : fail(child))));

@@ -14,7 +14,7 @@ async function setup(options: Partial<WorkerOptions> = {}, engine = virtualEngin
   return { ...world, worker, calls: backendOf(worker) };
 }
 
-const fetched = (id: string) => [expect.objectContaining({ id }), id, 0, 0];
+const fetched = (id: string): unknown[] => [expect.objectContaining({ id }), id, 0, 0];
 
 describe("retention", () => {
   async function finishThree(

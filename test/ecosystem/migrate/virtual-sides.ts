@@ -94,12 +94,16 @@ export async function virtualSides() {
     const session = new MigrationSession(() => borrowed(world.engine), {
       report: (error) => problems.push(String(error)),
     });
-    const result = await work(session, {
-      onProblem: (problem) => problems.push(problemText(problem)),
-      onNote: (note) => notes.push(problemText(note)),
-      onProgress,
-    }).finally(() => session.close(false));
-    return { ...result, problems, notes };
+    try {
+      const result = await work(session, {
+        onProblem: (problem) => problems.push(problemText(problem)),
+        onNote: (note) => notes.push(problemText(note)),
+        onProgress,
+      });
+      return { ...result, problems, notes };
+    } finally {
+      await session.close(false);
+    }
   }
 
   const moveBack =

@@ -31,7 +31,7 @@ describe("a run", () => {
       folder,
       concurrency: 2,
       url: "valkey://store",
-      connection: world.engine as never,
+      connection: world.engine,
       host: { ...fakeHost(), nowMs: () => world.elapsedMs, wait },
       signal: stopping.signal,
       onNote(note) {
@@ -43,7 +43,7 @@ describe("a run", () => {
     const ended = demo
       .work()
       .catch((error: unknown) => error)
-      .finally(() => demo.close())
+      .then((ending) => demo.close().then(() => ending))
       .finally(() => Object.assign(state, { isOver: true }));
     while (!state.isOver) {
       // Waiting for the file system keeps the clock from racing ahead of the handlers' own reads.

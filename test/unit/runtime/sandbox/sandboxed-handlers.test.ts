@@ -373,7 +373,7 @@ it.each([
 ])("a sandbox is told what the definition %j needs of its module", async (shape, defined) => {
   const { world, engine, children, firstLaunch } = simulatedPlatform();
   const definition = defineQueue("mail", shape as never);
-  world.workers.push(new WorkerCore(definition, new SandboxHost(MODULE, "thread"), borrowed(engine)) as never);
+  world.workers.push(new WorkerCore(definition, new SandboxHost(MODULE, "thread"), borrowed(engine)));
   await firstLaunch;
   expect(children[0]?.received).toMatchObject([{ queue: { name: "mail", defined } }]);
 });

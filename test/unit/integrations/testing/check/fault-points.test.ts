@@ -173,11 +173,14 @@ describe("a wrapped service", () => {
   });
 
   it("leaves a member alone that cannot be replaced", () => {
-    const fake = Object.defineProperties({} as Record<string, () => void>, {
-      fixed: { value() {} },
-      writable: { value() {}, writable: true },
-      configurable: { value() {}, configurable: true },
-    });
+    const fake = Object.defineProperties<Record<string, () => void>>(
+      {},
+      {
+        fixed: { value() {} },
+        writable: { value() {}, writable: true },
+        configurable: { value() {}, configurable: true },
+      },
+    );
     const { service, paths } = wrapped(fake);
     for (const name of ["fixed", "writable", "configurable"]) service[name]!();
     expect(paths).toEqual(["sdk.writable", "sdk.configurable"]);

@@ -198,7 +198,8 @@ it("cancels the outermost workflow, and reports a thrown value that is no error"
   const scenario = flowing(
     (_, step) => step.call("part", flows.job("part", {})),
     // The two runs without faults come first.
-    () => (++runs > 2 ? Promise.reject("half done" as unknown as Error) : undefined),
+    // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- users' assertions can reject with a string
+    () => (++runs > 2 ? Promise.reject("half done") : undefined),
   );
   const { message } = await failureOf(scenario, { only: "cancel at part/pay" });
   expect(message).toMatch(/order is dead \(cancelled\).*\n\nhalf done\n\n/s);
