@@ -153,7 +153,7 @@ describe("blocked", () => {
     const scene = setup();
     await block(scene, { reason: "failing", since: NOW - 1 });
     const oldest = await block(scene, { reason: "failing", since: NOW - 2, expected: "pay" });
-    const byHand = expect.stringMatching(/--promote`\. To give it up.* If you do the step by hand/);
+    const byHand = expect.stringMatching(/at once with `[^`]*--promote`\. To give it up.* If you do the step by hand/);
     expect(await scene.problems()).toMatchObject([{ jobId: oldest, message: byHand }]);
     const stopped = await block(scene, { reason: "failing", stopped: "expired" });
     expect(await scene.problems()).toMatchObject([{ jobId: stopped, message: expect.stringContaining("3 workflows") }]);

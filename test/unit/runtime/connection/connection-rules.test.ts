@@ -51,6 +51,7 @@ describe("a connection", () => {
     ],
     [{ enableOfflineQueue: true, role: "master", readOnly: false, keyPrefix: "" }, {}],
     [{ enableOfflineQueue: false, offline: "wait" }, { offline: "wait" }],
+    [{ enableOfflineQueue: "false" }, { enableOfflineQueue: "false" }],
     [
       { connectTimeoutMs: 2, connectTimeout: 1, sentinelTLS: {} },
       { connectTimeoutMs: 2, sentinelTls: {} },

@@ -11,6 +11,7 @@ describe("a failed TLS handshake", () => {
     ["CERT_HAS_EXPIRED", /as the library says/],
     ["ERR_TLS_CERT_ALTNAME_INVALID", /servername/],
     ["ERR_SSL_WRONG_VERSION_NUMBER", /does not use TLS/],
+    ["ERR_SSL_PACKET_LENGTH_TOO_LONG", /does not use TLS/],
     ["ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED", /tls: \{ cert, key \}/],
     ["ERR_SSL_TLSV1_ALERT_UNKNOWN_CA", /does not accept the certificate of this client/],
   ])("with the code %s suggests a remedy", (code, reason) => {
