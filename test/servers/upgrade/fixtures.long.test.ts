@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { PGlite } from "@electric-sql/pglite";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { createProgram } from "../../../src/cli/program.ts";
 import { expectOutboxRelayed, outboxOf } from "./outbox-tables.ts";
 import { publicNames } from "./public-names.ts";
@@ -48,6 +48,8 @@ it("the latest release's folder still opens whole in five years", async () => {
 
 /** Starting one takes longer than all of its tests. */
 const database = new PGlite();
+// Its start blocks the event loop. On a busy machine, a test that was connecting to Valkey just then would time out.
+beforeAll(() => database.waitReady);
 afterAll(() => database.close());
 
 describe.each(RELEASES.slice(1))("data of %s that 0.1.0 did not have", (release) => {
