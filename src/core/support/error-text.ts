@@ -173,12 +173,22 @@ function stackLines(thrown: unknown, frames: number): string {
   const stack = memberOf(thrown, "stack");
   if (typeof stack !== "string") return "";
   const lines: string[] = [];
-  // Messages can span lines, so identify frames by their "at" prefix.
-  for (const line of stack.slice(0, 64 * 1024).split("\n")) {
+  // The message may have changed since the stack was captured, so identify frames by their "at" prefix.
+  for (const line of afterMessage(stack, memberOf(thrown, "message"))
+    .slice(0, 64 * 1024)
+    .split("\n")) {
     if (lines.length === frames || WORKER_FRAME.test(line)) break;
     if (/^\s+at /.test(line) && !EVENT_LOOP_FRAME.test(line)) lines.push(line.slice(0, STACK_LINE_CHARACTERS_MAX));
   }
   return lines.join("\n");
+}
+
+/** Skips the name and message at the start of a stack, because a line of the message may look like a frame. */
+function afterMessage(stack: string, message: unknown): string {
+  if (typeof message !== "string") return stack;
+  const start = stack.indexOf(": ");
+  const heading = `: ${message}\n`;
+  return stack.startsWith(heading, start) ? stack.slice(start + heading.length) : stack;
 }
 
 function memberOf(value: unknown, name: string | symbol): unknown {

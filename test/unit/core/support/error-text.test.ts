@@ -10,6 +10,17 @@ describe("the text of a thrown value", () => {
     expect(lines).toHaveLength(new Error("same depth").stack.split("\n").length);
   });
 
+  test("does not repeat a line of the message as a stack frame", () => {
+    const message = "no answer\n    at noon\nor later";
+    const stack = `Error: ${message}\n    at send (/app/mail.js:1:2)`;
+    expect(errorText({ message, stack })).toBe(stack);
+  });
+
+  test.each(["send", "\n", "changed\nlater"])("keeps the frames of a stack that lacks the message %j", (message) => {
+    const frames = "\n    at send (/app/mail.js:1:2)\n    at run (/app/mail.js:3:4)";
+    expect(errorText({ message, stack: `Error${frames}` })).toBe(`Error: ${message}${frames}`);
+  });
+
   test("includes causes, and stops at a cycle", () => {
     const error = new Error("outer", { cause: new Error("inner", { cause: "root" }) });
     expect(errorText(error)).toMatch(/caused by Error: inner(\n +at .+)+\ncaused by root$/);
