@@ -15,8 +15,18 @@ import type { QueueDirectory } from "./queue-directory.ts";
 /** The parts of an error that come from code rather than data. Anything else may be part of the message. */
 const CLASS_NAME = /^\w*(?:Error|Exception)(?:: |$)/;
 const ERROR_CODE = /^(?:[A-Z_]+|\d{1,3})$/;
-const STACK_FRAME =
-  /^at (?:[\w$.<>#[\] ]+ \()?(?:node:[\w/]+|\S+\.[cm]?[jt]sx?):\d+:\d+\)?$|^at [\w<>]+ \(\S+\.py:\d+\)$/;
+
+/**
+ * The forms of a stack frame: with a function's name, without one, and from Python. Each captures the file.
+ * Where no parentheses enclose the file, only its folders may have spaces, or a whole sentence could pass as its name.
+ */
+const STACK_FRAMES = [
+  /^at [\w$.<>#[\] ]+ \((node:[\w/]+|.+\.[cm]?[jt]sx?):\d+:\d+\)$/,
+  /^at (?:async )?(node:[\w/]+|(?:.*[\\/])?[^\s\\/]+\.[cm]?[jt]sx?):\d+:\d+$/,
+  /^at [\w<>]+ \((.+\.py):\d+\)$/,
+];
+const ABSOLUTE_PATH = /^(?:file:\/{2,3})?(?:[A-Za-z]:)?[\\/][^:"<>|?*]+$/;
+const SECOND_PATH = /[\s(][\\/]/;
 
 const HIDDEN_ERROR: StepError = { name: "Error", message: "A call failed in a queue that is not shown" };
 
@@ -100,11 +110,22 @@ export class TextRedactor {
       name: isClass ? name : undefined,
       message: this.text(isClass ? message : `${name}: ${message}`),
       code: code === undefined || ERROR_CODE.test(String(code)) ? code : this.text(String(code)),
-      stack: stack.map((frame) => (STACK_FRAME.test(frame) ? frame : this.text(frame))),
+      stack: stack.map((frame) => (isStackFrame(frame) ? frame : this.text(frame))),
       cause: cause && this.error(cause),
       errors: errors.map((member) => this.error(member)),
     };
   }
+}
+
+/**
+ * A stored error does not mark the end of its message, whose last lines may also begin with "at". To keep those hidden,
+ * a file may have spaces only if it is a single absolute path.
+ */
+function isStackFrame(line: string): boolean {
+  return STACK_FRAMES.some((form) => {
+    const file = form.exec(line)?.[1];
+    return file !== undefined && (!/\s/.test(file) || (ABSOLUTE_PATH.test(file) && !SECOND_PATH.test(file)));
+  });
 }
 
 function jobErrorOf({ name, message, code, stack, cause, errors = [] }: StepError): JobError {

@@ -1,6 +1,9 @@
 /** The text that the dashboard derives from payloads, errors, schemas, step names, actions and its own options. */
 
+import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
+import { errorText } from "../../../../src/core/support/error-text.ts";
+import { parseJobError } from "../../../../src/features/job/job-error.ts";
 import { json, PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
 import type { JobError } from "../../../../src/index.ts";
 import { ActionLog } from "../../../../src/integrations/dashboard/action-log.ts";
@@ -101,12 +104,45 @@ describe("redaction", () => {
     ["at /app/mail.mjs:10:25", true],
     ["at async Mail.#send (node:internal/timers:10:25)", true],
     ["at <module> (/app/mail.py:12)", true],
+    ["at send (/my app (1)/mail.js:10:25)", true],
+    ["at /my app (1)/mail.js:10:25", true],
+    ["at async /my app (1)/mail.js:10:25", true],
+    ["at new Mail (/home/Zoë O'Neil/仕事 2/mail copy.cjs:10:25)", true],
+    ["at async file:///my%20app%20(1)/mail.mjs:10:25", true],
+    ["at send (file:///C:/my app/mail.mjs:10:25)", true],
+    ["at Mail.send [as run] (C:\\Program Files (x86)\\app\\mail.js:10:25)", true],
+    ["at c:\\my app\\mail.js:10:25", true],
+    ["at send (\\\\server\\my share\\mail.js:10:25)", true],
+    ["at send (webpack://app/src/mail.ts:10:25)", true],
+    ["at <module> (/my app (1)/mail.py:12)", true],
+    ["at send (C:\\my app\\mail.py:12)", true],
+    ["at secret in /app/mail.js:1:2", false],
+    ["at send (secret in app/mail.js:1:2)", false],
+    ["at /orders secret in mail.js:1:2", false],
+    ["at /orders secret in /app/mail.js:1:2", false],
+    ["at /orders: secret in app/mail.js:1:2", false],
+    ['at /orders "secret" in app/mail.js:1:2', false],
+    ["at send (/orders) secret (/app/mail.js:1:2)", false],
+    ["at /my app/mail.js:1:2 secret app/mail.js:1:2", false],
+    ["at /my app/secret.csv:1:2", false],
+    ["at /my app/secret 10:30:00", false],
+    ["at the secret (/app/mail.py:12)", false],
     ["secret at /app/mail.js:1:2", false],
     ["at /app/mail.js:1:2 secret", false],
     ["secret at send (/app/mail.py:12)", false],
     ["at send (/app/mail.py:12) secret", false],
   ])("keeps the stack frame %j: %s", (frame, isKept) => {
     expect(redactor.error(errorOf({ stack: [frame] })).stack).toEqual([isKept ? frame : "[redacted]"]);
+  });
+
+  it("keeps the frames of an error and its cause, but not the lines of their messages that begin with at", () => {
+    const message = "failed\n    at /my secret/upload.js:1:2\nand\n    at /orders secret in mail.js:1:2";
+    const filename = "/my app (1)/mail.js";
+    const thrown: unknown = runInNewContext("Error(message, { cause: Error(message) })", { message }, { filename });
+    const shown = redactor.error(parseJobError(errorText(thrown)));
+    expect(shown.stack.slice(0, 2)).toEqual(["[redacted]", `at ${filename}:1:1`]);
+    expect(shown.cause?.stack.slice(0, 2)).toEqual(["[redacted]", `at ${filename}:1:25`]);
+    expect(JSON.stringify(shown)).not.toContain("secret");
   });
 
   it.each([
