@@ -12,7 +12,7 @@ import { quote } from "../../../protocol/quote.ts";
 import type { ServedQueue } from "../messages.ts";
 
 /** The first file and line in a stack. The async frames are this file's own. */
-const LOCATION = /^(?: +at (?!async )(?:.*? \()?)?((?:file:|\/|[A-Z]:\\).*?:\d+)(?::\d+)?\)?$/m;
+const LOCATION = /^(?: +at (?!async )(?:(?:(?! \().)* \()?)?((?:file:|\/|\\\\|[A-Za-z]:[\\/]).*?:\d+)(?::\d+)?\)?$/m;
 
 /** What a sandbox uses of the module. */
 interface HandlerExports {

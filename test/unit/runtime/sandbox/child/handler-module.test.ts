@@ -50,6 +50,20 @@ describe("a handler module", () => {
     await expect(load(source, loading)).rejects.toThrow(message);
   });
 
+  it.each([
+    "/my app (1)/jobs.js",
+    "file:///my%20app%20(1)/jobs.js",
+    "C:\\Program Files (x86)\\jobs.js",
+    "c:\\my app\\jobs.js",
+    "C:/my app/jobs.js",
+    "\\\\server\\my share\\jobs.js",
+  ])("that throws in %s is rejected with that file and the line", async (path) => {
+    for (const frame of [`${path}:3:7`, `start (${path}:3:7)`]) {
+      const stack = JSON.stringify(`Error: no\n    at ${frame}`);
+      await expect(load(`throw Object.assign(Error("no"), { stack: ${stack} });`)).rejects.toThrow(`no (${path}:3)`);
+    }
+  });
+
   it("that throws keeps its error as the cause, or anything else as it is", async () => {
     await expect(load("throw new RangeError('no');")).rejects.toMatchObject({ cause: { name: "RangeError" } });
     await expect(load("throw undefined;")).rejects.toBeUndefined();
