@@ -3,6 +3,7 @@
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
@@ -110,6 +111,6 @@ function ownerProgram(folder: string): string {
 }
 
 function echomq(...args: string[]): string {
-  const main = new URL("../../../dist/cli/main.js", import.meta.url).pathname;
+  const main = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
   return execFileSync("node", [main, ...args], { encoding: "utf8", stdio: "pipe" });
 }
