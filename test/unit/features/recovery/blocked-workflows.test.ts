@@ -14,6 +14,7 @@ import { createDashboard, type DashboardOptions } from "../../../../src/integrat
 import { createHttpApi } from "../../../../src/integrations/http/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
+import { writeModule } from "../../../servers/integration/sandbox/sandboxed.ts";
 import { run } from "../../cli/run.ts";
 import { lasting } from "../../cli/store.ts";
 import { collect } from "../output/watcher.ts";
@@ -306,12 +307,28 @@ it("a result that is given in the dashboard is redacted, and stays out of the ac
   expect(JSON.stringify([actions, shown])).not.toContain("secret");
 });
 
+const codec: Codec = {
+  name: "secret",
+  encode: (value) => btoa(JSON.stringify(value)),
+  decode: (bytes) => JSON.parse(atob(new TextDecoder().decode(bytes))),
+};
+
+it("the command line completes a step with the codec from --definitions", async () => {
+  const definitions = writeModule(`
+    import { defineQueue } from "echomq";
+    const codec = { name: "${codec.name}", encode: ${String(codec.encode)}, decode: ${String(codec.decode)} };
+    export const shop = defineQueue("shop", { workflows: { order: {} }, codec });`);
+  const { world, deploy, after, cli } = setup();
+  await deploy((step, { work }) => step.run("ship", work("ship")), { codec });
+  const queue = world.queue("shop", { codec });
+  const { id } = await after(queue.add("order", {}));
+  const ran = await cli("complete-step", "shop", id, "ship", '{"parcel":"P7"}', "--definitions", definitions);
+  expect(ran).toMatchObject({ code: 0, err: "" });
+  await world.clock.advance("1s");
+  expect(await queue.getJob(id)).toMatchObject({ state: "completed", returnValue: { parcel: "P7" } });
+});
+
 it.each(["data", "results"])("no route completes a step without the codec of the job's %s", async (encoded) => {
-  const codec: Codec = {
-    name: "secret",
-    encode: (value) => btoa(JSON.stringify(value)),
-    decode: (bytes) => JSON.parse(atob(new TextDecoder().decode(bytes))),
-  };
   const { world, queue, deploy, after, post, cli } = setup();
   const order: Code = async (step, { work }) => {
     if (encoded === "results") await step.run("quote", () => 5);

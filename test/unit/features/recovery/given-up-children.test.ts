@@ -45,6 +45,22 @@ it("retryFlow does not run a child that a fallback has replaced", async () => {
   expect(done).toEqual(["courier", "mail"]);
 });
 
+it("retryFlow rejects a job three levels below a call whose failure was caught", async () => {
+  const { queue, run, down, done, settled } = loggedWorld({
+    async flow(step, work) {
+      await step.call("fulfil", child("fulfil")).catch(() => step.run("courier", work("courier")));
+      await step.sleep("returns", "1d");
+    },
+    fulfil: (step) => step.call("pack", child("pack")),
+    pack: calls,
+  });
+  await run();
+  const shipId = (await queue.searchJobs({ name: "ship" })).jobs[0]!.id;
+  down.clear();
+  await settled(expect(queue.retryFlow(shipId)).rejects.toMatchObject({ details: { reason: "parent_gave_up" } }));
+  expect(done).toEqual(["courier"]);
+});
+
 const rollsBack =
   (after: Code): Code =>
   async (step, ...tools) => {

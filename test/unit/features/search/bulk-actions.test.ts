@@ -92,3 +92,26 @@ it("a missing value also stops a call that does not take that condition", async 
   await queue.retryDead({ lane: undefined } as object);
   expect(warn.mock.calls).toEqual([[expect.stringMatching(/^retryDead: lane undefined /), { option: "lane" }]]);
 });
+
+it.each([
+  { options: {}, expected: { removed: 0, state: "scheduled" } },
+  { options: { suspended: true }, expected: { removed: 1, state: "absent" } },
+])(
+  "removeJobs with $options leaves a job $expected.state that starts its first step after the scan",
+  async ({ options, expected }) => {
+    const charge = vi.fn();
+    const { queue, world } = stepWorld((_, { step }) =>
+      step.run("charge", charge).then(() => step.sleep("ship", "1d")),
+    );
+    const { id } = await queue.add("order", {}, { delay: "1s" });
+    const act = world.connection.act.bind(world.connection);
+    vi.spyOn(world.connection, "act").mockImplementation(async (command, keys, args) => {
+      // The job becomes due while its removal is on the way to the server.
+      if (command === "CLEAN") await world.clock.advance("2s");
+      return await act(command, keys, args);
+    });
+    const removed = await queue.removeJobs({ state: "scheduled" }, options);
+    expect(charge).toHaveBeenCalledOnce();
+    expect({ removed, state: await queue.getState(id) }).toEqual(expected);
+  },
+);
