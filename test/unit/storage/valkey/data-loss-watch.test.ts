@@ -80,11 +80,25 @@ it("a missing version key is a loss only if the engine has seen it before", asyn
 });
 
 describe("schedulers and limits", () => {
+  /** Where each setting is stored: a key, or a key and a field. */
+  const PLACES: Record<string, string> = {
+    scheduler: "repeat",
+    "cron scheduler": "cron",
+    "BullMQ scheduler": "series",
+    "lane limit": "glimit",
+    rate: "rate",
+    "queue limit": "meta max",
+    "queue concurrency": "meta concurrency",
+    "lane defaults": "meta tenancy",
+  };
+
   /** Lets the server hold these settings of the queue, and no others. */
   function hold(network: FakeNetwork, settings: readonly string[]): void {
-    network.on(/EXISTS \S+repeat \S+cron \S+series$/, Number(settings.includes("scheduler")));
-    network.on(/EXISTS \S+glimit \S+rate$/, Number(settings.includes("lane limit")));
-    network.on(/HMGET \S+meta concurrency max tenancy$/, [null, settings.includes("queue limit") ? "5" : null, null]);
+    const isHeld = (place: string) => settings.some((setting) => BASE + PLACES[setting] === place);
+    network.on(/ EXISTS /, (...keys: string[]) => keys.filter(isHeld).length);
+    network.on(/ HMGET /, (key: string, ...fields: string[]) =>
+      fields.map((field) => (isHeld(`${key} ${field}`) ? "5" : null)),
+    );
   }
 
   async function setupHolding(settings: readonly string[]) {
@@ -97,7 +111,12 @@ describe("schedulers and limits", () => {
 
   it.each([
     { before: ["scheduler"], after: [], lost: "schedulers" },
+    { before: ["cron scheduler"], after: [], lost: "schedulers" },
+    { before: ["BullMQ scheduler"], after: [], lost: "schedulers" },
     { before: ["lane limit"], after: [], lost: "limits" },
+    { before: ["lane defaults"], after: [], lost: "limits" },
+    { before: ["rate"], after: [], lost: "limits" },
+    { before: ["queue concurrency"], after: [], lost: "limits" },
     { before: ["queue limit"], after: [], lost: "limits" },
     { before: ["scheduler", "queue limit"], after: [], lost: "schedulers and limits" },
     { before: ["scheduler", "queue limit"], after: ["lane limit"], lost: "schedulers" },
@@ -150,7 +169,7 @@ describe("schedulers and limits", () => {
     expect(network.sent(/HMGET/)).toEqual([]);
     await Promise.all(["1", "2", "3"].map((max) => engine.command(["HSET", `${BASE}meta`, "max", max])));
     await network.clock.settle();
-    expect(network.sent(/HMGET/)).toEqual([`a HMGET ${BASE}meta concurrency max tenancy`]);
+    expect(network.sent(/HMGET/)).toHaveLength(1);
     await network.reset();
     expect(network.sent(/HMGET/)).toHaveLength(2);
   });

@@ -53,7 +53,10 @@ export class FakeNetwork {
     return new FakeLibrary(this, "caller", { host: "a", port: 1, ...options });
   }
 
-  /** Sets the reply to the next `times` commands that match. Later rules take precedence. */
+  /**
+   * Sets the reply to the next `times` commands that match. Later rules take precedence. A function computes the reply
+   * from the command's arguments.
+   */
   on(pattern: RegExp, reply: unknown, times = Number.POSITIVE_INFINITY): void {
     this.#rules.unshift({ pattern, reply, times });
   }
@@ -62,7 +65,8 @@ export class FakeNetwork {
     if (command.includes(" CLIENT UNBLOCK ")) this.#unblock(command);
     const rule = this.#rules.find(({ pattern, times }) => times > 0 && pattern.test(command))!;
     rule.times--;
-    return rule.reply;
+    const { reply } = rule;
+    return typeof reply === "function" ? Reflect.apply(reply, undefined, command.split(" ").slice(2)) : reply;
   }
 
   sent(pattern: RegExp): string[] {

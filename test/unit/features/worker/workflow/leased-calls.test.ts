@@ -1,39 +1,49 @@
 /** A workflow's calls under its lease: what a lost lease, a lost reply and a cancellation do to them. */
 
 import { describe, expect, it, vi } from "vitest";
+import { ThrottledLog } from "../../../../../src/core/support/throttled-log.ts";
+import { TurnJob } from "../../../../../src/features/command/turn-call.ts";
+import { Attempt, type PendingOutput } from "../../../../../src/features/worker/attempt.ts";
+import { HandlerCalls } from "../../../../../src/features/worker/handler/handler-calls.ts";
 import { callWithLease, releaseLease } from "../../../../../src/features/worker/workflow/leased-calls.ts";
+import type { StepsSource } from "../../../../../src/features/worker/workflow/steps-source.ts";
+import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { codeOf } from "../../../../support/errors.ts";
-import { broken } from "../remote-engine.ts";
+import { broken, RemoteEngine } from "../remote-engine.ts";
 
 const UNSENT = new EchoMQError("disconnected", "Not connected", { details: { sent: false } });
 
-/** An attempt whose calls get these replies in turn, and are sent again after an outage. */
-function setup(replies: unknown[], more: object = {}) {
-  const state = { isReleasing: false, drops: 0 };
-  const repeat = (call: () => Promise<unknown>): Promise<unknown> =>
-    call().catch((error: unknown) => {
-      if (codeOf(error) !== "disconnected") throw error;
-      return repeat(call);
-    });
-  const send = vi.fn(async () => {
-    const reply = replies.shift();
-    if (reply instanceof Error) throw reply;
-    return reply as never;
-  });
-  const source = {
-    calls: { retrying: (_: unknown, call: () => Promise<unknown>) => repeat(call) },
-    ender: { drop: () => state.drops++ },
-    onCancelled: vi.fn(),
-  };
-  const lease = { setReleasing: (is: boolean) => (state.isReleasing = is) };
-  const attempt = { phase: "running", lease, ...more };
+/** A running attempt whose calls get these replies in turn, on virtual time. */
+function setup(replies: unknown[]) {
+  const engine = new RemoteEngine(createTestPorts());
+  const { clock, logger } = engine.ports;
+  const unset = { name: "", opts: "", lane: "", stalled: "", deferred: "" };
+  const attempt = new Attempt(new TurnJob({ id: "JOB04s4VynApsZ", token: 1, payload: "{}", ...unset }), 0, 0);
+  attempt.phase = "running";
+  const send = vi.fn();
+  for (const reply of replies) {
+    if (reply instanceof Error) send.mockRejectedValueOnce(reply);
+    else send.mockResolvedValueOnce(reply);
+  }
+  const [drop, onCancelled] = [vi.fn(), vi.fn()];
+  const log = new ThrottledLog(clock, logger, "worker");
+  const calls = new HandlerCalls({ engine, status: engine, log, onLost() {}, onUnannounced() {} });
+  const ender: Pick<StepsSource["ender"], "drop"> = { drop };
+  const source: Pick<StepsSource, "calls" | "onCancelled"> & { ender: typeof ender } = { calls, ender, onCancelled };
+  /** Lets the retries pass, and returns the reply or the error's code. */
+  async function outcomeOf(call: Promise<unknown>): Promise<unknown> {
+    const outcome = call.catch(codeOf);
+    await clock.advance("1m");
+    return await outcome;
+  }
   return {
-    state,
+    attempt,
     send,
-    source,
-    release: () => releaseLease(source as never, attempt as never, send).catch(codeOf),
-    call: () => callWithLease(source as never, attempt as never, send).catch(codeOf),
+    drop,
+    onCancelled,
+    release: () => outcomeOf(releaseLease(source as StepsSource, attempt, send)),
+    call: () => outcomeOf(callWithLease(source as StepsSource, attempt, send)),
   };
 }
 
@@ -48,16 +58,18 @@ describe("a call that ends the lease", () => {
     ["is declined after a lost reply", [broken(), false], false],
     ["is rejected", [new EchoMQError("permission", "NOPERM")], "permission"],
   ])("gives up the attempt only if it may have succeeded: one that %s", async (_, replies, outcome) => {
-    const { release, state } = setup(replies);
-    expect([await release(), state]).toEqual([
+    const { release, attempt, drop } = setup(replies);
+    expect({ outcome: await release(), drops: drop.mock.calls.length, reportsLoss: attempt.lease.lose() }).toEqual({
       outcome,
-      { isReleasing: outcome === true, drops: outcome === true ? 1 : 0 },
-    ]);
+      drops: outcome === true ? 1 : 0,
+      reportsLoss: outcome !== true,
+    });
   });
 
   it("waits for the output that the handler has written", async () => {
     const { promise, resolve } = deferred();
-    const { release, send } = setup([true], { output: { pending: promise } });
+    const { release, send, attempt } = setup([true]);
+    attempt.output = { pending: promise } as PendingOutput;
     const released = release();
     await Promise.resolve();
     expect(send).not.toHaveBeenCalled();
@@ -67,8 +79,10 @@ describe("a call that ends the lease", () => {
 });
 
 it.each(["release", "call"] as const)("a %s is not sent after the run has ended", async (method) => {
-  const scene = setup([true], { phase: "settled" });
-  expect([await scene[method](), scene.send.mock.calls]).toEqual(["lease_lost", []]);
+  const scene = setup([true]);
+  scene.attempt.phase = "settled";
+  expect(await scene[method]()).toBe("lease_lost");
+  expect(scene.send).not.toHaveBeenCalled();
 });
 
 it.each(["gone", "lost"])("a call for a job that is %s has lost its lease", async (reply) => {
@@ -79,8 +93,9 @@ it.each([
   [undefined, 0],
   ["no stock", 1],
 ])("a reply with the cancellation %s is passed on %i times", async (cancel, count) => {
-  const { call, source } = setup([broken(), { cancel }]);
-  expect([await call(), source.onCancelled.mock.calls.length]).toEqual([{ cancel }, count]);
+  const { call, onCancelled } = setup([broken(), { cancel }]);
+  expect(await call()).toEqual({ cancel });
+  expect(onCancelled).toHaveBeenCalledTimes(count);
 });
 
 function deferred() {
