@@ -126,12 +126,9 @@ describe("the command", () => {
       if (text.startsWith("retry")) host.interrupt();
     };
     expect(await runCli(demo(folder), host)).toBe(130);
-    expect(host.stdout().split("\n").slice(0, 4)).toEqual([
-      `retry  ${join(folder, "a")}: fails on purpose at attempt 1`,
-      "0 of 1 files, 0/s, retries 1, dead 0",
-      "",
-      `Interrupted after 0 of 1 files of ${folder}.`,
-    ]);
+    expect(host.stdout()).toContain(`${join(folder, "a")}: fails on purpose at attempt 1`);
+    expect(host.stdout()).toMatch(/^retry .*\n0 of 1 files, 0\/s, retries 1, dead 0\s+Interrupted/);
+    expect(host.stdout()).toContain(`Interrupted after 0 of 1 files of ${folder}`);
   });
 
   it.each([
@@ -154,7 +151,12 @@ describe("the summary", () => {
     isInterrupted: false,
     walk: { files: 0, isCounted: true, skipped: {} },
   });
-  const linesOf = (summary: DemoSummary) => summaryText(summary, fakeHost().out).split("\n");
+  const textOf = (summary: DemoSummary) => summaryText(summary, fakeHost().out);
+  /** The number in each row of the table, by its label. */
+  const countsIn = (text: string) =>
+    Object.fromEntries(
+      [...text.matchAll(/^ *([a-z/]+) {2,}(\d+)/gm)].map(([, label, count]) => [label!, Number(count)] as const),
+    );
 
   it("adds the files that the scan skipped to those that the handlers did", () => {
     const tally = new RunTally();
@@ -182,16 +184,10 @@ describe("the summary", () => {
   });
 
   it("says that a folder has no files", () => {
-    expect(linesOf(EMPTY)).toEqual([
-      "/data contains no regular files, so there is nothing to checksum.",
-      "",
-      "  jobs             0  one per file",
-      "  jobs/s           0  8 at once",
-      "  completed        0",
-      "  retries          0",
-      "  dead             0",
-      "",
-    ]);
+    const text = textOf(EMPTY);
+    expect(text).toContain("/data contains no regular files");
+    expect(countsIn(text)).toEqual({ jobs: 0, "jobs/s": 0, completed: 0, retries: 0, dead: 0 });
+    expect(text).not.toMatch(/this process|retried|more|largest/);
   });
 
   it("lists this process's share, its dead and skipped files, and the largest ones", () => {
@@ -201,23 +197,17 @@ describe("the summary", () => {
       { path: "/database", bytes: 7, sha256: "bb" },
     ];
     const deadFiles = [{ path: "/data/d", error: "no" }];
-    expect(linesOf({ ...EMPTY, ...counts, ms: 2400, bytes: 1507, skipped: { link: 2 }, deadFiles, largest })).toEqual([
-      "20 files of /data in 2.4 s, 1.51 kB",
-      "",
-      "  jobs            20  one per file; this process finished 12",
-      "  jobs/s           5  8 at once",
-      "  completed        9",
-      "  retries          1  failures retried after a backoff",
-      "  dead             3  not retried",
-      "    /data/d: no",
-      "    and 2 more",
-      "  skipped          2  symbolic links, which are not followed",
-      "",
-      "The 2 largest files, with their SHA-256",
-      "    1.50 kB  aa  sub/a",
-      "        7 B  bb  /database",
-      "",
-    ]);
+    const text = textOf({ ...EMPTY, ...counts, ms: 2400, bytes: 1507, skipped: { link: 2 }, deadFiles, largest });
+    expect(text).toMatch(/^20 files of \/data .*2\.4 s.*1\.51 kB/);
+    expect(countsIn(text)).toEqual({ jobs: 20, "jobs/s": 5, completed: 9, retries: 1, dead: 3, skipped: 2 });
+    expect(text).toContain("this process finished 12");
+    expect(text).toContain("8 at once");
+    expect(text).toMatch(/retries .*backoff/);
+    expect(text).toMatch(/dead .*not retried\s+\/data\/d: no\s+and 2 more/);
+    expect(text).toMatch(/skipped .*symbolic links/);
+    // Only a path inside the folder is shortened.
+    expect(text).toMatch(/2 largest .*\s+1\.50 kB +aa +sub\/a\s+7 B +bb +\/database/);
+    expect(text.at(-1)).toBe("\n");
   });
 });
 

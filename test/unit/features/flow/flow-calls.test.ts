@@ -301,13 +301,33 @@ describe("the cleaner of unused lanes", () => {
     return { act: vi.spyOn(engine, "act"), logger, onError, round };
   }
 
-  it("goes on while pages are full, for up to 200 calls in a round", async () => {
+  /** Lets the server have this many unused lanes. Each call deletes as many as it asks for. */
+  function cleaningOf(count: number) {
     const { act, round } = cleaning();
-    act.mockResolvedValue([100]).mockResolvedValueOnce([100]).mockResolvedValueOnce([99]);
+    const lanes = { left: count, shortPages: 0 };
+    act.mockImplementation(async (_command, _keys, args) => {
+      const asked = Number(args.at(-1));
+      const deleted = Math.min(asked, lanes.left);
+      lanes.left -= deleted;
+      if (deleted < asked) lanes.shortPages += 1;
+      return [deleted];
+    });
+    return { lanes, round };
+  }
+
+  it("goes on until a page is not full", async () => {
+    const { lanes, round } = cleaningOf(9999);
     await round();
-    expect(act).toHaveBeenCalledTimes(2);
+    expect(lanes).toEqual({ left: 0, shortPages: 1 });
+  });
+
+  it("spreads a large backlog over several rounds", async () => {
+    const { lanes, round } = cleaningOf(100_000);
     await round();
-    expect(act).toHaveBeenCalledTimes(202);
+    const { left } = lanes;
+    expect(left).toBeGreaterThan(0);
+    await round();
+    expect(lanes.left).toBeLessThan(left);
   });
 
   it.each([

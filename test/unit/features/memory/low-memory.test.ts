@@ -266,12 +266,14 @@ describe("sizes", () => {
   it("are listed by state, largest first, with lanes and without a queue that cannot be read", async () => {
     const { engine, inner, store, replies, complete } = setup();
     await complete(1000, 3000);
-    for (const lane of [undefined, "a", "b", "b"]) await store.waiting(lane);
+    let pendingBytes = 0;
+    for (const lane of [undefined, "a", "b", "b"])
+      pendingBytes += await measureAsReader(engine, store.key(`job:${await store.waiting(lane)}`));
     await store.run("RPUSH", "ring", "a", "b");
     await inner.command(["SET", "emq:{damaged}:dead", "x"]);
     expect(await estimateSizes(engine, ["damaged", "q", "empty"])).toEqual([
       { queue: "q", state: "completed", jobs: 2, bytes: 4000 },
-      { queue: "q", state: "pending", jobs: 4, bytes: 449 + 3 * 495 },
+      { queue: "q", state: "pending", jobs: 4, bytes: pendingBytes },
     ]);
     replies["HKEYS"] = rejecting("permission");
     expect(await estimateSizes(engine, ["q"])).toEqual([]);

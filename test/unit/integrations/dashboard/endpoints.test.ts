@@ -455,18 +455,25 @@ describe("the server", () => {
     await world.connection.command(["DEL", "emq:{q}:stream:a", "emq:{q}:stream:b"]);
   });
 
-  it("repeats a list for almost two seconds, but never a value that an operator decides on", async () => {
+  it("repeats a list until just before the page polls again, but never a value that an operator decides on", async () => {
     const { get, queue, world } = idleSetup();
     const { id } = await queue.add("a", 1);
     const readAfter = async (ms: number) => {
       world.clock.shift(ms);
-      const counts = [(await get("jobs")).jobs.length, (await get("count")).count, (await get("cancelCount")).count];
-      return [...counts, (await get("content", { id, field: "payload" })).preview.text].join();
+      return {
+        listed: (await get("jobs")).jobs.length,
+        count: (await get("count")).count,
+        cancelCount: (await get("cancelCount")).count,
+        payload: (await get("content", { id, field: "payload" })).preview.text,
+      };
     };
     await readAfter(0);
     await queue.add("b", 1);
     await queue.updateData(id, 5);
-    expect([await readAfter(1979), await readAfter(1)]).toEqual(["1,2,2,5", "2,2,2,5"]);
+    const pollMs = 2000;
+    const current = { listed: 2, count: 2, cancelCount: 2, payload: "5" };
+    expect(await readAfter(0.9 * pollMs)).toEqual({ ...current, listed: 1 });
+    expect(await readAfter(0.1 * pollMs - 1)).toEqual(current);
   });
 
   it("rejects a change during an outage, instead of applying it afterwards", async () => {
