@@ -9,13 +9,14 @@ import { checkInvariants } from "../../../src/integrations/testing/invariants.ts
 import { slot } from "../../../src/protocol/slot.ts";
 import type { LibraryClient } from "../../../src/storage/valkey/client-types.ts";
 import { WAKE_LINES_MAX } from "../../../src/storage/valkey/cluster/cluster-site.ts";
+import { errorOf } from "../../support/errors.ts";
 import type { TestCluster } from "../../support/server/start-cluster.ts";
 import { startServer, type TestServer } from "../../support/server/start-server.ts";
 import { useCluster } from "../../support/server/use-server.ts";
 import { until } from "../../support/until.ts";
 import { grantsAfter, PASSWORD, rulesWith } from "../integration/connection/access-lines.ts";
 import { newIds, operate, produce, read, runClasses, work } from "../integration/connection/whole-api.ts";
-import { errorOf, openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
+import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 

@@ -5,10 +5,11 @@ import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Queue, Worker } from "../../../src/index.ts";
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { slot } from "../../../src/protocol/slot.ts";
+import { errorOf } from "../../support/errors.ts";
 import { startCluster } from "../../support/server/start-cluster.ts";
 import { until } from "../../support/until.ts";
 import { newIds } from "../integration/connection/whole-api.ts";
-import { errorOf, openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
+import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 const FAILOVER = { timeout: 60_000, interval: 20 };

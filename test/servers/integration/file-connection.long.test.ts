@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
+import { errorOf } from "../../support/errors.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
-import { errorOf } from "../../unit/features/queue/scripted-engine.ts";
 import { liveWorkflows } from "./worker/live-workflows.ts";
 
 describe("file:", () => {

@@ -19,12 +19,13 @@ import {
 } from "../../../../src/index.ts";
 import { dumpQueue } from "../../../../src/integrations/testing/dump.ts";
 import { RecordingLogger } from "../../../../src/integrations/testing/test-ports.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { startServer } from "../../../support/server/start-server.ts";
 import { until } from "../../../support/until.ts";
 import { run } from "../../../unit/cli/run.ts";
 import { DAMAGE, Patient } from "../../../unit/features/doctor/damage.ts";
 import { collect, shown } from "../../../unit/features/output/watcher.ts";
-import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
+import { openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { accessHeadings, PASSWORD, rulesWith } from "./access-lines.ts";
 import { inspectAsOperator, newIds, operate, produce, read, work } from "./whole-api.ts";
 

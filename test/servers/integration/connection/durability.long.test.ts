@@ -16,11 +16,12 @@ import {
 } from "../../../../src/index.ts";
 import { createServer } from "../../../../src/integrations/server/index.ts";
 import { openFileEngine } from "../../../../src/runtime/platform/node-file-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { startFaultProxy } from "../../../support/server/fault-proxy.ts";
 import { startReplica, startServer, type TestServer } from "../../../support/server/start-server.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { until } from "../../../support/until.ts";
-import { blockedLines, errorOf, recordingPorts } from "../valkey/setup-engine.ts";
+import { blockedLines, recordingPorts } from "../valkey/setup-engine.ts";
 import { accessCommands, PASSWORD, rulesWith } from "./access-lines.ts";
 
 const ONE_REPLICA = { replicas: 1, timeout: "40s" } as const;

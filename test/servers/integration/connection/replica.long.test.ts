@@ -3,9 +3,10 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { Queue } from "../../../../src/index.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { startReplica, startServer } from "../../../support/server/start-server.ts";
 import { until } from "../../../support/until.ts";
-import { errorOf, openEngine } from "../valkey/setup-engine.ts";
+import { openEngine } from "../valkey/setup-engine.ts";
 import { newIds, read } from "./whole-api.ts";
 
 async function setup() {

@@ -3,10 +3,11 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../../src/index.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { type SentinelSet, startSentinel } from "../../../support/server/start-sentinel.ts";
 import { freePort, type TestServer } from "../../../support/server/start-server.ts";
 import { until } from "../../../support/until.ts";
-import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
+import { openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { grantsAfter, PASSWORD, rulesWith } from "./access-lines.ts";
 import { produce, runClasses, work } from "./whole-api.ts";
 

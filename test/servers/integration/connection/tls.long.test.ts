@@ -3,11 +3,12 @@
 import { type AddressInfo, connect, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { ValkeyConnectionOptions } from "../../../../src/storage/valkey/connection.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { type Authority, createAuthority } from "../../../support/server/certificates.ts";
 import { startServer } from "../../../support/server/start-server.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 import { until } from "../../../support/until.ts";
-import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
+import { openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { runClasses } from "./whole-api.ts";
 
 /** Authorities that live as long as the file. */

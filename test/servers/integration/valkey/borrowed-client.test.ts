@@ -4,10 +4,11 @@ import { Redis as IoRedis } from "ioredis";
 import { Redis as IoValkey } from "iovalkey";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { LibraryClient } from "../../../../src/storage/valkey/client-types.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 import { until } from "../../../support/until.ts";
 import { everydayUse } from "../connection/everyday-use.ts";
-import { errorOf, openEngine, untilState } from "./setup-engine.ts";
+import { openEngine, untilState } from "./setup-engine.ts";
 
 interface OwnClient extends LibraryClient {
   get(key: string): Promise<string | null>;

@@ -2,9 +2,10 @@
 
 import { describe, expect, it } from "vitest";
 import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 import { until } from "../../../support/until.ts";
-import { errorOf, openEngine, WAYS } from "./setup-engine.ts";
+import { openEngine, WAYS } from "./setup-engine.ts";
 
 const ALL_BYTES = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("");
 const JOB_ID = (number: number): string => `JOB${String(number).padStart(11, "0")}`;

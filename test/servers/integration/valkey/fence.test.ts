@@ -2,9 +2,10 @@
 
 import { describe, expect, it } from "vitest";
 import type { ValkeyEngineOptions } from "../../../../src/storage/valkey/valkey-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 import { until } from "../../../support/until.ts";
-import { errorOf, openEngine, recordingPorts, WAYS } from "./setup-engine.ts";
+import { openEngine, recordingPorts, WAYS } from "./setup-engine.ts";
 
 const KEY = "{emq}:version";
 

@@ -8,8 +8,9 @@ import { Flows } from "../../../../src/features/flow/commands/flow-commands.ts";
 import { deliverSignals } from "../../../../src/features/flow/relay/flow-delivery.ts";
 import { checkInvariants, violationText } from "../../../../src/integrations/testing/invariants.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { useServer } from "../../../support/server/use-server.ts";
-import { errorOf, openOnEmpty } from "./setup-engine.ts";
+import { openOnEmpty } from "./setup-engine.ts";
 
 const QUEUE = "flows";
 const FAR = "far";

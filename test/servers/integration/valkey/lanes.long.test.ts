@@ -11,9 +11,10 @@ import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
 import { createRandom } from "../../../../src/integrations/testing/test-ports.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 import { until } from "../../../support/until.ts";
-import { errorOf, openOnEmpty } from "./setup-engine.ts";
+import { openOnEmpty } from "./setup-engine.ts";
 
 const QUEUE = "lanes";
 const LEASE_MS = 60_000;

@@ -3,10 +3,11 @@
 import { fork } from "node:child_process";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { freePort, startServer } from "../../../support/server/start-server.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 import { until } from "../../../support/until.ts";
-import { errorOf, openEngine, recordingPorts, untilState, WAYS } from "./setup-engine.ts";
+import { openEngine, recordingPorts, untilState, WAYS } from "./setup-engine.ts";
 
 describe.each(WAYS)("connections with %s", (_name, way) => {
   const server = useServer({ tcp: true });
@@ -61,9 +62,7 @@ describe.each(WAYS)("connections with %s", (_name, way) => {
     await Promise.all([untilState(engine, "down"), untilState(patient, "down")]);
     const error = await errorOf(patient.command(["PING"]));
     expect(error).toMatchObject({ code: "disconnected", retryable: true, details: { sent: false } });
-    expect((error as EchoMQError).message).toMatch(
-      /^There is no connection to valkey:\/\/127\.0\.0\.1:\d+\/0 \(.+\); nothing/,
-    );
+    expect(error.message).toMatch(/^There is no connection to valkey:\/\/127\.0\.0\.1:\d+\/0 \(.+\); nothing/);
     const waiting = engine.command(["SET", "k", "v"]);
     await server().start();
     expect(await waiting).toBe("OK");

@@ -76,14 +76,3 @@ export function untilState(engine: Engine, state: EngineState): Promise<void> {
     });
   });
 }
-
-/** The error that a promise rejects with; a promise that resolves is a failure. */
-export async function errorOf(promise: Promise<unknown>): Promise<unknown> {
-  let value: unknown;
-  try {
-    value = await promise;
-  } catch (error) {
-    return error;
-  }
-  throw new Error(`resolved to ${JSON.stringify(value)}`);
-}

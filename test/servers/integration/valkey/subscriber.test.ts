@@ -1,9 +1,10 @@
 /** Subscriptions: what is published from the moment that they hold, across reconnects. */
 
 import { describe, expect, it } from "vitest";
+import { errorOf } from "../../../support/errors.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 import { until } from "../../../support/until.ts";
-import { errorOf, openEngine, recordingPorts, WAYS } from "./setup-engine.ts";
+import { openEngine, recordingPorts, WAYS } from "./setup-engine.ts";
 
 const ALL_BYTES = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("");
 

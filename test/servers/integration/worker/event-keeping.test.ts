@@ -4,8 +4,9 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { Streams } from "../../../../src/features/stream/stream-commands.ts";
 import { Queue } from "../../../../src/index.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { useServer } from "../../../support/server/use-server.ts";
-import { errorOf, openEngine } from "../valkey/setup-engine.ts";
+import { openEngine } from "../valkey/setup-engine.ts";
 
 describe("a queue that stores its events", () => {
   const server = useServer();

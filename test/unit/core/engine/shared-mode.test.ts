@@ -7,7 +7,7 @@ import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const QUEUE = "mail";
 

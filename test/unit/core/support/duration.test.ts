@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { type Duration, durationMs } from "../../../../src/core/support/duration.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 describe("durationMs", () => {
   it.each([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Emitter } from "../../../../src/core/support/emitter.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 interface Events {
   error: [error: unknown];

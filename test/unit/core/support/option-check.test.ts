@@ -7,7 +7,7 @@ import {
   nearestName,
 } from "../../../../src/core/support/option-check.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const TABLE = { owner: "add", known: ["attempts", "delay", "priority"], foreign: { lifo: "order is by minting" } };
 

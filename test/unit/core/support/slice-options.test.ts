@@ -5,7 +5,7 @@ import type { SliceOptions } from "../../../../src/core/support/slice-options.ts
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const JOBS = 600;
 

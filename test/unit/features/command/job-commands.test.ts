@@ -3,7 +3,8 @@ import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { errorOf, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { ScriptedEngine } from "../queue/scripted-engine.ts";
 
 const LEASE_MS = 60_000;
 

@@ -5,7 +5,8 @@ import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { errorOf, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { ScriptedEngine } from "../queue/scripted-engine.ts";
 
 const QUEUE = "q";
 const LEASE_MS = 60_000;

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { type JobOptions, JobPlanner } from "../../../../src/features/job/job-options.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 /** The letters and values that options become, but for `o`, which holds what a worker reads. */
 function letters(options: JobOptions): string {

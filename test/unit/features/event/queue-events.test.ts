@@ -13,7 +13,7 @@ import type { WorkerOptions } from "../../../../src/features/worker/worker-optio
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const LISTENERS = "emq:{q}:listeners";
 

@@ -7,6 +7,7 @@ import { BatchWorkerCore } from "../../../../src/features/worker/batch/batch-wor
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { FlowWorld } from "./flow-world.ts";
 
 function setup(): FlowWorld {
@@ -37,13 +38,6 @@ function runAll(world: FlowWorld, seen: string[] = []): string[] {
   world.worker("work", handler);
   world.worker("calls", handler);
   return seen;
-}
-
-async function errorOf(promise: Promise<unknown>): Promise<EchoMQError | undefined> {
-  return await promise.then(
-    () => undefined,
-    (error: unknown) => error as EchoMQError,
-  );
 }
 
 const statesOf = async ({ onComplete, onSuccess, onDeath }: AddedBatch) =>
@@ -289,11 +283,11 @@ describe("a batch", () => {
     };
     const flows = world.producer();
     const error = await errorOf(flows.addBatch({ jobs: [job("bad"), job("a")], ...callbacks }));
-    expect(error?.code).toBe("disconnected");
+    expect(error.code).toBe("disconnected");
     world.engine.faultOf = () => undefined;
     // Whatever has landed runs before the rest comes, the first death too.
     await world.advance(60_000);
-    await flows.addBatch(error?.details["flow"] as FlowBatch);
+    await flows.addBatch(error.details["flow"] as FlowBatch);
     await world.advance(60_000);
     expect(seen.sort()).toEqual(["a", "bad", "complete", "death"]);
     expect(await world.violations("work", "calls")).toEqual([]);

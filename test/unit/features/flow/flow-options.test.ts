@@ -4,19 +4,13 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { Codec } from "../../../../src/features/payload/payload-codec.ts";
 import { FlowProducerCore, type FlowProducerOptions } from "../../../../src/features/queue/flow-producer.ts";
 import type { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { FlowWorld } from "./flow-world.ts";
 
 function setup(): FlowWorld {
   const world = new FlowWorld();
   onTestFinished(() => world.closeAll());
   return world;
-}
-
-async function errorOf(promise: Promise<unknown>): Promise<EchoMQError | undefined> {
-  return await promise.then(
-    () => undefined,
-    (error: unknown) => error as EchoMQError,
-  );
 }
 
 /** Reverses the text, so that it is unreadable without the codec. */

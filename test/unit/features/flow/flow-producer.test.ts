@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { QueueEventsCore } from "../../../../src/features/event/queue-events.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
-import type { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { FlowWorld } from "./flow-world.ts";
 
 function setup(): FlowWorld {
@@ -12,12 +12,6 @@ function setup(): FlowWorld {
   onTestFinished(() => world.closeAll());
   return world;
 }
-
-const errorOf = async (promise: Promise<unknown>): Promise<EchoMQError> =>
-  (await promise.then(
-    () => undefined,
-    (error: unknown) => error,
-  )) as EchoMQError;
 
 const firstLine = (text: string | undefined) => text?.split("\n")[0];
 

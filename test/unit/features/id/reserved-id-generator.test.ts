@@ -2,7 +2,8 @@ import { describe, expect, it } from "vitest";
 import { openIdGenerator } from "../../../../src/features/id/id-source.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { idParts } from "../../../../src/protocol/id.ts";
-import { errorOf, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { ScriptedEngine } from "../queue/scripted-engine.ts";
 import { startWorld } from "./id-world.ts";
 
 describe("ReservedIdGenerator", () => {

@@ -6,7 +6,8 @@ import { AddBatcher } from "../../../../src/features/job/add-batcher.ts";
 import { ResultMarks } from "../../../../src/features/job/result-marks.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
-import { away, errorOf, later, type RunCommand, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { away, later, type RunCommand, ScriptedEngine } from "../queue/scripted-engine.ts";
 
 function setup(pendingMax = 10_000) {
   const engine = new ScriptedEngine();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type JobOptions, JobPlanner, type SharedJobOptions } from "../../../../src/features/job/job-options.ts";
 import { readOverrides } from "../../../../src/features/job/stored-options.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const plan = (options: JobOptions, defaults?: SharedJobOptions) => new JobPlanner(defaults).plan(options);
 const optsOf = (options: JobOptions, defaults?: SharedJobOptions) => {

@@ -13,7 +13,8 @@ import type { WorkerOptions } from "../../../../src/features/worker/worker-optio
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { away, errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { away } from "../queue/scripted-engine.ts";
 
 /** An engine that counts result queries, and can withhold messages or commands. */
 class WatchedEngine {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decodePayload, encodePayload } from "../../../../src/features/payload/json-codec.ts";
 import { textOf } from "../../../../src/protocol/bytes.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 describe("encodePayload", () => {
   it.each([null, 0, "", "text", [1, [2]], { a: { b: [null] } }, { ü: "😀", nul: "\u0000" }])(

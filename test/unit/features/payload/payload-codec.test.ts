@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { bytes, type Codec, json, type Layer, PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
 import { headerOf } from "../../../../src/features/payload/payload-header.ts";
 import { arrayOf, bytesFrom } from "../../../../src/protocol/bytes.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const MAX = 1000;
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { HEADER_MARK, headerOf, readHeader } from "../../../../src/features/payload/payload-header.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 describe("headerOf", () => {
   it("writes the marker, the length and the names", () => {

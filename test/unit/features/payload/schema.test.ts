@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { isStandardSchema, type StandardSchema, validated } from "../../../../src/features/payload/schema.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 interface Mail {
   to: { address: string }[];

@@ -8,7 +8,7 @@ import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import type { Argument, Command, Server, Transition } from "../../../../src/transition/server.ts";
 import { TRANSITIONS } from "../../../../src/transition/transitions.generated.ts";
-import { errorOf } from "./scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const LEASE_MS = 60_000;
 type AnyQueue = QueueCore<Record<string, unknown>>;

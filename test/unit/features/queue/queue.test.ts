@@ -9,7 +9,8 @@ import { createTestPorts } from "../../../../src/integrations/testing/test-ports
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { away, errorOf, later, ScriptedEngine } from "./scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { away, later, ScriptedEngine } from "./scripted-engine.ts";
 
 const LEASE_MS = 60_000;
 type AnyQueue = QueueCore<Record<string, unknown>>;

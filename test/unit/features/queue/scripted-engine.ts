@@ -92,13 +92,3 @@ export function later(): {
   });
   return { promise, resolve, reject };
 }
-
-/** The error that a call throws or rejects with; fails when it does neither. */
-export async function errorOf(call: () => unknown): Promise<EchoMQError> {
-  try {
-    await call();
-  } catch (error) {
-    return error as EchoMQError;
-  }
-  throw new Error("nothing was thrown");
-}

@@ -6,7 +6,7 @@ import {
   type JobBackoff,
   storedBackoff,
 } from "../../../../src/features/retry/backoff.ts";
-import { errorOf } from "../queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 /** Randomness is used only with jitter. */
 const noChance = () => {

@@ -4,7 +4,7 @@ import { bytes, type Codec, json, PayloadCodec } from "../../../../src/features/
 import { headerOf } from "../../../../src/features/payload/payload-header.ts";
 import { type CompressionOptions, withCompression } from "../../../../src/integrations/codec/compression.ts";
 import { bytesFrom } from "../../../../src/protocol/bytes.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const MAX = 2 ** 20;
 const letters = { text: "lorem ipsum ".repeat(1000) };

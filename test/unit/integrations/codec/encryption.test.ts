@@ -7,7 +7,7 @@ import {
   type EncryptionOptions,
   withEncryption,
 } from "../../../../src/integrations/codec/encryption.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const MAX = 2 ** 20;
 const secret = { iban: "DE00 1234" };

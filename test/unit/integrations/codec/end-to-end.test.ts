@@ -9,7 +9,7 @@ import { withEncryption } from "../../../../src/integrations/codec/encryption.ts
 import { RecordingLogger } from "../../../../src/integrations/testing/test-ports.ts";
 import { bytesFrom } from "../../../../src/protocol/bytes.ts";
 import type { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
 
 const long = { text: "lorem ipsum ".repeat(1000) };
 const key = (id: string, fill: number) => ({ id, key: new Uint8Array(32).fill(fill) });

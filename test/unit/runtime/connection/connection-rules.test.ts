@@ -11,7 +11,8 @@ import { EngineRegistry } from "../../../../src/runtime/connection/engine-regist
 import { parseFileConnection } from "../../../../src/runtime/connection/file-connection.ts";
 import { openFolder, openMemory } from "../../../../src/runtime/connection/no-embedded-engines.ts";
 import { SharedLogger } from "../../../../src/runtime/connection/shared-logger.ts";
-import { errorOf, ScriptedEngine } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { ScriptedEngine } from "../../features/queue/scripted-engine.ts";
 
 const SERVER = "redis://db.test";
 

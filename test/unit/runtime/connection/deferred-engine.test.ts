@@ -4,7 +4,8 @@ import { createTestPorts } from "../../../../src/integrations/testing/test-ports
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
 import { DeferredEngine } from "../../../../src/runtime/connection/deferred-engine.ts";
-import { errorOf, ScriptedEngine } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { ScriptedEngine } from "../../features/queue/scripted-engine.ts";
 
 /** An engine that also supports listeners, and records the calls on its wake handles. */
 class ListeningEngine extends ScriptedEngine {

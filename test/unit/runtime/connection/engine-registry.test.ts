@@ -8,7 +8,8 @@ import type { FileEngineOptions } from "../../../../src/runtime/platform/node-fi
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import type { LibraryClient } from "../../../../src/storage/valkey/client-types.ts";
 import type { ValkeyEngineOptions } from "../../../../src/storage/valkey/valkey-engine.ts";
-import { errorOf, ScriptedEngine } from "../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { ScriptedEngine } from "../../features/queue/scripted-engine.ts";
 
 function setup(env: Record<string, string> = {}) {
   const ports = createTestPorts();

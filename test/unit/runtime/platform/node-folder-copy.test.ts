@@ -8,8 +8,8 @@ import { dumpQueue } from "../../../../src/integrations/testing/dump.ts";
 import { openFileEngine } from "../../../../src/runtime/platform/node-file-engine.ts";
 import { openFolderCopy } from "../../../../src/runtime/platform/node-folder-copy.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
+import { errorOf } from "../../../support/errors.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
-import { errorOf } from "../../features/queue/scripted-engine.ts";
 
 it("an open folder is copied as a consistent snapshot, and stays usable", async () => {
   const [folder, other] = [tempFolder(), tempFolder()];

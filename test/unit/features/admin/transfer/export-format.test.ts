@@ -11,8 +11,9 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { WIRE_VERSION } from "../../../../../src/protocol/wire-version.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { Patient } from "../../doctor/damage.ts";
-import { errorOf, ScriptedEngine } from "../../queue/scripted-engine.ts";
+import { ScriptedEngine } from "../../queue/scripted-engine.ts";
 
 const ID = "JOB0000000000A";
 const QUEUES = [{ queue: "q", jobs: 1 }];

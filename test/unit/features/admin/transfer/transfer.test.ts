@@ -14,7 +14,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 import { laneLimitsKey } from "../../../../../src/transition/store/keys.ts";
-import { errorOf } from "../../queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { contentOf, POPULATED, populate } from "./populated-queue.ts";
 
 function setup() {

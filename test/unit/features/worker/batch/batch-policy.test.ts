@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decide, partition, type ResolvedMember } from "../../../../../src/features/worker/batch/batch-policy.ts";
-import { errorOf } from "../../queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 
 describe("decide", () => {
   it.each([

@@ -4,7 +4,7 @@ import type { EmbeddedEngine } from "../../../../../src/storage/embedded/embedde
 import { sortNames, storeFileName } from "../../../../../src/storage/embedded/journal/folder-name.ts";
 import { HEADER_BYTES } from "../../../../../src/storage/embedded/journal/record-format.ts";
 import { SLICE_KEYS } from "../../../../../src/storage/embedded/journal/snapshot-run.ts";
-import { errorOf } from "../../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
 import { everything, FOLDER, openStore } from "./open-store.ts";
 

@@ -7,7 +7,7 @@ import {
   NAMING_MS,
   SILENCE_MS,
 } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
-import { errorOf } from "../../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
 
 const folder = "/store";

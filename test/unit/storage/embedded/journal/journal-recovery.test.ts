@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../../../src/features/command/job-commands.ts";
 import { UNSYNCED_BYTES_MAX, UNWRITTEN_BYTES_MAX } from "../../../../../src/storage/embedded/journal/journal.ts";
 import type { FsyncMode } from "../../../../../src/storage/embedded/journal/journal-start.ts";
-import { errorOf } from "../../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { fail, holdSyncs, record, storeFiles, takeOver } from "./disk-events.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
 import { everything, FOLDER, keysIn, keysOn, openStore } from "./open-store.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Queue } from "../../../../../src/index.ts";
 import { UNSYNCED_BYTES_HURRIED } from "../../../../../src/storage/embedded/journal/journal.ts";
-import { errorOf } from "../../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { systemError } from "./memory-files.ts";
 import { everything, FOLDER, openStore } from "./open-store.ts";
 

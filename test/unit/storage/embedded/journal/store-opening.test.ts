@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { RECORDS_AT } from "../../../../../src/storage/embedded/journal/journal-file.ts";
 import { FORMAT_VERSION, HEADER_BYTES } from "../../../../../src/storage/embedded/journal/record-format.ts";
-import { errorOf } from "../../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
 import { everything, FOLDER, openStore } from "./open-store.ts";
 

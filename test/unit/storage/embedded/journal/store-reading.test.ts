@@ -6,7 +6,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { SILENCE_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import { hasStore } from "../../../../../src/storage/embedded/journal/folder-name.ts";
 import { checkStore, repairStore } from "../../../../../src/storage/embedded/journal/store-repair.ts";
-import { errorOf } from "../../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { fail, record, storeFiles } from "./disk-events.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
 import { FOLDER, keysIn, keysOn, openStore } from "./open-store.ts";

@@ -3,7 +3,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { hasStore } from "../../../../../src/storage/embedded/journal/folder-name.ts";
 import { HEADER_BYTES } from "../../../../../src/storage/embedded/journal/record-format.ts";
 import { checkStore, repairStore } from "../../../../../src/storage/embedded/journal/store-repair.ts";
-import { errorOf } from "../../../features/queue/scripted-engine.ts";
+import { errorOf } from "../../../../support/errors.ts";
 import { MemoryFiles } from "./memory-files.ts";
 import { everything, FOLDER, openStore } from "./open-store.ts";
 
