@@ -7,6 +7,7 @@ import { serverInfo } from "../../../src/integrations/bullmq/index.ts";
 import { Session } from "../../../src/integrations/bullmq/session.ts";
 import { EchoMQError } from "../../../src/protocol/errors.ts";
 import { eventsChannel } from "../../../src/transition/store/keys.ts";
+import { failCalls } from "../../support/fail-calls.ts";
 import { outcome, take } from "./application.ts";
 import { complete, fail, HOUR, NOW, virtualApplication, virtualEngine } from "./virtual-application.ts";
 
@@ -489,7 +490,7 @@ describe("beside BullMQ's own keys", () => {
 
   it("an add fails if the counter cannot be read in time, and the next one reads it again", async () => {
     const { queue, engine } = await open(COUNTER);
-    vi.spyOn(engine, "command").mockRejectedValueOnce(new EchoMQError("timeout", "silent"));
+    failCalls(engine, "command", { error: new EchoMQError("timeout", "silent"), times: 1 });
     await expect(queue.add("a", {})).rejects.toMatchObject({ code: "timeout" });
     expect((await queue.add("a", {})).id).toBe("1000000006");
   });

@@ -1,9 +1,10 @@
 /** What a BullMQ worker's calls return and change: fetching, finishing, locks, stalled checks and outages. */
 
 import type { Job, JobsOptions, WorkerOptions } from "bullmq";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Queue as EchoQueue } from "../../../src/index.ts";
 import { EchoMQError } from "../../../src/protocol/errors.ts";
+import { failCalls } from "../../support/fail-calls.ts";
 import { outcome, take } from "./application.ts";
 import { backendOf, complete, fail, HOUR, NOW, virtualApplication, virtualEngine } from "./virtual-application.ts";
 
@@ -124,7 +125,7 @@ describe("fetching", () => {
 
   it("rejects every call of a batch that the server refuses", async () => {
     const { calls, engine } = await setup();
-    vi.spyOn(engine, "act").mockRejectedValueOnce(new EchoMQError("permission", "NOPERM"));
+    failCalls(engine, "act", { error: new EchoMQError("permission", "NOPERM"), times: 1 });
     const results = await Promise.all(["a", "b"].map((token) => outcome(calls.moveToActive(token))));
     expect(results).toEqual([
       ["NOPERM", "permission"],
@@ -266,7 +267,7 @@ describe("a stalled check", () => {
     await add("a");
     await take(worker);
     clock.shift(lockDuration);
-    vi.spyOn(engine, "command").mockRejectedValueOnce(new EchoMQError("disconnected", "cut"));
+    failCalls(engine, "command", { error: new EchoMQError("disconnected", "cut"), times: 1 });
     await calls.getCounts(["active"]);
     clock.shift(graceMs - 1);
     expect(await calls.moveStalledJobsToWait()).toEqual([]);
@@ -404,7 +405,7 @@ describe("during an outage", () => {
     const failWith = (at: number, reason: string) => calls.moveToFailed(jobs[at]!, reason, false, "token", false);
     await calls.disconnectBlocking();
     await failWith(0, "Connection is closed.");
-    vi.spyOn(engine, "command").mockRejectedValueOnce(new EchoMQError("timeout", "silent"));
+    failCalls(engine, "command", { error: new EchoMQError("timeout", "silent"), times: 1 });
     expect(await outcome(calls.getCounts(["active"]))).toEqual(["Connection is closed.", "timeout"]);
     await expect(failWith(1, "Connection is closed.")).rejects.toThrow("Connection is closed.");
     await failWith(2, "its own error");

@@ -10,6 +10,7 @@ import { migrateAtStartup } from "../../../src/integrations/bullmq/migration/sta
 import { EchoMQError } from "../../../src/protocol/errors.ts";
 import { PRIORITY_MAX } from "../../../src/protocol/score.ts";
 import { codeOf } from "../../support/errors.ts";
+import { failCalls } from "../../support/fail-calls.ts";
 import { take } from "../bullmq/application.ts";
 import { complete, HOUR, NOW } from "../bullmq/virtual-application.ts";
 import { EARLIER, type Sides, saying, stopAt, virtualSides } from "./virtual-sides.ts";
@@ -47,9 +48,10 @@ describe("jobs", () => {
   it("are not skipped if reading them fails for another reason", async () => {
     const { old, migrate, from } = await virtualSides();
     await old.add("a");
-    const command = from.command.bind(from);
-    from.command = (parts) =>
-      parts[1] === "bull:main:a" ? Promise.reject(new EchoMQError("timeout", "silent")) : command(parts);
+    failCalls(from, "command", {
+      error: new EchoMQError("timeout", "silent"),
+      only: ([, key]) => key === "bull:main:a",
+    });
     await expect(migrate()).rejects.toMatchObject({ code: "timeout" });
   });
 
@@ -387,11 +389,12 @@ describe("at startup", () => {
 
   /** Stops a migration just before it hands its verified queues to the workers. */
   async function verifyOnly({ engine, migrate }: Sides): Promise<void> {
-    const command = engine.command.bind(engine);
-    engine.command = (parts) =>
-      parts[1] === "{emq}:migrated:main" ? Promise.reject(new Error("killed")) : command(parts);
+    const recover = failCalls(engine, "command", {
+      error: new Error("killed"),
+      only: ([, key]) => key === "{emq}:migrated:main",
+    });
     await expect(migrate()).rejects.toThrow("killed");
-    engine.command = command;
+    recover();
   }
 
   it("one of two processes copies, and an obliterated queue is not copied again", async () => {

@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { Queue as EchoQueue } from "../../../src/index.ts";
 import { reportLeftOnEchoMQ } from "../../../src/integrations/bullmq/migration/left-queues.ts";
 import { codeOf } from "../../support/errors.ts";
+import { failCalls } from "../../support/fail-calls.ts";
 import { take } from "../bullmq/application.ts";
 import { complete, fail, HOUR, NOW } from "../bullmq/virtual-application.ts";
 import { EARLIER, type Sides, saying, stopAt, virtualSides } from "./virtual-sides.ts";
@@ -217,11 +218,10 @@ describe("an interrupted rollback", () => {
     const { old, add, queue, listed, rollBack, from } = await virtualSides();
     const [changed] = await add("changed lost replaced moved");
     await queue.upsertJobScheduler("s", { every: HOUR, startDate: NOW + HOUR });
-    const command = from.command.bind(from);
     const onProgress = (phase: string) => void (phase === "copying" && old.command("DEL", "repeat"));
-    from.command = (parts) => (parts[0] === "HSCAN" ? Promise.reject(new Error("killed")) : command(parts));
+    const recover = failCalls(from, "command", { error: new Error("killed"), only: ([name]) => name === "HSCAN" });
     await expect(rollBack({ onProgress })).rejects.toThrow("killed");
-    from.command = command;
+    recover();
     await Promise.all([
       changed!.updateData({ n: 1 }),
       old.remove("lost"),

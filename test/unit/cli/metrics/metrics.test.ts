@@ -8,6 +8,7 @@ import { queueMetrics } from "../../../../src/cli/work/queue-metrics.ts";
 import { Queue, Worker } from "../../../../src/index.ts";
 import { createBackend } from "../../../../src/integrations/bullmq/index.ts";
 import type { PrometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { until } from "../../../support/until.ts";
 import { fakeHost } from "../fake-host.ts";
 import { setupStore } from "../store.ts";
@@ -60,16 +61,16 @@ describe("/metrics", () => {
 it("reports an outage instead of an empty queue", async () => {
   const { engine, get, samples } = await setup();
   await samples();
-  vi.spyOn(engine, "command").mockRejectedValue(new Error("connection lost"));
+  failCalls(engine, "command", { error: new Error("connection lost") });
   expect(await samples()).toEqual(['echomq_queue_up{queue="mail"} 0']);
   expect([(await get("/queues/mail")).status, (await get("/livez")).status]).toEqual([503, 200]);
 });
 
 it("fails a scrape during an outage if it knows no queue to report as down", async () => {
   const { engine, get } = await setup();
-  const failing = vi.spyOn(engine, "command").mockRejectedValue(new Error("connection lost"));
+  const recover = failCalls(engine, "command", { error: new Error("connection lost") });
   expect((await get("/metrics")).status).toBe(503);
-  failing.mockRestore();
+  recover();
   expect((await get("/metrics")).status).toBe(200);
 });
 

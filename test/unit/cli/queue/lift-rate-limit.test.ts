@@ -1,8 +1,9 @@
 /** What `echomq resume` says about a rate limit, and what `--lift-rate-limit` ends. */
 
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { EchoMQError, RateLimitError } from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { run } from "../run.ts";
 import { lasting, setupStore } from "../store.ts";
 
@@ -65,9 +66,9 @@ it.each(["queue", "lane"] as const)("resuming a %s in code warns only while its 
 it("resumes for a user who may not read rate limits", async () => {
   const store = setupStore();
   await store.queue.pause();
-  const command = store.engine.command.bind(store.engine);
-  vi.spyOn(store.engine, "command").mockImplementation((parts) =>
-    parts[0] === "ZSCORE" ? Promise.reject(new EchoMQError("permission", "NOPERM")) : command(parts),
-  );
+  failCalls(store.engine, "command", {
+    error: new EchoMQError("permission", "NOPERM"),
+    only: ([name]) => name === "ZSCORE",
+  });
   expect([(await store.run(["resume", "mail"])).out, await store.queue.isPaused()]).toEqual(["resumed\n", false]);
 });

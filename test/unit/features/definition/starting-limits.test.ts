@@ -1,8 +1,9 @@
 /** A starting worker stores the declared limits that its queue lacks, and changes none. */
 
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import type { LimitsChange } from "../../../../src/features/rate-limit/limits.ts";
 import { defineQueue, EchoMQError } from "../../../../src/index.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { openWorld, warningsOf } from "./defined-world.ts";
 
 const RATE = { max: 7, duration: 3000 };
@@ -59,14 +60,14 @@ it.each<[LimitsChange, LimitsChange]>([
   [{ fairness: "jobs", rate: null, lanes: null }, { concurrency: 8 }],
 ])("declared %j agrees with the stored %j, so a worker needs no right to write", async (limits, stored) => {
   const { world, start } = await setup(limits, stored);
-  vi.spyOn(world.connection, "act").mockRejectedValue(new EchoMQError("permission", "NOPERM"));
+  failCalls(world.connection, "act", { error: new EchoMQError("permission", "NOPERM") });
   await start();
   expect(warningsOf(world, "differ")).toEqual([]);
 });
 
 it("a worker that may not store a missing limit says who should", async () => {
   const { world, start } = await setup({ rate: RATE }, {});
-  vi.spyOn(world.connection, "act").mockRejectedValue(new EchoMQError("permission", "NOPERM"));
+  failCalls(world.connection, "act", { error: new EchoMQError("permission", "NOPERM") });
   await expect(start()).rejects.toMatchObject({
     code: "permission",
     message: expect.stringContaining("deploy script"),

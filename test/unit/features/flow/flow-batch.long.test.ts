@@ -8,6 +8,7 @@ import type { Context } from "../../../../src/features/worker/handler/context.ts
 import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { errorOf } from "../../../support/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { FlowWorld } from "./flow-world.ts";
 
 function setup(): FlowWorld {
@@ -211,12 +212,11 @@ describe("the callbacks of a batch", () => {
     const seen: string[] = [];
     world.worker("work", async () => {});
     const engine = world.otherEngine();
-    const { command } = engine;
     let faults = 1;
-    engine.command = async (parts) => {
-      if (parts[1]?.endsWith(":dependencies") === true && faults-- > 0) throw new EchoMQError("disconnected", "away");
-      return await command.call(engine, parts);
-    };
+    failCalls(engine, "command", {
+      error: new EchoMQError("disconnected", "away"),
+      only: ([, key = ""]) => key.endsWith(":dependencies") && faults-- > 0,
+    });
     world.worker("calls", async (one) => void seen.push(`${one.name} ${one.attempt}`), {}, engine);
     await world.producer().addBatch({ jobs: [job("a")], onSuccess: callbacks.onSuccess });
     await world.advance(500);

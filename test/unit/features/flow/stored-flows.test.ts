@@ -20,6 +20,7 @@ import {
   resolveStranded,
 } from "../../../../src/features/flow/relay/stranded-children.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { broken } from "../worker/remote-engine.ts";
 import { FlowWorld } from "./flow-world.ts";
 
@@ -342,7 +343,7 @@ describe("the watch of waiting parents", () => {
   ])("reports an error in a child's queue unless its ACL is the cause: %s", async (error, count) => {
     const { world, engine, family } = setup();
     await family("ignore");
-    engine.command = (parts) => (parts[1]?.includes("{c}") ? Promise.reject(error) : engine.store.command(parts));
+    failCalls(engine, "command", { error, only: ([, key = ""]) => key.includes("{c}") });
     const { errors, noteAfter } = watching(world);
     await noteAfter(0);
     expect(errors).toEqual(Array(count).fill(error));

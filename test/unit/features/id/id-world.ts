@@ -8,7 +8,7 @@ import { ReservedIdGenerator } from "../../../../src/features/id/reserved-id-gen
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { away } from "../queue/scripted-engine.ts";
+import { broken } from "../worker/remote-engine.ts";
 
 /** A server, and processes on it. */
 export function startWorld() {
@@ -38,7 +38,7 @@ export function startWorld() {
       },
       command: async (parts: readonly string[]): Promise<Reply> => {
         await process.before(parts);
-        if (process.isAway) throw away();
+        if (process.isAway) throw broken();
         return await server.command(parts);
       },
     } as unknown as Engine;

@@ -7,7 +7,8 @@ import { ResultMarks } from "../../../../src/features/job/result-marks.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { errorOf } from "../../../support/errors.ts";
-import { away, later, type RunCommand, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { later, type RunCommand, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { broken } from "../worker/remote-engine.ts";
 
 function setup(pendingMax = 10_000) {
   const engine = new ScriptedEngine();
@@ -175,7 +176,7 @@ describe("AddBatcher", () => {
   it("fails every add of a lost command with its ID, and reports the error once", async () => {
     const { engine, addMany, settled, failed, errors, settle } = setup();
     engine.respond = () => {
-      throw away();
+      throw broken();
     };
     const ids = addMany(3);
     await settle();
@@ -268,7 +269,7 @@ describe("AddBatcher", () => {
   it("retries only repeatable adds, with a backoff of up to a second", async () => {
     const { engine, batcher, add, failed, settled, errors, settle } = setup();
     engine.respond = () => {
-      throw away();
+      throw broken();
     };
     const { clock } = engine.ports;
     const [once, often] = [add(), add({}, clock.now() + 10_000)];
@@ -308,7 +309,7 @@ describe("AddBatcher", () => {
   it("counts adds in backoff as pending, and rejects them with their last error when stopped", async () => {
     const { engine, batcher, add, failed, errors, settle } = setup(2);
     engine.respond = () => {
-      throw away();
+      throw broken();
     };
     const ids = [add({}, Number.MAX_SAFE_INTEGER), add({}, Number.MAX_SAFE_INTEGER)];
     await settle();

@@ -14,7 +14,7 @@ import { createTestPorts } from "../../../../src/integrations/testing/test-ports
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { errorOf } from "../../../support/errors.ts";
-import { away } from "../queue/scripted-engine.ts";
+import { broken } from "../worker/remote-engine.ts";
 
 /** An engine that counts result queries, and can withhold messages or commands. */
 class WatchedEngine {
@@ -56,7 +56,7 @@ class WatchedEngine {
           this.looks++;
           if (this.lookDelayMs > 0) await later(inner.ports.clock, this.lookDelayMs);
         }
-        if (this.isAway) throw away();
+        if (this.isAway) throw broken();
         const reply = await inner.act(command, keys, args);
         if (command === "ADMIT" && this.addReplyDelayMs > 0) await later(inner.ports.clock, this.addReplyDelayMs);
         if (command === "RESULT" && this.lookReplyDelayMs > 0) await later(inner.ports.clock, this.lookReplyDelayMs);

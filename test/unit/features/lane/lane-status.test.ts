@@ -4,6 +4,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { readLaneStatuses } from "../../../../src/features/lane/lane-status.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 
 function setup() {
   const world = createTestWorld();
@@ -23,7 +24,7 @@ it("reads the same status without the permission for LANESTATUS", async () => {
   await world.clock.advance("1s");
   const expected = await readLaneStatuses(engine, "mail", lanes);
   expect(expected.map(({ heldBy, runnable }) => heldBy ?? runnable)).toEqual(["paused", "concurrency", "rate", 1, 2]);
-  vi.spyOn(engine, "act").mockRejectedValueOnce(new EchoMQError("permission", "NOPERM"));
+  failCalls(engine, "act", { error: new EchoMQError("permission", "NOPERM"), times: 1 });
   expect(await readLaneStatuses(engine, "mail", lanes)).toEqual(expected);
   await Promise.all([worker.close({ timeout: 1 }), world.clock.advance("10s")]);
 });

@@ -10,7 +10,8 @@ import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { errorOf } from "../../../support/errors.ts";
-import { away, later, ScriptedEngine } from "./scripted-engine.ts";
+import { broken } from "../worker/remote-engine.ts";
+import { later, ScriptedEngine } from "./scripted-engine.ts";
 
 const LEASE_MS = 60_000;
 type AnyQueue = QueueCore<Record<string, unknown>>;
@@ -146,7 +147,7 @@ describe("add", () => {
   it("rejects with the ID during an outage and emits `error` without crashing", async () => {
     const { engine, queue, clock, logger } = scripted();
     engine.respond = () => {
-      throw away();
+      throw broken();
     };
     const errors: unknown[] = [];
     queue.on("error", (error) => errors.push(error));
@@ -163,7 +164,7 @@ describe("add", () => {
   it("warns once every ten seconds without an `error` listener", async () => {
     const { engine, queue, clock, logger } = scripted();
     engine.respond = () => {
-      throw away();
+      throw broken();
     };
     for (let second = 0; second < 15; second++) {
       await errorOf(() => queue.add("a", 1));
@@ -195,7 +196,7 @@ describe("add", () => {
       if (send.command === "command") return await store.command(send.args);
       const reply = await store.act(send.command, send.keys, send.args);
       losses -= 1;
-      if (losses >= 0) throw away();
+      if (losses >= 0) throw broken();
       return reply;
     };
     const queue: AnyQueue = new QueueCore("q", lease(engine), { retryOnDisconnect: true });
@@ -218,7 +219,7 @@ describe("add", () => {
   it("retries until the deadline set by the queue or the add, counted from the call", async () => {
     const { engine, queue, clock } = scripted({ retryOnDisconnect: "10s" });
     engine.respond = () => {
-      throw away();
+      throw broken();
     };
     const startedAt = clock.now();
     const tookMs: Record<string, number> = {};
@@ -252,7 +253,7 @@ describe("add", () => {
     const ports = createTestPorts();
     const engine = new ScriptedEngine(ports, "valkey");
     engine.respond = () => {
-      throw away();
+      throw broken();
     };
     const queue: AnyQueue = new QueueCore("q", lease(engine), { retryOnDisconnect: true });
     const adds = Promise.all([queue.add("a", 1), queue.addBulk([{ name: "a", data: 2 }])]);
@@ -270,7 +271,7 @@ describe("add", () => {
   it("stops retrying once the queue is closed", async () => {
     const { engine, queue, clock } = scripted({ retryOnDisconnect: true });
     engine.respond = () => {
-      throw away();
+      throw broken();
     };
     const error = errorOf(() => queue.add("a", 1));
     await clock.advance(1000);
@@ -336,7 +337,7 @@ describe("add", () => {
   it("needs no ID block for a job with an explicit ID", async () => {
     const engine = new ScriptedEngine(createTestPorts(), "valkey");
     engine.respond = (send) => {
-      if (send.args[0] === "HINCRBY") throw away();
+      if (send.args[0] === "HINCRBY") throw broken();
       return [];
     };
     const queue: AnyQueue = new QueueCore("q", lease(engine));
@@ -403,7 +404,7 @@ describe("addBulk", () => {
     const { queue, engine } = scripted();
     let acts = 0;
     engine.respond = (send) => {
-      if (send.command === "ADMIT" && ++acts === 2) throw away();
+      if (send.command === "ADMIT" && ++acts === 2) throw broken();
       return [];
     };
     const items = Array.from({ length: 250 }, (_, at) => ({ name: "a", data: at }));
@@ -423,7 +424,7 @@ describe("addBulk", () => {
     engine.respond = ({ command, keys, args }) => {
       if (command !== "ADMIT") return 1;
       const [base = ""] = keys;
-      if (base === "emq:{files}:" && stored.filter((key) => key === base).length === 1) throw away();
+      if (base === "emq:{files}:" && stored.filter((key) => key === base).length === 1) throw broken();
       stored.push(base);
       expect(Number(args[1])).toBeLessThanOrEqual(200);
       return [];
@@ -884,7 +885,7 @@ describe("close", () => {
     expect(isReady).toBe(false);
     becomeReady();
     await waiting;
-    engine.ready = () => Promise.reject(away());
+    engine.ready = () => Promise.reject(broken());
     await expect(queue.waitUntilReady()).rejects.toMatchObject({ code: "disconnected" });
   });
 

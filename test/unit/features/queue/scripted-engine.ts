@@ -4,7 +4,6 @@
 
 import type { Engine, EntryHandle, Reply, WakeHandle } from "../../../../src/core/engine/engine.ts";
 import { createTestPorts, type TestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
 
@@ -71,11 +70,6 @@ export class ScriptedEngine implements Engine {
     this.asks.push(send);
     return await this.respond(send);
   }
-}
-
-/** The error of an unreachable server. */
-export function away(): EchoMQError {
-  return new EchoMQError("disconnected", "the connection was lost");
 }
 
 /** A reply that the test supplies later. */

@@ -19,6 +19,7 @@ import { FlowRetrier } from "../../../../src/features/recovery/retry/flow-retry.
 import { parseJournal } from "../../../../src/features/steps/journal/journal.ts";
 import type { StepEntry } from "../../../../src/features/steps/journal/step-entry.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { FlowWorld } from "../flow/flow-world.ts";
 import { broken } from "../worker/remote-engine.ts";
 
@@ -207,7 +208,7 @@ describe("on a server", () => {
     const { job, children } = await flows.add({ name: "top", queueName: "p", children: [leaf] });
     const child = { id: children[0].job.id, queueName: "c" };
     const failParentReads = (error: Error) => {
-      engine.command = (parts) => (parts[1]?.includes("{p}") ? Promise.reject(error) : engine.store.command(parts));
+      failCalls(engine, "command", { error, only: ([, key = ""]) => key.includes("{p}") });
     };
     failParentReads(DENIED);
     expect(await isGivenUp(engine, child)).toBe(false);

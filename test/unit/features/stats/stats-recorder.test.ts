@@ -10,7 +10,8 @@ import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { idFromParts } from "../../../../src/protocol/id.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { Patient } from "../doctor/damage.ts";
-import { away, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { ScriptedEngine } from "../queue/scripted-engine.ts";
+import { broken } from "../worker/remote-engine.ts";
 
 const NOW = Date.parse("2030-03-01T00:00:30Z");
 const MINUTE = Math.floor(NOW / 60_000);
@@ -95,7 +96,7 @@ describe("a worker", () => {
 
   it("does not repeat a failed report, and sends nothing once it has stopped in an outage", async () => {
     const { engine, clock, recorder } = await setup();
-    engine.respond = () => Promise.reject(away());
+    engine.respond = () => Promise.reject(broken());
     recorder.record(RUN, "completed");
     await clock.advance("1m");
     expect([engine.asks.length, engine.ports.logger.lines]).toMatchObject([1, [{ level: "debug" }]]);

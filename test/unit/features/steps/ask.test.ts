@@ -12,6 +12,7 @@ import {
   UnrecoverableError,
 } from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { stepWorld } from "./step-world.ts";
 
 /** Adds up numbers, and restarts after every third. */
@@ -362,7 +363,7 @@ it.each(["closed", "internal", "permission"] as const)("does not say so for %s d
   const { queue, world, started } = setup(once);
   const { id } = await started();
   const error = new EchoMQError(code, "The command may have run");
-  vi.spyOn(world.connection, "act").mockRejectedValueOnce(error);
+  failCalls(world.connection, "act", { error, times: 1 });
   await expect(queue.ask(id, "go", "a")).rejects.toBe(error);
 });
 

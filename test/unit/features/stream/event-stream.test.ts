@@ -7,6 +7,7 @@ import type { StreamRecord } from "../../../../src/features/stream/stream-record
 import type { TailOptions } from "../../../../src/features/stream/stream-tail.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { RemoteEngine } from "../worker/remote-engine.ts";
 
 const NOW = 1_750_000_000_000;
@@ -159,9 +160,7 @@ describe("a retention limit", () => {
 
   it("does not fail appends if it cannot be enforced", async () => {
     const { ports, engine, stream, add } = setup({ maxLength: 1 });
-    const inner = engine.store.command.bind(engine.store);
-    engine.store.command = (parts) =>
-      parts[0] === "XTRIM" ? Promise.reject(new Error("no trim today")) : inner(parts);
+    failCalls(engine.store, "command", { error: new Error("no trim today"), only: ([name]) => name === "XTRIM" });
     for (let at = 0; at < 100; at++) await add(String(at));
     await ports.clock.advance(0);
     expect(ports.logger.messages("warn")).toEqual(["The stream s could not be trimmed"]);

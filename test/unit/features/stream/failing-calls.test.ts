@@ -11,6 +11,7 @@ import { entriesOf, recordsIn } from "../../../../src/features/stream/stream-rec
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { throwing } from "../../../support/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { broken } from "../worker/remote-engine.ts";
 import { KEY, StreamWorld } from "./stream-world.ts";
 
@@ -39,13 +40,12 @@ function setup() {
       return consumer;
     },
     /** Fails the first `count` commands that contain `word`. Returns the times of all those commands. */
-    fail(word: string, error: unknown, count = 1): number[] {
+    fail(word: string, error: Error, count = 1): number[] {
       const times: number[] = [];
-      const command = engine.command.bind(engine);
-      engine.command = (parts) =>
-        parts.includes(word) && times.push(world.ports.clock.now()) <= count
-          ? Promise.resolve().then(throwing(error))
-          : command(parts);
+      failCalls(engine, "command", {
+        error,
+        only: (parts) => parts.includes(word) && times.push(world.ports.clock.now()) <= count,
+      });
       return times;
     },
   };

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { KEY, StreamWorld } from "./stream-world.ts";
 
 const IDLE_MS = 30_000;
@@ -104,9 +105,7 @@ test("a consumer of an existing group starts on a full server", async () => {
   await world.append("a");
   await world.run("XGROUP", "CREATE", KEY, "g", "0");
   const { engine } = world;
-  const command = engine.command.bind(engine);
-  engine.command = (parts) =>
-    parts[0] === "XGROUP" ? Promise.reject(new EchoMQError("out_of_memory", "OOM")) : command(parts);
+  failCalls(engine, "command", { error: new EchoMQError("out_of_memory", "OOM"), only: ([name]) => name === "XGROUP" });
   const started: unknown[] = [];
   world.consumer(({ fields }) => void started.push(fields["n"]));
   await world.advance(0);

@@ -1,6 +1,6 @@
 /** A worker in shared mode, after plain commands have left the keys as a protocol 3 client leaves them. */
 
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { inspectQueue } from "../../../../src/features/doctor/doctor.ts";
 import { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
@@ -10,6 +10,7 @@ import type { WorkerOptions } from "../../../../src/features/worker/worker-optio
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 
 function setup(wireVersion = "echomq:3.0.0") {
   const ports = createTestPorts();
@@ -123,10 +124,7 @@ describe("a worker in shared mode", () => {
 
   it("warns once if it may not scan", async () => {
     const { engine, logger, work } = setup();
-    const command = engine.command.bind(engine);
-    vi.spyOn(engine, "command").mockImplementation((parts) =>
-      parts[0] === "SCAN" ? Promise.reject(new EchoMQError("permission", "NOPERM")) : command(parts),
-    );
+    failCalls(engine, "command", { error: new EchoMQError("permission", "NOPERM"), only: ([name]) => name === "SCAN" });
     await work();
     expect(logger.messages("warn")).toEqual([expect.stringContaining("not permitted to delete orphaned keys")]);
   });

@@ -10,8 +10,8 @@ import { createDashboard, type DashboardOptions } from "../../../../src/integrat
 import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-
 import { postAction } from "../../../../ui/dashboard/post-action.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 
 async function setup(options: Partial<DashboardOptions> = {}) {
   const clock = new VirtualClock();
@@ -287,10 +287,9 @@ it("skips a queue that the ACL user cannot read in the views of all queues", asy
     await connection.command(["XADD", `emq:{${each.name}}:stream:ledger`, "*", "a", "1"]);
   }
   await denied.close();
-  const command = connection.command.bind(connection);
-  vi.spyOn(connection, "command").mockImplementation(async (parts, ...rest) => {
-    if (parts[1]?.startsWith("emq:{denied}")) throw new EchoMQError("permission", "NOPERM");
-    return await command(parts, ...rest);
+  failCalls(connection, "command", {
+    error: new EchoMQError("permission", "NOPERM"),
+    only: ([, key = ""]) => key.startsWith("emq:{denied}"),
   });
   const read = async (name: string, input = {}): Promise<unknown> =>
     await (await get(name, { queue: undefined, ...input })).json();

@@ -15,6 +15,7 @@ import { createTestPorts } from "../../../../src/integrations/testing/test-ports
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { idTime } from "../../../../src/protocol/id.ts";
 import { throwing } from "../../../support/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { broken, RemoteEngine } from "../../features/worker/remote-engine.ts";
 import { outboxWorld } from "./outbox-world.ts";
 
@@ -298,9 +299,8 @@ describe("a relay", () => {
     const engine = world.otherEngine();
     const denied = new EchoMQError("permission", "NOPERM emq:{secret}:meta");
     const isDenied = (key = "") => key.includes("{secret}");
-    engine.act = (name, keys, args) =>
-      isDenied(keys[0]) ? Promise.reject(denied) : engine.store.act(name, keys, args);
-    engine.command = (parts) => (isDenied(parts[1]) ? Promise.reject(denied) : engine.store.command(parts));
+    failCalls(engine, "act", { error: denied, only: (_, [key]) => isDenied(key) });
+    failCalls(engine, "command", { error: denied, only: ([, key]) => isDenied(key) });
     const { failed } = start(engine);
     await world.settle();
     expect([failed, await waiting("a")]).toEqual([[{ id: 1, queue: "secret" }], [2]]);

@@ -6,7 +6,8 @@ import type { EngineState } from "../../../../src/core/engine/engine.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { connect, FlowProducer, Queue, Worker } from "../../../../src/index.ts";
 import { publishWorkerEvents } from "../../../../src/runtime/telemetry/node-diagnostics.ts";
-import { away, ScriptedEngine } from "../../features/queue/scripted-engine.ts";
+import { ScriptedEngine } from "../../features/queue/scripted-engine.ts";
+import { broken } from "../../features/worker/remote-engine.ts";
 import { QUEUE, WorkerWorld } from "../../features/worker/worker-world.ts";
 
 /** Every message of our channels about one queue, with the name of its channel. */
@@ -98,7 +99,7 @@ it("an unawaited add during an outage does not end a process with a subscriber",
   onMessage("away");
   const engine = new ScriptedEngine();
   engine.respond = () => {
-    throw away();
+    throw broken();
   };
   const queue = new Queue("away", { connection: engine });
   const errors: unknown[] = [];

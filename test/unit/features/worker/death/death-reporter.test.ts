@@ -1,12 +1,13 @@
 /** What the `dead` event and its log line contain, also when a codec, a schema or the server fails. */
 
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { borrowed } from "../../../../../src/core/support/engine-lease.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import type { DeadJob, JobDeath } from "../../../../../src/features/worker/death/dead-job.ts";
 import type { Handler } from "../../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { throwing } from "../../../../support/errors.ts";
+import { failCalls } from "../../../../support/fail-calls.ts";
 import { aborted, codecWith, schemaOf } from "../handler/handler-parts.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";
@@ -86,7 +87,7 @@ it.each(["cancelled", "failed"])("reports a %s job whose details cannot be read"
   const { world, engine, queue, listen, deaths } = setup();
   const [id] = await world.add();
   listen({ timeout: 50 }, (_, context) =>
-    aborted(context).finally(() => vi.spyOn(engine, "command").mockRejectedValue(new Error("refused"))),
+    aborted(context).finally(() => failCalls(engine, "command", { error: new Error("refused") })),
   );
   await world.settle();
   if (reason === "cancelled") await queue.cancel(id);

@@ -8,6 +8,7 @@ import { snooze, UnrecoverableError } from "../../../../../src/features/retry/co
 import type { Handler } from "../../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { throwing } from "../../../../support/errors.ts";
+import { failCalls } from "../../../../support/fail-calls.ts";
 import { broken } from "../remote-engine.ts";
 import { watchedWorker } from "../watched-worker.ts";
 import { type Added, QUEUE } from "../worker-world.ts";
@@ -90,10 +91,10 @@ it("a batch callback whose outcome cannot be read runs a second later, without u
   const runs: unknown[] = [];
   start(({ attempt }) => runs.push([attempt, world.elapsedMs]));
   await world.settle();
-  const reads = vi.spyOn(engine, "command").mockRejectedValue(new Error("refused"));
+  const recover = failCalls(engine, "command", { error: new Error("refused") });
   await world.add({ opts: { runsIf: "success" } });
   await world.settle();
-  reads.mockRestore();
+  recover();
   await world.advance(1100);
   expect(runs).toEqual([[1, 1000]]);
 });

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../../support/fail-calls.ts";
 import { KEYS, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";
 
@@ -81,11 +82,10 @@ describe("a worker", () => {
     const { world, engine, queue, running, seen } = setup();
     const { id, worker } = await running();
     worker.on("error", (error) => seen.push((error as EchoMQError).code));
-    const command = engine.command.bind(engine);
-    engine.command = () => Promise.reject(new EchoMQError("timeout", "No reply"));
+    const recover = failCalls(engine, "command", { error: new EchoMQError("timeout", "No reply") });
     await queue.cancel(id);
     await world.settle();
-    engine.command = command;
+    recover();
     await world.advance(900);
     expect(seen).toEqual(["started", "timeout", "cancelled"]);
   });

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { snooze, UnrecoverableError } from "../../../../../src/features/retry/control-error.ts";
 import type { Handler } from "../../../../../src/features/worker/worker-events.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../../support/fail-calls.ts";
 import { broken } from "../remote-engine.ts";
 import { KEYS, watchedWorker } from "../watched-worker.ts";
 import { QUEUE, WorkerWorld } from "../worker-world.ts";
@@ -107,9 +108,10 @@ describe("a job that send has added", () => {
 
   it("gets a successor although its worker may not reserve IDs", async () => {
     const { world, engine, events } = await setup(() => {}, { messages: 4 });
-    const command = engine.command.bind(engine);
-    engine.command = (parts) =>
-      parts[0] === "HINCRBY" ? Promise.reject(new EchoMQError("permission", "NOPERM")) : command(parts);
+    failCalls(engine, "command", {
+      error: new EchoMQError("permission", "NOPERM"),
+      only: ([name]) => name === "HINCRBY",
+    });
     await world.advance(100);
     expect(events).toEqual(["completed", "completed", "completed", "completed"]);
   });
