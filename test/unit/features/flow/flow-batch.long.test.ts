@@ -9,13 +9,7 @@ import type { WorkerJob } from "../../../../src/features/worker/handler/worker-j
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
-import { FlowWorld } from "./flow-world.ts";
-
-function setup(): FlowWorld {
-  const world = new FlowWorld();
-  onTestFinished(() => world.closeAll());
-  return world;
-}
+import { type FlowWorld, openFlowWorld } from "./flow-world.ts";
 
 const job = (name: string, opts: FlowBatch["jobs"][number]["opts"] = {}) => ({
   name,
@@ -46,7 +40,7 @@ const statesOf = async ({ onComplete, onSuccess, onDeath }: AddedBatch) =>
 
 describe("the callbacks of a batch", () => {
   it("run onComplete and onSuccess once, and skip onDeath, if all jobs complete", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen = runAll(world);
     const batch = await world.producer().addBatch({ jobs: [job("a"), job("b"), job("c")], ...callbacks });
     await world.advance(60_000);
@@ -57,7 +51,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("run onDeath and onComplete once, and skip onSuccess, if jobs die", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen = runAll(world);
     const batch = await world.producer().addBatch({ jobs: [job("bad 1"), job("b"), job("bad 2")], ...callbacks });
     await world.advance(60_000);
@@ -71,7 +65,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("run onDeath at once, and onComplete after the last job", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen = runAll(world);
     const batch = await world.producer().addBatch({ jobs: [job("bad"), job("slow", { delay: "1h" })], ...callbacks });
     await world.advance(1000);
@@ -83,7 +77,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("ignore a failure that is retried", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen: string[] = [];
     world.worker("work", async (_, { token }) => {
       if (token === 1) throw new Error("not yet");
@@ -95,7 +89,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("count a dead job as a success if it is retried and completes before the batch ends", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen: string[] = [];
     let isBroken = true;
     world.worker("work", async ({ name }) => {
@@ -113,7 +107,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("check their condition when they start", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     let isBroken = true;
     const seen: string[] = [];
     const batch = await world.producer().addBatch({ jobs: [job("a")], ...callbacks });
@@ -133,7 +127,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("do not run again if a dead job is retried after the batch has ended", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     let isBroken = true;
     const seen: string[] = [];
     world.worker("work", async () => {
@@ -151,7 +145,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("see the jobs' results, and a removed job as a failure", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const reported: unknown[] = [];
     const batch = await world.producer().addBatch({ jobs: [job("a"), job("gone"), job("bad")], ...callbacks });
     expect(await batch.jobs[1]?.remove()).toBe("ok");
@@ -173,7 +167,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("run on a BatchWorker, whose batches exclude skipped callbacks", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen: string[][] = [];
     const lease = { engine: world.engine, release: async () => {} };
     const worker = new BatchWorkerCore("calls", (jobs) => void seen.push(jobs.map(({ name }) => name).sort()), lease);
@@ -189,7 +183,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("can wait for their own children, even if one of those fails", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const runs: string[] = [];
     world.worker("work", async ({ name }) => {
       if (name !== "bad") return;
@@ -208,7 +202,7 @@ describe("the callbacks of a batch", () => {
   });
 
   it("are delayed without using an attempt while the batch's outcome cannot be read", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen: string[] = [];
     world.worker("work", async () => {});
     const engine = world.otherEngine();
@@ -229,7 +223,7 @@ describe("the callbacks of a batch", () => {
 
 describe("a batch", () => {
   it("without jobs finishes at once", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen = runAll(world);
     const batch = await world.producer().addBatch({ jobs: [], ...callbacks });
     await world.settle();
@@ -238,7 +232,7 @@ describe("a batch", () => {
   });
 
   it("that spans several commands, lanes and two queues runs each callback once and reports progress", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const jobs = Array.from({ length: 2500 }, (_, at) => ({
       name: "part",
       queueName: at % 2 === 0 ? "work" : "calls",
@@ -259,7 +253,7 @@ describe("a batch", () => {
   });
 
   it("leaves no key after its callbacks' one-hour retention", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     runAll(world);
     const batch = await world.producer().addBatch({ jobs: [job("a")], ...callbacks });
     await world.advance(3_500_000);
@@ -273,7 +267,7 @@ describe("a batch", () => {
   const places = [1, 2].flatMap((n) => [[n, "before"] as const, [n, "after"] as const]);
 
   it.each(places)("whose command %i failed %s it ran is resumed by details.flow, each job once", async (n, when) => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen = runAll(world);
     let sent = 0;
     world.engine.faultOf = ({ command }) => {
@@ -312,14 +306,14 @@ describe("a batch", () => {
       /10000/,
     ],
   ])("with %s is rejected before anything is sent", async (_, batch, code, message) => {
-    const world = setup();
+    const world = openFlowWorld();
     const error = await errorOf(world.producer().addBatch(batch as never));
     expect(error).toMatchObject({ code, message: expect.stringMatching(message) });
     expect(world.engine.acts).toEqual([]);
   });
 
   it("reports progress through any of its callbacks, and no other job", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     const batch = await flows.addBatch({ jobs: [job("a")], ...callbacks });
     const place = { id: batch.onDeath?.id ?? "", queueName: "calls" };
@@ -329,7 +323,7 @@ describe("a batch", () => {
   });
 
   it("counts a child that failed its parent as failed", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     runAll(world);
     const flows = world.producer();
     const children = [job("bad"), job("slow", { delay: "1h" })];

@@ -1,23 +1,17 @@
 /** Children that a handler adds when it runs, and waits for: on virtual time. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Flows } from "../../../../src/features/flow/commands/flow-commands.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { FlowWorld } from "./flow-world.ts";
-
-function setup(): FlowWorld {
-  const world = new FlowWorld();
-  onTestFinished(() => world.closeAll());
-  return world;
-}
+import { type FlowWorld, openFlowWorld } from "./flow-world.ts";
 
 const parts = { left: { name: "part", queueName: "c", data: 1 }, right: { name: "part", queueName: "c", data: 2 } };
 
 describe("children.run", () => {
   it("adds children once, suspends without a slot or an attempt, and returns their results by key", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const runs: { attempt: number; at: number }[] = [];
     let results: unknown;
     const worker = world.worker("p", async (job, { children }) => {
@@ -48,7 +42,7 @@ describe("children.run", () => {
   });
 
   it("does not mistake the children that a child adds for those that it was defined with", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const added = "JOB00000000001";
     const ran: string[] = [];
     const middle = { name: "middle", queueName: "m", children: [{ name: "defined", queueName: "c" }] };
@@ -69,7 +63,7 @@ describe("children.run", () => {
   });
 
   it("keeps the suspended job's lane and priority", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const queue = world.queue("p");
     await queue.lane("acme").limit(1);
     const order: string[] = [];
@@ -100,7 +94,7 @@ describe("children.run", () => {
   });
 
   it("continues at once if all children have already finished", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const runs: unknown[] = [];
     world.worker("c", async (job) => job.data);
     world.worker("p", async (_, { children }) => {
@@ -122,7 +116,7 @@ describe("children.run", () => {
   });
 
   it("does not treat a removed job as suspended if its PARK was never sent", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     let isFirst = true;
     world.engine.faultOf = ({ command }) => {
       if (command !== "PARK" || !isFirst) return undefined;
@@ -144,7 +138,7 @@ describe("children.run", () => {
   });
 
   it("times out on schedule, whichever worker runs the job then", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const first = world.otherEngine();
     const events: unknown[] = [];
     const handler = async (_: WorkerJob, { children }: Context) => {
@@ -174,7 +168,7 @@ describe("children.run", () => {
   });
 
   it("has a separate timeout for each wait", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const worker = world.worker(
       "p",
       async (_, { children }) => {
@@ -194,7 +188,7 @@ describe("children.run", () => {
   });
 
   it("forgets an earlier wait's deadline when it waits for other children", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const results: unknown[] = [];
     world.worker("p", async (_, { children }) => {
       await world.pause(1000);
@@ -214,7 +208,7 @@ describe("children.run", () => {
   });
 
   it("fails with a child that dies after the deadline, instead of timing out", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const codes: string[] = [];
     const failing = { left: { name: "part", queueName: "c", opts: { attempts: 1 } } };
     world.worker("p", async (_, { children }) => {
@@ -235,7 +229,7 @@ describe("children.run", () => {
   });
 
   it.each(["second", "below"])("stores what an earlier run could not before it suspends (%s)", async (name) => {
-    const world = setup();
+    const world = openFlowWorld();
     const results: unknown[] = [];
     const children = name === "below" ? [{ name, queueName: "c" }] : [];
     let isCut = true;
@@ -258,7 +252,7 @@ describe("children.run", () => {
   });
 
   it("finds its children again if its worker died between adding and suspending", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const first = world.otherEngine();
     const ran: string[] = [];
     let hasDied = false;
@@ -283,7 +277,7 @@ describe("children.run", () => {
   });
 
   it("stores a child that its parent expects but that does not exist", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const ran: string[] = [];
     let rejections = 1;
     world.engine.faultOf = ({ command }) => {
@@ -300,7 +294,7 @@ describe("children.run", () => {
   });
 
   it.each([0, 100])("continues without the others when a child fails with continue after %i ms", async (ms) => {
-    const world = setup();
+    const world = openFlowWorld();
     const results: unknown[] = [];
     const worker = world.worker("p", async (_, { children }) => {
       const bad = { name: "bad", queueName: "c", opts: { onFailure: "continue", attempts: 1 } } as const;
@@ -321,7 +315,7 @@ describe("children.run", () => {
   });
 
   it("does not store a child again that finished before its parent was notified", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const ran: string[] = [];
     const runs: unknown[] = [];
     const handler = async (_: WorkerJob, { children }: Context) => {
@@ -342,7 +336,7 @@ describe("children.run", () => {
   });
 
   it("does not store a finished child again while its outcome cannot be delivered", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const ran: string[] = [];
     let runs = 0;
     let rejections = 6;
@@ -368,7 +362,7 @@ describe("children.run", () => {
   });
 
   it("does not resend jobs that an earlier run stored, which may finish at any moment", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const far = world.otherEngine();
     far.latencyMs = 5;
     const ran: string[] = [];
@@ -409,7 +403,7 @@ describe("children.run", () => {
     // The run that stores what lacks comes to this wait first, while the job above what lacks runs.
     [", behind an earlier wait", ["first"]],
   ])("stores missing descendants of a job that started early, and then waits for others%s", async (_, earlier) => {
-    const world = setup();
+    const world = openFlowWorld();
     const ran: string[] = [];
     const bad = { name: "bad", queueName: "c", opts: { onFailure: "continue", attempts: 1 } } as const;
     const tree = { top: { name: "top", queueName: "t", children: [bad, { name: "late", queueName: "d" }] } };
@@ -443,7 +437,7 @@ describe("children.run", () => {
   });
 
   it("stores missing descendants of a waiting job whose own parent no longer waits", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const ran: string[] = [];
     const bad = { name: "bad", queueName: "c", opts: { onFailure: "continue", attempts: 1 } } as const;
     const mid = { name: "mid", queueName: "c", children: [{ name: "leaf", queueName: "d" }] };
@@ -474,7 +468,7 @@ describe("children.run", () => {
     // Then no worker has it in hand.
     ["while it rests", 50, 0, []],
   ])("fails the job when a required child fails %s", async (_, childMs, waitMs, events) => {
-    const world = setup();
+    const world = openFlowWorld();
     const failed: unknown[] = [];
     const worker = world.worker("p", async (_job, { children }) => {
       await children.add(parts);
@@ -496,7 +490,7 @@ describe("children.run", () => {
   });
 
   it("does not add a child again that failed with the remove policy", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const ran: string[] = [];
     let results: unknown;
     let runs = 0;
@@ -520,7 +514,7 @@ describe("children.run", () => {
   });
 
   it("adds whole trees with each level in its own queue", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     let results: unknown;
     world.worker("p", async (_, { children }) => {
       results = await children.run({
@@ -563,7 +557,7 @@ describe("children.run", () => {
     }
 
     it("is not stored twice, although the first run failed", async () => {
-      const world = setup();
+      const world = openFlowWorld();
       let runs = 0;
       const handler = async (_: WorkerJob, { children }: Context) => {
         runs += 1;
@@ -583,7 +577,7 @@ describe("children.run", () => {
     });
 
     it.each([1, 2, 3, 4])("is stored completely, although add number %i was lost", async (number) => {
-      const world = setup();
+      const world = openFlowWorld();
       let sent = 0;
       world.engine.faultOf = ({ command }) => {
         if (!["HOLD", "CHILD", "FADD"].includes(command)) return undefined;
@@ -611,7 +605,7 @@ describe("children.run", () => {
       "invalid_option",
     ],
   ])("is rejected for %s, and nothing is written", async (_, children, code) => {
-    const world = setup();
+    const world = openFlowWorld();
     const codes: unknown[] = [];
     world.worker("p", async (_job, context) => {
       await context.children.add(children as never).catch((error: EchoMQError) => codes.push(error.code));
@@ -623,7 +617,7 @@ describe("children.run", () => {
   });
 
   it("is rejected with an invalid timeout", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const codes: unknown[] = [];
     world.worker("p", async (_job, { children }) => {
       for (const timeout of [0, -1, "soon"]) {
@@ -640,7 +634,7 @@ describe("children.run", () => {
 
 describe("a run whose claim a failover has undone", () => {
   it("adds no children once it has lost its lease, and its worker uses a later token", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     // Validating the child is slow, so that both runs have read the children before either records one.
     const validate = (value: unknown) => world.pause(5000).then(() => ({ value }));
     const schemas = { child: { "~standard": { version: 1, vendor: "test", validate } } } as const;

@@ -5,13 +5,7 @@ import { QueueEventsCore } from "../../../../src/features/event/queue-events.ts"
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { errorOf } from "../../../support/errors.ts";
-import { FlowWorld } from "./flow-world.ts";
-
-function setup(): FlowWorld {
-  const world = new FlowWorld();
-  onTestFinished(() => world.closeAll());
-  return world;
-}
+import { openFlowWorld } from "./flow-world.ts";
 
 const firstLine = (text: string | undefined) => text?.split("\n")[0];
 
@@ -26,7 +20,7 @@ function telling(seen: unknown[]) {
 
 describe("a tree in one queue", () => {
   it("runs children before their parent, which gets their results in the order added", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     const { job, children } = await flows.add({
       name: "top",
@@ -51,7 +45,7 @@ describe("a tree in one queue", () => {
 
 describe("a tree across three queues", () => {
   it("runs level by level without waiting for a heartbeat", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen: unknown[] = [];
     for (const queue of ["a", "b", "c"]) world.worker(queue, telling(seen));
     await world.settle();
@@ -74,7 +68,7 @@ describe("a tree across three queues", () => {
 describe("a failing child", () => {
   /** A parent with one child that fails and one that takes 400 ms longer. */
   async function run(onFailure: "fail-parent" | "ignore" | "continue" | "remove", childQueue: string) {
-    const world = setup();
+    const world = openFlowWorld();
     const runs: unknown[] = [];
     const handlers = {
       top: async (_: unknown, { children }: Context) => {
@@ -135,7 +129,7 @@ describe("a failing child", () => {
   });
 
   it("kills the parent once, lets its sibling complete, and leaves no key behind", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const failed: string[] = [];
     const completed: string[] = [];
     world.worker("p", async () => {}, { removeOnFail: true });
@@ -167,7 +161,7 @@ describe("a failing child", () => {
   });
 
   it("also kills its grandparent, through a queue without a worker", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     world.worker("leaf", async () => Promise.reject(new Error("gone")), { attempts: 1 });
     const { job, children } = await world.producer().add({
       name: "top",
@@ -184,7 +178,7 @@ describe("a failing child", () => {
 
 describe("a rate on the children's queue", () => {
   it("delays the parent and nothing else", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const ranAt: number[] = [];
     await world.queue("c").setLimits({ rate: { max: 1, duration: "1s" } });
     world.worker("p", async () => void ranAt.push(world.elapsedMs));
@@ -210,7 +204,7 @@ describe("a graph", () => {
   } as const;
 
   it("keeps its order however fast its jobs are, with generated and explicit IDs", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const ran: string[] = [];
     const seen: (string | undefined)[][] = [];
     const handler = async (job: WorkerJob, { children }: Context) => {
@@ -238,7 +232,7 @@ describe("a graph", () => {
   }, 200_000);
 
   it("releases all parents of a shared job, and rejects a job that already exists", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const ran: string[] = [];
     const flows = world.producer();
     const id = "JOB0Nb1VTbfnu4";
@@ -266,7 +260,7 @@ describe("a graph", () => {
 
 describe("events", () => {
   it("are emitted for waiting parents, children, and parents that die with them", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const received: string[] = [];
     for (const queue of ["p", "c"]) {
       const events = new QueueEventsCore(queue, { engine: world.engine.store, release: async () => {} });
@@ -288,7 +282,7 @@ describe("events", () => {
 
 describe("a chain", () => {
   it("passes on each step's result, and stops at a failing step", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen: unknown[] = [];
     world.worker("q", async (job, { children }) => {
       const [before] = await children.results<number>();
@@ -311,7 +305,7 @@ describe("a chain", () => {
 
 describe("a deduplicated child", () => {
   it("is replaced by the job that holds its deduplication ID or jobId", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const seen: unknown[] = [];
     const queue = world.queue("c");
     const waiting = await queue.add("shared", {}, { deduplication: { id: "one" } });
@@ -336,7 +330,7 @@ describe("a deduplicated child", () => {
   });
 
   it("leaves no lock behind when an add throws midway", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flow = {
       name: "top",
       queueName: "p",

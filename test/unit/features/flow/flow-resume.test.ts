@@ -1,19 +1,13 @@
 /** Flows whose add broke half-way, and flows that are added again: on virtual time. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { FlowJob } from "../../../../src/features/flow/add/flow-literal.ts";
 import type { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
-import { FlowWorld } from "./flow-world.ts";
+import { type FlowWorld, openFlowWorld } from "./flow-world.ts";
 
 const QUEUES = ["a", "b", "c"];
-
-function setup(): FlowWorld {
-  const world = new FlowWorld();
-  onTestFinished(() => world.closeAll());
-  return world;
-}
 
 /** Fails the n-th flow command, before or after it runs. */
 function breakAt(world: FlowWorld, n: number, when: "before" | "after"): void {
@@ -78,7 +72,7 @@ describe.each(adds)("a %s", (_, add) => {
   const places = [1, 2, 3, 4, 5].flatMap((n) => [[n, "before"] as const, [n, "after"] as const]);
 
   it.each(places)("whose command %i failed %s it ran is resumed by details.flow, each job once", async (n, when) => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     breakAt(world, n, when);
     const error = await add(flows).then(
@@ -96,7 +90,7 @@ describe.each(adds)("a %s", (_, add) => {
   it.each(places)(
     "whose command %i failed %s it ran is resumed automatically with retryOnDisconnect",
     async (n, when) => {
-      const world = setup();
+      const world = openFlowWorld();
       breakAt(world, n, when);
       const added = add(world.producer({ retryOnDisconnect: true }));
       await world.advance(1000);
@@ -107,7 +101,7 @@ describe.each(adds)("a %s", (_, add) => {
   );
 
   it("that is never resumed keeps waiting, and runs nothing early", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     breakAt(world, 4, "before");
     await add(world.producer()).catch(() => {});
     const runs = await runAll(world);
@@ -120,7 +114,7 @@ describe("a flow that is added again", () => {
   const withId = { ...tree, opts: { id: "JOB0Nb1VTbfnu4" } };
 
   it("is a duplicate while it waits, and stores nothing twice", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     const first = await flows.add(withId);
     const again = await flows.add({ ...withId, children: [] });
@@ -132,7 +126,7 @@ describe("a flow that is added again", () => {
   });
 
   it("is a duplicate after it ran, while it is retained", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     world.worker("q", async () => {}, { removeOnComplete: false });
     const flow = {
@@ -168,7 +162,7 @@ describe("a flow that is added again while a child's outcome is being relayed", 
   };
 
   it.each([["leaf"], ["mid"]])("does not rerun the %s, whose hash is gone", async (unheard) => {
-    const world = setup();
+    const world = openFlowWorld();
     const runs: string[] = [];
     const flows = world.producer();
     await flows.add(flow);
@@ -190,7 +184,7 @@ describe("a flow that is added again while a child's outcome is being relayed", 
 
 describe("a child stored by a command whose reply was lost", () => {
   it.each(["one", "two"])("runs once, even if it finishes before the resend (%s at a time)", async (many) => {
-    const world = setup();
+    const world = openFlowWorld();
     const runs: string[] = [];
     for (const queue of ["b", "a"]) world.worker(queue, async ({ name }) => void runs.push(name));
     await world.settle();
@@ -213,7 +207,7 @@ describe("a child stored by a command whose reply was lost", () => {
 
 describe("a job whose command was lost and whose parent finishes before the resend", () => {
   it.each(["child", "parent"])("is still stored, as a %s", async (kind) => {
-    const world = setup();
+    const world = openFlowWorld();
     const runs: string[] = [];
     const isChild = kind === "child";
     let isCut = false;
@@ -243,7 +237,7 @@ describe("a job whose command was lost and whose parent finishes before the rese
 
 describe("a flow with more children than fit in one command", () => {
   it("is stored and runs", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const children = Array.from({ length: 2500 }, () => ({ name: "one", queueName: "b" }));
     await world.producer().add({ name: "all", queueName: "a", children });
     const runs = await runAll(world);
@@ -268,7 +262,7 @@ describe.each([
     );
 
   it("is resumed without running again after it has finished and left a child behind", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     breakAt(world, commands, "after");
     const flow = await resumeOf(flows.add(flowOf()));
@@ -280,7 +274,7 @@ describe.each([
   });
 
   it("is rejected on resuming if its child is a separate job", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     const id = "JOB0Nb1VTbfnu4";
     breakAt(world, 1, "before");
@@ -291,7 +285,7 @@ describe.each([
 });
 
 it("retries a parent that expired before its shared child was stored", async () => {
-  const world = setup();
+  const world = openFlowWorld();
   const flows = world.producer();
   const nodes = {
     shared: { name: "shared", queueName: "b", opts: { delay: 60_000 } },
@@ -327,7 +321,7 @@ describe("a flow whose add was interrupted before its last level", () => {
   };
 
   it("is completed below a root that was removed meanwhile", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const middle = { name: "middle", queueName: "a", children: [leaf] };
     const flow = await interrupted(world, 2, { name: "top", queueName: "a", children: [middle] });
     expect(await world.jobs.removeJob("a", String(flow.opts?.id))).toBe("ok");
@@ -336,7 +330,7 @@ describe("a flow whose add was interrupted before its last level", () => {
   });
 
   it("is completed below a root that expired meanwhile, so that the root can be retried", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const top = { name: "top", queueName: "a", opts: { expireIn: 1000 }, children: [leaf] };
     const flow = await interrupted(world, 1, top);
     const runs = await runAll(world);
@@ -353,7 +347,7 @@ describe("a child that joined another job, whose reply was lost", () => {
     ["duplicate", { jobId: "shared" }],
     ["deduplicated", { deduplication: { id: "shared" } }],
   ])("is reported as %s although that job has finished before the resend", async (outcome, opts) => {
-    const world = setup();
+    const world = openFlowWorld();
     const existing = await world.queue("b").add("first", {}, opts);
     const runs: string[] = [];
     world.engine.faultOf = ({ command }) => {
@@ -370,7 +364,7 @@ describe("a child that joined another job, whose reply was lost", () => {
 });
 
 it.each(["a", "b"])("a resumed flow is not rejected for a child in queue %s that has just gone", async (queueName) => {
-  const world = setup();
+  const world = openFlowWorld();
   const flows = world.producer();
   breakAt(world, queueName === "a" ? 1 : 2, "after");
   const first = flows.add({ name: "top", queueName: "a", children: [{ name: "leaf", queueName }] });

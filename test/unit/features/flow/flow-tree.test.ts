@@ -1,21 +1,15 @@
 /** Reading flows from their top down, and removing them. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { FlowTree } from "../../../../src/features/flow/read/flow-tree.ts";
 import type { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { FlowWorld } from "./flow-world.ts";
-
-function setup(): FlowWorld {
-  const world = new FlowWorld();
-  onTestFinished(() => world.closeAll());
-  return world;
-}
+import { openFlowWorld } from "./flow-world.ts";
 
 const node = (name: string, queueName: string) => ({ name, queueName });
 
 /** Two parents that share a child, each with one of its own. */
 async function setupShared() {
-  const world = setup();
+  const world = openFlowWorld();
   const flows = world.producer();
   const jobs = await flows.addDAG({
     nodes: { left: node("left", "p"), right: node("right", "p"), own: node("own", "c"), shared: node("shared", "c") },
@@ -29,7 +23,7 @@ const shape = (tree: FlowTree | undefined): unknown =>
 
 describe("getFlow", () => {
   it("expands a shared job only at its first position", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     const { top } = await flows.addDAG({
       nodes: {
@@ -53,7 +47,7 @@ describe("getFlow", () => {
   });
 
   it("shows deleted jobs from their parents' records", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     world.worker(
       "c",
@@ -122,7 +116,7 @@ describe("removal", () => {
   it.each([{ jobId: "base" }, { deduplication: { id: "base" } }])(
     "keeps a child that another flow shares through %j",
     async (opts) => {
-      const world = setup();
+      const world = openFlowWorld();
       const flows = world.producer();
       const add = () =>
         flows.add({ ...node("top", "p"), children: [{ ...node("shared", "c"), opts }, node("own", "c")] });
@@ -136,7 +130,7 @@ describe("removal", () => {
   );
 
   it("of one child releases its parent", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     const seen: unknown[] = [];
     world.worker("p", async (_, { children }) => {
@@ -154,7 +148,7 @@ describe("removal", () => {
   });
 
   it("of one parent leaves its children, which then notify no parent", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const { job } = await world.producer().add({ name: "top", queueName: "p", children: [node("a", "c")] });
     expect(await job.remove()).toBe("ok");
     world.worker("c", async () => {});
@@ -164,7 +158,7 @@ describe("removal", () => {
   });
 
   it("of a child by drain, clean or obliterate of its own queue reaches a parent that ignores it", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     const ran: string[] = [];
     world.worker("p", async (job) => void ran.push(job.name));
@@ -186,7 +180,7 @@ describe("removal", () => {
 
 describe("a dead child that is retried", () => {
   it("revives no finished parent, and its outcome is delivered once", async () => {
-    const world = setup();
+    const world = openFlowWorld();
     const flows = world.producer();
     let isBroken = true;
     const ran: string[] = [];

@@ -1,5 +1,6 @@
 /** Several queues on one store, with flow producers, workers and relays, on virtual time. */
 
+import { onTestFinished } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { FlowProducerCore, type FlowProducerOptions } from "../../../../src/features/queue/flow-producer.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
@@ -45,4 +46,11 @@ export class FlowWorld extends VirtualWorld {
   protected override closeOthers(): Promise<void>[] {
     return this.#producers.map((producer) => producer.close());
   }
+}
+
+/** Returns a world that is closed when the test ends. */
+export function openFlowWorld(): FlowWorld {
+  const world = new FlowWorld();
+  onTestFinished(() => world.closeAll());
+  return world;
 }

@@ -23,7 +23,7 @@ it.each([{ every: "1m" }, { pattern: "* * * * *", jitter: "5s" }])(
     await command("DEL", `${CRON}:bill`);
     await command("HSET", `${CRON}:bill`, ...record);
     await command("ZADD", CRON, score, "bill");
-    world.worker({}, undefined, world.otherEngine(-5000));
+    world.worker({}, undefined, world.skewedEngine({ ms: -5000 }));
     await world.advance(1000);
     const [run, rerun] = world.runs;
     expect([world.runs.length, rerun.id, idTime(run.id).getTime()]).toEqual([2, run.id, Number(score)]);

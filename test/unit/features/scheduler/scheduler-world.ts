@@ -10,10 +10,8 @@ import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
-import type { TestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { VIRTUAL_EPOCH_MS } from "../../../../src/integrations/testing/virtual-clock.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
-import { RemoteEngine } from "../worker/remote-engine.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
 
 export const QUEUE = "mail";
@@ -44,15 +42,6 @@ export class SchedulerWorld extends VirtualWorld {
   readonly runs: Run[] = [];
   /** What made the rounds of the firing services fail. */
   readonly errors: unknown[] = [];
-
-  /** An engine of another process, whose own clock is wrong by so much. */
-  override otherEngine(skewMs = 0): RemoteEngine {
-    const ports = this.otherPorts();
-    if (skewMs === 0) return new RemoteEngine(ports, this.engine.store);
-    const { clock } = ports;
-    const skewed = { now: () => clock.now() + skewMs, after: clock.after.bind(clock) } as unknown as TestPorts["clock"];
-    return new RemoteEngine({ ...ports, clock: skewed }, this.engine.store);
-  }
 
   /** A worker whose handler notes each run, and then does `handler`. */
   worker(options: WorkerOptions = {}, handler: Handler = () => undefined, engine = this.engine): WorkerCore {

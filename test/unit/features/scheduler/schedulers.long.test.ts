@@ -233,7 +233,8 @@ describe("a scheduler", () => {
 
   test("follows the server's clock, however wrong the clients' clocks are", async () => {
     const world = new SchedulerWorld();
-    for (const skewMs of [5 * MINUTE, -2 * MINUTE]) world.worker({}, () => undefined, world.otherEngine(skewMs));
+    for (const skewMs of [5 * MINUTE, -2 * MINUTE])
+      world.worker({}, () => undefined, world.skewedEngine({ ms: skewMs }));
     await world.queue.upsertJobScheduler("minute", { pattern: "* * * * *" });
     await world.advance(10 * MINUTE + 50);
     expect(slotsOf(world.runs)).toEqual(grid(MINUTE, 10 * MINUTE, MINUTE));

@@ -4,32 +4,15 @@ import { Streams } from "../../../../src/features/stream/stream-commands.ts";
 import { StreamConsumerCore } from "../../../../src/features/stream/stream-consumer.ts";
 import type { StreamHandler } from "../../../../src/features/stream/stream-events.ts";
 import type { StreamConsumerOptions } from "../../../../src/features/stream/stream-options.ts";
-import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
-import { RemoteEngine } from "../worker/remote-engine.ts";
+import type { RemoteEngine } from "../worker/remote-engine.ts";
+import { VirtualWorld } from "../worker/virtual-world.ts";
 
 export const KEY = "emq:{q}:stream:s";
 
-export class StreamWorld {
-  readonly ports = createTestPorts({ now: 1_750_000_000_000 });
-  readonly engine = new RemoteEngine(this.ports);
+export class StreamWorld extends VirtualWorld {
   readonly streams = new Streams(this.engine.store);
   readonly #generateId = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
-  #seed = 1;
-
-  /** An engine whose client clock differs from the server's by the current value of `skew`. */
-  skewedEngine(skew: { ms: number }): RemoteEngine {
-    const { ports } = this.otherEngine();
-    const { clock } = ports;
-    const skewed = { now: () => clock.now() + skew.ms, after: clock.after.bind(clock) };
-    return new RemoteEngine({ ...ports, clock: skewed as unknown as typeof clock }, this.engine.store);
-  }
-
-  /** The connection of another process to the same server. */
-  otherEngine(): RemoteEngine {
-    this.#seed += 1;
-    return new RemoteEngine(createTestPorts({ clock: this.ports.clock, seed: this.#seed }), this.engine.store);
-  }
 
   consumer(
     handler: StreamHandler,
@@ -52,9 +35,5 @@ export class StreamWorld {
 
   async run(...parts: string[]): Promise<unknown> {
     return await this.engine.store.command(parts);
-  }
-
-  advance(ms: number): Promise<void> {
-    return this.ports.clock.advance(ms);
   }
 }

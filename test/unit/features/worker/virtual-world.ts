@@ -22,6 +22,14 @@ export class VirtualWorld {
     return new RemoteEngine(this.otherPorts(), this.engine.store);
   }
 
+  /** An engine of another process whose clock differs from the server's by the current value of `skew`. */
+  skewedEngine(skew: { ms: number }): RemoteEngine {
+    const ports = this.otherPorts();
+    const { clock } = ports;
+    const skewed = { now: () => clock.now() + skew.ms, after: clock.after.bind(clock) };
+    return new RemoteEngine({ ...ports, clock: skewed as unknown as typeof clock }, this.engine.store);
+  }
+
   /** Lets what needs no time happen. */
   async settle(): Promise<void> {
     await this.ports.clock.settle();

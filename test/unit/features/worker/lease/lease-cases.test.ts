@@ -3,8 +3,6 @@
 import { describe, expect, test } from "vitest";
 import type { Engine } from "../../../../../src/core/engine/engine.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
-import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
-import { RemoteEngine } from "../remote-engine.ts";
 import { QUEUE, WorkerWorld } from "../worker-world.ts";
 
 /** Lease and sweep at the defaults: what a job may wait for after its process died. */
@@ -22,13 +20,7 @@ function setup() {
     for (const engine of engines) engine.setState("closed");
   };
 
-  /** A process whose host's clock is off by so many ms. */
-  const skewedEngine = (offMs: number) => {
-    const ports = createTestPorts({ clock: world.ports.clock });
-    const clock = { now: () => ports.clock.now() + offMs, after: ports.clock.after.bind(ports.clock) };
-    return new RemoteEngine({ ...ports, clock } as never, world.engine.store);
-  };
-  return { world, queueOn, killed, skewedEngine };
+  return { world, queueOn, killed };
 }
 
 describe("a process that dies with jobs in flight", () => {
@@ -244,12 +236,12 @@ describe("a handler that blocks its process for longer than a lease", () => {
 
 describe("client clocks", () => {
   test("do not affect delays or lease expiry", async () => {
-    const { world, queueOn, skewedEngine } = setup();
+    const { world, queueOn } = setup();
     const startedAt: number[] = [];
     const lost: unknown[] = [];
     for (const offMs of [-120_000, 300_000]) {
       const worker = world.workerOn(
-        skewedEngine(offMs),
+        world.skewedEngine({ ms: offMs }),
         async () => {
           startedAt.push(world.elapsedMs);
           await world.pause(5000);
@@ -259,7 +251,7 @@ describe("client clocks", () => {
       worker.on("lease-lost", (_job, details) => lost.push(details));
     }
     await world.advance(100);
-    await queueOn(skewedEngine(300_000)).add("later", {}, { delay: 3000 });
+    await queueOn(world.skewedEngine({ ms: 300_000 })).add("later", {}, { delay: 3000 });
     await world.advance(9000);
     expect(startedAt).toHaveLength(1);
     expect(startedAt[0]).toBeGreaterThanOrEqual(3100);
