@@ -119,7 +119,7 @@ function noLaneLosesItsTurn({ program, history }: Facts): string[] {
 
 function eachVersionPrefetchesLanes({ program, history: { prefetched } }: Facts): string[] {
   return (["current", program.secondWorker] as const)
-    .filter((version) => prefetched[version] === 0)
+    .filter((version) => !(prefetched[version] > 0))
     .map((version) => `No ${version} worker prefetched a job, so the program shows nothing.`);
 }
 

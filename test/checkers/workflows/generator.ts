@@ -101,7 +101,7 @@ interface Scope {
   readonly isCleanUp?: boolean;
 }
 
-const NODE_WEIGHTS: Record<Exclude<Node["kind"], "rollback">, number> = {
+export const NODE_WEIGHTS: Record<Exclude<Node["kind"], "rollback">, number> = {
   run: 12,
   sleep: 4,
   wait: 5,
@@ -121,7 +121,7 @@ const NODE_WEIGHTS: Record<Exclude<Node["kind"], "rollback">, number> = {
 
 type ActionKind = Exclude<Action["do"], "replicate" | "fail over" | "stall">;
 
-const ACTION_WEIGHTS: Record<ActionKind, number> = {
+export const ACTION_WEIGHTS: Record<ActionKind, number> = {
   send: 5,
   cancel: 6,
   "cancel a child": 1,

@@ -3,7 +3,7 @@
  */
 
 import { expectTypeOf, it } from "vitest";
-import { createTestWorld, type FailedRun } from "../../../src/integrations/testing/index.ts";
+import { checkFaults, createTestWorld, type FailedRun } from "../../../src/integrations/testing/index.ts";
 
 interface Mail {
   welcome: { to: string; tags: string[] };
@@ -33,4 +33,11 @@ it("added and failed jobs are narrowed by name", async () => {
   // @ts-expect-error a job is never in this state
   await world.waitForState("JOB", "complete");
   world.worker<Mail>("mail", { digest: (job) => expectTypeOf(job.data).toEqualTypeOf<{ day: number }>() });
+});
+
+it("a service of checkFaults has the type of its fake", () => {
+  const sdk = { charges: { create: async (cents: number) => ({ cents }) } };
+  void checkFaults((_world, { service }) => {
+    expectTypeOf(service("sdk", sdk).charges).toEqualTypeOf<typeof sdk.charges>();
+  });
 });

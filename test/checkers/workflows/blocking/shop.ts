@@ -43,6 +43,7 @@ const REVERSES: Partial<Record<Effect, Effect[]>> = {
 function callProvider(books: Books, program: Program, call: { order: string; effect: Effect; key: string }): void {
   const { order, effect, key } = call;
   const { now, effects, keys } = books;
+  if (!(effect in PROVIDERS)) throw new Error(`Add the effect ${effect} to PROVIDERS`);
   const outage = books.outages.find(({ service }) => service === PROVIDERS[effect]);
   const isFirst = keys[key] === undefined;
   keys[key] = { order, effect, firstAt: keys[key]?.firstAt ?? now, lastAt: now };

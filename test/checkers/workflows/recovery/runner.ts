@@ -3,6 +3,7 @@
  * docs/reference/workflows/workflows-without-blocking.md.
  */
 
+import { deepStrictEqual } from "node:assert";
 import type * as Api from "../../../../src/index.ts";
 import { SimulatedProcess } from "../../guarantees/simulated-process.ts";
 import { isAtLeast, SILENT, type Stage, type Target } from "../../guarantees/target.ts";
@@ -12,6 +13,7 @@ import { defineShop, type Shop, shopHandlers } from "./shop.ts";
 
 /** In units. Three attempts of a step, and then of its undo, take less than `failing`. */
 const PHASE_UNITS: Record<Phase, number> = { healthy: 8, failing: 30, dead: 9, recovering: 9 };
+deepStrictEqual(new Set(Object.keys(PHASE_UNITS)), new Set(PHASES));
 
 /** A child's clean-up, its parent's and the parent's retry each take one pass. */
 const PASSES_MAX = 6;

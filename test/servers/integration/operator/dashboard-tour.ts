@@ -56,13 +56,19 @@ export async function tourDashboard(connection: string): Promise<void> {
   const all = { queue: undefined };
   const some = (...items: object[]): unknown =>
     expect.arrayContaining(items.map((item): unknown => expect.objectContaining(item)));
-  const calls: Record<keyof typeof READS | keyof typeof ACTIONS, [input: object, output?: object]> = {
+  const calls: Record<string, [input: object, output?: object]> = {
     workers: [all, { rows: some({ id: worker }) }],
     overview: [all, { queues: some(...NAMES.map((name) => ({ name }))) }],
     queue: [{}, { counts: { pending: 1100, dead: 1, awaiting_children: 1 } }],
     definition: [{}, { isDefined: false }],
     stats: [{ last: "1h" }, { stepMs: 60_000 }],
     jobs: [{ state: "pending" }, { jobs: some({ lane: "l0" }, { lane: "l1000" }) }],
+    allJobs: [all, { rows: some({ queue: "a" }) }],
+    bulkPreview: [
+      { state: "dead", change: "retry" },
+      { consequences: [], skips: [] },
+    ],
+    retryPreview: [{ id }, []],
     count: [{ payload: "1099" }, { count: 1 }],
     job: [{ id }, { state: "dead" }],
     findJob: [{ ...all, id }, [{ queue: "a", id }]],
@@ -115,6 +121,9 @@ export async function tourDashboard(connection: string): Promise<void> {
         .map((action) => ({ action, outcome: "ok" })),
     ],
   };
+  expect(Object.keys(calls).sort(), "add a call for each endpoint").toEqual(
+    Object.keys({ ...READS, ...ACTIONS }).sort(),
+  );
   for (const [name, [input, output = {}]] of Object.entries(calls)) {
     const body = JSON.stringify({ queue: "a", ...input });
     const init =

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as realWork, setImmediate } from "node:timers/promises";
-import { describe, expect, expectTypeOf, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { BatchWorker, defineQueue, StreamConsumer, Worker } from "../../../../../src/index.ts";
 import { checkFaults, type FaultScenario, VIRTUAL_EPOCH_MS } from "../../../../../src/integrations/testing/index.ts";
 import { runInScope } from "../../../../project/docs/load-recipe.ts";
@@ -227,7 +227,6 @@ describe("service", () => {
     const { details } = await failureOf(async (world, { service }) => {
       const effect = vi.fn<() => void>();
       const { charges } = service("sdk", create(effect));
-      expectTypeOf(charges).toEqualTypeOf<Pick<Charges, "create">>();
       world.worker(jobs, () => charges.create().catch(() => {}));
       await world.queue(jobs).addAndWait("bill", {});
       expect(effect).toHaveBeenCalled();
