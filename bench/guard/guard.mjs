@@ -2,7 +2,8 @@
  * `npm run bench -- guard`: reports whether the cost of a job has grown since baseline.json.
  *
  * It compares only figures that vary little between machines: commands, bytes and instructions per job, and CPU ratios
- * between EchoMQ's engines. With `--instructions`, whose figures do not depend on timing, it fails if one has grown.
+ * between EchoMQ's engines. With `--commands` or `--instructions`, whose figures do not depend on timing, it fails if
+ * one has grown.
  */
 
 import { spawnSync } from "node:child_process";
@@ -35,7 +36,8 @@ function resized(name, jobs) {
 
 export async function guard(options) {
   const baseline = JSON.parse(readFileSync(BASELINE, "utf8"));
-  const measuring = options.instructions ? countInstructions(options, baseline) : measureTraffic(options);
+  const isCounting = options.commands || options.instructions;
+  const measuring = isCounting ? countCosts(options, baseline) : measureTraffic(options);
   const { measured, lacking, hasFailed } = await measuring;
   if (options.save) {
     const round = (_, value) => (typeof value === "number" ? Number(value.toPrecision(4)) : value);
@@ -43,7 +45,7 @@ export async function guard(options) {
     writeFigures();
   }
   const lines = compare(baseline, measured);
-  const isTooCostly = options.instructions && !options.save && !isWithinBaseline(lines);
+  const isTooCostly = isCounting && !options.save && !isWithinBaseline(lines);
   const text = guardTable(lines, lacking);
   return { report: { lacks: lacking, lines }, text, hasFailed: hasFailed || isTooCostly };
 }
@@ -55,15 +57,17 @@ async function measureTraffic(options) {
   return { measured, lacking, hasFailed };
 }
 
-async function countInstructions(options, baseline) {
-  const countsInstructions = spawnSync("valgrind", ["--version"]).status === 0;
+async function countCosts(options, baseline) {
+  const countsInstructions = options.instructions === true;
+  if (countsInstructions && spawnSync("valgrind", ["--version"]).status !== 0) {
+    throw new Error("--instructions needs Valgrind. Install it, or use --commands to count only the commands.");
+  }
   const measured = await countReliably(
     baseline,
     () => countOnce(options, countsInstructions),
     (figures) => console.error(`Counting twice more, because of ${figures.join("; ")}`),
   );
-  const lacking = countsInstructions ? [] : ["Instructions were not counted: Valgrind is not installed."];
-  return { measured, lacking, hasFailed: false };
+  return { measured, lacking: [], hasFailed: false };
 }
 
 /**

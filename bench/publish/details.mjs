@@ -80,7 +80,7 @@ export function details(mainRun) {
     ...memory.flatMap((result) => [...noteOn(result), tableOf([result])]),
     `A sleeping workflow with an empty payload and one step takes ${shown(sleepingBytes)} bytes, in the suite \`steps\`.\n[Capacity planning](../docs/operate/sizing.md) has estimates for other jobs.`,
     "### Footprint",
-    "These counts are the baseline of `guard --instructions`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
+    "These counts are the baseline of `guard --commands`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
     footprintTable(),
     ...readSuites().flatMap((suite) => [`### \`npm run bench -- ${suite.name}\``, ...noteOn(suite), suite.text]),
   ].join("\n\n");

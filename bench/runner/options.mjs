@@ -15,6 +15,7 @@ const OPTIONS = {
   json: { type: "boolean" },
   save: { type: "boolean" },
   list: { type: "boolean" },
+  commands: { type: "boolean" },
   instructions: { type: "boolean" },
 };
 
@@ -23,7 +24,8 @@ export function parseOptions(args) {
   const unknown = positionals.find((name) => name !== "guard");
   if (unknown !== undefined) throw new Error(`Unexpected argument "${unknown}". --list shows the rows and suites.`);
   const guard = positionals.length > 0;
-  if (values.instructions && !guard) throw new Error("--instructions works only with guard.");
+  const count = ["commands", "instructions"].find((name) => values[name]);
+  if (count !== undefined && !guard) throw new Error(`--${count} works only with guard.`);
   const rounds = Number(values.rounds ?? (values.quick ? 1 : ROUNDS_DEFAULT));
   if (!Number.isInteger(rounds) || rounds < 1 || rounds > ROUNDS_MAX) {
     throw new Error(`--rounds must be a whole number from 1 to ${ROUNDS_MAX}.`);

@@ -37,6 +37,7 @@ it.each([
   ["--row reopen --column lua", "supports only these columns: file"],
   ["--column bullmq", "No selected row"],
   ["--rounds 0", "from 1 to 100"],
+  ["--commands", "--commands works only with guard"],
   ["--instructions", "only with guard"],
   ["native", 'Unexpected argument "native"'],
 ])("rejects %s", (line, message) => {
