@@ -2,14 +2,15 @@
  * Quick test files share threads without isolation, because each test builds its own state. Each long file has its own
  * process: starting a subprocess from one large shared process would stall the real-time tests in all of its threads.
  *
- * `npm test` runs everything but the long suite. `ECHOMQ_LONG=1` selects the long suite and `ECHOMQ_EXPLORE=1` both.
+ * By default, Vitest runs the quick tests, including the slow ones. `ECHOMQ_LONG=1` selects the long suite and
+ * `ECHOMQ_EXPLORE=1` both.
  */
 
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { defineConfig, type Plugin } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { COMPUTING, LONG, REPEATS, SLOWEST } from "./test/support/suite/long-files.ts";
+import { COMPUTING, LONG, SLOWEST } from "./test/support/suite/long-files.ts";
 
 const all = process.env["ECHOMQ_EXPLORE"] === "1";
 const long = all || process.env["ECHOMQ_LONG"] === "1";
@@ -19,8 +20,8 @@ const long = all || process.env["ECHOMQ_LONG"] === "1";
  * cores: real-time files mostly wait for servers, processes and leases.
  */
 const PARTS = new Map([
-  ["computing", { include: COMPUTING, exclude: REPEATS, maxWorkers: 3 }],
-  ["real-time", { include: LONG, exclude: [...COMPUTING, ...REPEATS], maxWorkers: 4 }],
+  ["computing", { include: COMPUTING, exclude: [], maxWorkers: 3 }],
+  ["real-time", { include: LONG, exclude: COMPUTING, maxWorkers: 4 }],
 ]);
 const EVERY_FILE = ["test/**/*.test.ts"];
 const QUICK = { include: EVERY_FILE, exclude: LONG, maxWorkers: 3 };
@@ -61,7 +62,9 @@ const compiledSource: Plugin = {
   name: "compiled-source",
   enforce: "pre",
   resolveId(specifier, importer) {
-    if (importer === undefined || !specifier.startsWith(".") || !specifier.endsWith(".ts")) return undefined;
+    // A recipe runs from a temporary folder, so it imports the source by its absolute path.
+    const isPath = specifier.startsWith(".") || specifier.startsWith(SOURCE);
+    if (importer === undefined || !isPath || !specifier.endsWith(".ts")) return undefined;
     const file = resolve(dirname(importer), specifier);
     const isFromSource = importer.startsWith(SOURCE) && !isEntry(importer);
     if (isFromSource || isEntry(file) || needsFreshCopy(importer, specifier)) return undefined;
@@ -78,6 +81,7 @@ export default defineConfig({
     include: selected.include,
     // The long suite installs libraries below test/, and some ship their own tests.
     exclude: ["**/node_modules/**", ...selected.exclude, ...NEWEST_ONLY],
+    tags: [{ name: "slow", description: "A quick test that `npm test` leaves to `npm run test:slow`." }],
     pool: long ? "forks" : "threads",
     isolate: long,
     ...(long ? {} : { runner: "test/support/suite/skipping-runner.ts" }),
@@ -89,7 +93,11 @@ export default defineConfig({
     teardownTimeout: 20_000,
     expect: { poll: { timeout: 60_000 } },
     globalSetup: ["test/support/server/global-setup.ts"],
-    setupFiles: ["test/support/random/setup.ts", ...(long ? [] : ["test/support/suite/restored-globals.ts"])],
+    setupFiles: [
+      "test/support/random/setup.ts",
+      ...(long ? [] : ["test/support/suite/restored-globals.ts"]),
+      ...(process.env["ECHOMQ_REACHED"] === "1" ? ["test/support/suite/reached-modules.ts"] : []),
+    ],
     typecheck: {
       enabled: !long,
       include: ["test/project/types/**/*.test-d.ts"],

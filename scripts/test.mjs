@@ -1,11 +1,9 @@
 /**
- * Runs `npm test`, `npm run test:long` (`--long`), `npm run test:repeats` (`--repeats`, the long suite with the
- * repeats that `--long` leaves out), `npm run test:stress` (`--stress`, that with every round) and
- * `npm run test:explore` (`--explore`, with a new random seed).
+ * Runs `npm test`, or the suite that `--suite` names. `test/plan.mjs` lists the suites.
  *
  * Every step runs even if an earlier one fails. Each step and each test counts once in the last line,
- * `N passed, N failed[, N skipped]`. `--only=name,name` selects steps, and `--shard=2/6` the second sixth of the test
- * files. Only the first shard runs the slow static checks.
+ * `N passed, N failed[, N skipped]`. A folder or `--shard=2/6` selects test files, and `--only=name,name` selects
+ * steps.
  */
 
 import { spawn } from "node:child_process";
@@ -14,8 +12,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { lackOfInstall } from "./test/install.mjs";
 import { runNativeSteps } from "./test/native.mjs";
+import { planOf } from "./test/plan.mjs";
 import { describeMissing, missingPrerequisite } from "./test/prerequisites.mjs";
-import { randomFiles } from "./test/random-files.mjs";
 import { runVitest } from "./test/vitest.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
@@ -31,10 +29,10 @@ const FAILURES_LENGTH_MAX = 6000;
 
 const bin = (name) => join(root, "node_modules", ...name.split("/"));
 
-const isLong = process.argv.some((arg) => /^--(?:long|repeats|stress|explore)$/.test(arg));
+const plan = readPlan();
 
 /** Only the long suite uses Redis, so `npm test` saves that download. */
-const SERVER_FLAGS = isLong ? [] : ["--no-redis"];
+const SERVER_FLAGS = plan.isLong ? [] : ["--no-redis"];
 
 /** Each step's name, description, and Node.js program with arguments. */
 const STEPS = [
@@ -53,29 +51,27 @@ const STEPS = [
 const RELEASES = ["releases", "the earlier releases build", "scripts/test/releases.mjs"];
 const RELEASES_LIMIT = { limitMs: 1_200_000 };
 
-/** These checks take over a minute together, so the long suite runs them and `npm test` does not. */
-const SLOW_CHECKS = ["lint", "format", "unused", "generated", "api", "package"];
-
 /** The steps of a group run in order. A step that is not listed here runs in the group `other`. */
 const GROUPS = { server: "server", build: "build", lint: "style", format: "style" };
 
-async function main(args) {
-  const lack = lackOfInstall(root);
-  if (lack !== undefined) {
+/** Ends the process if the packages are not installed, or the command line is wrong. */
+function readPlan() {
+  try {
+    const lack = lackOfInstall(root);
+    if (lack === undefined) return planOf(root, process.argv.slice(2));
     console.error(lack);
-    console.log("0 passed, 1 failed");
-    return 1;
+  } catch (error) {
+    console.error(error.message);
   }
-  const only = args
-    .find((arg) => arg.startsWith("--only="))
-    ?.slice("--only=".length)
-    .split(",");
-  const seed = args.includes("--explore") ? freshSeed() : undefined;
-  const shard = args.filter((arg) => arg.startsWith("--shard="));
-  const total = { passed: 0, failed: 0, skipped: 0, failures: [], skips: [], missing: [] };
-  const hasSlowChecks = args.includes("--long") && shard.every((arg) => arg.startsWith("--shard=1/"));
-  const steps = STEPS.filter(([name]) => only?.includes(name) ?? (hasSlowChecks || !SLOW_CHECKS.includes(name)));
-  const native = runNativeSteps({ isWanted: (name) => only?.includes(name) ?? isLong, runStep });
+  console.log("0 passed, 1 failed");
+  return process.exit(1);
+}
+
+async function main() {
+  const total = { passed: 0, failed: 0, skipped: 0, leftOut: 0, failures: [], skips: [], missing: [] };
+  const isWanted = (name) => plan.steps.includes(name);
+  const steps = STEPS.filter(([name]) => isWanted(name));
+  const native = runNativeSteps({ isWanted, runStep });
   const runGroup = async (group, options) => {
     for (const step of steps) if ((GROUPS[step[0]] ?? "other") === group) add(total, await runStep(step, options));
   };
@@ -83,58 +79,43 @@ async function main(args) {
   const server = runGroup("server", { lacking: lackingServer });
   await runGroup("build");
   await Promise.all([server, runGroup("style"), runGroup("other")]);
-  const hasTests = only?.includes("vitest") ?? true;
-  // A shard needs only some releases, which its files build.
-  if (hasTests && args.includes("--long") && shard.length === 0) add(total, await runStep(RELEASES, RELEASES_LIMIT));
+  if (isWanted("releases")) add(total, await runStep(RELEASES, RELEASES_LIMIT));
   await native.built;
-  if (seed !== undefined) add(total, await explore(seed, shard));
-  else if (hasTests) {
-    for (const env of runsOf(args)) {
-      add(total, await runVitest({ root, isLong, filters: shard, env }));
-      // The Rust checks compute too, so they must end before the real-time files start.
-      await native.results;
-    }
+  for (const run of plan.runs) {
+    add(total, await (plan.suite === "explore" ? explore(run) : runVitest(run)));
+    // The Rust checks compute too, so they must end before the real-time files start.
+    await native.results;
   }
   for (const result of await native.results) add(total, result);
   const lines = total.failed === 0 ? listed("skip", total.skips) : listed("FAIL", shortened(total.failures));
   for (const line of [...lines, ...describeMissing(total.missing)]) console.log(line);
+  if (plan.suite === "quick" && isWanted("vitest")) console.log(describeLeftOut(total));
   console.log(closingLine(total));
   return total.failed === 0 ? 0 : 1;
 }
 
 /** `npm test` goes on without a server, and does not try the download again. The long suite needs one. */
 function lackingServer({ code, output }) {
-  if (code === 0 || isLong || missingPrerequisite(output) === undefined) return undefined;
+  if (code === 0 || plan.isLong || missingPrerequisite(output) === undefined) return undefined;
   process.env.ECHOMQ_DOWNLOAD = "off";
   return { passed: 0, failed: 0, skipped: 0, failures: [], skips: [] };
 }
 
-/** The environment of each Vitest run, in order. */
-function runsOf(args) {
-  if (args.includes("--stress")) return [{ ECHOMQ_STRESS: "1" }];
-  if (!args.includes("--long")) return [{}];
-  return ["computing", "real-time"].map((part) => ({ ECHOMQ_PART: part, ECHOMQ_REPEATS: "off" }));
-}
-
-/** A new random seed, or the one set in the environment. */
-function freshSeed() {
-  return process.env.ECHOMQ_SEED || String(randomInt(2 ** 31));
-}
-
-/** Runs all randomised tests, including long ones, and prints the seed before and after. */
-async function explore(seed, shard) {
+/** Runs the randomised tests with a new seed, or the one in the environment, and prints it before and after. */
+async function explore(run) {
+  const seed = process.env.ECHOMQ_SEED || String(randomInt(2 ** 31));
   const again = `ECHOMQ_SEED=${seed} npm run test:explore reproduces this run`;
   console.log(`running with seed ${seed}; ${again}`);
-  const env = { ECHOMQ_EXPLORE: "1", ECHOMQ_SEED: seed };
-  const result = await runVitest({ root, isLong: true, filters: [...shard, ...randomFiles(root)], env });
+  const result = await runVitest({ ...run, env: { ...run.env, ECHOMQ_SEED: seed } });
   console.log(`ran with seed ${seed}; ${again}`);
   return result;
 }
 
-function add(total, { passed, failed, skipped, failures, skips, missing = [] }) {
+function add(total, { passed, failed, skipped, leftOut = 0, failures, skips, missing = [] }) {
   total.passed += passed;
   total.failed += failed;
   total.skipped += skipped;
+  total.leftOut += leftOut;
   total.failures.push(...failures);
   total.skips.push(...skips);
   total.missing.push(...missing);
@@ -149,6 +130,11 @@ function listed(word, names) {
 function shortened(failures) {
   const length = Math.floor(FAILURES_LENGTH_MAX / Math.min(failures.length, LISTED_MAX));
   return failures.map((failure) => failure.slice(0, length));
+}
+
+function describeLeftOut({ leftOut }) {
+  const slow = `${leftOut} slow ${leftOut === 1 ? "test" : "tests"} (npm run test:slow)`;
+  return `Left out: ${slow}, the static checks (npm run check) and the long suite (npm run test:long).`;
 }
 
 function closingLine({ passed, failed, skipped }) {
@@ -194,4 +180,4 @@ function capture(command, { limitMs = STEP_MS } = {}) {
   });
 }
 
-process.exitCode = await main(process.argv.slice(2));
+process.exitCode = await main();

@@ -1,5 +1,5 @@
-# Runs the randomised tests with new seeds, and the long suite with its repeats: more rounds, servers, clients or
-# tools. The log of a new seed ends with the command that reproduces it. Also runs `npm test` in incomplete copies.
+# Runs the randomised tests with a new seed. The log ends with the command that reproduces the run. Also runs
+# `npm test` in incomplete copies.
 name: Nightly
 
 on:
@@ -30,25 +30,6 @@ jobs:
       - uses: ./.github/actions/setup
       - run: npm run test:explore -- --shard=${{ matrix.part }}/${{ strategy.job-total }}
 
-  repeats:
-    name: Repeats, part ${{ matrix.part }}
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        part: [1, 2, 3, 4, 5, 6]
-    container:
-      image: node:20-trixie
-      options: --init
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0
-          persist-credentials: false
-      - uses: ./.github/actions/setup
-      - run: npm run test:repeats -- --shard=${{ matrix.part }}/${{ strategy.job-total }}
-
   copies:
     name: npm test in a ${{ matrix.copy }}, without a server
     runs-on: ubuntu-latest
@@ -67,6 +48,6 @@ jobs:
       - if: matrix.copy == 'ZIP download'
         run: rm -rf .git
       - run: npm ci
-      - run: npm test
+      - run: npm test && npm run test:slow
         env:
           ECHOMQ_DOWNLOAD: "off"

@@ -10,20 +10,20 @@ import { stripVTControlCharacters } from "node:util";
 /* oxlint-disable import/no-default-export -- Vitest loads the default export */
 // biome-ignore lint/style/noDefaultExport: Vitest loads the default export
 export default class Reporter {
+  #tagsFilter;
+
+  onInit({ config }) {
+    this.#tagsFilter = config.tagsFilter ?? [];
+  }
+
   onTestRunEnd(files, unhandledErrors) {
-    const report = { passed: 0, failures: [], skips: [], missing: [], files: [] };
+    const report = { passed: 0, leftOut: 0, failures: [], skips: [], missing: [], files: [], reached: [] };
     for (const file of files) {
-      const nameOf = ({ fullName }) => `${file.relativeModuleId} > ${fullName}`;
       const { collectDuration, duration } = file.diagnostic();
       report.files.push({ name: file.relativeModuleId, ms: collectDuration + duration });
+      report.reached.push(...(file.meta().reached ?? []));
       const failuresBefore = report.failures.length;
-      for (const test of file.children.allTests()) {
-        const { state, errors = [] } = test.result();
-        if (state === "passed") report.passed += 1;
-        else if (state === "failed") report.failures.push(`${nameOf(test)}: ${describe(errors)}`);
-        else if (missingOf(test) === undefined) report.skips.push(nameOf(test));
-        else report.missing.push(missingOf(test));
-      }
+      for (const test of file.children.allTests()) this.#count(report, test);
       // A file that needs its prerequisite in order to load has no tests, and counts as one.
       if (file.children.size === 0 && missingOf(file) !== undefined) report.missing.push(missingOf(file));
       // A file can also fail while it loads, or in a hook.
@@ -36,6 +36,17 @@ export default class Reporter {
       report.failures.push(`unhandled error in ${error.VITEST_TEST_PATH ?? "a test"}: ${describe([error])}`);
     }
     writeFileSync(process.env.ECHOMQ_REPORT, JSON.stringify(report));
+  }
+
+  #count(report, test) {
+    const name = `${test.module.relativeModuleId} > ${test.fullName}`;
+    const { state, errors = [] } = test.result();
+    const isLeftOut = this.#tagsFilter.includes(test.tags.includes("slow") ? "!slow" : "slow");
+    if (state === "passed") report.passed += 1;
+    else if (state === "failed") report.failures.push(`${name}: ${describe(errors)}`);
+    else if (isLeftOut) report.leftOut += 1;
+    else if (missingOf(test) === undefined) report.skips.push(name);
+    else report.missing.push(missingOf(test));
   }
 }
 

@@ -3,11 +3,10 @@
 import { describe, expect, it } from "vitest";
 import { whyNoNative } from "../../support/server/native-module.ts";
 import { withReason } from "../../support/skip-reason.ts";
-import { withRepeats } from "../../support/suite/repeats.ts";
 import { BATCH_RUNS, OUTPUT_RUNS, play, type RunOptions } from "./driver.ts";
 import { useServerSide } from "./use-server-side.ts";
 
-const RUNS: readonly RunOptions[] = withRepeats([0, 1, 42, 312_540, 999_999], 2)
+const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
   .flatMap((seed): RunOptions[] => [
     { seed, steps: 1000, mode: "clean" },
     { seed, steps: 1000, mode: "foreign" },

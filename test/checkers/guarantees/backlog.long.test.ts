@@ -2,8 +2,6 @@
 
 import { expect, it } from "vitest";
 import { currentBuild, releasedBuild } from "../../servers/upgrade/release.ts";
-import { withReason } from "../../support/skip-reason.ts";
-import { HAS_REPEATS } from "../../support/suite/repeats.ts";
 import { backlogProgram } from "./backlog-programs.ts";
 import { check } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
@@ -14,24 +12,20 @@ it("random programs keep the guarantees behind a backlog with deadlines and expi
   timeout: 7_200_000,
 }, async () => {
   const target = memoryTarget(currentBuild());
-  for (const { seed } of randomPrograms(target, HAS_REPEATS ? 4 : 2)) {
+  for (const { seed } of randomPrograms(target, 4)) {
     // Not shrunk, because each try takes seconds.
     const { violations } = await check(backlogProgram(target, seed), target);
     expect(violations.slice(0, 5), `seed ${seed}`).toEqual([]);
   }
 });
 
-it.runIf(HAS_REPEATS)(
-  withReason("finds that 0.4.0 deletes prefetched jobs at their deadline", !HAS_REPEATS && "runs nightly"),
-  { timeout: 600_000 },
-  async () => {
-    const target = memoryTarget(await releasedBuild("0.4.0"));
-    let lost: JobSpec[] = [];
-    for (let seed = 1; seed <= 10 && lost.length === 0; seed++) {
-      const { program, violations } = await check(backlogProgram(target, seed), target);
-      const labels = violations.filter(({ rule }) => rule === "noJobIsLost").map(({ text }) => text.split(" ")[0]);
-      lost = program.steps.flatMap(jobsOf).filter(({ label }) => labels.includes(label));
-    }
-    expect(lost[0]?.opts).toHaveProperty("deadline");
-  },
-);
+it("finds that 0.4.0 deletes prefetched jobs at their deadline", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(await releasedBuild("0.4.0"));
+  let lost: JobSpec[] = [];
+  for (let seed = 1; seed <= 10 && lost.length === 0; seed++) {
+    const { program, violations } = await check(backlogProgram(target, seed), target);
+    const labels = violations.filter(({ rule }) => rule === "noJobIsLost").map(({ text }) => text.split(" ")[0]);
+    lost = program.steps.flatMap(jobsOf).filter(({ label }) => labels.includes(label));
+  }
+  expect(lost[0]?.opts).toHaveProperty("deadline");
+});

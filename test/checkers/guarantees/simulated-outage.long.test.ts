@@ -3,12 +3,11 @@
 import { it } from "vitest";
 import { currentBuild } from "../../servers/upgrade/release.ts";
 import { rounds } from "../../support/random/rounds.ts";
-import { HAS_REPEATS } from "../../support/suite/repeats.ts";
 import { checkAll } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
 import { outageTarget } from "./outage-target.ts";
 
 it("random programs keep the guarantees through a simulated outage", { timeout: 7_200_000 }, async () => {
   const target = outageTarget(currentBuild());
-  await checkAll(randomPrograms(target, HAS_REPEATS ? rounds(1500) : 100), target);
+  await checkAll(randomPrograms(target, rounds(1500)), target);
 });

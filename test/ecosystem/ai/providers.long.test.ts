@@ -5,7 +5,6 @@ import { beforeAll, expect, it } from "vitest";
 import { BUILD_MS_MAX, LATEST_RELEASE, releasedBuild, run } from "../../servers/upgrade/release.ts";
 import { installPackages } from "../../support/install-packages.ts";
 import { condaProgram } from "../../support/server/conda-server.ts";
-import { withRepeats } from "../../support/suite/repeats.ts";
 
 const folder = join(import.meta.dirname, "packages");
 let node: string;
@@ -20,7 +19,7 @@ async function compare(...args: string[]): Promise<string> {
   return (await run(node, [join(folder, "differential.mjs"), ...args], { env: {}, timeout: 600_000 })).stdout;
 }
 
-it.each(withRepeats(["anthropic", "openai-chat", "openai-responses", "google"]))(
+it.each(["anthropic", "openai-chat", "openai-responses", "google"])(
   "a page gets the SDK's own messages from %s, also with a retry, a reload or a stop at every chunk",
   async (provider) => {
     expect(await compare(provider)).toMatch(/^\d{3,} comparisons\n$/);

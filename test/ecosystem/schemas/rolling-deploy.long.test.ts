@@ -4,7 +4,6 @@ import { fileURLToPath } from "node:url";
 import { beforeAll, describe, expect, it } from "vitest";
 import { readText } from "../../project/tidy/repository.ts";
 import { installPackages } from "../../support/install-packages.ts";
-import { withRepeats } from "../../support/suite/repeats.ts";
 import { type Release, type SchemaOf, Shop } from "./shop.ts";
 
 interface Row {
@@ -96,7 +95,7 @@ it("every row of the guide is tested", () => {
   expect(changes?.slice(2)).toEqual(ROWS.map(({ change }) => change));
 });
 
-describe.for(withRepeats(["Zod", "Valibot", "ArkType"]))("with %s", (library) => {
+describe.for(["Zod", "Valibot", "ArkType"])("with %s", (library) => {
   it.for(ROWS)("$change: the safe order loses, repeats and undoes nothing", async ({ releases }) => {
     const shop = new Shop(libraries[library]!);
     for (const release of releases) await shop.deploy({ ...FIRST, ...release });

@@ -7,7 +7,6 @@ import { startPostgres } from "../../../scripts/server/start-postgres.mjs";
 import { root } from "../../project/tidy/repository.ts";
 import { installPackages } from "../../support/install-packages.ts";
 import { condaProgram } from "../../support/server/conda-server.ts";
-import { withRepeats } from "../../support/suite/repeats.ts";
 
 const PACKAGES = join(import.meta.dirname, "packages");
 const JEST = join(PACKAGES, "node_modules/jest/bin/jest.js");
@@ -25,10 +24,10 @@ function outputOf(node: string, args: readonly string[], env: object = {}): Prom
   });
 }
 
-const NODES = withRepeats([
+const NODES = [
   ["this Node.js", async () => process.execPath],
   ["Node.js 26", () => condaProgram({ name: "nodejs", version: "26.10.0", program: "node" })],
-]);
+] as const;
 
 describe.for(NODES)("%s", ([, findNode]) => {
   it.for([

@@ -13,7 +13,6 @@ import { Queue } from "../../../src/index.ts";
 import { createHttpApi } from "../../../src/integrations/http/index.ts";
 import { root } from "../../project/tidy/repository.ts";
 import { startServer } from "../../support/server/start-server.ts";
-import { HAS_REPEATS } from "../../support/suite/repeats.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 import { installFrameworks } from "./frameworks.ts";
 import { startProgram } from "./start-program.ts";
@@ -140,7 +139,7 @@ describe("the HTTP API", { timeout: 480_000 }, () => {
       "--exclude-operation-id=watchJob",
       "--exclude-operation-id=askJob",
       "--checks=all",
-      `--max-examples=${HAS_REPEATS ? 15 : 3}`,
+      "--max-examples=15",
       "--generation-deterministic",
     ];
     const failure = await run(program, [...args, ...scope], { cwd: folder, env: {} }).then(

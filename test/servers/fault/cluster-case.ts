@@ -1,4 +1,4 @@
-/** How a client is cut from a whole cluster: for a moment, or for half a minute in `npm run test:repeats`. */
+/** How a client is cut from a whole cluster: for a moment, or for half a minute. */
 
 import { expect, onTestFinished } from "vitest";
 import { QueueCore } from "../../../src/features/queue/queue.ts";

@@ -3,7 +3,6 @@
 import { describe, expect, it } from "vitest";
 import { HEARTBEAT_MS_DEFAULT } from "../../../src/core/support/defaults.ts";
 import { useServer } from "../../support/server/use-server.ts";
-import { withRepeats } from "../../support/suite/repeats.ts";
 import { hastyPorts, recordingPorts, WAYS } from "../integration/valkey/setup-engine.ts";
 import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
 import { halfOpen } from "./outage-case.ts";
@@ -16,7 +15,7 @@ const LONG_HEARTBEAT = { heartbeatInterval: 60_000 };
  */
 const hasty = () => ({ ports: hastyPorts(10), commandTimeoutMs: 100_000 });
 
-describe.each(withRepeats(WAYS))("a broken connection, with %s", (_name, way) => {
+describe.each(WAYS)("a broken connection, with %s", (_name, way) => {
   const server = useServer({ tcp: true });
 
   it("the worker polls when a wake-up signal is lost with the blocking socket", async () => {

@@ -1,6 +1,6 @@
 /**
- * The outages of a whole server, each as a function of how long it lasts: a fraction of it in `npm run test:long`, all
- * of it in `npm run test:repeats`.
+ * The outages of a whole server, each as a function of how long it lasts. `outage.long.test.ts` runs short ones, and
+ * `outage-minutes.long.test.ts` long ones.
  */
 
 import { expect, onTestFinished } from "vitest";

@@ -4,13 +4,12 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { isEchoMQError } from "../../../src/protocol/errors.ts";
 import { startServer } from "../../support/server/start-server.ts";
 import { useServer } from "../../support/server/use-server.ts";
-import { withRepeats } from "../../support/suite/repeats.ts";
 import { WAYS } from "../integration/valkey/setup-engine.ts";
 import { openWorld, PATIENCE } from "./fault-world.ts";
 import { LoneProcess } from "./lone-process.ts";
 import { freezeAndRestart, pauseServer, SURVIVES_KILL, startWithout, stopAndStart } from "./outage-case.ts";
 
-describe.each(withRepeats(WAYS))("a server outage, with %s", (_name, way) => {
+describe.each(WAYS)("a server outage, with %s", (_name, way) => {
   const server = useServer({ tcp: true, config: SURVIVES_KILL });
 
   it("jobs added before, during and after a restart all complete", async () => {

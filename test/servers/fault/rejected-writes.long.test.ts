@@ -5,7 +5,6 @@ import { errorPrefix } from "../../../src/core/engine/rejection.ts";
 import type { EchoMQError } from "../../../src/protocol/errors.ts";
 import { startReplica, startServer } from "../../support/server/start-server.ts";
 import { useServer } from "../../support/server/use-server.ts";
-import { withRepeats } from "../../support/suite/repeats.ts";
 import { WAYS } from "../integration/valkey/setup-engine.ts";
 import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
 
@@ -22,7 +21,7 @@ function expectRejections(errors: readonly EchoMQError[], count: number, word: s
   }
 }
 
-describe.each(withRepeats(WAYS))("a server that rejects commands, with %s", (_name, way) => {
+describe.each(WAYS)("a server that rejects commands, with %s", (_name, way) => {
   const server = useServer({ tcp: true });
 
   it("too few replicas reject adds, and active jobs complete once writes resume", async () => {

@@ -20,7 +20,6 @@ import { startServed } from "../../support/server/start-served.ts";
 import { startServer } from "../../support/server/start-server.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { withReason } from "../../support/skip-reason.ts";
-import { withRepeats } from "../../support/suite/repeats.ts";
 
 const run = promisify(execFile);
 const CLIENT = join(root, "clients/python");
@@ -122,7 +121,7 @@ const SERVERS = {
   },
 };
 
-for (const [kind, start] of withRepeats(Object.entries(SERVERS))) {
+for (const [kind, start] of Object.entries(SERVERS)) {
   describe.skipIf(kind === "module" && whyNoNative())(
     withReason(`on ${kind}`, kind === "module" && whyNoNative()),
     { ...PATIENT, concurrent: true },

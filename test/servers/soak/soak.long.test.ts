@@ -1,6 +1,5 @@
 /**
- * The soak test. `npm run soak` runs it for 30 minutes and prints its seed; `npm run test:repeats` runs a short
- * version.
+ * The soak test. `npm run soak` runs it for 30 minutes and prints its seed; `npm run test:long` runs a short version.
  *
  * `ECHOMQ_SOAK_SECONDS` sets the duration, and `ECHOMQ_SOAK_SEED` the faults.
  */

@@ -3,7 +3,7 @@
 /** Whether this is `npm run test:stress`. */
 export const IS_STRESS = process.env["ECHOMQ_STRESS"] === "1";
 
-/** `npm run test:long` runs this share of the rounds, to stay within CI's time limit. */
+/** The long suite runs this share of the rounds. */
 const SHARE = 1 / 5;
 
 /** Returns the number of rounds for this run. `npm run test:stress` runs all of them. */

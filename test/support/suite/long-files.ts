@@ -9,36 +9,11 @@ const globs = (names: readonly string[]): string[] => names.map((name) => `test/
 export const LONG = globs(["*"]);
 
 /**
- * The files that repeat what others check, with more rounds or with other servers, clients or builds. They run every
- * night. One conformance run for each engine, one for the oldest Redis and all upgrade tests must stay out of this
- * list. `repeats.ts` marks the repeats within a file.
- */
-export const REPEATS = globs([
-  "*-stress",
-  "bullmq/engines",
-  "checkers/*/released",
-  "conformance/native-resp2",
-  "conformance/redis",
-  "conformance/serve",
-  "conformance/serve-clients",
-  "conformance/server-versions",
-  "conformance/valkey-clients",
-  "differential/plain-commands",
-  "differential/served",
-  "fault/outage-minutes",
-  "package/toolchains",
-  "protocol/id",
-  "server/conformance-full",
-  "simulation/wake-model-large",
-  "soak/soak",
-]);
-
-/**
  * The files that keep a core busy, and pass however slowly they run. They finish before the others start, whose leases
  * and failovers would otherwise compete with them for the processor.
  */
 export const COMPUTING = globs([
-  "checkers/*/{memory,prefetch,simulated-outage}",
+  "checkers/*/{memory,prefetch,released,simulated-outage}",
   "checkers/{differential,simulation}/*",
   "health/large-queues",
   "conformance/{embedded,file}",

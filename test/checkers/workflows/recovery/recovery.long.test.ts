@@ -4,8 +4,6 @@ import { expect, it, onTestFinished } from "vitest";
 import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
 import { rounds } from "../../../support/random/rounds.ts";
 import { startServer } from "../../../support/server/start-server.ts";
-import { withReason } from "../../../support/skip-reason.ts";
-import { HAS_REPEATS } from "../../../support/suite/repeats.ts";
 import { randomSeeds } from "../../guarantees/current-build.ts";
 import { memoryTarget, realTimeTarget, SILENT } from "../../guarantees/target.ts";
 import { check, checkAll } from "./checker.ts";
@@ -50,7 +48,7 @@ it("with Lua scripts", { timeout: 7_200_000 }, async () => {
   expect(await checkAll([...randomSeeds(8)], realTimeTarget(build, lease.engine))).toContain("charged");
 });
 
-it.runIf(HAS_REPEATS)(withReason("finds the harm that 0.6.0 did", !HAS_REPEATS && "runs nightly"), async () => {
+it("finds the harm that 0.6.0 did", async () => {
   const target = memoryTarget(await releasedBuild("0.6.0"));
   const wanted = new Set([
     "nobodyPaysTwice",

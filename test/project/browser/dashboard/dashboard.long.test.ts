@@ -5,7 +5,6 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { bytesOf } from "../../../../src/protocol/bytes.ts";
 import { startServer } from "../../../support/server/start-server.ts";
 import { withReason } from "../../../support/skip-reason.ts";
-import { withRepeats } from "../../../support/suite/repeats.ts";
 import { whyNoChromium } from "../find-chromium.ts";
 import { behindProxy, controls, expectAccessible, runControls, serve, useBrowser } from "./site.ts";
 
@@ -15,7 +14,7 @@ const BASE = bytesOf(`emq:{${NAME}}:`);
 
 const eventually = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 30_000 });
 
-describe.skipIf(whyNoChromium()).each(withRepeats(["Valkey behind a proxy", "embedded"]))(
+describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
   withReason("the dashboard (%s)", whyNoChromium()),
   (kind) => {
     const newPage = useBrowser();

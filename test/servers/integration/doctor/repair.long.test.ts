@@ -5,7 +5,6 @@ import { inspectQueue } from "../../../../src/features/doctor/doctor.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../../support/server/use-server.ts";
-import { withRepeats } from "../../../support/suite/repeats.ts";
 import { DAMAGE, Patient } from "../../../unit/features/doctor/damage.ts";
 import { expectRecovery } from "../../../unit/features/doctor/recovery.ts";
 
@@ -24,10 +23,10 @@ async function withEngine(
   }
 }
 
-const CLIENTS = withRepeats([
+const CLIENTS = [
   { client: "iovalkey", protocol: 2 },
   { client: "ioredis", protocol: 3 },
-]);
+] as const;
 
 describe.each(CLIENTS)("damage is found and repaired over $client, RESP$protocol", (options) => {
   it.each(DAMAGE.map((damage, at) => [damage.code, damage.what, at, damage] as const))(

@@ -5,7 +5,6 @@ import { Limiter, Queue, Worker } from "../../../../src/index.ts";
 import { slot } from "../../../../src/protocol/slot.ts";
 import { loadRecipe } from "../../../project/docs/load-recipe.ts";
 import { startCluster } from "../../../support/server/start-cluster.ts";
-import { withRepeats } from "../../../support/suite/repeats.ts";
 import { until } from "../../../support/until.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
 import { recordingPorts } from "../valkey/setup-engine.ts";
@@ -28,7 +27,7 @@ async function passTenTimesTheMemory(connection: string): Promise<void> {
   expect(counts.completed).toBeGreaterThan(20);
 }
 
-it.each(withRepeats(["noeviction", "volatile-lru"]))(
+it.each(["noeviction", "volatile-lru"])(
   "640 workflows pass a single server under %s",
   async (policy) => {
     await passTenTimesTheMemory((await ownServer({ config: { ...SMALL.config, "maxmemory-policy": policy } })).url);

@@ -11,7 +11,6 @@ import { copyQueues, exportQueues, type Handler, importQueues, Queue, Worker } f
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { useServer } from "../../../support/server/use-server.ts";
-import { withRepeats } from "../../../support/suite/repeats.ts";
 import { until } from "../../../support/until.ts";
 import { contentOf, POPULATED, populate } from "../../../unit/features/admin/transfer/populated-queue.ts";
 import { PASSWORD, rulesWith } from "../connection/access-lines.ts";
@@ -29,10 +28,10 @@ async function contents(engine: Engine) {
   return new Map(await Promise.all(POPULATED.map(async (name) => [name, await contentOf(engine, name)] as const)));
 }
 
-const CLIENTS = withRepeats([
+const CLIENTS = [
   { client: "iovalkey", protocol: 2 },
   { client: "ioredis", protocol: 3 },
-]);
+] as const;
 
 describe.each(CLIENTS)("over $client, RESP$protocol", (options) => {
   it("all queues are unchanged after copying between servers and memory", async () => {

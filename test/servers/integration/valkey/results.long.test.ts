@@ -6,11 +6,10 @@ import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { useServer } from "../../../support/server/use-server.ts";
-import { withRepeats } from "../../../support/suite/repeats.ts";
 import { until } from "../../../support/until.ts";
 import { openEngine, WAYS } from "./setup-engine.ts";
 
-describe.each(withRepeats(WAYS))("results with %s", (_name, way) => {
+describe.each(WAYS)("results with %s", (_name, way) => {
   const server = useServer();
 
   /** A queue with a connection of its own, as another process has it. */

@@ -1,0 +1,80 @@
+/** Turns the command line of `scripts/test.mjs` into the steps and the Vitest runs that it asks for. */
+
+import { isAbsolute, normalize, relative } from "node:path";
+import { parseArgs } from "node:util";
+import { randomFiles } from "./random-files.mjs";
+import { coreFiles, longFiles, quickFiles, slowFiles } from "./test-files.mjs";
+
+const OPTIONS = { suite: { type: "string", default: "quick" }, shard: { type: "string" }, only: { type: "string" } };
+
+/** `test/support/suite/long-files.ts` says why the long files run in two parts. */
+const PARTS = [{ ECHOMQ_PART: "computing" }, { ECHOMQ_PART: "real-time" }];
+
+/** Each suite's files, the environment of each of its Vitest runs, and the minutes after which a run counts as hung. */
+const SUITES = {
+  quick: { filesOf: quickFiles, runs: [{}], minutes: 14, tagsFilter: "!slow" },
+  slow: { filesOf: slowFiles, runs: [{}], minutes: 14, tagsFilter: "slow" },
+  core: { filesOf: coreFiles, runs: PARTS, minutes: 25, isLong: true, hasChecks: true },
+  long: { filesOf: longFiles, runs: PARTS, minutes: 180, isLong: true, hasChecks: true },
+  stress: { filesOf: longFiles, runs: [{ ECHOMQ_STRESS: "1" }], minutes: 180, isLong: true },
+  explore: { filesOf: randomFiles, runs: [{ ECHOMQ_EXPLORE: "1" }], minutes: 180, isLong: true },
+};
+
+/** The static checks take minutes together, so `npm test` leaves them out. */
+const CHECKS = [
+  "lint",
+  "format",
+  "unused",
+  "generated",
+  "api",
+  "package",
+  "native-form",
+  "native-lint",
+  "native-units",
+];
+
+/**
+ * Returns the suite's name, the names of its steps, and the options of `runVitest` for each run. Throws if an argument
+ * is unknown or selects no test, because such a run would pass without checking anything.
+ */
+export function planOf(root, args) {
+  const { values, positionals: paths } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
+  const { suite, shard, only } = values;
+  const { filesOf, runs, minutes, tagsFilter, isLong = false, hasChecks = false } = SUITES[suite];
+  const { index, count } = parseShard(shard ?? "1/1");
+  const matching = filesMatching(root, filesOf(root), paths);
+  // Neighbours in a folder take similar times, so dealing them out in turn gives shards of similar length.
+  const files = matching.sort().filter((_, at) => at % count === index - 1);
+  if (files.length === 0) throw new Error(`Shard ${index}/${count} has no test file. Use fewer shards.`);
+  const isChecked = hasChecks && paths.length === 0 && index === 1;
+  const steps = only?.split(",") ?? [
+    "server",
+    "build",
+    ...(isLong ? ["native"] : []),
+    ...(isChecked ? CHECKS : []),
+    // A shard or a folder needs only some releases, which its files build.
+    ...(isChecked && count === 1 ? ["releases"] : []),
+    "vitest",
+  ];
+  // Vitest runs all quick files by default, and would need seconds to match a list of them.
+  const filters = suite === "quick" && paths.length === 0 && count === 1 ? [] : files;
+  const run = { root, isLong, filters, tagsFilter, limitMs: minutes * 60_000 };
+  return { suite, isLong, steps, runs: steps.includes("vitest") ? runs.map((env) => ({ ...run, env })) : [] };
+}
+
+function parseShard(text) {
+  const [, index, count] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? [];
+  if (index >= 1 && index <= count) return { index, count };
+  throw new Error(`--shard needs a part and the number of parts, as in --shard=2/6, but got "${text}".`);
+}
+
+/** As in Vitest, an argument selects each file whose path contains it. */
+function filesMatching(root, files, paths) {
+  const matches = paths.flatMap((path) => {
+    const part = isAbsolute(path) ? relative(root, path) : normalize(path);
+    const found = files.filter((file) => file.includes(part));
+    if (found.length === 0) throw new Error(`No test file of this suite matches "${path}".`);
+    return found;
+  });
+  return paths.length === 0 ? files : [...new Set(matches)];
+}

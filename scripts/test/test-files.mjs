@@ -1,0 +1,42 @@
+/** Lists the test files of each suite, by their paths from the repository's root. */
+
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+/** The tag on a test or a suite, or in a comment for the whole file. */
+const SLOW_TAG = /\btags:[^}]*"slow"|@module-tag\s+slow/;
+
+const isLong = (path) => path.endsWith(".long.test.ts");
+
+/** The files of `npm test`, including the tests of types. */
+export function quickFiles(root) {
+  return testFiles(root, "test").filter((path) => !isLong(path));
+}
+
+/** The quick files in which some tests have the tag `slow`, or all do. */
+export function slowFiles(root) {
+  return quickFiles(root).filter((path) => SLOW_TAG.test(readFileSync(join(root, path), "utf8")));
+}
+
+/** The files of `npm run test:long`. Those that need the newest outside packages have a command of their own. */
+export function longFiles(root) {
+  return testFiles(root, "test").filter((path) => isLong(path) && !path.startsWith("test/ecosystem/newest/"));
+}
+
+/** The files of `npm run test:core`. */
+export function coreFiles(root) {
+  return readFileSync(join(root, "test/support/suite/core.txt"), "utf8")
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => line !== "" && !line.startsWith("#"))
+    .map((name) => `test/${name}.long.test.ts`);
+}
+
+/** The long suite installs libraries below test/, and some ship their own tests. */
+function testFiles(root, folder) {
+  return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = `${folder}/${entry.name}`;
+    if (entry.isDirectory()) return entry.name === "node_modules" ? [] : testFiles(root, path);
+    return /\.test(?:-d)?\.ts$/.test(path) ? [path] : [];
+  });
+}
