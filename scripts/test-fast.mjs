@@ -1,36 +1,34 @@
 /**
- * Runs `npm run test:fast`: an incremental build, and then the quick tests that belong to the files you have edited.
+ * Runs `npm run test:fast`: an incremental build, and then the quick tests, slow ones included, of the files that you
+ * have edited. Without uncommitted changes, the files of the last commit count.
  *
- * `test/unit/` mirrors `src/`, so an edit in `src/features/lane/` runs `test/unit/features/lane/`. An edited test runs
- * itself. Without uncommitted changes, the files of the last commit count. Arguments replace that choice, as in
- * `npm run test:fast -- features/queue`.
+ * It starts with the nearest tests, and runs more until one has called code in each edited source file. Arguments
+ * replace that choice, as in `npm run test:fast -- features/queue`.
  */
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { nearestTests } from "./test/nearest-tests.mjs";
 import { describeMissing } from "./test/prerequisites.mjs";
 import { staleWarning } from "./test/stale-generated.mjs";
 import { runVitest } from "./test/vitest.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
-function git(...args) {
-  return execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\n").filter(Boolean);
+function gitPaths(command, ...args) {
+  return execFileSync("git", [command, "-z", ...args], { cwd: root, encoding: "utf8" })
+    .split("\0")
+    .filter(Boolean);
 }
+
+const exists = (path) => existsSync(join(root, path));
 
 function editedFiles() {
-  const uncommitted = [...git("diff", "--name-only", "HEAD"), ...git("ls-files", "--others", "--exclude-standard")];
-  return uncommitted.length > 0 ? uncommitted : git("show", "--name-only", "--format=", "HEAD");
-}
-
-/** Returns the test file or folder that belongs to a file, if there is one. */
-function testsOf(path) {
-  const [top, layer, folder] = path.split("/");
-  const isQuickTest = top === "test" && /(?<!\.long)\.test\.ts$/.test(path);
-  const candidates = top === "src" ? [`test/unit/${layer}/${folder}/`, `test/unit/${layer}/`] : [];
-  return (isQuickTest ? [path] : candidates).find((candidate) => existsSync(join(root, candidate))) ?? [];
+  const untracked = gitPaths("ls-files", "--others", "--exclude-standard");
+  const uncommitted = [...gitPaths("diff", "--name-only", "HEAD"), ...untracked];
+  return uncommitted.length > 0 ? uncommitted : gitPaths("show", "--name-only", "--format=", "HEAD");
 }
 
 function build() {
@@ -40,19 +38,55 @@ function build() {
   );
 }
 
-async function main(args) {
-  if (!build()) return 1;
-  const filters = args.length > 0 ? args : [...new Set(editedFiles().flatMap(testsOf))];
-  if (filters.length === 0) {
-    console.log("No quick test belongs to the edited files. Name some, as in: npm run test:fast -- features/queue");
-    return 0;
+function compiledUrl(path) {
+  return pathToFileURL(join(root, path.replace(/^src/, "dist").replace(/ts$/, "js")));
+}
+
+/** A file of types, imports and re-exports has nothing that a test could run. The compiler has checked it. */
+function hasCode(path) {
+  if (!/^src\/(?!entry\/).*\.c?[jt]s$/.test(path) || !exists(path) || !existsSync(compiledUrl(path))) return false;
+  const notCode = /\/\*.*?\*\/|\/\/[^\n]*|^(?:import |export [{*])[^;]*;/gms;
+  return readFileSync(compiledUrl(path), "utf8").replaceAll(notCode, "").trim() !== "";
+}
+
+/** Runs the groups of tests, nearest first, until one fails or all edited code has run. Returns each run's result. */
+async function runNearest(edited) {
+  const groupsOf = nearestTests(
+    root,
+    gitPaths("ls-files", "--cached", "--others", "--exclude-standard").filter(exists),
+  );
+  const untested = edited.filter((path) => groupsOf(path).flat().length === 0);
+  if (untested.length > 0) console.log(`No quick test was chosen for ${untested.join(", ")}.`);
+  const results = [];
+  const done = new Set();
+  let waiting = edited.map((path) => ({ path, groups: groupsOf(path) }));
+  while (waiting.some(({ groups }) => groups.length > 0)) {
+    const filters = [...new Set(waiting.flatMap(({ groups }) => groups.shift()))].filter((file) => !done.has(file));
+    if (filters.length > 0) {
+      const reason = done.size === 0 ? "" : `, because none has yet run ${waiting.map(({ path }) => path).join(", ")}`;
+      console.log(`Running ${filters.length} of the test files${reason}.`);
+      for (const file of filters) done.add(file);
+      results.push(await runVitest({ root, isLong: false, filters, env: { ECHOMQ_REACHED: "1" } }));
+      if (results.at(-1).failed > 0) return results;
+    }
+    const reached = new Set(results.flatMap((result) => result.reached));
+    waiting = waiting.filter(({ path }) => hasCode(path) && !reached.has(compiledUrl(path).href));
   }
-  console.log(`running ${filters.join(" ")}`);
-  const { passed, failed, failures, missing } = await runVitest({ root, isLong: false, filters });
+  const failures = waiting.map(({ path }) => `${path}: no quick test runs its code, unless in a child process`);
+  return [...results, { passed: 0, failures, missing: [] }];
+}
+
+async function main(filters) {
+  if (!build()) return 1;
+  const results =
+    filters.length > 0 ? [await runVitest({ root, isLong: false, filters })] : await runNearest(editedFiles());
+  const passed = results.reduce((sum, result) => sum + result.passed, 0);
+  const failures = results.flatMap((result) => result.failures);
   for (const failure of failures) console.log(`FAIL ${failure}`);
-  for (const line of describeMissing(missing)) console.log(line);
-  console.log(`${passed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  for (const line of describeMissing(results.flatMap(({ missing }) => missing))) console.log(line);
+  if (passed + failures.length === 0) console.log("No test ran. Name some, as in: npm run test:fast -- features/queue");
+  else console.log(`${passed} passed, ${failures.length} failed`);
+  return failures.length === 0 ? 0 : 1;
 }
 
 process.exitCode = await main(process.argv.slice(2));

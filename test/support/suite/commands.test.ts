@@ -1,0 +1,127 @@
+/**
+ * Runs `npm test`, `npm run test:slow` and `npm run test:fast` in a small project with this repository's scripts.
+ *
+ * @module-tag slow
+ */
+
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { describe, expect, it } from "vitest";
+import { root } from "../../project/tidy/repository.ts";
+import { tempFolder } from "../temp-folder.ts";
+
+const COPIED = [
+  "package.json",
+  "package-lock.json",
+  "vitest.config.ts",
+  "scripts",
+  "test/support/suite",
+  "test/support/random",
+];
+
+const compilerOptions = { rootDir: ".", outDir: "../dist", module: "nodenext", lib: ["es5"], types: [] };
+
+function testFile(source: string, body: string): string {
+  return `import { expect, it } from "vitest";\nimport * as source from "${source}";\n${body}`;
+}
+
+/** The tests beside `count.ts` load it, but only a test in another folder calls it. */
+const FILES = {
+  ".gitignore": "node_modules\ndist\n",
+  "tools/package/build.mjs": "",
+  "test/support/server/global-setup.ts": "export function setup() {}",
+  "src/tsconfig.json": JSON.stringify({ compilerOptions }),
+  "src/features/lane/count.ts": "export const ones = [0].map(() => 1);\nexport const next = (n: number) => n + 1;",
+  "src/features/lane/lane.ts": 'export * from "./count.js";\nexport const name = () => "lane";',
+  "src/features/lane/types.ts": "/** A name. */\nexport type Name = string;",
+  "src/features/lane/unused.ts": "export const unused = () => 1;",
+  "test/unit/features/lane/lane.test.ts": testFile(
+    "../../../../src/features/lane/lane.ts",
+    'it("has a name", () => expect(source.name()).toBe("lane"));',
+  ),
+  "test/servers/world.ts": 'export { next } from "../../src/features/lane/lane.ts";',
+  "test/servers/far.test.ts": testFile(
+    "./world.ts",
+    `it("exists", () => expect(source.next).toBeDefined());
+     it("counts", { tags: "slow" }, () => expect(source.next(1)).toBe(2));
+     it.skip("is skipped");`,
+  ),
+};
+
+function setup() {
+  const cwd = join(tempFolder(), "echomq main (1)");
+  const filter = (path: string) => !path.endsWith(".test.ts");
+  for (const path of COPIED) cpSync(join(root, path), join(cwd, path), { recursive: true, filter });
+  symlinkSync(join(root, "node_modules"), join(cwd, "node_modules"));
+  for (const [path, text] of Object.entries(FILES)) {
+    mkdirSync(dirname(join(cwd, path)), { recursive: true });
+    writeFileSync(join(cwd, path), text);
+  }
+  const env = { PATH: process.env["PATH"], NO_COLOR: "1" };
+  const commit = ["-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--message=Start"];
+  for (const args of [["init"], ["add", "."], commit]) execFileSync("git", args, { cwd, env, stdio: "pipe" });
+  const run = (...args: string[]) => {
+    const { status, stdout } = spawnSync(process.execPath, args, { cwd, env, encoding: "utf8" });
+    return { status, stdout, lastLine: stdout.trimEnd().split("\n").at(-1) };
+  };
+  const edit = (path: string, from: string, to: string) =>
+    writeFileSync(join(cwd, path), readFileSync(join(cwd, path), "utf8").replace(from, to));
+  return { cwd, env, run, edit };
+}
+
+it("npm test says that it left out a slow test, which test:slow runs", () => {
+  const { run, edit } = setup();
+  edit("src/features/lane/count.ts", "n + 1", "n + 2");
+  const quick = run("scripts/test.mjs", "--only=vitest");
+  expect(quick).toMatchObject({ status: 0, lastLine: "2 passed, 0 failed, 1 skipped" });
+  expect(quick.stdout).toContain("Left out: 1 slow test (npm run test:slow)");
+  const slow = run("scripts/test.mjs", "--suite=slow", "--only=vitest");
+  expect(slow).toMatchObject({ status: 1, lastLine: "0 passed, 1 failed" });
+});
+
+it("npm test prints its progress into a pipe while a test is still running", async () => {
+  const { cwd, env, edit } = setup();
+  edit("scripts/test/progress-reporter.mjs", "10_000", "50");
+  const waiting = 'it("waits", () => expect.poll(() => existsSync("seen")).toBe(true))';
+  edit("test/servers/far.test.ts", 'it.skip("is skipped")', `import { existsSync } from "node:fs";\n${waiting}`);
+  const child = spawn(process.execPath, ["scripts/test.mjs", "--only=vitest"], { cwd, env });
+  createInterface(child.stdout).on("line", (line) => {
+    if (line.includes("1 of 2 files done (2 tests passed, 0 failed)")) writeFileSync(join(cwd, "seen"), "");
+  });
+  await once(child, "close");
+  expect(child.exitCode).toBe(0);
+});
+
+describe("test:fast", () => {
+  it("stops after the nearest tests if they run the edited code", () => {
+    const { run, edit } = setup();
+    edit("src/features/lane/lane.ts", '"lane"', "`lane`");
+    edit("src/features/lane/types.ts", "string", "number");
+    expect(run("scripts/test-fast.mjs")).toMatchObject({ status: 0, lastLine: "1 passed, 0 failed" });
+  });
+
+  it("finds an off-by-one in a file that the nearest tests only load", () => {
+    const { run, edit } = setup();
+    edit("src/features/lane/count.ts", "n + 1", "n + 2");
+    const { status, stdout } = run("scripts/test-fast.mjs");
+    expect(stdout).toContain("FAIL test/servers/far.test.ts > counts");
+    expect(status).toBe(1);
+  });
+
+  it("fails if no test runs the edited file", () => {
+    const { run, edit } = setup();
+    edit("src/features/lane/unused.ts", "1", "2");
+    const { status, stdout } = run("scripts/test-fast.mjs");
+    expect(stdout).toContain("FAIL src/features/lane/unused.ts: no quick test runs its code");
+    expect(status).toBe(1);
+  });
+
+  it("runs the tests that use an edited helper", () => {
+    const { run, edit } = setup();
+    edit("test/servers/world.ts", "{ next }", "*");
+    expect(run("scripts/test-fast.mjs")).toMatchObject({ status: 0, lastLine: "2 passed, 0 failed" });
+  });
+});

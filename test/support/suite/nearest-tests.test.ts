@@ -1,0 +1,15 @@
+/** The tests that `npm run test:fast` chooses first in this repository. */
+
+import { expect, it } from "vitest";
+import { nearestTests } from "../../../scripts/test/nearest-tests.mjs";
+import { root } from "../../project/tidy/repository.ts";
+
+it.each([
+  ["src/transition/job/cancel.ts", "test/servers/conformance/embedded.test.ts"],
+  ["src/transition/job/cancel.ts", "test/unit/transition/batch-shortcuts.prop.test.ts"],
+  ["src/conformance/runner.ts", "test/servers/conformance/runner.test.ts"],
+  ["src/integrations/bullmq/index.ts", "test/ecosystem/bullmq/embedded.test.ts"],
+  ["src/features/queue/queue.ts", "test/unit/features/queue/queue.test.ts"],
+])("%s starts with %s", (source, test) => {
+  expect(nearestTests(root, [])(source)[0]).toContain(test);
+});
