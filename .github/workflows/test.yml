@@ -1,4 +1,5 @@
-# Runs the README's commands on each supported Node.js version, and the long suite in parallel parts.
+# Runs the README's commands and the slow tests on each supported Node.js version, the demo on macOS and Windows, and
+# the whole long suite in parallel parts.
 name: Test
 
 on:
@@ -28,6 +29,8 @@ jobs:
       image: node:${{ matrix.node }}-trixie
       # Tests check that killed processes are gone, so something must reap them.
       options: --init
+    env:
+      ECHOMQ_PREREQUISITES: require
     steps:
       - uses: actions/checkout@v5
         with:
@@ -39,13 +42,30 @@ jobs:
       - run: npm ci
       - run: npm run demo
       - run: npm test
-        env:
-          ECHOMQ_PREREQUISITES: require
+      - run: npm run test:slow
+
+  demo:
+    name: Demo on ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 15
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "24"
+      - run: npm ci
+      - run: npm run demo
 
   long:
     name: Long suite, part ${{ matrix.part }}
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
