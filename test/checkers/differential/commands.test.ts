@@ -30,7 +30,7 @@ describe("commands", () => {
     return { both, close };
   }
 
-  it("the embedded engine replies to random commands like Valkey", async () => {
+  it("the embedded engine replies to random commands like Valkey", { tags: "slow" }, async () => {
     const { both, close } = await setup();
     await fc.assert(
       fc.asyncProperty(

@@ -18,8 +18,9 @@ describe("plain commands", () => {
   const server = useServer({ config: { databases: "1" } });
 
   for (const resp of [2, 3] as const) {
-    it(`get the same reply bytes as from Valkey on RESP${resp}`, () =>
-      compareRandomCalls(server().socketPath, resp, RUNS));
+    it(`get the same reply bytes as from Valkey on RESP${resp}`, { tags: "slow" }, () =>
+      compareRandomCalls(server().socketPath, resp, RUNS),
+    );
 
     it.each(Object.entries(PLAIN_FINDINGS))(`get the same replies as from Valkey on RESP${resp}: %s`, (_, calls) =>
       compareGivenCalls(server().socketPath, resp, calls),

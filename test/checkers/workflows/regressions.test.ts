@@ -2125,6 +2125,6 @@ const PROGRAMS: Record<string, Program> = {
   },
 };
 
-it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {
+it.for(Object.entries(PROGRAMS))("%s", { tags: "slow" }, async ([, program]) => {
   expect((await check(program, memoryTarget(currentBuild()))).violations).toEqual([]);
 });

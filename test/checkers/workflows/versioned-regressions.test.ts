@@ -345,33 +345,37 @@ const PROGRAMS: Record<string, Program> = {
   },
 };
 
-it.for(Object.entries(PROGRAMS))("%s", async ([, program]) => {
+it.for(Object.entries(PROGRAMS))("%s", { tags: "slow" }, async ([, program]) => {
   expect((await check(program, memoryTarget(currentBuild()))).violations).toEqual([]);
 });
 
-it.for([false, true])("a call whose child was never stored holds up no later children, force: %s", async (force) => {
-  const body = [{ kind: "run", name: "run1" }] as const;
-  // The stall must begin between the child's registration and its add, so every place is tried.
-  for (let afterCalls = 0; afterCalls < 10; afterCalls++) {
-    const stall = { do: "stall", afterMs: 100, afterCalls, ms: 9000 } as const;
-    const program: Program = {
-      seed: 228,
-      unitMs: 100,
-      code: [
-        { kind: "sleep", name: "sleep2", ms: 200 },
-        { kind: "call", name: "call3", body },
-        { kind: "children", name: "children4", count: 1, body: [{ kind: "run", name: "run5" }] },
-      ],
-      rounds: [
-        { actions: [stall, { do: "cancel", afterMs: 300, force }] },
-        { retry: { by: "fromStep", pick: 0 }, actions: [] },
-      ],
-      versioning: { declares: [1, 1] },
-      hasTwoWorkers: true,
-    };
-    expect((await check(program, memoryTarget(currentBuild()))).violations).toEqual([]);
-  }
-});
+it.for([false, true])(
+  "a call whose child was never stored holds up no later children, force: %s",
+  { tags: "slow" },
+  async (force) => {
+    const body = [{ kind: "run", name: "run1" }] as const;
+    // The stall must begin between the child's registration and its add, so every place is tried.
+    for (let afterCalls = 0; afterCalls < 10; afterCalls++) {
+      const stall = { do: "stall", afterMs: 100, afterCalls, ms: 9000 } as const;
+      const program: Program = {
+        seed: 228,
+        unitMs: 100,
+        code: [
+          { kind: "sleep", name: "sleep2", ms: 200 },
+          { kind: "call", name: "call3", body },
+          { kind: "children", name: "children4", count: 1, body: [{ kind: "run", name: "run5" }] },
+        ],
+        rounds: [
+          { actions: [stall, { do: "cancel", afterMs: 300, force }] },
+          { retry: { by: "fromStep", pick: 0 }, actions: [] },
+        ],
+        versioning: { declares: [1, 1] },
+        hasTwoWorkers: true,
+      };
+      expect((await check(program, memoryTarget(currentBuild()))).violations).toEqual([]);
+    }
+  },
+);
 
 it("a lost reply does not make a parent retry its child twice", async () => {
   const program: Program = {

@@ -99,7 +99,7 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect(String(await server().command("INFO", "commandstats"))).not.toMatch(/cmdstat_h(?:keys|scan)/);
   });
 
-  it("lists the last unprocessed children without reading every ID", async () => {
+  it("lists the last unprocessed children without reading every ID", { tags: "slow" }, async () => {
     let release = () => {};
     const released = new Promise<void>((resolve) => {
       release = resolve;

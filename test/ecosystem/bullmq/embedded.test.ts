@@ -12,7 +12,7 @@ const server = useServer({ tcp: true });
 /** These mostly repeat others, so only `differential.long.test.ts` runs them. */
 const REPEATS = /many jobs|main queue with (?:no|continue|remove)|other queue with (?:fail|ignore)/;
 
-it.each(CASES.filter(([name]) => !REPEATS.test(name)))("%s", async (name, prefix) => {
+it.each(CASES.filter(([name]) => !REPEATS.test(name)))("%s", { tags: "slow" }, async (name, prefix) => {
   const run = (factory: BackendFactory) =>
     observe(name, new Application(factory, { prefix, connection: connectionTo(server()) }));
   const connection = `memory:${crypto.randomUUID()}`;

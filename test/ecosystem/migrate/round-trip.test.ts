@@ -46,7 +46,7 @@ async function work(app: Application, most = Number.POSITIVE_INFINITY): Promise<
   return names;
 }
 
-it("takes jobs of every kind to EchoMQ and back, and each runs once", async () => {
+it("takes jobs of every kind to EchoMQ and back, and each runs once", { tags: "slow" }, async () => {
   const { old, moved } = setup();
   await fill(bullmq, { connection: connectionTo(server()) });
   expect(await migrate()).toMatchInlineSnapshot(`
@@ -132,7 +132,7 @@ it("rejects an unknown queue, half of a flow, a target with jobs and a source wi
   expect(await report("--rollback")).toMatchObject({ error: { code: "jobs_active" } });
 });
 
-it("copies only at the first startup, and a rollback keeps the job of a stray producer", async () => {
+it("copies only at the first startup, and a rollback keeps the job of a stray producer", { tags: "slow" }, async () => {
   const { old, moved } = setup();
   const start = () =>
     migrateFromBullMQ({ from: connectionTo(server()), queues: ["main"], logger: new RecordingLogger() });

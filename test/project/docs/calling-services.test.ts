@@ -45,7 +45,7 @@ it("a rate limit waits, and a decline ends the order", async () => {
   expect([seconds, await queue.getState(id)]).toEqual([[0, 40], "dead"]);
 });
 
-it("an outage is retried only while the key is valid, and fromStep starts again", async () => {
+it("an outage is retried only while the key is valid, and fromStep starts again", { tags: "slow" }, async () => {
   const { world, queue, id, seconds, statuses } = await setup(503);
   await world.clock.advance("7h");
   expect([Math.ceil(seconds.at(-1)! / 3600), await queue.getState(id)]).toEqual([5, "scheduled"]);
@@ -55,7 +55,7 @@ it("an outage is retried only while the key is valid, and fromStep starts again"
   expect(await queue.getState(id)).toBe("completed");
 });
 
-it("an order whose key is too old can be completed by hand", async () => {
+it("an order whose key is too old can be completed by hand", { tags: "slow" }, async () => {
   const { world, queue, id, seconds } = await setup(503);
   await world.clock.advance("6h");
   const calls = seconds.length;

@@ -61,7 +61,7 @@ describe("the fault proxy", () => {
   };
   const ended = (promise: Promise<ReplyValue>) => promise.then(String, (error: Error) => error.message);
 
-  it("forwards traffic unchanged, even if large or fragmented", async () => {
+  it("forwards traffic unchanged, even if large or fragmented", { tags: "slow" }, async () => {
     const { client } = await setup();
     const large = "x".repeat(5_000_000);
     const replies = await Promise.all([
@@ -144,7 +144,7 @@ describe("the fault proxy", () => {
     expect(await server().command("LRANGE", "list", "0", "-1")).toEqual(["a", "b", "a", "b", "a", "b"]);
   });
 
-  it("delays traffic without reordering it, up to a bound", async () => {
+  it("delays traffic without reordering it, up to a bound", { tags: "slow" }, async () => {
     const { client, proxy } = await setup();
     const delay = proxy.inject({ does: "delay", ms: 30, direction: "down" });
     const startedAt = performance.now();

@@ -51,7 +51,7 @@ describe("findServer", () => {
     expect(find({})).toMatchObject({ status: 0, stdout: expect.stringContaining(`valkey 9.0.0 ${path}`) });
   });
 
-  it("rejects a named server that is too old, another product, or missing", () => {
+  it("rejects a named server that is too old, another product, or missing", { tags: "slow" }, () => {
     const { program, find } = setup();
     const old = find({ ECHOMQ_TEST_SERVER: program("old", "Valkey server v=7.2.8") });
     expect(old).toMatchObject({

@@ -37,7 +37,7 @@ describe.each<[string, (text: string) => string | Uint8Array]>([
   ["UTF-16LE", (text) => Buffer.from(`\uFEFF${text}`, "utf16le")],
   ["UTF-16BE", (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
 ])("a file with %s", (_, save) => {
-  it("is added and imported", async () => {
+  it("is added and imported", { tags: "slow" }, async () => {
     const { store } = await add(save('{"to":"Zoë"}\n'));
     await store.run(["export", "mail", "--out", file]);
     await writeFile(file, save(await readFile(file, "utf8")));

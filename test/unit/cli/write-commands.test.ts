@@ -158,7 +158,7 @@ describe("retry --all", () => {
     expect(await queue.getState(job.id)).toBe("pending");
   });
 
-  it("retries every dead job in slices, and reports progress", async () => {
+  it("retries every dead job in slices, and reports progress", { tags: "slow" }, async () => {
     const { run, queue } = await setupDead(1700);
     const { code, out } = await run(["retry", "mail", "--all"], { skipsRedraws: true });
     expect(code).toBe(0);
@@ -173,7 +173,7 @@ describe("retry --all", () => {
     expect(json).toEqual({ queue: "mail", retried: 0, isInterrupted: false });
   });
 
-  it("does not retry a job twice if it dies again at once", async () => {
+  it("does not retry a job twice if it dies again at once", { tags: "slow" }, async () => {
     const { runJson, jobs, openEngine } = await setupDead(700);
     const dying = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
     const act = dying.act.bind(dying);

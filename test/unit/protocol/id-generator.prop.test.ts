@@ -30,7 +30,7 @@ describe("an ID generator", () => {
     );
   });
 
-  it("increases strictly and keeps its node, whatever its clock does", () => {
+  it("increases strictly and keeps its node, whatever its clock does", { tags: "slow" }, () => {
     fc.assert(
       fc.property(fc.nat(1023), fc.array(step, { minLength: 1, maxLength: 12 }), (node, steps) => {
         let now = START;

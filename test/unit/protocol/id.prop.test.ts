@@ -18,7 +18,7 @@ function numberOf(digits: string): bigint {
 }
 
 describe("branded IDs", () => {
-  it("round-trip every namespace and number", () => {
+  it("round-trip every namespace and number", { tags: "slow" }, () => {
     fc.assert(
       fc.property(anyNamespace, anyValue, (namespace, value) => {
         const id = encodeId(namespace, value);

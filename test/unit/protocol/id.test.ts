@@ -109,7 +109,7 @@ describe("encodeId and decodeId", () => {
     expect(rejectionOf(() => encodeId("usr", 2n ** 63n))).toMatchObject({ details: { fault: "range" } });
   });
 
-  it("round-trip the numbers of a xorshift sequence", () => {
+  it("round-trip the numbers of a xorshift sequence", { tags: "slow" }, () => {
     // A quarter of the contract's million, which takes a second; id.long.test.ts runs them all.
     const next = createXorshift();
     let wrong = 0;

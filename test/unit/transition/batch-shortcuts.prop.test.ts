@@ -85,7 +85,7 @@ it.each(SAMPLES)("matches the general code on a queue with $name", async ({ name
   await close();
 });
 
-it("matches the general code on random commands", async () => {
+it("matches the general code on random commands", { tags: "slow" }, async () => {
   for (let seed = 1; seed <= 30; seed++) {
     const { clock, both, close } = await openPair(`seed ${seed}`);
     const options = { random: createRandom(seed), queue: "q", now: clock.now(), isForeign: false };

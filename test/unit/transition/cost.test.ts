@@ -219,7 +219,7 @@ describe("a TURN that completes", () => {
 });
 
 describe("jobs that block others", () => {
-  it("expire a hundred per command among 10,000, until ten live ones run", async () => {
+  it("expire a hundred per command among 10,000, until ten live ones run", { tags: "slow" }, async () => {
     const { jobs, rows, take, clock } = countedEngine();
     for (let page = 0; page < 10; page++) {
       await jobs.admit(

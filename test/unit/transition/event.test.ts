@@ -85,7 +85,9 @@ describe("a command on a queue with listeners", () => {
     expect(Math.max(...messages.map((message) => message.length))).toBeLessThan(6 * 1024 + 200);
   });
 
-  it("keeps the events of 1,000 jobs with 100 KB results within 10 MB, with or without results", async () => {
+  it("keeps the events of 1,000 jobs with 100 KB results within 10 MB, with or without results", {
+    tags: "slow",
+  }, async () => {
     for (const until of ["0", "9007199254740991"]) {
       const { engine, jobs, rows, take } = countedEngine();
       await engine.command(["SET", LISTENERS, until]);

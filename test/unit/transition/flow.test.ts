@@ -99,7 +99,9 @@ describe("a command on a job without a flow", () => {
 });
 
 describe("a command that finishes a child", () => {
-  it("reads only its parent's keys, and as few for the thousandth child as for the first", async () => {
+  it("reads only its parent's keys, and as few for the thousandth child as for the first", {
+    tags: "slow",
+  }, async () => {
     const { calls, jobs, flows, generateId } = setup();
     const row = (id: string) => ({ id, payload: "p", shape: "", values: [] });
     const parent = generateId("JOB");

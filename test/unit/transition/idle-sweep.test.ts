@@ -34,6 +34,7 @@ async function expectSameAsFullSweep(sets: Record<string, number>, horizonMs: nu
 
 it.each([0, 1000])(
   "equals the full sweep for every combination of timers, with a horizon of %i ms",
+  { tags: "slow" },
   async (horizon) => {
     let queues: Record<string, number>[] = [{}];
     for (const name of TIMERS) {

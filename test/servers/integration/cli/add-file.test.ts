@@ -17,7 +17,7 @@ it.each([
   ["unclosed.csv", 'to,name\nada,"Ada\nbob,"Bob"\n', 2, "row 2 has a stray quote"],
   ["header.csv", "To,name\nada,Ada\n", 2, 'The columns are "To", "name"'],
   ["array.json", '[{"to":"ada"}]', 2, "pass --format json"],
-])("reads or explains %s", async (name, text, code, output) => {
+])("reads or explains %s", { tags: "slow" }, async (name, text, code, output) => {
   const folder = tempFolder({ [name]: text });
   const args = ["add", "mail", "send", "--file", join(folder, name), "--definitions", writeModule(DEFINITIONS)];
   const tool = new ToolProcess(args, { ECHOMQ_URL: `file:${join(folder, "jobs")}` });

@@ -5,7 +5,7 @@ import { Queue } from "../../../../src/index.ts";
 import { run } from "../../../unit/cli/run.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
 
-it("advises it for a large queue until it is set, and needs no CONFIG permission", async () => {
+it("advises it for a large queue until it is set, and needs no CONFIG permission", { tags: "slow" }, async () => {
   const server = await ownServer();
   const queue = closing(new Queue("mail", { connection: server.url }));
   const doctor = () => run(["doctor", "mail"], { env: { ECHOMQ_URL: server.url } });

@@ -72,7 +72,7 @@ describe("a rejected login", () => {
 });
 
 describe("a credentials function", () => {
-  it.each(WAYS)("supplies a fresh token for each socket with %s", async (_name, way) => {
+  it.each(WAYS)("supplies a fresh token for each socket with %s", { tags: "slow" }, async (_name, way) => {
     const { user, setPassword, disconnect } = await setup();
     const tokens = ["first", "second"];
     const credentials = () => Promise.resolve({ password: tokens.shift() ?? "" });

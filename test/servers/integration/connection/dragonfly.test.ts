@@ -10,7 +10,7 @@ import { closing, ownServer } from "./everyday-use.ts";
 it.each([
   ["dragonfly_version:df-v1.35.1", ["UNSUPPORTED_SERVER"]],
   ["valkey_version:8.0.1", []],
-])("on a server with %s, a worker and the doctor warn of %j", async (field, codes) => {
+])("on a server with %s, a worker and the doctor warn of %j", { tags: "slow" }, async (field, codes) => {
   const text = `# Server\r\nredis_version:7.4.0\r\n${field}\r\n`;
   const { port } = await restrictingProxy(await ownServer(), (parts) =>
     /^info server$/i.test(parts.join(" ")) ? { text } : undefined,

@@ -16,16 +16,20 @@ async function setup(password: string | undefined) {
   return { client, open: () => new Queue("mail", { connection: client, logger: new RecordingLogger() }) };
 }
 
-it.each([undefined, "first"])("adds jobs after auth() with the password option %s", async (password) => {
-  const { client, open } = await setup(password);
-  await client.auth("first");
-  await client.config("SET", "requirepass", "second");
-  await client.auth("second");
-  const queue = open();
-  const { id } = await queue.add("welcome", { to: "ä" });
-  await queue.close();
-  expect(await client.hget(`emq:{mail}:job:${id}`, "payload")).toBe('{"to":"ä"}');
-});
+it.each([undefined, "first"])(
+  "adds jobs after auth() with the password option %s",
+  { tags: "slow" },
+  async (password) => {
+    const { client, open } = await setup(password);
+    await client.auth("first");
+    await client.config("SET", "requirepass", "second");
+    await client.auth("second");
+    const queue = open();
+    const { id } = await queue.add("welcome", { to: "ä" });
+    await queue.close();
+    expect(await client.hget(`emq:{mail}:job:${id}`, "payload")).toBe('{"to":"ä"}');
+  },
+);
 
 it("reports a client that has not logged in at all", async () => {
   const queue = (await setup(undefined)).open();

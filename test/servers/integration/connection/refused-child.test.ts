@@ -11,7 +11,7 @@ it.for([
   ["only read", "a retry"],
   ["not use", "a retry"],
   ["not use", "fromStep"],
-])("if the worker may %s the child's queue, later children end after %s", async ([access, exit]) => {
+])("if the worker may %s the child's queue, later children end after %s", { tags: "slow" }, async ([access, exit]) => {
   const server = await ownServer({ tcp: true });
   const keys = ["~emq:{orders}:*", "~{emq}:*", ...(access === "only read" ? ["%R~emq:{mail}:*"] : [])];
   await server.command("ACL", "SETUSER", "worker", "on", ">secret", "+@all", "&*", ...keys);

@@ -48,7 +48,7 @@ async function setup(sizes: readonly number[], options: readonly JobOptions[] = 
   return { server, queue, ids, urlOf, watchAt, states: () => Promise.all(ids.map((id) => queue.getState(id))) };
 }
 
-it("a warning names the share of the results that its worker keeps", async () => {
+it("a warning names the share of the results that its worker keeps", { tags: "slow" }, async () => {
   const server = await ownServer({ tcp: true });
   await server.command("CONFIG", "SET", "maxmemory", "20000000");
   const queue = closing(new Queue("reports", { connection: server.url }));
@@ -66,7 +66,7 @@ it("a warning names the share of the results that its worker keeps", async () =>
 describe("the index of the history", () => {
   const INDEX = "emq:{documents}:gindex:history";
 
-  it("loses the expiry of release 0.7.0 on a full server, and keeps its entries", async () => {
+  it("loses the expiry of release 0.7.0 on a full server, and keeps its entries", { tags: "slow" }, async () => {
     const { server, watchAt } = await setup([10, 10, 10]);
     const entries = await server.command("ZRANGE", INDEX, "0", "-1", "WITHSCORES");
     await server.command("PEXPIRE", INDEX, "600000");
@@ -75,7 +75,7 @@ describe("the index of the history", () => {
     expect(await server.command("ZRANGE", INDEX, "0", "-1", "WITHSCORES")).toEqual(entries);
   });
 
-  it.each([10_000, 10_001])("loses it with %i entries", async (count) => {
+  it.each([10_000, 10_001])("loses it with %i entries", { tags: "slow" }, async (count) => {
     const server = await ownServer();
     await server.command("EVAL", "for i=1,ARGV[1] do redis.call('ZADD',KEYS[1],i,i) end", "1", INDEX, String(count));
     await server.command("PEXPIRE", INDEX, "600000");
@@ -86,7 +86,9 @@ describe("the index of the history", () => {
 });
 
 describe.each(["noeviction", "volatile-lru"])("a worker under %s", (policy) => {
-  it("only warns below 90% or with a history of its own, and otherwise deletes the oldest until there is room", async () => {
+  it("only warns below 90% or with a history of its own, and otherwise deletes the oldest until there is room", {
+    tags: "slow",
+  }, async () => {
     const { queue, watchAt, states } = await setup(Array(12).fill(LARGE), [], policy);
     expect(await watchAt(0.84)).toEqual(["MEMORY_LOW"]);
     expect(await watchAt(1.1, { workflowHistory: { count: 1000, age: "7d" } })).toEqual(["MEMORY_FULL"]);
@@ -97,7 +99,7 @@ describe.each(["noeviction", "volatile-lru"])("a worker under %s", (policy) => {
     expect(memory!.usedBytes / memory!.maxBytes).toBeLessThan(0.9);
   });
 
-  it("leaves dead jobs, kept jobs and kept results on a full server", async () => {
+  it("leaves dead jobs, kept jobs and kept results on a full server", { tags: "slow" }, async () => {
     const options = [{ attempts: 1 }, { removeOnComplete: { age: "1d" } }, { keepResult: "1h" }] as const;
     const { queue, ids, watchAt, states } = await setup([LARGE + 1, LARGE, LARGE], options, policy);
     expect(await watchAt(1.2)).toEqual(["MEMORY_FULL", "HISTORY_EXPIRED"]);
@@ -106,7 +108,9 @@ describe.each(["noeviction", "volatile-lru"])("a worker under %s", (policy) => {
     if (policy === "noeviction") expect(await queue.result(ids[2]!)).toBe("converted");
   });
 
-  it("finds one large workflow among small ones, and then leaves the small history alone", async () => {
+  it("finds one large workflow among small ones, and then leaves the small history alone", {
+    tags: "slow",
+  }, async () => {
     const { watchAt, states } = await setup([10, LARGE, ...Array(30).fill(10)], [], policy);
     await watchAt(1.2);
     expect(await watchAt(1.2)).toEqual(["MEMORY_FULL"]);
@@ -115,7 +119,9 @@ describe.each(["noeviction", "volatile-lru"])("a worker under %s", (policy) => {
 });
 
 describe("an operator", () => {
-  it("sees the bytes by state in the doctor and the dashboard, and the totals in both sets of metrics", async () => {
+  it("sees the bytes by state in the doctor and the dashboard, and the totals in both sets of metrics", {
+    tags: "slow",
+  }, async () => {
     const { server, queue, urlOf } = await setup([LARGE + 1, LARGE, LARGE], [{ attempts: 1 }]);
     const untyped = closing(new Queue("documents", { connection: server.url }));
     const waiting = (at: number) => ({
@@ -149,7 +155,7 @@ describe("an operator", () => {
     }
   });
 
-  it("frees a full server by following the error of another queue", async () => {
+  it("frees a full server by following the error of another queue", { tags: "slow" }, async () => {
     const { server } = await setup(Array(8).fill(LARGE));
     const mail = closing(new Queue("mail", { connection: server.url })).on("error", () => {});
     await mail.add("send", {});
@@ -163,7 +169,7 @@ describe("an operator", () => {
     await mail.add("send", {});
   });
 
-  it("is not advised to delete jobs that would free next to nothing", async () => {
+  it("is not advised to delete jobs that would free next to nothing", { tags: "slow" }, async () => {
     const { server, queue, ids } = await setup([LARGE + 1, 10], [{ attempts: 1 }]);
     await fillTo(server, 1.08);
     const report = async () => (await run(["doctor", "documents", "--url", server.url])).out;
@@ -172,7 +178,7 @@ describe("an operator", () => {
     expect(await report()).toContain("raise maxmemory, or let workers drain");
   });
 
-  it("finds one large job among many queues with more jobs", async () => {
+  it("finds one large job among many queues with more jobs", { tags: "slow" }, async () => {
     const { server } = await setup([LARGE]);
     for (let tenant = 0; tenant < 50; tenant++) {
       const queue = closing(new Queue(`tenant-${tenant}`, { connection: server.url }));
@@ -184,7 +190,7 @@ describe("an operator", () => {
     expect(out.match(/^ {2}about /gm)).toHaveLength(50);
   });
 
-  it("is told that nothing is watched without a limit or without INFO", async () => {
+  it("is told that nothing is watched without a limit or without INFO", { tags: "slow" }, async () => {
     const { server, queue } = await setup([10]);
     const expectOff = async () => {
       expect(await queue.getMemory()).toBeUndefined();

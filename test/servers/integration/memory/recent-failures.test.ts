@@ -40,7 +40,9 @@ async function setup(options: WorkerOptions = {}) {
   };
 }
 
-it("keeps the week's failures beyond 10,000, and gives them up once the server is half full", async () => {
+it("keeps the week's failures beyond 10,000, and gives them up once the server is half full", {
+  tags: "slow",
+}, async () => {
   const { server, worker, fail, size, isAllowed, logged } = await setup();
   // On a server this small, the worker's scripts and buffers alone could take it from 30% to half full.
   await server.command("SETRANGE", "other", String(30 * 2 ** 20), "x");
@@ -57,7 +59,7 @@ it("keeps the week's failures beyond 10,000, and gives them up once the server i
   expect([logged(), await isAllowed(), await server.command("ACL", "LOG")]).toEqual([[236], false, []]);
 });
 
-it("takes a server without maxmemory to be half full at 128 MB", async () => {
+it("takes a server without maxmemory to be half full at 128 MB", { tags: "slow" }, async () => {
   const { server, fail, isAllowed } = await setup();
   await server.command("SETRANGE", "other", String(100 * 2 ** 20), "x");
   await fail(1);
@@ -68,7 +70,7 @@ it("takes a server without maxmemory to be half full at 128 MB", async () => {
   expect(await server.command("ZCARD", DEAD)).toBe(9992);
 });
 
-it("a worker that starts on a nearly full server gives them up although no job dies", async () => {
+it("a worker that starts on a nearly full server gives them up although no job dies", { tags: "slow" }, async () => {
   const { server, worker, fail, size, isAllowed } = await setup();
   await fail(1);
   await until(isAllowed);

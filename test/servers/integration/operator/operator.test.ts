@@ -93,7 +93,7 @@ describe("a pause", () => {
 });
 
 describe("a large queue", () => {
-  it("is listed by page, and listing it whole is rejected with advice", async () => {
+  it("is listed by page, and listing it whole is rejected with advice", { tags: "slow" }, async () => {
     const { queue } = setup("pb-169");
     const count = 20_000;
     await addMany(queue, count);
@@ -112,7 +112,7 @@ describe("a large queue", () => {
     expect([seen.size, pages]).toEqual([count, count / 1000 + 1]);
   });
 
-  it("is obliterated while workers run, and no key remains after they close", async () => {
+  it("is obliterated while workers run, and no key remains after they close", { tags: "slow" }, async () => {
     const { queue, worker, keys } = setup("pb-173");
     const neighbour = setup("pb-17?");
     await neighbour.queue.add("stays", 1);

@@ -21,7 +21,9 @@ export default async (job, { step }) => {
   ];
 };`;
 
-it("a thread adds a defined job and sends it a message, and fails invalid ones without a retry", async () => {
+it("a thread adds a defined job and sends it a message, and fails invalid ones without a retry", {
+  tags: "slow",
+}, async () => {
   const { queue, run } = sandboxed(writeModule(HANDLER), { sandbox: "thread", attempts: 2, backoff: "1h" });
   const other = new echomq.Queue(`${queue.name}-other`, { connection: "memory:" });
   onTestFinished(() => other.close());

@@ -11,7 +11,7 @@ export default async (job, { step }) => {
   await step.reply("reply", message, { twice: message.data * 2 });
 };`;
 
-it("a thread replies to a message that an earlier run has taken", async () => {
+it("a thread replies to a message that an earlier run has taken", { tags: "slow" }, async () => {
   const { queue } = sandboxed(writeModule(HANDLER), { sandbox: "thread" });
   expect(await queue.ask("ada", "go", 21, { add: { name: "flow", data: {} } })).toEqual({ twice: 42 });
 });

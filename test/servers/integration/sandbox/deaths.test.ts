@@ -9,7 +9,7 @@ export default async (job) => {
   throw new Error("no");
 };`;
 
-it.each(MODES)("a job dies in a %s", async (sandbox) => {
+it.each(MODES)("a job dies in a %s", { tags: "slow" }, async (sandbox) => {
   const { queue, worker } = sandboxed(writeModule(HANDLER), { sandbox, backoff: 1, attempts: 2 });
   const death = new Promise((resolve) => worker.on("dead", (_, details) => resolve(details)));
   const job = await queue.add("flow", {});

@@ -25,7 +25,7 @@ export default {
   why: () => globalThis.why.code,
 };`;
 
-it.each(MODES)("a %s passes on the job, context, results and errors", async (sandbox) => {
+it.each(MODES)("a %s passes on the job, context, results and errors", { tags: "slow" }, async (sandbox) => {
   const options = { sandbox, removeOnComplete: false, stopGrace: 60_000 };
   const { queue, run, fail, logs } = sandboxed(writeModule(HANDLERS), options);
   expect(await run("members")).toMatchObject({

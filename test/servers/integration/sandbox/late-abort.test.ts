@@ -13,7 +13,7 @@ export default async (job, { step }) => {
   });
 };`;
 
-it("warns of an abort that its listener does not await", async () => {
+it("warns of an abort that its listener does not await", { tags: "slow" }, async () => {
   const { queue, logs } = sandboxed(writeModule(HANDLER), { sandbox: "thread" });
   await queue.add("trial", {});
   await until(() => logs.length > 0);

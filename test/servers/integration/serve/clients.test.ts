@@ -32,15 +32,19 @@ async function openEngine(url: string, native: "require" | "off"): Promise<Valke
 }
 
 describe("the EchoMQ client", () => {
-  it.each(["require", "off"] as const)("runs every operation as native commands: %s", async (native) => {
-    const { server } = await setup({ port: 0 });
-    const engine = await openEngine(server.url, native);
-    await produce(engine, "q");
-    await work(engine, "q");
-    await read(engine, "q");
-    await inspectAsOperator(engine, "q");
-    await operate(engine, "q");
-  });
+  it.each(["require", "off"] as const)(
+    "runs every operation as native commands: %s",
+    { tags: "slow" },
+    async (native) => {
+      const { server } = await setup({ port: 0 });
+      const engine = await openEngine(server.url, native);
+      await produce(engine, "q");
+      await work(engine, "q");
+      await read(engine, "q");
+      await inspectAsOperator(engine, "q");
+      await operate(engine, "q");
+    },
+  );
 
   it("runs any number of queues and workers from a URL on three sockets", async () => {
     const { server } = await setup({ port: 0 });
@@ -57,7 +61,7 @@ describe("the EchoMQ client", () => {
     expect(server.clientCount).toBeLessThanOrEqual(3);
   });
 
-  it("watches, cancels and restarts workflows", async () => {
+  it("watches, cancels and restarts workflows", { tags: "slow" }, async () => {
     await liveWorkflows((await setup({ port: 0 })).server.url);
   });
 
@@ -142,7 +146,7 @@ describe("the EchoMQ client", () => {
 });
 
 describe("valkey-cli", () => {
-  it("reads and writes, in both protocols", async ({ skip }) => {
+  it("reads and writes, in both protocols", { tags: "slow" }, async ({ skip }) => {
     const program = findServer().client ?? skip("there is none beside the server");
     const { server } = await setup({ port: 0 });
     const cli = async (...args: string[]) => {
@@ -166,36 +170,44 @@ describe("libraries", () => {
     ["ioredis", 2, (path: string) => new IoRedis({ path, protocol: 2 })],
     ["ioredis", 3, (path: string) => new IoRedis({ path, protocol: 3 })],
     ["iovalkey", 2, (path: string) => new IoValkey({ path })],
-  ] as const)("%s on RESP%i: commands, pipelines, transactions, scans, waits, channels", async (_name, _resp, open) => {
-    const { socketPath } = await setup();
-    const client = open(socketPath) as IoRedis;
-    const other = open(socketPath) as IoRedis;
-    onTestFinished(() => {
-      client.disconnect();
-      other.disconnect();
-    });
-    expect(await client.set("a", "1")).toBe("OK");
-    expect(await client.get("a")).toBe("1");
-    await client.hset("h", { a: "1", b: "2" });
-    expect(await client.hgetall("h")).toEqual({ a: "1", b: "2" });
-    const pipeline = client.pipeline();
-    for (let at = 0; at < 2000; at++) pipeline.incr("n");
-    expect((await pipeline.exec())?.at(-1)).toEqual([null, 2000]);
-    expect(await client.multi().incr("n").get("a").exec()).toEqual([
-      [null, 2001],
-      [null, "1"],
-    ]);
-    const keys: string[] = [];
-    for await (const some of client.scanStream({ count: 1 })) keys.push(...(some as string[]));
-    expect(keys.sort()).toEqual(["a", "h", "n"].concat(keys.includes("{emq}:version") ? ["{emq}:version"] : []).sort());
-    const waited = client.blpop("list", 0);
-    await expect.poll(async () => String(await other.call("INFO", "clients")), PATIENCE).toContain("blocked_clients:1");
-    await other.rpush("list", "x");
-    expect(await waited).toEqual(["list", "x"]);
-    const received: string[] = [];
-    client.on("message", (channel: string, message: string) => received.push(`${channel} ${message}`));
-    await client.subscribe("news");
-    expect(await other.publish("news", "hi")).toBe(1);
-    await expect.poll(() => received, PATIENCE).toEqual(["news hi"]);
-  });
+  ] as const)(
+    "%s on RESP%i: commands, pipelines, transactions, scans, waits, channels",
+    { tags: "slow" },
+    async (_name, _resp, open) => {
+      const { socketPath } = await setup();
+      const client = open(socketPath) as IoRedis;
+      const other = open(socketPath) as IoRedis;
+      onTestFinished(() => {
+        client.disconnect();
+        other.disconnect();
+      });
+      expect(await client.set("a", "1")).toBe("OK");
+      expect(await client.get("a")).toBe("1");
+      await client.hset("h", { a: "1", b: "2" });
+      expect(await client.hgetall("h")).toEqual({ a: "1", b: "2" });
+      const pipeline = client.pipeline();
+      for (let at = 0; at < 2000; at++) pipeline.incr("n");
+      expect((await pipeline.exec())?.at(-1)).toEqual([null, 2000]);
+      expect(await client.multi().incr("n").get("a").exec()).toEqual([
+        [null, 2001],
+        [null, "1"],
+      ]);
+      const keys: string[] = [];
+      for await (const some of client.scanStream({ count: 1 })) keys.push(...(some as string[]));
+      expect(keys.sort()).toEqual(
+        ["a", "h", "n"].concat(keys.includes("{emq}:version") ? ["{emq}:version"] : []).sort(),
+      );
+      const waited = client.blpop("list", 0);
+      await expect
+        .poll(async () => String(await other.call("INFO", "clients")), PATIENCE)
+        .toContain("blocked_clients:1");
+      await other.rpush("list", "x");
+      expect(await waited).toEqual(["list", "x"]);
+      const received: string[] = [];
+      client.on("message", (channel: string, message: string) => received.push(`${channel} ${message}`));
+      await client.subscribe("news");
+      expect(await other.publish("news", "hi")).toBe(1);
+      await expect.poll(() => received, PATIENCE).toEqual(["news hi"]);
+    },
+  );
 });

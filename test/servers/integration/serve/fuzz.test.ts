@@ -14,7 +14,7 @@ describe("random input", () => {
   });
   afterAll(async () => await served?.stop());
 
-  it("gets complete replies and causes no internal error", async () => {
+  it("gets complete replies and causes no internal error", { tags: "slow" }, async () => {
     const commands = await everyCommand(served!);
     let replies = 0;
     for (let round = 0; round < ROUNDS; round++) {

@@ -27,7 +27,7 @@ describe("valkey-cli on echomq serve", () => {
   it.each([
     ["the one protocol", []],
     ["the other", ["-3"]],
-  ] as const)("speaks %s", async (_, flags) => {
+  ] as const)("speaks %s", { tags: "slow" }, async (_, flags) => {
     const cli = await setup();
     expect(await cli(...flags, "hset", "h", "f", "1")).toBe("1\n");
     expect(await cli(...flags, "hgetall", "h")).toMatch(/^f.*1\n$/s);
@@ -35,7 +35,7 @@ describe("valkey-cli on echomq serve", () => {
   });
 
   // `COMMAND DOCS` is rejected, as on servers before 7.0, so the client uses its built-in help.
-  it("shows help for Valkey's commands and for unknown ones", async () => {
+  it("shows help for Valkey's commands and for unknown ones", { tags: "slow" }, async () => {
     const cli = await setup();
     expect(await cli("command", "docs", "get")).toContain("unknown subcommand 'docs'");
     expect(await cli("help", "xadd")).toMatch(/XADD key .*\n\s*summary: .*\n\s*since: 5\.0\.0/);

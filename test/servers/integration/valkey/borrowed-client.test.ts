@@ -112,7 +112,7 @@ describe.each(LIBRARIES)("a supplied %s client", (_name, make) => {
     expect(await waiting).toBe("PONG");
   });
 
-  it("needs no undocumented member of the client or its duplicates", async () => {
+  it("needs no undocumented member of the client or its duplicates", { tags: "slow" }, async () => {
     const documented = (client: LibraryClient): LibraryClient => ({
       get status() {
         return client.status;

@@ -137,7 +137,7 @@ describe.each(WAYS)("calls with %s", (_name, way) => {
     expect(await errorOf(act)).toMatchObject({ code: "permission" });
   });
 
-  it("wait for a busy server until their timeout", async () => {
+  it("wait for a busy server until their timeout", { tags: "slow" }, async () => {
     const { engine } = await setup("busy");
     await server().command("CONFIG", "SET", "min-replicas-to-write", "1");
     const enqueued = engine.command(["SET", "k", "v"]);

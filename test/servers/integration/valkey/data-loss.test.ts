@@ -55,7 +55,9 @@ it("warns in such a process even if the version key is back before it reconnects
   ]);
 });
 
-it("names what is gone even if another client has set the version key first, and only once", async () => {
+it("names what is gone even if another client has set the version key first, and only once", {
+  tags: "slow",
+}, async () => {
   const server = await ownServer();
   const { engine, queue, survive } = await setup(server);
   const bull = closing(new bullmq.Queue("mail", { connection: {} }, createBackend({ connection: engine })));
@@ -86,7 +88,7 @@ it("names what is gone even if another client has set the version key first, and
   expect(await survive(cut)).toEqual(expected);
 });
 
-it("is silent if the data has survived, or if this process removed it", async () => {
+it("is silent if the data has survived, or if this process removed it", { tags: "slow" }, async () => {
   const server = await ownServer();
   const { queue, survive } = await setup(server);
   const saveAndRestart = () => server.command("SAVE").then(() => server.restart());
@@ -113,7 +115,7 @@ it.each([
   ["dead", "lost"],
   ["completed", "saved"],
   ["completed", "obliterated"],
-] as const)("warns in a worker only of a loss: a job was %s, and then %s", async (end, fate) => {
+] as const)("warns in a worker only of a loss: a job was %s, and then %s", { tags: "slow" }, async (end, fate) => {
   const server = await ownServer();
   const { engine, queue, survive } = await setup(server);
   await queue.add("welcome", {}, { attempts: 1 });

@@ -42,7 +42,7 @@ function gate(): { readonly promise: Promise<void>; resolve(): void } {
   return { promise, resolve };
 }
 
-it("a deduplication ID is free after a server crash exactly when its job is gone", async () => {
+it("a deduplication ID is free after a server crash exactly when its job is gone", { tags: "slow" }, async () => {
   const { open, work } = await setup("crash");
   const queue = open();
   const options = { deduplication: { id: "x" } } as const;
@@ -74,7 +74,9 @@ it("stores one of many concurrent adds from two processes, and returns its ID to
   expect(await server().command("KEYS", "emq:{race}:de:*")).toEqual([]);
 });
 
-it("runs replaced and successor jobs in their lane, and keeps one of many debounced jobs", async () => {
+it("runs replaced and successor jobs in their lane, and keeps one of many debounced jobs", {
+  tags: "slow",
+}, async () => {
   const { open, work } = await setup("many");
   const queue = open();
   const debounced = { lane: "k", debounce: { id: "x", wait: "1h" } } as const;

@@ -75,7 +75,7 @@ describe.each(WAYS)("waiting for stream entries with %s", (_name, way) => {
     expect(performance.now() - startedAt).toBeLessThan(4000);
   });
 
-  it("serves fifty streams on one socket without delaying commands", async () => {
+  it("serves fifty streams on one socket without delaying commands", { tags: "slow" }, async () => {
     const { engine, listen, add } = await setup({ beatMs: 5000 });
     const places = Array.from({ length: 50 }, (_, queue) => listen(queue));
     for (const { handle } of places) handle.arm("0-0");

@@ -37,7 +37,7 @@ describe.each(WAYS)("events with %s", (_name, way) => {
   const ended = (lives: ReadonlyMap<string, readonly string[]>) =>
     [...lives.values()].filter((life) => life.includes("completed")).length;
 
-  it("are emitted once per kind for each of 100 concurrent jobs", async () => {
+  it("are emitted once per kind for each of 100 concurrent jobs", { tags: "slow" }, async () => {
     const { queue, lives } = await setup();
     work(10);
     await Promise.all(Array.from({ length: 100 }, (_, n) => queue.add("a", n)));
@@ -45,7 +45,7 @@ describe.each(WAYS)("events with %s", (_name, way) => {
     for (const life of lives.values()) expect(life).toEqual(["added", "active", "completed"]);
   });
 
-  it("report each of 1,000 jobs as added, active and completed, in order", async () => {
+  it("report each of 1,000 jobs as added, active and completed, in order", { tags: "slow" }, async () => {
     const { queue, lives } = await setup();
     work(50);
     await queue.addBulk(Array.from({ length: 1000 }, (_, n) => ({ name: "a", data: n })));

@@ -39,7 +39,7 @@ describe("flows on a server", () => {
     return { engine, generateId, jobs, flows, row, flow, state };
   }
 
-  it("a server at maxmemory rejects new flows, but lets existing ones finish", async () => {
+  it("a server at maxmemory rejects new flows, but lets existing ones finish", { tags: "slow" }, async () => {
     const { engine, generateId, jobs, flows, row, flow, state } = await setup();
     const near = await flow(1);
     const fallen = await flow(1);

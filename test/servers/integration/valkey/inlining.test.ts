@@ -88,7 +88,7 @@ const PROGRAMS: Record<string, Record<string, string>> = {
   recursion: { main: "()return `sum(4)end", sum: "(a)if a==0 then return 0 end return a+`sum(a-1)end" },
 };
 
-it("returns the same results", async () => {
+it("returns the same results", { tags: "slow" }, async () => {
   const server = await ownServer();
   for (const [name, program] of Object.entries(PROGRAMS)) {
     const definitions = { note: NOTE, ...program };

@@ -54,7 +54,7 @@ describe.each(WAYS)("connections with %s", (_name, way) => {
     expect(await server().command("GET", "before")).toBe("1");
   });
 
-  it("wait for an unreachable server until the call's timeout, and recover", async () => {
+  it("wait for an unreachable server until the call's timeout, and recover", { tags: "slow" }, async () => {
     const { engine, ports } = await setup();
     const patient = openEngine({ connection: { ...way, url: server().url }, commandTimeoutMs: 100 });
     await patient.ready();
@@ -82,7 +82,7 @@ describe.each(WAYS)("connections with %s", (_name, way) => {
     expect(await engine.command(["PING"])).toBe("PONG");
   });
 
-  it("start without a server, log one line, and become ready when it appears", async () => {
+  it("start without a server, log one line, and become ready when it appears", { tags: "slow" }, async () => {
     const port = await freePort();
     const ports = recordingPorts();
     const engine = openEngine({ connection: { ...way, host: "127.0.0.1", port }, ports });
@@ -97,7 +97,7 @@ describe.each(WAYS)("connections with %s", (_name, way) => {
     expect([rejections.length, ports.logger.messages("info").length]).toEqual([1, 1]);
   });
 
-  it("reload a script after a server restart", async () => {
+  it("reload a script after a server restart", { tags: "slow" }, async () => {
     const { engine } = await setup();
     const claim = () => engine.act("CLAIM", ["emq:{q}:pending", "emq:{q}:active", "emq:{q}:"], ["1000"]);
     expect(await claim()).toEqual([]);
@@ -141,7 +141,7 @@ describe.each(WAYS)("connections with %s", (_name, way) => {
 describe("a process without an error listener", () => {
   const server = useServer({ tcp: true });
 
-  it("survives the loss of its server, and exits after close", async () => {
+  it("survives the loss of its server, and exits after close", { tags: "slow" }, async () => {
     const child = fork(new URL("./lonely-process.mjs", import.meta.url), [server().url], {
       execArgv: [],
       stdio: ["ignore", "pipe", "pipe", "ipc"],

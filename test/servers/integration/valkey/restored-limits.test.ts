@@ -6,7 +6,7 @@ import { until } from "../../../support/until.ts";
 import { ownServer } from "../connection/everyday-use.ts";
 import { startLimitedWorker } from "./restored-limits.ts";
 
-it("restores them after an empty restart, but not after one that kept the data", async () => {
+it("restores them after an empty restart, but not after one that kept the data", { tags: "slow" }, async () => {
   const server = await ownServer();
   const { queue, limitAtNextJob, survive } = await startLimitedWorker(server.url);
   await survive(() => server.restart());
@@ -16,7 +16,7 @@ it("restores them after an empty restart, but not after one that kept the data",
   expect(await limitAtNextJob()).toBeUndefined();
 });
 
-it("restores them although another worker has registered first", async () => {
+it("restores them although another worker has registered first", { tags: "slow" }, async () => {
   const server = await ownServer();
   const proxy = await startFaultProxy({ path: server.socketPath });
   onTestFinished(() => proxy.close());
@@ -30,7 +30,7 @@ it("restores them although another worker has registered first", async () => {
   expect(await limitAtNextJob()).toBe(2);
 });
 
-it("restores them before a claim that was waiting to be sent when the connection broke", async () => {
+it("restores them before a claim that was waiting to be sent when the connection broke", { tags: "slow" }, async () => {
   const server = await ownServer();
   const proxy = await startFaultProxy({ path: server.socketPath });
   onTestFinished(() => proxy.close());

@@ -52,7 +52,7 @@ describe.each(WAYS)("subscriptions with %s", (_name, way) => {
     await again.close();
   });
 
-  it("resume after a killed socket and after an outage", async () => {
+  it("resume after a killed socket and after an outage", { tags: "slow" }, async () => {
     const { engine, publish } = await setup();
     const received: string[] = [];
     await engine.subscribe("c", (payload) => received.push(payload));

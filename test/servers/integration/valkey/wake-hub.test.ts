@@ -70,7 +70,9 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
     expect(first.counter.tokens).toBe(0);
   });
 
-  it("serves a hundred queues on one socket per group, and routes each signal to its queue", async () => {
+  it("serves a hundred queues on one socket per group, and routes each signal to its queue", {
+    tags: "slow",
+  }, async () => {
     const { listen } = await setup();
     const places = Array.from({ length: 100 }, (_, queue) => listen(queue));
     const groups = Math.ceil(places.length / QUEUES_PER_GROUP);
@@ -140,7 +142,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
     expect([one.counter.tokens, two.counter.tokens]).toEqual([0, 0]);
   });
 
-  it("loses no signal under random arming, disarming and closing", async () => {
+  it("loses no signal under random arming, disarming and closing", { tags: "slow" }, async () => {
     const { engine, listen } = await setup();
     const counters: Counter[] = [];
     let places = Array.from({ length: 6 }, (_, at) => listen(at % 3));
@@ -200,7 +202,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
     await until(() => armed.counter.tokens === 1);
   });
 
-  it("resumes after an outage", async () => {
+  it("resumes after an outage", { tags: "slow" }, async () => {
     const { engine, listen } = await setup();
     const { counter, handle } = listen("q");
     handle.arm();
@@ -246,7 +248,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
     expect([first.counter.losses, second.counter.losses]).toEqual([0, 0]);
   });
 
-  it("falls back to the heartbeat without the CLIENT UNBLOCK permission", async () => {
+  it("falls back to the heartbeat without the CLIENT UNBLOCK permission", { tags: "slow" }, async () => {
     await setup();
     await server().command(
       "ACL",

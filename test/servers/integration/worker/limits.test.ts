@@ -114,7 +114,7 @@ describe("lane and name rates", () => {
     await until(() => tally.data.length === 20, "all jobs");
   });
 
-  it("hold back 10,000 jobs of one name while ten others run, and are reported", async () => {
+  it("hold back 10,000 jobs of one name while ten others run, and are reported", { tags: "slow" }, async () => {
     const test = setup("names");
     const tally = new Tally();
     await test.queue.setLimits({ names: { mail: { max: 1, duration: "1h" } } });

@@ -34,7 +34,7 @@ describe.each(WAYS)("streams with %s", (_name, way) => {
   };
   const pending = async () => Number(((await server().command("XPENDING", "emq:{q}:stream:s", "g")) as unknown[])[0]);
 
-  it("deliver every record once to a group with consumers on two connections", async () => {
+  it("deliver every record once to a group with consumers on two connections", { tags: "slow" }, async () => {
     const { stream, consume } = await setup();
     const [one, other]: [string[], string[]] = [[], []];
     // After a stall longer than `idle`, one consumer would take over the other's records.

@@ -72,7 +72,7 @@ it("an order is charged and cools off, unless its card is declined or the provid
   expect(await undosOf("orders", "declined")).toContain("reserve-stock completed");
 });
 
-it("the studio's runs are published, are undone or fail to upload", async () => {
+it("the studio's runs are published, are undone or fail to upload", { tags: "slow" }, async () => {
   const { world, engine, resultsOf, failuresOf, undosOf } = setup();
   const meetings = world.queue("meetings");
   const goOn = await startStudio(engine);
@@ -112,7 +112,9 @@ it("the studio's runs are published, are undone or fail to upload", async () => 
   expect(Object.keys(await resultsOf("media", cut.id))).toEqual(["pick-clips", "encode", "subtitles"]);
 });
 
-it("the shop has limits, schedulers, a backlog, traffic and a typical error for each queue", async () => {
+it("the shop has limits, schedulers, a backlog, traffic and a typical error for each queue", {
+  tags: "slow",
+}, async () => {
   const { world, engine } = setup();
   await new SampleShop(engine).open();
   const failing = [

@@ -167,7 +167,7 @@ describe("a CSV file", () => {
 });
 
 describe("a JSON array", () => {
-  it("becomes one job per item, however it is indented and chunked", async () => {
+  it("becomes one job per item, however it is indented and chunked", { tags: "slow" }, async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.jsonValue({ maxDepth: 2 }), { maxLength: 5 }), fc.nat(2), async (items, indent) => {
         const text = JSON.stringify(['],\\"', ...items], undefined, indent);

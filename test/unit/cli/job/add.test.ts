@@ -116,7 +116,7 @@ describe("one job", () => {
 });
 
 describe("a file", () => {
-  it("adds a job for each line, in order, with the same options", async () => {
+  it("adds a job for each line, in order, with the same options", { tags: "slow" }, async () => {
     const { run, queue } = setupStore();
     const { code, out } = await run(["add", "mail", "n", "--file", fileOf(numbers(2500)), "--priority", "2"]);
     expect(code).toBe(0);

@@ -28,7 +28,9 @@ async function setup(laterRuns = 0) {
   return { store, queue: store.queue, newest };
 }
 
-it("a search, an explanation and the dashboard find the newest run, until a job holds the jobId again", async () => {
+it("a search, an explanation and the dashboard find the newest run, until a job holds the jobId again", {
+  tags: "slow",
+}, async () => {
   const { store, queue, newest } = await setup(101);
   expect((await queue.searchJobs({ id: ORDER })).jobs).toMatchObject([{ id: newest }]);
   expect((await queue.searchJobs({ id: "order-124" })).jobs).toEqual([]);

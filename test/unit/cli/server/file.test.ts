@@ -7,7 +7,7 @@ import { Queue } from "../../../../src/index.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { run, runJson } from "../run.ts";
 
-it("reports a damaged record, and truncates the store there once that is confirmed", async () => {
+it("reports a damaged record, and truncates the store there once that is confirmed", { tags: "slow" }, async () => {
   const folder = tempFolder();
   const [check, repair] = [
     ["file", "check", folder],

@@ -44,7 +44,7 @@ async function setup(work: Work) {
 const ALL = Object.keys(WORKS) as Work[];
 
 describe("onProgress", () => {
-  it.each(ALL)("of %s receives the running count after each slice of 100 jobs", async (work) => {
+  it.each(ALL)("of %s receives the running count after each slice of 100 jobs", { tags: "slow" }, async (work) => {
     const { run } = await setup(work);
     const reported: number[] = [];
     await run({ onProgress: (done) => reported.push(done) });
@@ -89,7 +89,7 @@ describe("clean with dryRun", () => {
 });
 
 describe("retryDead", () => {
-  it("terminates even if jobs keep dying", async () => {
+  it("terminates even if jobs keep dying", { tags: "slow" }, async () => {
     const { queue, engine } = await setup("retryDead");
     const act = engine.act.bind(engine);
     engine.act = async (command, keys, args) => {

@@ -59,7 +59,7 @@ describe("a report", () => {
     expect(looked.jobs).toBeGreaterThan(0);
   });
 
-  it("lists a bounded number of findings and counts the rest, but repairs all", async () => {
+  it("lists a bounded number of findings and counts the rest, but repairs all", { tags: "slow" }, async () => {
     const { engine, queue, seed } = setup();
     await seed(2500);
     const found = await queue.doctor();

@@ -117,7 +117,7 @@ describe("settings of a lane", () => {
     expect((await errorOf(() => lane.ordered(1 as unknown as boolean))).code).toBe("invalid_option");
   });
 
-  it("are rejected with a code beyond 100,000 lanes, until one is removed", async () => {
+  it("are rejected with a code beyond 100,000 lanes, until one is removed", { tags: "slow" }, async () => {
     const { queue, engine } = setup();
     const fields = Array.from({ length: 100_000 }, (_, at) => [`l${at}`, "1"]);
     await engine.command(["HSET", `emq:{${QUEUE}}:gweight`, ...fields.flat()]);

@@ -42,7 +42,7 @@ describe("queue order", () => {
     expect(await queue.order()).toBe("id");
   });
 
-  it("matches a list model for any IDs, priorities and LIFO flags", async () => {
+  it("matches a list model for any IDs, priorities and LIFO flags", { tags: "slow" }, async () => {
     const job = fc.record({ id: fc.nat(999).map(idOf), priority: fc.constantFrom(0, 1, 2 ** 21), lifo: fc.boolean() });
     const jobs = fc.uniqueArray(job, { selector: ({ id }) => id, minLength: 20, maxLength: 40 });
     const property = fc.asyncProperty(jobs, fc.integer({ min: 1, max: 8 }), async (all, size) => {

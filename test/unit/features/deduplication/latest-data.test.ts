@@ -65,6 +65,7 @@ describe("a delayed job that blocks its ordered lane", () => {
 describe.each([false, true])("with ordered lanes: %s", (ordered) => {
   it.each([DEBOUNCE, LATEST, { deduplication: { id: "document", replace: true } }])(
     "a job that waits for its first permit is replaced under %j",
+    { tags: "slow" },
     async (opts) => {
       const { world, ran, add, finish } = await setup({ ordered });
       const limiter = new Limiter("api", { connection: world.connection, rate: { max: 1, duration: "1m" } });

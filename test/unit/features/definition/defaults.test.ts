@@ -17,26 +17,30 @@ import { ACME, billing, mail, openWorld } from "./defined-world.ts";
 const MINUTE = 60_000;
 
 describe("retries", () => {
-  it.each(["job", "step", "undo"] as const)("a failing %s gets ten attempts over 21 to 43 minutes", async (kind) => {
-    const world = openWorld();
-    const times: number[] = [];
-    const fail = (): never => {
-      times.push(world.clock.now());
-      throw new Error("down");
-    };
-    world.worker(mail, { send: fail, count: fail });
-    world.worker(billing, {
-      async trial(_job, { step }) {
-        await step.run("charge", kind === "step" ? fail : () => 1, kind === "undo" ? { undo: fail } : {});
-        await step.run("ship", () => Promise.reject(new Error("no stock")), { attempts: 1 });
-      },
-    });
-    const { id } = await (kind === "job" ? world.queue(mail).add("send", ACME) : world.queue(billing).add("trial"));
-    await world.waitForState(id, "dead");
-    expect(times).toHaveLength(10);
-    expect(times.at(-1)! - times[0]!).toBeGreaterThan(21 * MINUTE);
-    expect(times.at(-1)! - times[0]!).toBeLessThan(43 * MINUTE);
-  });
+  it.each(["job", "step", "undo"] as const)(
+    "a failing %s gets ten attempts over 21 to 43 minutes",
+    { tags: "slow" },
+    async (kind) => {
+      const world = openWorld();
+      const times: number[] = [];
+      const fail = (): never => {
+        times.push(world.clock.now());
+        throw new Error("down");
+      };
+      world.worker(mail, { send: fail, count: fail });
+      world.worker(billing, {
+        async trial(_job, { step }) {
+          await step.run("charge", kind === "step" ? fail : () => 1, kind === "undo" ? { undo: fail } : {});
+          await step.run("ship", () => Promise.reject(new Error("no stock")), { attempts: 1 });
+        },
+      });
+      const { id } = await (kind === "job" ? world.queue(mail).add("send", ACME) : world.queue(billing).add("trial"));
+      await world.waitForState(id, "dead");
+      expect(times).toHaveLength(10);
+      expect(times.at(-1)! - times[0]!).toBeGreaterThan(21 * MINUTE);
+      expect(times.at(-1)! - times[0]!).toBeLessThan(43 * MINUTE);
+    },
+  );
 
   it("the add comes before the job's opts, and those before the worker's options", async () => {
     const world = openWorld();
@@ -215,7 +219,7 @@ describe("versions", () => {
     ["renames a step", sleeps, (step: Step) => step.sleep("nap", "1h"), 'Expected step.sleep("pause")'],
     ["removes all steps", sleeps, async () => 1, 'returned before it called step.sleep("pause")'],
     ["goes back to version 1", (step: Step) => step.version(2).then(() => sleeps(step)), sleeps, "needs version 2"],
-  ])("a deploy that %s blocks the job", async (_, before, after, text) => {
+  ])("a deploy that %s blocks the job", { tags: "slow" }, async (_, before, after, text) => {
     const { blocked, report } = await deploy(before, after);
     expect([blocked, report.blocked[0]?.message]).toEqual([1, expect.stringContaining(text)]);
   });

@@ -330,7 +330,7 @@ describe("around a workflow", () => {
     expect(refunds).toBe(1);
   });
 
-  it("one that throws on every replay blocks the refund until it stops", async () => {
+  it("one that throws on every replay blocks the refund until it stops", { tags: "slow" }, async () => {
     const world = openWorld();
     let [isDeleted, refunds] = [false, 0];
     const load: Middleware = (_job, _context, next) => (isDeleted ? Promise.reject(new Error("no tenant")) : next());

@@ -126,7 +126,7 @@ describe("the limit of stored defaults", () => {
   const empty = (length: number) => Array.from({ length }, () => ({}));
   const refusal = (text: string) => ({ code: "payload_too_large", message: expect.stringContaining(text) });
 
-  it("is 100,000 values for a job, or more for large data", async () => {
+  it("is 100,000 values for a job, or more for large data", { tags: "slow" }, async () => {
     const queue = openWorld().queue(define(rows));
     await expect(queue.add("go", empty(101))).rejects.toMatchObject(refusal("100000 values to this job"));
     await queue.add("go", empty(100));

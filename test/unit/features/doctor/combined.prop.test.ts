@@ -20,7 +20,7 @@ async function hurt(patient: Patient, damage: Damage): Promise<void> {
 }
 
 describe("damage of several kinds in one queue", () => {
-  it("is fixed by one repair, and a second inspection finds nothing", async () => {
+  it("is fixed by one repair, and a second inspection finds nothing", { tags: "slow" }, async () => {
     const kinds = fc.array(fc.constantFrom(...DAMAGE), { minLength: 2, maxLength: 7 });
     await fc.assert(
       fc.asyncProperty(kinds, async (damages) => {

@@ -117,7 +117,7 @@ describe("a key of the wrong type", () => {
 });
 
 describe("an uncountable value", () => {
-  it("is reported instead of guessed: lanes of a queue with over a thousand leases", async () => {
+  it("is reported instead of guessed: lanes of a queue with over a thousand leases", { tags: "slow" }, async () => {
     const { engine, patient } = setup();
     for (let at = 0; at < 1001; at++) {
       const id = await patient.row({ state: "active", attempts: "1", group: "l" });

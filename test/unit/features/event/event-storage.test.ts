@@ -78,7 +78,7 @@ describe("stored events", () => {
     await queue.close();
   });
 
-  it("stay within their byte limit, whatever the size of results", async () => {
+  it("stay within their byte limit, whatever the size of results", { tags: "slow" }, async () => {
     const { queue, kept, work } = setup();
     const maxBytes = 200_000;
     await queue.keepEvents({ maxBytes, maxAge: 0 });

@@ -49,7 +49,7 @@ describe.each([
   ["with its index", true],
   ["that an earlier release stored", false],
 ])("a wide parent %s", (_, isIndexed) => {
-  it("shows its blockers, its wait and its oldest children", async () => {
+  it("shows its blockers, its wait and its oldest children", { tags: "slow" }, async () => {
     const { connection, measure, reports, flows, ids, parent, row } = await wideParent([2, 700]);
     if (!isIndexed) await connection.command(["DEL", `${row}:states`]);
     const blockers = await measure(() => readBlockersFirst(connection, parent, { blockers: 4, completed: 1 }));
@@ -83,7 +83,9 @@ it("does not trust an index after an older worker has finished a child", async (
   expect((await reports.explain(parent.id)).reasons[0]).toMatchObject({ open: 1, children: [{ id: ids[700] }] });
 });
 
-it("lets a handler add children one by one and look for failures without reading its whole list", async () => {
+it("lets a handler add children one by one and look for failures without reading its whole list", {
+  tags: "slow",
+}, async () => {
   const { connection, own, measure, reports } = setup();
   const keys = Array.from({ length: 250 }, (_, at) => `part-${at}`);
   const seen: { ids: number; pending: number }[] = [];

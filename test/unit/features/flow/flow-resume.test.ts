@@ -236,14 +236,14 @@ describe("a job whose command was lost and whose parent finishes before the rese
 });
 
 describe("a flow with more children than fit in one command", () => {
-  it("is stored and runs", async () => {
+  it("is stored and runs", { tags: "slow", timeout: 200_000 }, async () => {
     const world = openFlowWorld();
     const children = Array.from({ length: 2500 }, () => ({ name: "one", queueName: "b" }));
     await world.producer().add({ name: "all", queueName: "a", children });
     const runs = await runAll(world);
     expect(runs).toEqual({ one: 2500, all: 1 });
     expect(await world.flowKeys("a")).toEqual([]);
-  }, 200_000);
+  });
 });
 
 describe.each([

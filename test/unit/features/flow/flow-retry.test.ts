@@ -144,7 +144,7 @@ it("retries a shared child once, and every parent gets its result", async () => 
   expect(runs).toEqual(["shared", "left(shared)", "right(shared)"]);
 });
 
-it("retryDead gives a parent the results of all its children, across batches", async () => {
+it("retryDead gives a parent the results of all its children, across batches", { tags: "slow" }, async () => {
   const { world, flows, broken, runs, work } = setup("c");
   await flows.add(node("top", "p", ...Array.from({ length: 250 }, () => node("c", "p"))));
   await work("p");

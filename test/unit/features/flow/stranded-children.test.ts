@@ -91,25 +91,29 @@ it.each([
   ["removes", "ignore", "removed", 0],
   ["fails", "fail-parent", "cancelled", 1],
   ["removes", "ignore", "cancelled", 0],
-] as const)("a worker %s a half-stored child (%s) once its adder is %s", async (_, onFailure, fate, dead) => {
-  const { world, send, loseChild, logger } = setup();
-  world.worker("top", async (_, { children }) => {
-    const b = { name: "b", queueName: "c", opts: { onFailure } };
-    await children.add({ a: { name: "a", queueName: "p", children: [b] } });
-    throw new Error("interrupted");
-  });
-  const { id } = await world.queue("top").add("top", {}, { attempts: 1 });
-  await world.advance(100);
-  await loseChild();
-  let runs = 0;
-  world.worker("p", async () => void runs++, { logger });
-  await world.advance(6 * WATCH_REST_MS);
-  expect(await send("ZCARD", "emq:{p}:awaiting")).toBe(1);
-  await (fate === "removed" ? world.queue("top").clean({ state: "dead" }) : world.queue("top").cancel(id));
-  expect(await world.queue("top").getState(id)).toBe(fate === "removed" ? "absent" : "dead");
-  await world.advance(6 * WATCH_REST_MS);
-  expect([await send("ZCARD", "emq:{p}:awaiting"), await send("ZCARD", "emq:{p}:dead"), runs]).toEqual([0, dead, 0]);
-});
+] as const)(
+  "a worker %s a half-stored child (%s) once its adder is %s",
+  { tags: "slow" },
+  async (_, onFailure, fate, dead) => {
+    const { world, send, loseChild, logger } = setup();
+    world.worker("top", async (_, { children }) => {
+      const b = { name: "b", queueName: "c", opts: { onFailure } };
+      await children.add({ a: { name: "a", queueName: "p", children: [b] } });
+      throw new Error("interrupted");
+    });
+    const { id } = await world.queue("top").add("top", {}, { attempts: 1 });
+    await world.advance(100);
+    await loseChild();
+    let runs = 0;
+    world.worker("p", async () => void runs++, { logger });
+    await world.advance(6 * WATCH_REST_MS);
+    expect(await send("ZCARD", "emq:{p}:awaiting")).toBe(1);
+    await (fate === "removed" ? world.queue("top").clean({ state: "dead" }) : world.queue("top").cancel(id));
+    expect(await world.queue("top").getState(id)).toBe(fate === "removed" ? "absent" : "dead");
+    await world.advance(6 * WATCH_REST_MS);
+    expect([await send("ZCARD", "emq:{p}:awaiting"), await send("ZCARD", "emq:{p}:dead"), runs]).toEqual([0, dead, 0]);
+  },
+);
 
 it.for([
   ["retry", 1],

@@ -211,7 +211,7 @@ describe("failures", () => {
     expect(await follow(problem, 1)).toContain(SECRET);
   });
 
-  it("a mismatch is a problem once a deploy would be over", async () => {
+  it("a mismatch is a problem once a deploy would be over", { tags: "slow" }, async () => {
     const { add, advance, codes, only, start } = problemWorld();
     let version = 2;
     start({ order: (_, { step }) => step.version(version).then(() => step.sleep("nap", "1m")) });
@@ -358,19 +358,23 @@ describe("failures", () => {
     expect((await only("dying")).jobId).toBe(late.id);
   });
 
-  it.each(["plain", "flow"])("an outage of the %s jobs of a busy queue is a problem once it lasts", async (name) => {
-    const { add, advance, codes, only, start, follow } = problemWorld();
-    let call: () => void = fail;
-    start({ fine, plain: () => call(), flow: (_, { step }) => step.run("call", call) });
-    await add(6, name, () => ({ delay: "20m", attempts: 20, backoff: { type: "fixed", delay: "4m" } }));
-    await advance("25m");
-    expect(await codes()).toEqual([]);
-    await add(30, "fine");
-    await advance("8m");
-    call = fine;
-    expect(await follow(await only("retrying", WAIT))).toContain(SECRET);
-    expect(await codes()).toEqual([]);
-  });
+  it.each(["plain", "flow"])(
+    "an outage of the %s jobs of a busy queue is a problem once it lasts",
+    { tags: "slow" },
+    async (name) => {
+      const { add, advance, codes, only, start, follow } = problemWorld();
+      let call: () => void = fail;
+      start({ fine, plain: () => call(), flow: (_, { step }) => step.run("call", call) });
+      await add(6, name, () => ({ delay: "20m", attempts: 20, backoff: { type: "fixed", delay: "4m" } }));
+      await advance("25m");
+      expect(await codes()).toEqual([]);
+      await add(30, "fine");
+      await advance("8m");
+      call = fine;
+      expect(await follow(await only("retrying", WAIT))).toContain(SECRET);
+      expect(await codes()).toEqual([]);
+    },
+  );
 });
 
 describe("waits", () => {
@@ -395,21 +399,29 @@ describe("waits", () => {
     expect((await only("long_wait", WAIT)).message).toContain("RateLimitError");
   });
 
-  it.each(["keep up", "rate limit", "limiter"])("a backlog needs maxWait, and its message says %s", async (cause) => {
-    const { world, queue, add, advance, codes, only, start, sleep, follow } = problemWorld();
-    const rate = { max: 1, duration: "5m" } as const;
-    const limiter = new Limiter("model", { connection: world.connection, rate });
-    if (cause === "rate limit") await queue.setLimits({ rate });
-    start({ "keep up": () => sleep(300_000), "rate limit": fine, limiter: (_, context) => limiter.run(context, fine) });
-    await add(10, cause, inLane);
-    await advance("14m");
-    expect(await codes(WAIT)).toEqual([]);
-    await advance("4m");
-    expect(await codes()).toEqual([]);
-    const problem = await only("long_wait", WAIT);
-    expect(problem.message).toContain(cause);
-    await follow(problem);
-  });
+  it.each(["keep up", "rate limit", "limiter"])(
+    "a backlog needs maxWait, and its message says %s",
+    { tags: "slow" },
+    async (cause) => {
+      const { world, queue, add, advance, codes, only, start, sleep, follow } = problemWorld();
+      const rate = { max: 1, duration: "5m" } as const;
+      const limiter = new Limiter("model", { connection: world.connection, rate });
+      if (cause === "rate limit") await queue.setLimits({ rate });
+      start({
+        "keep up": () => sleep(300_000),
+        "rate limit": fine,
+        limiter: (_, context) => limiter.run(context, fine),
+      });
+      await add(10, cause, inLane);
+      await advance("14m");
+      expect(await codes(WAIT)).toEqual([]);
+      await advance("4m");
+      expect(await codes()).toEqual([]);
+      const problem = await only("long_wait", WAIT);
+      expect(problem.message).toContain(cause);
+      await follow(problem);
+    },
+  );
 
   it.each(["queue", "lane", "worker"] as const)("a paused %s is a problem only beyond maxWait", async (what) => {
     const { queue, add, advance, codes, only, start, follow } = problemWorld();
@@ -428,28 +440,34 @@ describe("waits", () => {
     expect(await codes(WAIT)).toEqual([]);
   });
 
-  it.each(["plain", "flow", "started"])("maxWait follows a %s job that waits hours for a limiter", async (name) => {
-    const { world, queue, add, advance, codes, only, start } = problemWorld();
-    const limiter = new Limiter("model", { connection: world.connection, rate: { max: 1, duration: "10h" } });
-    const plain: Handler = (_, context) => limiter.run(context, fine);
-    start({
-      plain,
-      flow: (job, context) => context.step.run("call", async () => void (await plain(job, context))),
-      started: async (job, context) => [await plain(job, context), await plain(job, context)],
-    });
-    await add(name === "started" ? 1 : 2, name);
-    await advance("1m");
-    // The waiting job asks the limiter again after each hour.
-    for (let hours = 0; hours < 3; hours++) {
-      expect(await codes({ maxWait: "3h" })).toEqual([]);
-      world.clock.shift(HOUR_MS);
+  it.each(["plain", "flow", "started"])(
+    "maxWait follows a %s job that waits hours for a limiter",
+    { tags: "slow" },
+    async (name) => {
+      const { world, queue, add, advance, codes, only, start } = problemWorld();
+      const limiter = new Limiter("model", { connection: world.connection, rate: { max: 1, duration: "10h" } });
+      const plain: Handler = (_, context) => limiter.run(context, fine);
+      start({
+        plain,
+        flow: (job, context) => context.step.run("call", async () => void (await plain(job, context))),
+        started: async (job, context) => [await plain(job, context), await plain(job, context)],
+      });
+      await add(name === "started" ? 1 : 2, name);
       await advance("1m");
-    }
-    expect((await only("long_wait", { maxWait: "3h" })).message).toContain('the limiter "model"');
-    expect(await queue.oldestPendingAge()).toBeGreaterThan(3 * HOUR_MS);
-  });
+      // The waiting job asks the limiter again after each hour.
+      for (let hours = 0; hours < 3; hours++) {
+        expect(await codes({ maxWait: "3h" })).toEqual([]);
+        world.clock.shift(HOUR_MS);
+        await advance("1m");
+      }
+      expect((await only("long_wait", { maxWait: "3h" })).message).toContain('the limiter "model"');
+      expect(await queue.oldestPendingAge()).toBeGreaterThan(3 * HOUR_MS);
+    },
+  );
 
-  it("the pause of a limiter is not mistaken for its limit, and the advice ends the wait", async () => {
+  it("the pause of a limiter is not mistaken for its limit, and the advice ends the wait", {
+    tags: "slow",
+  }, async () => {
     const { world, add, advance, codes, only, start, cli } = problemWorld();
     const options = { connection: world.connection, concurrency: 5 };
     const [paused, renamed] = [new Limiter("crm", options), new Limiter("crm2", options)];

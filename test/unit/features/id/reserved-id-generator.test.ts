@@ -15,7 +15,7 @@ describe("ReservedIdGenerator", () => {
     expect(generateId()).toMatch(/^JOB/);
   });
 
-  it("gives 3,000 producers that never close distinct IDs with the true time", async () => {
+  it("gives 3,000 producers that never close distinct IDs with the true time", { tags: "slow" }, async () => {
     const { clock, startProcess } = startWorld();
     const ids = new Set<string>();
     for (let at = 0; at < 3000; at++) ids.add(await startProcess(1).generateSoon());

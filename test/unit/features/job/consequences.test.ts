@@ -5,17 +5,21 @@ import { outageWorld } from "../steps/outage-world.ts";
 
 const lines = (...texts: string[]) => texts.map((text): unknown => expect.stringContaining(text));
 
-it.each([true, false])("a bulk retry with dryRun %s counts the jobs and names the first five", async (dryRun) => {
-  const { queue, run, warnings } = outageWorld();
-  const ids: string[] = [];
-  for (let count = 0; count < 8; count++) ids.push(await run());
-  await run("plain");
-  await queue.send(ids[7]!, "paid", 1, { ifDead: "keep" });
-  for (const id of ids.slice(6)) await queue.cancel(id);
-  expect(await queue.retryJobs({}, { dryRun })).toBe(7);
-  const six = `6 jobs (${ids.slice(0, 5).join(", ")}, ...)`;
-  expect(warnings).toEqual(lines(`skips 1 job (${ids[7]}) with unread`, `undone in ${six}`, `messages that ${six}`));
-});
+it.each([true, false])(
+  "a bulk retry with dryRun %s counts the jobs and names the first five",
+  { tags: "slow" },
+  async (dryRun) => {
+    const { queue, run, warnings } = outageWorld();
+    const ids: string[] = [];
+    for (let count = 0; count < 8; count++) ids.push(await run());
+    await run("plain");
+    await queue.send(ids[7]!, "paid", 1, { ifDead: "keep" });
+    for (const id of ids.slice(6)) await queue.cancel(id);
+    expect(await queue.retryJobs({}, { dryRun })).toBe(7);
+    const six = `6 jobs (${ids.slice(0, 5).join(", ")}, ...)`;
+    expect(warnings).toEqual(lines(`skips 1 job (${ids[7]}) with unread`, `undone in ${six}`, `messages that ${six}`));
+  },
+);
 
 it("is silent about a retry that does not happen, or repeats only a clean-up", async () => {
   const { queue, run, down, warnings, finished } = outageWorld();

@@ -390,7 +390,9 @@ describe("addAndWait requests", () => {
     expect(wait.value).toBe("early");
   });
 
-  it("stores nothing when too many callers wait, and names the job when the wait fails later", async () => {
+  it("stores nothing when too many callers wait, and names the job when the wait fails later", {
+    tags: "slow",
+  }, async () => {
     const { clock, queue } = setup();
     const first = followed(queue.addAndWait("a", 1));
     const job = await queue.add("a", 2);
@@ -621,7 +623,7 @@ describe("a wait", () => {
     expect([watched.subscriptions, watched.looks, clock.timerCount]).toEqual([0, 0, 0]);
   });
 
-  it("is rejected above the limit on concurrent waits", async () => {
+  it("is rejected above the limit on concurrent waits", { tags: "slow" }, async () => {
     const { clock, queue } = setup();
     const job = await queue.add("a", 1);
     const waits = Array.from({ length: RESULT_WAITS_MAX }, () => followed(job.result({ timeout: "1s" })));

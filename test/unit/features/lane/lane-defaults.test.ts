@@ -190,24 +190,28 @@ describe("slot fairness", () => {
   it.each([
     [1, 0.5],
     [3, 0.75],
-  ])("gives a lane of 10 ms jobs and weight %d a share of %d beside one of 500 ms jobs", async (weight, share) => {
-    const world = await tenantWorld({ fairness: "slots" });
-    await world.queue.lane("fast").weight(weight);
-    await world.fill("slow", 30);
-    await world.fill("fast", 700);
-    let fastMs = 0;
-    const handler = async ({ lane }: { lane: string | undefined }) => {
-      await world.pause(lane === "fast" ? 10 : 500);
-      if (lane === "fast") fastMs += 10;
-    };
-    world.worker(handler, { concurrency: 4 });
-    await world.advance(2000);
-    const [next = ""] = (await world.queue.listIds("pending", { lane: "slow" })).ids;
-    expect((await world.queue.explain(next)).text).toMatch(
-      /In its lane "\w+", \d+ jobs? (is|are) active, and less busy lanes get free slots first/,
-    );
-    expect(fastMs / (4 * 2000)).toBeCloseTo(share, 1);
-  });
+  ])(
+    "gives a lane of 10 ms jobs and weight %d a share of %d beside one of 500 ms jobs",
+    { tags: "slow" },
+    async (weight, share) => {
+      const world = await tenantWorld({ fairness: "slots" });
+      await world.queue.lane("fast").weight(weight);
+      await world.fill("slow", 30);
+      await world.fill("fast", 700);
+      let fastMs = 0;
+      const handler = async ({ lane }: { lane: string | undefined }) => {
+        await world.pause(lane === "fast" ? 10 : 500);
+        if (lane === "fast") fastMs += 10;
+      };
+      world.worker(handler, { concurrency: 4 });
+      await world.advance(2000);
+      const [next = ""] = (await world.queue.listIds("pending", { lane: "slow" })).ids;
+      expect((await world.queue.explain(next)).text).toMatch(
+        /In its lane "\w+", \d+ jobs? (is|are) active, and less busy lanes get free slots first/,
+      );
+      expect(fastMs / (4 * 2000)).toBeCloseTo(share, 1);
+    },
+  );
 
   it("serves every one of more lanes than it compares at once", async () => {
     const world = await tenantWorld({ fairness: "slots" });

@@ -4,7 +4,9 @@ import { expect, it, onTestFinished } from "vitest";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { RING_MAX } from "../../../../src/transition/store/lanes/ring.ts";
 
-it("serves lanes in turn across the overflow, and counts them through a pause and a drain", async () => {
+it("serves lanes in turn across the overflow, and counts them through a pause and a drain", {
+  tags: "slow",
+}, async () => {
   const world = createTestWorld();
   onTestFinished(() => world.close());
   const queue = world.queue("mail");

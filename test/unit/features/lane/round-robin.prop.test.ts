@@ -53,7 +53,7 @@ function setup() {
 }
 
 describe("round-robin claims", () => {
-  it("return as many runnable jobs as requested, within limits and in lane order", async () => {
+  it("return as many runnable jobs as requested, within limits and in lane order", { tags: "slow" }, async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(line, { maxLength: 6 }),
@@ -89,7 +89,7 @@ describe("round-robin claims", () => {
     );
   });
 
-  it("share by weight to within one turn, with jobs without a lane at weight 1", async () => {
+  it("share by weight to within one turn, with jobs without a lane at weight 1", { tags: "slow" }, async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 5 }), async (weights) => {
         const { arrange, turn } = setup();
@@ -111,7 +111,7 @@ describe("round-robin claims", () => {
     );
   });
 
-  it("make a new lane wait at most one turn of each other lane", async () => {
+  it("make a new lane wait at most one turn of each other lane", { tags: "slow" }, async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 6 }),

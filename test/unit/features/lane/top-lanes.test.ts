@@ -32,7 +32,7 @@ describe("topLanes", () => {
     ]);
   });
 
-  it("sends as many calls for 2,200 lanes as for 1,100, and so do the counts", async () => {
+  it("sends as many calls for 2,200 lanes as for 1,100, and so do the counts", { tags: "slow" }, async () => {
     const calls: number[] = [];
     for (const lanes of [1100, 2200]) {
       const world = await tenantWorld();

@@ -7,7 +7,7 @@ import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
 it.each([
   ["step", "tenant"],
   ["called job", undefined],
-])("the tries of a %s get every second permit (lane %s)", async (kind, lane) => {
+])("the tries of a %s get every second permit (lane %s)", { tags: "slow" }, async (kind, lane) => {
   const calls: string[] = [];
   const call: Code = (_step, _work, context) =>
     limiter.run(context, () => {
@@ -33,7 +33,9 @@ it.each([
   expect(calls).toEqual(["bad", "good", "bad", "good"]);
 });
 
-it("failing steps with attempts left take turns, with each other and with a healthy job", async () => {
+it("failing steps with attempts left take turns, with each other and with a healthy job", {
+  tags: "slow",
+}, async () => {
   const tried = new Set<string>();
   const flow: Code = (step, _work, context) =>
     step.run("model", ({ key }) =>
@@ -84,7 +86,7 @@ it.each<[string, string, (step: Step, model: Call, search: Call) => Promise<unkn
     "flow flow job job",
     (step, model, search) => step.run("search", secondTime(search)).then(() => step.run("model", model)),
   ],
-])("if the waiting step %s, the permits go to: %s", async (_, expected, code) => {
+])("if the waiting step %s, the permits go to: %s", { tags: "slow" }, async (_, expected, code) => {
   const flow: Code = (step, work, context) =>
     code(
       step,

@@ -15,7 +15,7 @@ async function afterShutdown(count: number, duration: number) {
   return { ...tools, lanes };
 }
 
-it.each([1, 40])("serves other keys while %i lanes are paused", async (paused) => {
+it.each([1, 40])("serves other keys while %i lanes are paused", { tags: "slow" }, async (paused) => {
   const { world, names, start, queue, lanes } = await afterShutdown(paused + 1, 1000);
   for (const lane of lanes.slice(0, paused)) await queue("a").lane(lane).pause();
   start("a");

@@ -19,7 +19,7 @@ describe("a step's first permit", () => {
   it.each([
     { lane: "globex", priority: 10 },
     { lane: "acme", priority: 1 },
-  ])("does not pass a job with %j", async (opts) => {
+  ])("does not pass a job with %j", { tags: "slow" }, async (opts) => {
     const { world, names, seen, add, queue } = agents(4);
     await add("a", 4, 8, { lane: "acme", priority: 10 });
     await world.advance(1500);
@@ -55,6 +55,7 @@ describe("a step's first permit", () => {
 
   it.each([{ concurrency: 2 }, { rate: { max: 10, duration: "1s" } }] as const)(
     "lets another tenant interrupt a fan-out under %j",
+    { tags: "slow" },
     async (limits) => {
       const { world, names, seen, call, work, queue, limiterOf } = setup(limits);
       const limiter = limiterOf();
@@ -91,26 +92,30 @@ describe("a step's first permit", () => {
 });
 
 describe("a worker keeps a slot for other work", () => {
-  it.each([false, true])("beside jobs that outlast a quota, which restart once (in a step: %s)", async (inStep) => {
-    const { world, names, seen, call, work, add, queue, limiterOf } = setup({ rate: { max: 3, duration: "20s" } });
-    const limiter = limiterOf();
-    const handler: Handler = async ({ name }, context) => {
-      if (name === "other") return await call(name);
-      const pages = async () => {
-        for (const page of [1, 2, 3]) await limiter.run(context, () => call(page, 100));
+  it.each([false, true])(
+    "beside jobs that outlast a quota, which restart once (in a step: %s)",
+    { tags: "slow" },
+    async (inStep) => {
+      const { world, names, seen, call, work, add, queue, limiterOf } = setup({ rate: { max: 3, duration: "20s" } });
+      const limiter = limiterOf();
+      const handler: Handler = async ({ name }, context) => {
+        if (name === "other") return await call(name);
+        const pages = async () => {
+          for (const page of [1, 2, 3]) await limiter.run(context, () => call(page, 100));
+        };
+        await (inStep ? context.step.run("pages", pages) : pages());
       };
-      await (inStep ? context.step.run("pages", pages) : pages());
-    };
-    await add("a", 3, 0);
-    work("a", handler, { concurrency: 3 });
-    await world.advance(22_000);
-    await queue("a").add("other", 0);
-    await world.advance(100);
-    expect(names()).toContain("other");
-    await world.advance(60_000);
-    expect([seen.completed, names().filter((name) => name === 1).length]).toEqual([4, 6]);
-    expect(seen.runs).toBeLessThan(20);
-  });
+      await add("a", 3, 0);
+      work("a", handler, { concurrency: 3 });
+      await world.advance(22_000);
+      await queue("a").add("other", 0);
+      await world.advance(100);
+      expect(names()).toContain("other");
+      await world.advance(60_000);
+      expect([seen.completed, names().filter((name) => name === 1).length]).toEqual([4, 6]);
+      expect(seen.runs).toBeLessThan(20);
+    },
+  );
 
   it.each(["new job", "undo"])("beside started work, for which a waiting %s gives up its slot", async (kind) => {
     const { world, names, call, work, queue, limiterOf } = setup({ concurrency: 5, maxWait: "1m" });
@@ -163,7 +168,7 @@ describe("a worker keeps a slot for other work", () => {
 it.each([
   ["requests", "tokens"],
   ["tokens", "requests"],
-])("runAll keeps priority when %s is wider than %s", async (wide, tight) => {
+])("runAll keeps priority when %s is wider than %s", { tags: "slow" }, async (wide, tight) => {
   const { world, names, call, work, add, limiterOf } = setup({ concurrency: 1 });
   const bucket = (name: string, max: number) => limiterOf(name, { rate: { max, duration: "1s", algorithm: "bucket" } });
   const limits = [bucket(wide, 8), bucket(tight, 4)];
@@ -175,7 +180,7 @@ it.each([
   expect(names().slice(0, 19)).toEqual(Array(19).fill(1));
 });
 
-it("jobs that their second limiter refuses share a turn of their lane, 32 at a time", async () => {
+it("jobs that their second limiter refuses share a turn of their lane, 32 at a time", { tags: "slow" }, async () => {
   const { world, names, call, work, add, limiterOf } = setup({ concurrency: 1 });
   const [api, quota] = [limiterOf(), limiterOf("quota")];
   await quota.pauseFor("1h");

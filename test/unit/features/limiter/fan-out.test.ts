@@ -50,7 +50,7 @@ describe("after its first call and a turn of 32 more, a fan-out", () => {
     { rival: "another lane", queue: "a", opts: { lane: "globex" } },
     { rival: "another queue", queue: "b", opts: {} },
     { rival: "another lane at its nested limiter", queue: "a", opts: { lane: "globex" }, second: "nested" as const },
-  ])("gives way to $rival", async ({ queue, opts, second }) => {
+  ])("gives way to $rival", { tags: "slow" }, async ({ queue, opts, second }) => {
     const { world, begin, start, add, names, seen } = importer(
       { concurrency: 2 },
       { ...LARGE, ...(second && { second }) },

@@ -12,7 +12,7 @@ import { VirtualWorld } from "../worker/virtual-world.ts";
 import { setup } from "./limited-world.ts";
 
 describe("concurrency", () => {
-  it("holds across queues and processes, and keeps the permits busy", async () => {
+  it("holds across queues and processes, and keeps the permits busy", { tags: "slow" }, async () => {
     const { world, calls, seen, start, add } = setup({ concurrency: 3 });
     await Promise.all([add("a", 45, 100), add("b", 45, 100)]);
     start("a");
@@ -94,16 +94,20 @@ describe("concurrency", () => {
 });
 
 describe("rate", () => {
-  it.each(["window", "sliding", "bucket"])("reschedules a backlog about once per job under a %s", async (algorithm) => {
-    const { world, calls, seen, start, add } = setup({ rate: { max: 10, duration: "5s", algorithm } });
-    await add("a", 200, 0);
-    start("a");
-    await world.advance(50_000);
-    expect(calls.length).toBeLessThanOrEqual(110);
-    await world.advance(60_000);
-    expect([calls.length, seen.failures]).toEqual([200, 0]);
-    expect(seen.runs).toBeLessThan(2.3 * 200);
-  });
+  it.each(["window", "sliding", "bucket"])(
+    "reschedules a backlog about once per job under a %s",
+    { tags: "slow" },
+    async (algorithm) => {
+      const { world, calls, seen, start, add } = setup({ rate: { max: 10, duration: "5s", algorithm } });
+      await add("a", 200, 0);
+      start("a");
+      await world.advance(50_000);
+      expect(calls.length).toBeLessThanOrEqual(110);
+      await world.advance(60_000);
+      expect([calls.length, seen.failures]).toEqual([200, 0]);
+      expect(seen.runs).toBeLessThan(2.3 * 200);
+    },
+  );
 
   it("applies every window, and paces the jobs of a long window by the short one", async () => {
     const rate = [

@@ -40,7 +40,7 @@ describe("a refusal", () => {
   };
 
   describe.each(["handler", "step"])("of one of a %s's parallel calls", (scope) => {
-    it.each(Object.entries(STYLES))("loses and repeats no call with %s", async (_, gather) => {
+    it.each(Object.entries(STYLES))("loses and repeats no call with %s", { tags: "slow" }, async (_, gather) => {
       const { world, seen, work, add, limiterOf } = setup({ concurrency: 3 });
       const limiter = limiterOf();
       const made: string[] = [];

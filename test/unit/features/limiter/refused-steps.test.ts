@@ -38,14 +38,14 @@ async function start(
   return { clock: world.clock, provider, worker, startWorker, queue, job, calls, entered };
 }
 
-it("enters each step a few times, and makes the calls in order", async () => {
+it("enters each step a few times, and makes the calls in order", { tags: "slow" }, async () => {
   const { clock, calls, entered } = await start(BUCKET);
   await clock.advance("70s");
   expect(calls).toEqual(Array.from({ length: STEPS }, (_, at) => at));
   expect(entered()).toBeLessThanOrEqual(4 * STEPS);
 });
 
-it.each([0, 500])("also with a maxWait of %i ms", async (maxWait) => {
+it.each([0, 500])("also with a maxWait of %i ms", { tags: "slow" }, async (maxWait) => {
   const { clock, calls, entered } = await start({ ...BUCKET, maxWait });
   await clock.advance("70s");
   expect(calls).toHaveLength(STEPS);
@@ -61,14 +61,14 @@ it("starts them all at once when the permits are back", async () => {
   expect(calls).toHaveLength(STEPS);
 });
 
-it("a step that hangs before its call does not hold up the others", async () => {
+it("a step that hangs before its call does not hold up the others", { tags: "slow" }, async () => {
   const { clock, calls } = await start(BUCKET, (at, entry) => (at === 5 && entry === 2 ? 200_000 : 0));
   await clock.advance("3m");
   expect(calls).toHaveLength(STEPS - 1);
   await clock.advance("1m");
 });
 
-it("a refusal for one key does not hold back the steps of another", async () => {
+it("a refusal for one key does not hold back the steps of another", { tags: "slow" }, async () => {
   const { clock, provider, calls } = await start(
     BUCKET,
     () => 10,
@@ -79,7 +79,7 @@ it("a refusal for one key does not hold back the steps of another", async () => 
   expect(calls).toEqual(Array.from({ length: 10 }, (_, at) => 10 + at));
 });
 
-it("a closing worker starts none of them", async () => {
+it("a closing worker starts none of them", { tags: "slow" }, async () => {
   const { clock, worker, startWorker, calls, entered } = await start(BUCKET, () => 5000);
   await clock.advance("12s");
   const before = entered();

@@ -112,7 +112,7 @@ describe("several limits", () => {
       (context, quota, provider, action) =>
         quota.run(context, async () => await provider.run(context, action), { key: "acme" }),
     ],
-  ])("charge a quota only for the calls that are made, with %s", async (_, both) => {
+  ])("charge a quota only for the calls that are made, with %s", { tags: "slow" }, async (_, both) => {
     const { world, calls, call, work, add, limiterOf } = setup({ rate: { max: 2, duration: "1s" } });
     const [quota, provider] = [limiterOf("account", { rate: { max: 8, duration: "1h" } }), limiterOf("provider")];
     await add("a", 12, 0);

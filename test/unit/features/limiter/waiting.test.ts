@@ -57,7 +57,7 @@ describe("order", () => {
     expect([count("x"), count("y"), count("b")]).toEqual([1 + 4, 2, 6]);
   });
 
-  it("serves a second tenant within six permits of a large backlog in three queues", async () => {
+  it("serves a second tenant within six permits of a large backlog in three queues", { tags: "slow" }, async () => {
     const { world, names, seen, serve, put } = shared({ rate: { max: 60, duration: "1s" } });
     for (const queue of ["a", "b", "c"]) {
       await put(Array(100).fill("big").join(" "), { lane: "big" }, queue);
@@ -76,7 +76,7 @@ describe("order", () => {
     ["is removed", "remove", 1000],
     ["has a paused lane", "pause", 1000],
     ["has lost its worker", "close", 1500],
-  ])("does not keep permits for long for a second tenant's job that %s", async (_, how, latest) => {
+  ])("does not keep permits for long for a second tenant's job that %s", { tags: "slow" }, async (_, how, latest) => {
     const { world, calls, serve, put, queue } = shared({ rate: { max: 20, duration: "1s" } });
     await put(Array(40).fill("big").join(" "));
     serve("a");
@@ -95,7 +95,7 @@ describe("order", () => {
   it.each<LimiterOptions>([
     { concurrency: 10 },
     { rate: { max: 100, duration: "1s", algorithm: "bucket", burst: 10 } },
-  ])("loses no permits of %j to a second tenant's slow jobs", async (limits) => {
+  ])("loses no permits of %j to a second tenant's slow jobs", { tags: "slow" }, async (limits) => {
     const { world, names, call, work, put, limiterOf } = shared(limits);
     const limiter = limiterOf();
     await put(Array(110).fill("big").join(" "));
@@ -108,7 +108,7 @@ describe("order", () => {
     expect(names().length).toBeGreaterThanOrEqual(95);
   });
 
-  it("lets a second tenant's jobs pass while a backlog is being served", async () => {
+  it("lets a second tenant's jobs pass while a backlog is being served", { tags: "slow" }, async () => {
     const { world, names, call, work, put, limiterOf } = shared({ rate: { max: 100, duration: "1m" } });
     const limiter = limiterOf();
     await limiter.pauseFor("1s");
@@ -126,20 +126,24 @@ describe("order", () => {
     expect(names().filter((name) => name !== "big")).toEqual(["first", "second"]);
   });
 
-  it.each(["lane", "queue"])("keeps the turn of a %s whose offer a started job has taken", async (kind) => {
-    const { world, names, call, work, put, limiterOf } = shared({ concurrency: 1 });
-    const limiter = limiterOf();
-    const handler: Handler = async ({ name }, context) => {
-      await limiter.run(context, () => call(name, 400));
-      if (name !== "late") await limiter.run(context, () => call(name, 400));
-    };
-    await put("a b c d e", { lane: "big" });
-    for (const queue of ["a", "b"]) work(queue, handler);
-    await world.advance(700);
-    await put("late", { lane: "small" }, kind === "lane" ? "a" : "b");
-    await world.advance(3000);
-    expect(names().slice(0, 5)).toContain("late");
-  });
+  it.each(["lane", "queue"])(
+    "keeps the turn of a %s whose offer a started job has taken",
+    { tags: "slow" },
+    async (kind) => {
+      const { world, names, call, work, put, limiterOf } = shared({ concurrency: 1 });
+      const limiter = limiterOf();
+      const handler: Handler = async ({ name }, context) => {
+        await limiter.run(context, () => call(name, 400));
+        if (name !== "late") await limiter.run(context, () => call(name, 400));
+      };
+      await put("a b c d e", { lane: "big" });
+      for (const queue of ["a", "b"]) work(queue, handler);
+      await world.advance(700);
+      await put("late", { lane: "small" }, kind === "lane" ? "a" : "b");
+      await world.advance(3000);
+      expect(names().slice(0, 5)).toContain("late");
+    },
+  );
 
   it("holds up no job that needs no permit", async () => {
     const { world, calls, serve, put } = shared(ONE_A_SECOND);
@@ -337,7 +341,7 @@ describe("a waiting job", () => {
     expect(names().sort()).toEqual(["child", "parent", "parent"]);
   });
 
-  it("leaves no permit unused when its resumed parent takes their ordered lane first", async () => {
+  it("leaves no permit unused when its resumed parent takes their ordered lane first", { tags: "slow" }, async () => {
     const { world, seen, calls, call, work, queue, limiterOf } = setup({ rate: { max: 1, duration: 200 } });
     const limiter = limiterOf();
     await queue("a").setLimits({ lanes: { ordered: true } });

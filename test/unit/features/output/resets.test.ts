@@ -272,7 +272,7 @@ it.each([true, false])("a wait that lost a Promise.race does not silence a retry
   await watched(handler, ["start", 2]);
 });
 
-it("output before a losing wait is awaited again is written once", async () => {
+it("output before a losing wait is awaited again is written once", { tags: "slow" }, async () => {
   const handler: Handler = async (_, { step, output }) => {
     const slow = step.sleep("slow", "1h");
     await Promise.race([slow, step.sleep("limit", "1m")]);

@@ -28,15 +28,19 @@ const retried =
 
 const summary = (chunks: unknown[]) => [...chunks.filter((chunk) => chunk !== FILLER), chunks.length];
 
-it.each([0, "1m"] as const)("a retry after %s can write as much again, in the same memory", async (backoff) => {
-  const { world, queue, started, finished } = stepWorld(retried(36, 3, backoff));
-  const { id } = await finished(await started());
-  expect(summary(shown(await collect(queue.watch(id)).done))).toEqual(["intro", "try 3", 38]);
-  const stored = (await world.connection.command(["LRANGE", `emq:{q}:job:${id}:output`, "0", "-1"])) as string[];
-  expect(stored.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(37 * FILLER.length);
-});
+it.each([0, "1m"] as const)(
+  "a retry after %s can write as much again, in the same memory",
+  { tags: "slow" },
+  async (backoff) => {
+    const { world, queue, started, finished } = stepWorld(retried(36, 3, backoff));
+    const { id } = await finished(await started());
+    expect(summary(shown(await collect(queue.watch(id)).done))).toEqual(["intro", "try 3", 38]);
+    const stored = (await world.connection.command(["LRANGE", `emq:{q}:job:${id}:output`, "0", "-1"])) as string[];
+    expect(stored.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(37 * FILLER.length);
+  },
+);
 
-it("a later run has the room that an earlier one has freed, and no more", async () => {
+it("a later run has the room that an earlier one has freed, and no more", { tags: "slow" }, async () => {
   const { queue, started, finished } = stepWorld(async (job, context) => {
     await retried(20, 2)(job, context);
     await context.step.sleep("rest", "1m");

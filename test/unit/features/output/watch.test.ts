@@ -142,7 +142,7 @@ it("applies an asynchronous codec, and keeps the order of calls", async () => {
   expect(shown(await collect(queue.watch(id)).done)).toEqual(["first", "sécond"]);
 });
 
-it("rejects chunks beyond the limits, and keeps the others", async () => {
+it("rejects chunks beyond the limits, and keeps the others", { tags: "slow" }, async () => {
   const { queue, started, result } = stepWorld(async (_, { output }) => {
     const codeOf = (chunk: unknown) => output(chunk).catch((error: { code: string }) => error.code);
     const codes = [await codeOf("x".repeat(300_000)), await codeOf(1n)];
@@ -235,7 +235,7 @@ it("reports left-out chunks once, in their place, and resets the report with its
   expect(seen).toEqual(["omitted output", "reset draft", "a", "omitted output", "b"]);
 });
 
-it("reports that the output is full", async () => {
+it("reports that the output is full", { tags: "slow" }, async () => {
   const { queue, started } = stepWorld(async (_, { output }) => {
     for (let count = 0; count < 66; count++) await output("x".repeat(260_000)).catch(() => {});
   });

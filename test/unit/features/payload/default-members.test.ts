@@ -140,7 +140,7 @@ it("a bulk counts what each job gains beyond 100, and accepts any single job", (
   expect(() => countInBulk(499_990, 111)).toThrow("values to this bulk");
 });
 
-it("addBulk refuses jobs that gain too much together", async () => {
+it("addBulk refuses jobs that gain too much together", { tags: "slow" }, async () => {
   const codec = { name: "tiny", encode: () => "", decode: () => ({}) };
   const data = withDefault("x".repeat(4_200_000));
   const queue = openWorld().queue(defineQueue("q", { jobs: { go: { data } }, codec }));

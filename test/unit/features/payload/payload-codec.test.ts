@@ -189,7 +189,7 @@ describe("layers", () => {
     }
   });
 
-  it("are limited by both the stored and the original size", async () => {
+  it("are limited by both the stored and the original size", { tags: "slow" }, async () => {
     const packed: Layer = {
       words: ["packed"],
       apply: async () => ({ bytes: Uint8Array.of(1), word: "packed", parameter: "" }),

@@ -143,7 +143,7 @@ it.each([
   [["--lanes", "--suspended"], 2],
   [["--lane", "acme"], 1],
   [[], 0],
-])("echomq drain %j finds the %i that it removes", async (flags, count) => {
+])("echomq drain %j finds the %i that it removes", { tags: "slow" }, async (flags, count) => {
   const { world } = await setup();
   await world.connection.command(["SADD", "{emq}:queues", "q"]);
   const options = { env: { ECHOMQ_URL: "valkey://store" }, openEngine: () => borrowed(world.connection) };

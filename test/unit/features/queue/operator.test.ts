@@ -174,7 +174,7 @@ describe("obliterate", () => {
     expect(await keys()).toEqual([]);
   });
 
-  it("works in slices of 250 jobs, also in lanes that are paused or at their limit", async () => {
+  it("works in slices of 250 jobs, also in lanes that are paused or at their limit", { tags: "slow" }, async () => {
     const { queue, engine, most, addMany } = setup();
     await engine.command(["SADD", "emq:{q}:paused", "p"]);
     await engine.command(["HSET", "emq:{q}:glimit", "f", "1"]);
@@ -195,7 +195,7 @@ describe("obliterate", () => {
     expect(await queue.queues()).toEqual(["q"]);
   });
 
-  it("succeeds for several concurrent callers, with or without force", async () => {
+  it("succeeds for several concurrent callers, with or without force", { tags: "slow" }, async () => {
     const { queue, keys, addMany } = setup();
     for (const force of [true, false]) {
       await addMany(1200, ["x", "y", "z"]);
@@ -367,7 +367,7 @@ describe("clean", () => {
 });
 
 describe("retryDead", () => {
-  it("retries every dead job with its attempts reset, in slices of 100", async () => {
+  it("retries every dead job with its attempts reset, in slices of 100", { tags: "slow" }, async () => {
     const { queue, most, addMany, kill, engine } = setup();
     await addMany(700);
     await kill(600);

@@ -128,7 +128,7 @@ describe("add", () => {
     expect(engine.asks).toEqual([]);
   });
 
-  it("accepts a payload of at most 16 MiB", async () => {
+  it("accepts a payload of at most 16 MiB", { tags: "slow" }, async () => {
     const { queue } = setup();
     await queue.add("a", "x".repeat(16 * 2 ** 20 - 2));
     expect((await errorOf(() => queue.add("a", "x".repeat(16 * 2 ** 20 - 1)))).code).toBe("payload_too_large");

@@ -125,7 +125,9 @@ it.each(["lane", "queue"] as const)("a back-off of the %s holds a resumed workfl
   expect(ran).toEqual(["workflow"]);
 });
 
-it("more resumed workflows than one claim examines all finish, behind those of a paused lane", async () => {
+it("more resumed workflows than one claim examines all finish, behind those of a paused lane", {
+  tags: "slow",
+}, async () => {
   const world = createTestWorld();
   onTestFinished(() => world.close());
   const queue = world.queue("q");

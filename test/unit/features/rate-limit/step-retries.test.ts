@@ -17,19 +17,23 @@ function outage() {
   return { ...made, flaky, seconds, texts: made.queue("texts") };
 }
 
-it.each(["queue", "lane", "lane default"])("retries take turns with new jobs under the rate of a %s", async (kind) => {
-  const { world, work, flaky, seconds, texts, seen } = outage();
-  const rate = { max: 1, duration: 1000 };
-  if (kind === "lane") await texts.lane("acme").rate(rate);
-  else await texts.setLimits(kind === "queue" ? { rate } : { lanes: { rate } });
-  for (const name of "abc") await texts.add(name, {}, { lane: "acme" });
-  work("texts", async ({ name }, { step }) => {
-    await step.version(1);
-    await step.run("send", flaky(name), RETRY);
-  });
-  await world.advance(8500);
-  expect([seconds(), seen.completed]).toEqual(["a0 b1 a2 c3 b4 a5 c6 b7 c8", 3]);
-});
+it.each(["queue", "lane", "lane default"])(
+  "retries take turns with new jobs under the rate of a %s",
+  { tags: "slow" },
+  async (kind) => {
+    const { world, work, flaky, seconds, texts, seen } = outage();
+    const rate = { max: 1, duration: 1000 };
+    if (kind === "lane") await texts.lane("acme").rate(rate);
+    else await texts.setLimits(kind === "queue" ? { rate } : { lanes: { rate } });
+    for (const name of "abc") await texts.add(name, {}, { lane: "acme" });
+    work("texts", async ({ name }, { step }) => {
+      await step.version(1);
+      await step.run("send", flaky(name), RETRY);
+    });
+    await world.advance(8500);
+    expect([seconds(), seen.completed]).toEqual(["a0 b1 a2 c3 b4 a5 c6 b7 c8", 3]);
+  },
+);
 
 it.each([
   [true, "a0 a0 a0 a1 a1 a2"],
@@ -63,7 +67,7 @@ it.each([500, 1500])("a job that is cancelled after %d ms undoes its step withou
   expect(names()).toEqual(["charge", "refund"]);
 });
 
-it("parallel retries share a refusal, and are not stored again for it", async () => {
+it("parallel retries share a refusal, and are not stored again for it", { tags: "slow" }, async () => {
   const { world, work, flaky, texts, seen, names } = outage();
   await texts.setLimits({ rate: { max: 5, duration: 1000 } });
   await texts.add("a", {});

@@ -48,7 +48,7 @@ it.each([
   expect(await states([...asked, ...others])).toEqual([state, state, state, state, "dead", "absent", "absent"]);
 });
 
-it("trims behind more spared jobs than one call reads, also after some are removed", async () => {
+it("trims behind more spared jobs than one call reads, also after some are removed", { tags: "slow" }, async () => {
   const { world, kill, states } = setup();
   const kept = await kill({}, ...Array.from({ length: 60 }, () => ({ name: "order" })));
   for (const removed of [kept.shift()!, kept.shift()!, kept.pop()!]) {

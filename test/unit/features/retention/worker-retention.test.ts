@@ -132,7 +132,7 @@ describe("a completed job", () => {
 });
 
 describe("a thousand expired completed jobs", () => {
-  test("are deleted in slices of 25 by the sweeps", async () => {
+  test("are deleted in slices of 25 by the sweeps", { tags: "slow" }, async () => {
     const { world, queue, kept } = setup();
     world.worker(() => {}, { removeOnComplete: { age: 500 }, concurrency: 100 });
     await queue.addBulk(Array.from({ length: 2500 }, (_, n) => ({ name: "a", data: n })));
@@ -151,7 +151,7 @@ describe("a dead job", () => {
     throw new UnrecoverableError("no");
   };
 
-  test("is kept among the newest ten thousand by default", async () => {
+  test("is kept among the newest ten thousand by default", { tags: "slow" }, async () => {
     const { world, queue } = setup();
     const old: string[] = [];
     while (old.length < 10_000) {

@@ -26,7 +26,7 @@ it.each([{ every: "1m" }, { pattern: "* * * * *" }])("%j keeps running, under ne
   expect(new Set(ids).size).toBe(ids.length);
 });
 
-it("a worker that starts after the step brings back every scheduler", async () => {
+it("a worker that starts after the step brings back every scheduler", { tags: "slow" }, async () => {
   const { world, queue, ids, startWorker } = setup();
   for (let at = 0; at < 120; at++) await queue.upsertJobScheduler(`s${at}`, { every: "1m" });
   world.clock.shift(-HOUR);

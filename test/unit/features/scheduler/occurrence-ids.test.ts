@@ -30,7 +30,9 @@ it.each([{ every: "1m" }, { pattern: "* * * * *", jitter: "5s" }])(
   },
 );
 
-it("differs between schedulers that fire together, also if they were stored without a suffix", async () => {
+it("differs between schedulers that fire together, also if they were stored without a suffix", {
+  tags: "slow",
+}, async () => {
   const { world, command } = setup();
   const names = Array.from({ length: 200 }, (_, at) => `user-${at}`);
   for (const name of names) await world.queue.upsertJobScheduler(name, { every: "1m" });

@@ -29,7 +29,7 @@ it("makes a group exactly the list, and leaves other schedulers alone", async ()
   expect(await ids()).toEqual(["backup", "user"]);
 });
 
-it("removes an unlisted scheduler that comes after a full page of others", async () => {
+it("removes an unlisted scheduler that comes after a full page of others", { tags: "slow" }, async () => {
   const { queue } = setup();
   await queue.syncJobSchedulers("users", entries(...Array.from({ length: 1000 }, (_, at) => `user-${at}`)));
   await queue.syncJobSchedulers("app", [{ id: "daily", repeat: { every: "24h" } }]);

@@ -227,7 +227,9 @@ describe("a scheduler", () => {
 });
 
 describe("every scheduler", () => {
-  it("that is enabled always has one next occurrence, through 50 rounds of random changes", async () => {
+  it("that is enabled always has one next occurrence, through 50 rounds of random changes", {
+    tags: "slow",
+  }, async () => {
     const { ports, engine, queue } = setup();
     const random = ports.random.bind(ports);
     const one = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;

@@ -39,7 +39,7 @@ it.each([
   expect(dead.mock.calls).toMatchObject([[{ name: "mail" }, { reason: "cancelled" }]]);
 });
 
-it("cancelJobs starts no job that waits for the deduplication ID of another match", async () => {
+it("cancelJobs starts no job that waits for the deduplication ID of another match", { tags: "slow" }, async () => {
   const started: unknown[] = [];
   const add = (name: string, at: unknown) =>
     queue.add(name, at, { tags: ["acme"], deduplication: { id: String(at), replace: true, keepLastIfActive: true } });

@@ -43,7 +43,7 @@ async function* cursorPages(engine: Engine, key: string, { limit, ascending }: {
 it.each([
   ["readIdPage", cursorPages],
   ["memberPages", memberPages],
-])("%s lists each member that stays exactly once", async (_, pages) => {
+])("%s lists each member that stays exactly once", { tags: "slow" }, async (_, pages) => {
   const scans = fc.record({
     limit: fc.integer({ min: 3, max: 12 }),
     ascending: fc.boolean(),
@@ -75,25 +75,29 @@ it.each<[string, (at: number) => object, object, (queue: Queue) => Promise<numbe
   ["promoteJobs", () => ({ delay: "2h" }), { delay: "1h" }, (queue) => queue.promoteJobs({})],
   ["removeJobs", () => ({ priority: 9 }), { priority: 5 }, (queue) => queue.removeJobs({ state: "pending" })],
   ["removeJobs in lanes", () => ({ lane: "z" }), { lane: "b" }, (queue) => queue.removeJobs({ state: "pending" })],
-])("%s reaches every job although new ones keep arriving ahead of them", async (name, older, newer, act) => {
-  const world = createTestWorld();
-  onTestFinished(() => world.close());
-  const queue = world.queue("q");
-  // The scan starts among these, so that the newcomers are between it and the older jobs.
-  await queue.addBulk(jobsOf("first", 120, () => (name === "promoteJobs" ? { delay: "30m" } : {})));
-  await queue.addBulk(jobsOf("older", 130, older));
-  let later: Promise<unknown> | undefined;
-  const arrive = async () => {
-    later ??= world.clock.advance(1);
-    await later;
-    await queue.addBulk(jobsOf("newer", 15, () => newer));
-  };
-  const operator = new Queue("q", { connection: meddled(world.connection, arrive) });
-  await act(operator);
-  await operator.close();
-  const state = name === "promoteJobs" ? "scheduled" : "pending";
-  expect(await queue.removeJobs({ state, name: "older" }, { dryRun: true })).toBe(0);
-});
+])(
+  "%s reaches every job although new ones keep arriving ahead of them",
+  { tags: "slow" },
+  async (name, older, newer, act) => {
+    const world = createTestWorld();
+    onTestFinished(() => world.close());
+    const queue = world.queue("q");
+    // The scan starts among these, so that the newcomers are between it and the older jobs.
+    await queue.addBulk(jobsOf("first", 120, () => (name === "promoteJobs" ? { delay: "30m" } : {})));
+    await queue.addBulk(jobsOf("older", 130, older));
+    let later: Promise<unknown> | undefined;
+    const arrive = async () => {
+      later ??= world.clock.advance(1);
+      await later;
+      await queue.addBulk(jobsOf("newer", 15, () => newer));
+    };
+    const operator = new Queue("q", { connection: meddled(world.connection, arrive) });
+    await act(operator);
+    await operator.close();
+    const state = name === "promoteJobs" ? "scheduled" : "pending";
+    expect(await queue.removeJobs({ state, name: "older" }, { dryRun: true })).toBe(0);
+  },
+);
 
 it("a bulk action takes no more new jobs than the state had at its start", async () => {
   const world = createTestWorld();
@@ -110,7 +114,7 @@ it("a bulk action takes no more new jobs than the state had at its start", async
   expect(await queue.removeJobs({ state: "scheduled", name: "older" }, { dryRun: true })).toBe(0);
 });
 
-it("finds every lane while claims rotate more lanes than the ring holds", async () => {
+it("finds every lane while claims rotate more lanes than the ring holds", { tags: "slow" }, async () => {
   const world = createTestWorld();
   onTestFinished(() => world.close());
   const engine = world.connection;

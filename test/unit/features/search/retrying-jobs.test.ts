@@ -132,7 +132,7 @@ it("the index is trimmed while jobs fail, and expires after the last failure", a
   expect(await size()).toBe(0);
 });
 
-it.each(["pending", "due"])("counts over 1,000 %s jobs whose backoff has ended", async (state) => {
+it.each(["pending", "due"])("counts over 1,000 %s jobs whose backoff has ended", { tags: "slow" }, async (state) => {
   const { queue, world, worker } = stepWorld(refused, RETRIES);
   await worker.close();
   const jobs = new Jobs(queue[CONTEXT].engine);

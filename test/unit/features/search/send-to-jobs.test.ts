@@ -51,7 +51,7 @@ it("counts and logs a full mailbox, and goes on", async () => {
 it.each([
   ["messages", 500, 1],
   ["bytes", 9, "x".repeat(1_000_000)],
-])("leaves half of a mailbox's %s to send", async (_, fitting, data) => {
+])("leaves half of a mailbox's %s to send", { tags: "slow" }, async (_, fitting, data) => {
   const { queue } = stepWorld(() => {});
   const { id } = await queue.add("flow", {}, { tags, delay: "1h" });
   const broadcast = (at: number) => queue.sendToJobs({ tag: "user:7" }, "news", data, { key: `news-${at}` });

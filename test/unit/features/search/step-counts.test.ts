@@ -19,7 +19,7 @@ function setup() {
   return { ...site, count };
 }
 
-it("finds the step of the workflows that are due last", async () => {
+it("finds the step of the workflows that are due last", { tags: "slow" }, async () => {
   const { queue, world, count } = setup();
   await queue.addBulk([...jobs(152, "pay"), ...jobs(151, "ship")]);
   await world.drain();

@@ -39,12 +39,16 @@ describe.each([true, false])("with removeOnComplete %s", (removeOnComplete) => {
     expect(await queue.cancelJobs(filter, { dryRun: true })).toBe(0);
   });
 
-  it.each([[[1]], [[1, 2, 3]]])("sendToJobs reaches a chain that moves on after the reads %j", async (reads) => {
-    const { queue, world, paid } = await chain(removeOnComplete, reads);
-    expect((await queue.sendToJobs(filter, "paid", "in_1", { key: "in_1" })).sent).toBe(1);
-    await world.clock.advance("10m");
-    expect(paid).toEqual(["in_1"]);
-  });
+  it.each([[[1]], [[1, 2, 3]]])(
+    "sendToJobs reaches a chain that moves on after the reads %j",
+    { tags: "slow" },
+    async (reads) => {
+      const { queue, world, paid } = await chain(removeOnComplete, reads);
+      expect((await queue.sendToJobs(filter, "paid", "in_1", { key: "in_1" })).sent).toBe(1);
+      await world.clock.advance("10m");
+      expect(paid).toEqual(["in_1"]);
+    },
+  );
 });
 
 it("sendToJobs leaves out the successor of a job that it has reached", async () => {

@@ -262,7 +262,7 @@ describe("a call by tag", () => {
 });
 
 describe("the index", () => {
-  it("empties when a worker deletes its jobs, and shrinks when an operator does", async () => {
+  it("empties when a worker deletes its jobs, and shrinks when an operator does", { tags: "slow" }, async () => {
     const { world, queue } = setup();
     const size = async () => Number(await world.connection.command(["ZCARD", INDEX]));
     await queue.addBulk(many(100, () => ["live"], { delay: "30d" }));

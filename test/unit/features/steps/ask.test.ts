@@ -109,7 +109,7 @@ describe("a read-only ask", () => {
     expect(await answer(Promise.all(asks), "110s")).toEqual(["a!", "b!"]);
   });
 
-  it("leaves room for send and sendToJobs", async () => {
+  it("leaves room for send and sendToJobs", { tags: "slow" }, async () => {
     const { queue, answer, started } = setup(once);
     const { id } = await started({ tags: ["ada"] });
     const asks = Array.from({ length: 251 }, () => queue.ask(id, "status", 1, { readOnly, timeout: 0 }));

@@ -84,7 +84,7 @@ describe.each([
     ["a waiting handler", job("plain"), ["ship"]],
     ["a running handler", job("busy"), ["ship"]],
     ["a handler that adds its child after the cancellation", job("late"), ["ship"]],
-  ])("%s ships only after a retry", async (_, child, effects) => {
+  ])("%s ships only after a retry", { tags: "slow" }, async (_, child, effects) => {
     const { queue, started, finished, done } = orderWorld(start, child);
     const order = await started();
     await queue.cancel(order.id);
@@ -131,7 +131,7 @@ describe.each([
     expect(done).toEqual(["release", "end"]);
   });
 
-  it("a descendant that does not stop fails the clean-up", async () => {
+  it("a descendant that does not stop fails the clean-up", { tags: "slow" }, async () => {
     const { world, started, finished } = orderWorld(failsBeside, job("pack", job("stuck")));
     const order = await started();
     await world.clock.advance("2h");

@@ -30,23 +30,27 @@ it("cancels a lane's jobs in every state, with their undos, and no others", asyn
   expect(done).toEqual(["charge", "charge", "refund"]);
 });
 
-it.each([{ name: "flow" }, { lane: "a" }])("counts each job of %j once while it changes its state", async (filter) => {
-  const { queue, world } = stepWorld(
-    async (_, { step }) => {
-      for (let i = 0; ; i++) await step.sleep(`nap-${i}`, 1);
-    },
-    { worker: { concurrency: 7 } },
-  );
-  await queue.addBulk(Array.from({ length: 120 }, () => ({ name: "flow", data: {}, opts: { lane: "a" } })));
-  await world.clock.advance(1);
-  const moves: Promise<unknown>[] = [];
-  const move = () => void moves.push(queue.promoteJobs({}, { suspended: true }));
-  move();
-  expect(await queue.cancelJobs(filter, { onProgress: move })).toBe(120);
-  await Promise.all(moves);
-  await world.drain();
-  expect((await queue.getOverview()).counts).toMatchObject({ dead: 120, pending: 0, scheduled: 0, active: 0 });
-});
+it.each([{ name: "flow" }, { lane: "a" }])(
+  "counts each job of %j once while it changes its state",
+  { tags: "slow" },
+  async (filter) => {
+    const { queue, world } = stepWorld(
+      async (_, { step }) => {
+        for (let i = 0; ; i++) await step.sleep(`nap-${i}`, 1);
+      },
+      { worker: { concurrency: 7 } },
+    );
+    await queue.addBulk(Array.from({ length: 120 }, () => ({ name: "flow", data: {}, opts: { lane: "a" } })));
+    await world.clock.advance(1);
+    const moves: Promise<unknown>[] = [];
+    const move = () => void moves.push(queue.promoteJobs({}, { suspended: true }));
+    move();
+    expect(await queue.cancelJobs(filter, { onProgress: move })).toBe(120);
+    await Promise.all(moves);
+    await world.drain();
+    expect((await queue.getOverview()).counts).toMatchObject({ dead: 120, pending: 0, scheduled: 0, active: 0 });
+  },
+);
 
 it("cancels a parent before its child, and spares the child that cleans up", async () => {
   const { done, effect } = effectLog();

@@ -25,21 +25,25 @@ async function renamedOrders(count: number) {
   return { ...t, jobs, renamed: release("receipt") };
 }
 
-test.each(["resumed", "cancelled", "dying"])("jobs that are %s and do not match delay no healthy job", async (way) => {
-  const { world, queue, jobs, start, renamed } = await renamedOrders(6);
-  for (const { id } of jobs) {
-    if (way === "resumed") await queue.send(id, "approve");
-    else await queue.cancel(id, "stop", { force: way === "dying" });
-    if (way === "dying") await queue.retry(id, { cleanUp: true });
-  }
-  start(renamed);
-  await world.clock.advance(10);
-  const ping = await queue.add("ping", {});
-  await world.clock.advance(10);
-  expect(await ping.getState()).toBe("completed");
-  await world.clock.advance("62s");
-  expect(await queue.getBlockedCount()).toBe(6);
-});
+test.each(["resumed", "cancelled", "dying"])(
+  "jobs that are %s and do not match delay no healthy job",
+  { tags: "slow" },
+  async (way) => {
+    const { world, queue, jobs, start, renamed } = await renamedOrders(6);
+    for (const { id } of jobs) {
+      if (way === "resumed") await queue.send(id, "approve");
+      else await queue.cancel(id, "stop", { force: way === "dying" });
+      if (way === "dying") await queue.retry(id, { cleanUp: true });
+    }
+    start(renamed);
+    await world.clock.advance(10);
+    const ping = await queue.add("ping", {});
+    await world.clock.advance(10);
+    expect(await ping.getState()).toBe("completed");
+    await world.clock.advance("62s");
+    expect(await queue.getBlockedCount()).toBe(6);
+  },
+);
 
 test("replays that have ended without a slot leave the worker's concurrency as it was", async () => {
   const { world, queue, jobs, start, renamed } = await renamedOrders(2);
@@ -53,7 +57,7 @@ test("replays that have ended without a slot leave the worker's concurrency as i
   expect([running, await queue.getBlockedCount()]).toEqual([2, 2]);
 });
 
-test("blocked jobs do not use up their queue's concurrency limit", async () => {
+test("blocked jobs do not use up their queue's concurrency limit", { tags: "slow" }, async () => {
   const { world, queue, jobs, start, renamed } = await renamedOrders(20);
   await queue.setLimits({ concurrency: 2 });
   for (const { id } of jobs) await queue.send(id, "approve");
@@ -88,7 +92,7 @@ test("a branch that was only slow does not get the next job blocked", async () =
   expect([await slow.getState(), await next.getState()]).toEqual(["completed", "completed"]);
 });
 
-test("a replay check takes those waits at the same time", async () => {
+test("a replay check takes those waits at the same time", { tags: "slow" }, async () => {
   const { world, queue, renamed } = await renamedOrders(60);
   let blockedCount = 0;
   const checking = checkReplay(queue, renamed).then((report) => ({ blockedCount } = report));

@@ -69,17 +69,21 @@ it("keeps a message through a retry that repeats undone steps", async () => {
 it.each([
   ["30m", 9],
   ["2h", "expired"],
-] as const)("counts a message from its arrival: after %s, a wait of an hour gives %s", async (delay, expected) => {
-  const { queue, world, retried } = await deadTrial((fail) => async (_, { step }) => {
-    await step.version(1);
-    const [paid] = await Promise.all([step.wait("paid", { timeout: "1h" }), step.run("welcome", fail)]);
-    return paid?.data ?? "expired";
-  });
-  await world.clock.advance(delay);
-  await queue.send("acme", "paid", 9, KEEP);
-  await world.clock.advance("3h");
-  expect(await retried()).toBe(expected);
-});
+] as const)(
+  "counts a message from its arrival: after %s, a wait of an hour gives %s",
+  { tags: "slow" },
+  async (delay, expected) => {
+    const { queue, world, retried } = await deadTrial((fail) => async (_, { step }) => {
+      await step.version(1);
+      const [paid] = await Promise.all([step.wait("paid", { timeout: "1h" }), step.run("welcome", fail)]);
+      return paid?.data ?? "expired";
+    });
+    await world.clock.advance(delay);
+    await queue.send("acme", "paid", 9, KEEP);
+    await world.clock.advance("3h");
+    expect(await retried()).toBe(expected);
+  },
+);
 
 it("keeps nothing for a cancelled job", async () => {
   const { queue, started, finished } = stepWorld(TRIAL(() => {}));

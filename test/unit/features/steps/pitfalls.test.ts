@@ -43,7 +43,9 @@ it("each step has its own retry policy", async () => {
   expect(starts).toEqual([[0], [0, 1000, 3000, 7000]]);
 });
 
-it("a step costs one small command, however long the journal is, and never goes back to the queue", async () => {
+it("a step costs one small command, however long the journal is, and never goes back to the queue", {
+  tags: "slow",
+}, async () => {
   const handler = vi.fn<Handler>(async (_, { step }) => {
     for (let at = 0; at < 2000; at++) await step.run(`s${at}`, () => at);
   });

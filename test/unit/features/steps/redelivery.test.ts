@@ -72,7 +72,7 @@ it("starts no successor with messages that the job has not read again", async ()
   expect((await queue.searchJobs({})).jobs).toMatchObject([{ state: "dead" }]);
 });
 
-it("does not retry a job whose messages do not fit", async () => {
+it("does not retry a job whose messages do not fit", { tags: "slow" }, async () => {
   const { queue, run, recover } = outageWorld();
   const id = await run();
   await Promise.all(Array.from({ length: 999 }, () => queue.send(id, "other", 0, { ifDead: "keep" })));
@@ -128,7 +128,7 @@ it("rejects any other choice", async () => {
 it.each([
   [998, 1, []],
   [999, 0, ["mailbox_full"]],
-])("with %i kept messages, dryRun predicts %i retries", async (kept, count, reasons) => {
+])("with %i kept messages, dryRun predicts %i retries", { tags: "slow" }, async (kept, count, reasons) => {
   const { queue, run, recover } = outageWorld();
   const id = await run();
   await Promise.all(Array.from({ length: kept }, () => queue.send(id, "note", 1, { ifDead: "keep" })));

@@ -44,9 +44,13 @@ async function yieldsOf(cause: "child" | "message" | "timer", waits: number, opt
 }
 
 describe.each([{}, { lane: "acme" }])("a workflow with the options %j", (opts) => {
-  it.each(["child", "message"] as const)("keeps its place after a %s, except at every 16th wait", async (cause) => {
-    expect(await yieldsOf(cause, 32, opts)).toEqual([16, 32]);
-  });
+  it.each(["child", "message"] as const)(
+    "keeps its place after a %s, except at every 16th wait",
+    { tags: "slow" },
+    async (cause) => {
+      expect(await yieldsOf(cause, 32, opts)).toEqual([16, 32]);
+    },
+  );
 
   it("yields from its second timer on", async () => {
     expect(await yieldsOf("timer", 3, opts)).toEqual([2, 3]);

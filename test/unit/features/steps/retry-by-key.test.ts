@@ -119,16 +119,20 @@ it.each([
   ["nothing", [], "(1)(2)(3)"],
   ["credit", [], "(1)(2)(3)"],
   ["nothing", [4], "(1)(4)"],
-])("a bulk retry after a trial of one job, with %s down and the messages %j", async (down, sent, expected) => {
-  const { queue, send, first, handled, outage } = await afterOutage();
-  outage.of = down;
-  await queue.retry(first);
-  for (const n of sent) await send(n);
-  await handled();
-  outage.of = "nothing";
-  await queue.retryDead();
-  expect(await handled()).toBe(expected);
-});
+])(
+  "a bulk retry after a trial of one job, with %s down and the messages %j",
+  { tags: "slow" },
+  async (down, sent, expected) => {
+    const { queue, send, first, handled, outage } = await afterOutage();
+    outage.of = down;
+    await queue.retry(first);
+    for (const n of sent) await send(n);
+    await handled();
+    outage.of = "nothing";
+    await queue.retryDead();
+    expect(await handled()).toBe(expected);
+  },
+);
 
 it("the unread message of the last dead job does not pass those that others took", async () => {
   const { queue, send, handled, outage } = await afterOutage();

@@ -50,7 +50,7 @@ it.each<[string, Handler, ((queue: Queue, id: string) => Promise<unknown>)?]>([
     (queue, id) => queue.send(id, "abort"),
   ],
   ["a cancellation", (_, { step }) => step.call("ship", ship), (queue, id) => queue.cancel(id)],
-])("a parent cleans up after %s while its child is suspended", async (_, rest, act) => {
+])("a parent cleans up after %s while its child is suspended", { tags: "slow" }, async (_, rest, act) => {
   const { world, queue, order, done } = await startOrder(rest);
   await act?.(queue, order.id);
   await world.clock.advance("10s");

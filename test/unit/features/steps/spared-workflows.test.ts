@@ -31,7 +31,7 @@ async function pendingCleanUp(options: JobOptions) {
 }
 
 describe.each(PENDING)("%s", (_, options, remove) => {
-  it("removes the jobs around a pending clean-up, which then runs", async () => {
+  it("removes the jobs around a pending clean-up, which then runs", { tags: "slow" }, async () => {
     const { queue, job, done, finished } = await pendingCleanUp(options);
     expect(await remove(queue, {})).toBe(123);
     await queue.resume();
@@ -39,7 +39,7 @@ describe.each(PENDING)("%s", (_, options, remove) => {
     expect(done).toEqual(["charge", "refund"]);
   });
 
-  it("removes the workflow too if asked", async () => {
+  it("removes the workflow too if asked", { tags: "slow" }, async () => {
     const { queue, job } = await pendingCleanUp(options);
     expect([await remove(queue, { suspended: true }), await queue.getState(job.id)]).toEqual([124, "absent"]);
   });

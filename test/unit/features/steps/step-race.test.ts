@@ -21,7 +21,7 @@ describe("step.race", () => {
         for (let round = 0; ; round++) await item(step, `round-${round}`).catch(() => {});
       },
     ],
-  ])("takes no message in a loser that is wrapped in %s", async (_, loser) => {
+  ])("takes no message in a loser that is wrapped in %s", { tags: "slow" }, async (_, loser) => {
     const { world, queue, started, result } = stepWorld(async (_job, { step }) => {
       const { winner } = await step.race("decision", { loser: (own) => loser(own, step), late });
       await step.sleep("pause", "1h");

@@ -105,7 +105,9 @@ describe("step.run", () => {
     expect((await finished(await started(), "dead")).lastError).toContain(message);
   });
 
-  it("fails the step whose result does not fit in the journal, and starts no further one", async () => {
+  it("fails the step whose result does not fit in the journal, and starts no further one", {
+    tags: "slow",
+  }, async () => {
     const work = vi.fn(() => "x".repeat(2 ** 20 - 2));
     const { started, finished, states } = stepWorld(async (_, { step }) => {
       for (let at = 0; ; at++) await step.run(`s${at}`, work);
@@ -245,7 +247,7 @@ describe("a suspended job", () => {
   });
 });
 
-it("a full journal starts no further step", async () => {
+it("a full journal starts no further step", { tags: "slow" }, async () => {
   const work = vi.fn();
   const { world, queue, started, finished } = stepWorld(async (_, { step }) => {
     await step.wait("go");

@@ -336,7 +336,7 @@ describe("clean-up is an ordinary run", () => {
     expect(done).toEqual(["refund"]);
   });
 
-  it("that has room in a full journal", async () => {
+  it("that has room in a full journal", { tags: "slow" }, async () => {
     const page = "x".repeat(1_000_000);
     const { done, handlerOf } = saga(({ step }) =>
       Promise.all([...Array(20).keys()].map((at) => step.run(`p${at}`, () => page))),
@@ -427,7 +427,7 @@ describe("a single retry", () => {
     expect(await result(job)).toBe(`${job.id}:0:ship`);
   });
 
-  it("discards more stale steps than one write takes", async () => {
+  it("discards more stale steps than one write takes", { tags: "slow" }, async () => {
     const [charge, mail] = [vi.fn().mockRejectedValueOnce(new Error("no")), vi.fn()];
     const { queue, started, finished } = stepWorld((_, { step }) =>
       always(step.run("charge", charge), () =>

@@ -106,7 +106,7 @@ describe("a deploy", () => {
     ],
   ];
 
-  test.each(changes)("that %s blocks the job until a rollback", async (_, changed, blocked) => {
+  test.each(changes)("that %s blocks the job until a rollback", { tags: "slow" }, async (_, changed, blocked) => {
     const t = await setup();
     expect(await checkReplay(t.queue, changed(t))).toMatchObject({ blocked: [{ id: t.job.id, ...blocked }] });
     await t.deploy(changed(t));
@@ -123,17 +123,21 @@ describe("a deploy", () => {
     ["matching code", ["charge", "plain", "ship"]],
     ["a cancellation and matching code", ["charge", "plain", "refund"]],
     ["fromStep", ["charge", "plain", "plain"]],
-  ])("of a handler without steps does not repeat it while the job waits for %s", async (way, effects) => {
-    const t = await setup();
-    await t.deploy(t.effect("plain"));
-    await t.pack();
-    if (way.includes("cancellation")) await t.queue.cancel(t.job.id);
-    await t.pass();
-    expect(await t.stored()).toMatchObject({ failures: 0, blocked: { reason: "version" } });
-    await (way === "fromStep" ? t.queue.retry(t.job.id, { fromStep: "charge" }) : t.deploy());
-    await t.finished(t.job, way.includes("cancellation") ? "dead" : "completed");
-    expect(t.done).toEqual(effects);
-  });
+  ])(
+    "of a handler without steps does not repeat it while the job waits for %s",
+    { tags: "slow" },
+    async (way, effects) => {
+      const t = await setup();
+      await t.deploy(t.effect("plain"));
+      await t.pack();
+      if (way.includes("cancellation")) await t.queue.cancel(t.job.id);
+      await t.pass();
+      expect(await t.stored()).toMatchObject({ failures: 0, blocked: { reason: "version" } });
+      await (way === "fromStep" ? t.queue.retry(t.job.id, { fromStep: "charge" }) : t.deploy());
+      await t.finished(t.job, way.includes("cancellation") ? "dead" : "completed");
+      expect(t.done).toEqual(effects);
+    },
+  );
 
   test("of a stricter schema blocks the job", async () => {
     const t = await setup();
@@ -197,23 +201,27 @@ describe("a deploy", () => {
   test.each([
     ["after the new code has run again", false, [1, 2]],
     ["if it claims the job first", true, [1]],
-  ])("takes effect at a restart, and older code leaves the job alone %s", async (_, isOldFirst, versions) => {
-    const seen: number[] = [];
-    const loop: Code = async (step, version) => {
-      await step.run("note", () => void seen.push(version));
-      await step.wait("packed");
-      if (isOldFirst) await step.run("pause", () => t.queue.pause());
-      await step.restart();
-    };
-    const t = await setup(() => versioned(1, loop));
-    await t.deploy(versioned(2, loop));
-    await t.pack();
-    await t.deploy();
-    await t.queue.resume();
-    await t.pack();
-    expect(seen).toEqual(versions);
-    expect((await t.stored()).blocked?.reason).toBe("version");
-  });
+  ])(
+    "takes effect at a restart, and older code leaves the job alone %s",
+    { tags: "slow" },
+    async (_, isOldFirst, versions) => {
+      const seen: number[] = [];
+      const loop: Code = async (step, version) => {
+        await step.run("note", () => void seen.push(version));
+        await step.wait("packed");
+        if (isOldFirst) await step.run("pause", () => t.queue.pause());
+        await step.restart();
+      };
+      const t = await setup(() => versioned(1, loop));
+      await t.deploy(versioned(2, loop));
+      await t.pack();
+      await t.deploy();
+      await t.queue.resume();
+      await t.pack();
+      expect(seen).toEqual(versions);
+      expect((await t.stored()).blocked?.reason).toBe("version");
+    },
+  );
 
   test("without a version is reported once for each job name", async () => {
     const t = await setup(
@@ -289,7 +297,9 @@ describe("a blocked job", () => {
     expect(await t.stored()).toMatchObject({ attempts: 11, failures: 0 });
   });
 
-  test("is tried often enough to reach the one worker that has its version, and then slows down", async () => {
+  test("is tried often enough to reach the one worker that has its version, and then slows down", {
+    tags: "slow",
+  }, async () => {
     const t = await setup(({ order }) => versioned(2, order));
     await t.deploy(versioned(1, t.order));
     await t.pack();
@@ -298,7 +308,7 @@ describe("a blocked job", () => {
     expect((await t.stored()).attempts).toBeLessThan(100);
   });
 
-  test("passes on the limiter's permit that it has waited for", async () => {
+  test("passes on the limiter's permit that it has waited for", { tags: "slow" }, async () => {
     const { done, effect } = effectLog();
     const calling =
       (name: string): Handler =>
@@ -387,7 +397,7 @@ describe("a cancellation", () => {
   test.each([
     [500, ["charge", "stop", "refund"]],
     [Number.POSITIVE_INFINITY, ["charge", "refund"]],
-  ])("ends a loop of %d turns that swallows it", async (turns, effects) => {
+  ])("ends a loop of %d turns that swallows it", { tags: "slow" }, async (turns, effects) => {
     const t = await setup((steps) =>
       versioned(1, async (step) => {
         await steps.order(step, 1).catch(() => {});

@@ -28,16 +28,22 @@ it.each(Object.entries(HANDLERS))(
   },
 );
 
-it.each([1, 1100])("a resumed workflow does not hide the age of its lane's backlog beside %d lanes", async (count) => {
-  const { world, queue, worker, started } = stepWorld((_, { step }) => step.wait("go"));
-  const { id } = await started({ lane: "starved" });
-  await worker.close();
-  await queue.add("old", {}, { lane: "starved" });
-  await world.clock.advance("30s");
-  await queue.addBulk(Array.from({ length: count }, (_, n) => ({ name: "young", data: {}, opts: { lane: `l${n}` } })));
-  await world.clock.advance("10s");
-  await queue.send(id, "go");
-  const ageMs = await queue.oldestPendingAge({ lane: "starved" });
-  expect(ageMs).toBeGreaterThanOrEqual(39_000);
-  expect(await queue.topLanes({ by: "age", limit: 1 })).toMatchObject([{ lane: "starved", ageMs }]);
-});
+it.each([1, 1100])(
+  "a resumed workflow does not hide the age of its lane's backlog beside %d lanes",
+  { tags: "slow" },
+  async (count) => {
+    const { world, queue, worker, started } = stepWorld((_, { step }) => step.wait("go"));
+    const { id } = await started({ lane: "starved" });
+    await worker.close();
+    await queue.add("old", {}, { lane: "starved" });
+    await world.clock.advance("30s");
+    await queue.addBulk(
+      Array.from({ length: count }, (_, n) => ({ name: "young", data: {}, opts: { lane: `l${n}` } })),
+    );
+    await world.clock.advance("10s");
+    await queue.send(id, "go");
+    const ageMs = await queue.oldestPendingAge({ lane: "starved" });
+    expect(ageMs).toBeGreaterThanOrEqual(39_000);
+    expect(await queue.topLanes({ by: "age", limit: 1 })).toMatchObject([{ lane: "starved", ageMs }]);
+  },
+);

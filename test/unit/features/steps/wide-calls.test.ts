@@ -38,17 +38,21 @@ async function setup(options?: JobOptions) {
   return { ...base, engine, pages, job, ids, stored, finish, lose, resume, key: `emq:{q}:job:${job.id}:steps` };
 }
 
-test.each([{}, { lane: "ordered" }])("a resumption with %o names only a few of the open children", async (options) => {
-  const { engine, queue, pages, job, ids, stored, finish, resume } = await setup(options);
-  await finish(0).then(resume);
-  const spies = [vi.spyOn(engine, "act"), vi.spyOn(engine, "command")];
-  await finish(40, 7);
-  await queue.send(job.id, "progress", 1);
-  await pages.cancel(ids[3]!).then(resume);
-  expect(stored).toEqual([0, 40, 7, 3]);
-  const sent = JSON.stringify(spies.map(({ mock }) => mock.calls));
-  expect(ids.filter((id) => sent.includes(id)).length).toBeLessThan(15);
-});
+test.each([{}, { lane: "ordered" }])(
+  "a resumption with %o names only a few of the open children",
+  { tags: "slow" },
+  async (options) => {
+    const { engine, queue, pages, job, ids, stored, finish, resume } = await setup(options);
+    await finish(0).then(resume);
+    const spies = [vi.spyOn(engine, "act"), vi.spyOn(engine, "command")];
+    await finish(40, 7);
+    await queue.send(job.id, "progress", 1);
+    await pages.cancel(ids[3]!).then(resume);
+    expect(stored).toEqual([0, 40, 7, 3]);
+    const sent = JSON.stringify(spies.map(({ mock }) => mock.calls));
+    expect(ids.filter((id) => sent.includes(id)).length).toBeLessThan(15);
+  },
+);
 
 test("a child whose end an older script did not log is found", async () => {
   const { engine, key, stored, finish, resume } = await setup();
@@ -86,7 +90,7 @@ test("children.run registers its children in short calls", async () => {
   expect(act.mock.calls.filter(([command]) => command === "EXPECT")).toHaveLength(3);
 });
 
-test("the children pass their parent at once in a lane that becomes ordered", async () => {
+test("the children pass their parent at once in a lane that becomes ordered", { tags: "slow" }, async () => {
   const child = (at: number) => ({ ...page, queueName: "q", opts: { inheritLane: true, delay: 100 * at } });
   const { world, queue, started } = stepWorld({
     flow: (_job, { step }) => Promise.all(Array.from({ length: WIDTH }, (_, at) => step.call(`page-${at}`, child(at)))),

@@ -167,7 +167,7 @@ describe("a stream consumer", () => {
     await consumer.close();
   });
 
-  it("does not dead-letter if disabled, and keeps the dead stream within its limit", async () => {
+  it("does not dead-letter if disabled, and keeps the dead stream within its limit", { tags: "slow" }, async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting(() => true);
     await world.append("a");
@@ -242,7 +242,7 @@ describe("an earlier consumer's pending records", () => {
     await consumer.close();
   });
 
-  it("are found behind a thousand records that others hold and renew", async () => {
+  it("are found behind a thousand records that others hold and renew", { tags: "slow" }, async () => {
     const world = new StreamWorld();
     const busy = world.consumer(hanging, { prefetch: 1000, concurrency: 900 }, world.otherEngine());
     await world.append(...names(1900));

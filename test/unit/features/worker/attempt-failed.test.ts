@@ -77,7 +77,9 @@ describe("without a listener", () => {
     return { world, worker, lines: () => world.ports.logger.messages("warn") };
   }
 
-  it("the first failure is logged at once with its cause, and the others are summed up each minute", async () => {
+  it("the first failure is logged at once with its cause, and the others are summed up each minute", {
+    tags: "slow",
+  }, async () => {
     const cause = (port: number) => new Error(`connect ECONNREFUSED 10.0.0.1:${port}`);
     const { world, lines } = setup((port) => new TypeError("fetch failed", { cause: cause(port) }));
     const [first] = await world.addMany(50);
@@ -96,7 +98,7 @@ describe("without a listener", () => {
     );
   });
 
-  it("errors that all differ take eleven lines a minute, and none can forge a line", async () => {
+  it("errors that all differ take eleven lines a minute, and none can forge a line", { tags: "slow" }, async () => {
     const letters = (count: number) => count.toString(2).replaceAll("0", "a").replaceAll("1", "b");
     const { world, lines } = setup((count) => new Error(`${letters(count)}\u001b[2J\nforged`));
     await world.addMany(150);

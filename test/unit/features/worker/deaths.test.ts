@@ -104,6 +104,7 @@ it("logs a cancelled job whose clean-up fails", async () => {
 
 it.each([{ deadline: 150 }, { expireIn: 150 }])(
   "each job of a prefetched backlog with %o completes or is reported",
+  { tags: "slow" },
   async (opts) => {
     const { world, queue, start, done } = setup();
     const ended: string[] = [];

@@ -264,7 +264,9 @@ describe("an idle worker that receives wake-up signals", () => {
 });
 
 describe("a worker that is not idle", () => {
-  test("sweeps every second heartbeat, with all slots busy and at a thousand TURNs a second", async () => {
+  test("sweeps every second heartbeat, with all slots busy and at a thousand TURNs a second", {
+    tags: "slow",
+  }, async () => {
     const { world } = setup();
     world.engine.latencyMs = 1;
     world.worker(() => world.pause(3_600_000));

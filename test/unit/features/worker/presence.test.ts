@@ -43,7 +43,7 @@ describe("a worker's registration", () => {
     await world.closeAll();
   });
 
-  test("is sent once per heartbeat on a busy queue, however many TURNs there are", async () => {
+  test("is sent once per heartbeat on a busy queue, however many TURNs there are", { tags: "slow" }, async () => {
     const { world, reports } = setup();
     world.engine.latencyMs = 1;
     world.worker(() => {}, { concurrency: 10 });

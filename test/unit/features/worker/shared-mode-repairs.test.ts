@@ -63,21 +63,25 @@ describe("a worker in shared mode", () => {
     expect(await findings()).toEqual([]);
   });
 
-  it.each(["completed", "dead"])("releases a follower on a later page once its holder is %s", async (end) => {
-    const { clock, queue, move, claim, complete, runs, work } = setup();
-    let holder = "";
-    for (let at = 0; at <= 100; at++) {
-      const options = { deduplication: { id: `d${at}`, keepLastIfActive: true } };
-      holder = (await queue.add("holder", 1, options)).id;
-      await claim(holder);
-      await queue.add(`follower ${at}`, 2, options);
-    }
-    await work();
-    expect(runs).toEqual([]);
-    await (end === "dead" ? move(holder, "active", "dead", "dead") : complete(holder));
-    await clock.advance(7000);
-    expect(runs).toEqual(["follower 100"]);
-  });
+  it.each(["completed", "dead"])(
+    "releases a follower on a later page once its holder is %s",
+    { tags: "slow" },
+    async (end) => {
+      const { clock, queue, move, claim, complete, runs, work } = setup();
+      let holder = "";
+      for (let at = 0; at <= 100; at++) {
+        const options = { deduplication: { id: `d${at}`, keepLastIfActive: true } };
+        holder = (await queue.add("holder", 1, options)).id;
+        await claim(holder);
+        await queue.add(`follower ${at}`, 2, options);
+      }
+      await work();
+      expect(runs).toEqual([]);
+      await (end === "dead" ? move(holder, "active", "dead", "dead") : complete(holder));
+      await clock.advance(7000);
+      expect(runs).toEqual(["follower 100"]);
+    },
+  );
 
   it("does not start a cancelled job that was retried", async () => {
     const { queue, move, claim, runs, work } = setup();

@@ -43,7 +43,7 @@ test("a job that waited too long for a slot does not run, and one that started i
   await world.closeAll();
 });
 
-test("jobs expire in slices while the worker claims none of them", async () => {
+test("jobs expire in slices while the worker claims none of them", { tags: "slow" }, async () => {
   const { world, add } = setup();
   await world.jobs.pause(QUEUE);
   world.worker(() => {});

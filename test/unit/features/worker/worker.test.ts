@@ -198,7 +198,7 @@ describe("a worker", () => {
     await world.closeAll();
   });
 
-  test("starts each of many jobs in the millisecond that it is due", async () => {
+  test("starts each of many jobs in the millisecond that it is due", { tags: "slow" }, async () => {
     const world = setup();
     const latenessMs: number[] = [];
     world.worker((job) => void latenessMs.push(world.elapsedMs - (job.data as number)), { concurrency: 100 });
@@ -886,7 +886,7 @@ describe("leases", () => {
     await world.closeAll();
   });
 
-  test("are renewed in commands of at most 1000", async () => {
+  test("are renewed in commands of at most 1000", { tags: "slow" }, async () => {
     const world = setup();
     await world.add(...Array.from({ length: 2300 }, () => ({})).slice(0, 1000));
     await world.add(...Array.from({ length: 1000 }, () => ({})));

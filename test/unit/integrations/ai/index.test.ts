@@ -203,7 +203,7 @@ it("splits a large chunk between characters, into pieces that an older page show
   );
 });
 
-it("does not pay again for an answer that exceeds the job's output", async () => {
+it("does not pay again for an answer that exceeds the job's output", { tags: "slow" }, async () => {
   let calls = 0;
   const { job } = await answered((output) => {
     calls++;

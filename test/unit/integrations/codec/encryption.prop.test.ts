@@ -12,7 +12,7 @@ function setup() {
   return new PayloadCodec(withEncryption(withCompression(json, { above: 50 }), { keys, required: true }));
 }
 
-it("any JSON value round-trips", async () => {
+it("any JSON value round-trips", { tags: "slow" }, async () => {
   const codec = setup();
   await fc.assert(
     fc.asyncProperty(fc.jsonValue({ maxDepth: 3 }), async (data) => {

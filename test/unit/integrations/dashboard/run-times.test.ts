@@ -19,7 +19,9 @@ it("separates the wait for a permit from the work, so that no more steps work at
   expect(lanesOf(line("chunk-0…5").segments)).toHaveLength(2);
 });
 
-it("counts the steps that wait for a permit, in the view and in explain, and calls only the others running", async () => {
+it("counts the steps that wait for a permit, in the view and in explain, and calls only the others running", {
+  tags: "slow",
+}, async () => {
   const { after, view, queue, clock } = runWorld(({ work, limiter }) => (_, context) => {
     const chunk = (at: number) => context.step.run(`chunk-${at}`, () => limiter.run(context, () => work(5000)));
     return Promise.all(range(37).map(chunk));

@@ -65,20 +65,24 @@ it.each([
   ["numbers", undefined],
   ["UUIDs", (at: number) => `charge-${uuidOf(at)}`],
   ["hashes", (at: number) => `upload:${hashOf(at)}`],
-])("reads 2,000 steps named with %s in at most 15 commands, and sends them in 25 kB", async (_, nameOf) => {
-  const { id, sent, dashboard } = await largeRun(nameOf);
-  const server = createServer(dashboard.node).listen(0, "127.0.0.1");
-  onTestFinished(() => server.close().closeAllConnections());
-  await once(server, "listening");
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/_api/run?input=${JSON.stringify({ queue: "q", id })}`;
-  const [response] = (await once(httpGet(url, { headers: { "Accept-Encoding": "gzip" } }), "response")) as [
-    IncomingMessage,
-  ];
-  const body = await buffer(response);
-  expect(JSON.parse(String(gunzipSync(body)))).toMatchObject({ run: { steps: { length: 2000 } } });
-  expect(body.length).toBeLessThanOrEqual(25_000);
-  expect(sent().length).toBeLessThanOrEqual(15);
-});
+])(
+  "reads 2,000 steps named with %s in at most 15 commands, and sends them in 25 kB",
+  { tags: "slow" },
+  async (_, nameOf) => {
+    const { id, sent, dashboard } = await largeRun(nameOf);
+    const server = createServer(dashboard.node).listen(0, "127.0.0.1");
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, "listening");
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/_api/run?input=${JSON.stringify({ queue: "q", id })}`;
+    const [response] = (await once(httpGet(url, { headers: { "Accept-Encoding": "gzip" } }), "response")) as [
+      IncomingMessage,
+    ];
+    const body = await buffer(response);
+    expect(JSON.parse(String(gunzipSync(body)))).toMatchObject({ run: { steps: { length: 2000 } } });
+    expect(body.length).toBeLessThanOrEqual(25_000);
+    expect(sent().length).toBeLessThanOrEqual(15);
+  },
+);
 
 it("reads no steps for any poll of the page while the run is unchanged, and notices a change", async () => {
   const { id, sent, read, get, clock, queue } = await largeRun();

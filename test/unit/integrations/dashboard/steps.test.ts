@@ -82,7 +82,9 @@ it.each([
   expect((await get("job", { id: (await started()).id })).reasons[0].text).toMatch(text);
 });
 
-it("pages through 10,000 steps from the latest, filters them, and asks for slower polling", async () => {
+it("pages through 10,000 steps from the latest, filters them, and asks for slower polling", {
+  tags: "slow",
+}, async () => {
   const { get, started, world } = setup((_, { step }) => step.wait("first"));
   const { id } = await started();
   const entry = { kind: "run", state: "completed", after: 0, startedAt: 0, result: "1" } as const;

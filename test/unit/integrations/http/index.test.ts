@@ -114,7 +114,7 @@ describe("an ask", () => {
     expect(await ask(null)).toMatchObject({ status: 409, code: "no_reply", mayHaveStored: true });
   });
 
-  it("holds up no other request while it waits", async () => {
+  it("holds up no other request while it waits", { tags: "slow" }, async () => {
     const { call, queue, world } = setup({ bodyLimit: 2 ** 23 });
     const { id } = await call("jobs", { name: "wait" });
     const ask = vi.spyOn(queue, "ask");
@@ -203,7 +203,7 @@ it("logs a CORS preflight that no middleware has answered", async () => {
   ]);
 });
 
-it("parses only a few large bodies at a time, and accepts them all", async () => {
+it("parses only a few large bodies at a time, and accepts them all", { tags: "slow" }, async () => {
   let [parsed, most] = [0, 0];
   const { api, ran, world } = setup({
     async authorize() {

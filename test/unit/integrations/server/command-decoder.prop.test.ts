@@ -80,7 +80,7 @@ describe("the command decoder", () => {
     expect(() => decoder.next()).toThrow("unauthenticated bulk length");
   });
 
-  it("buffers an incomplete command, without reparsing a long argument for each chunk", () => {
+  it("buffers an incomplete command, without reparsing a long argument for each chunk", { tags: "slow" }, () => {
     const decoder = new CommandDecoder({ bulkBytesMax: 2 ** 26, commandBytesMax: 2 ** 27 });
     decoder.isTrusted = true;
     const length = 2 ** 25;

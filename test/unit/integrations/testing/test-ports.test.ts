@@ -13,7 +13,7 @@ describe("createRandom", () => {
     expect(draw(7)).not.toEqual(draw(8));
   });
 
-  it("spreads evenly from 0 inclusive to 1 exclusive", () => {
+  it("spreads evenly from 0 inclusive to 1 exclusive", { tags: "slow" }, () => {
     const random = createRandom(3);
     const buckets = new Array<number>(10).fill(0);
     for (let draw = 0; draw < 20_000; draw++) {

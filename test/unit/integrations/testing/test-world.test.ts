@@ -104,7 +104,7 @@ describe("drain", () => {
     await world.close();
   });
 
-  it("advances time through retries and delayed jobs on request", async () => {
+  it("advances time through retries and delayed jobs on request", { tags: "slow" }, async () => {
     const { world, mail } = setup();
     const begin = world.clock.now();
     const hours: number[] = [];
@@ -141,7 +141,7 @@ describe("drain", () => {
     await world.close();
   });
 
-  it("reports jobs that no worker takes, and why", async () => {
+  it("reports jobs that no worker takes, and why", { tags: "slow" }, async () => {
     const { world, mail } = setup();
     await mail.add("digest", { day: 1 });
     expect(await rejection(world.drain())).toMatch(
@@ -284,7 +284,7 @@ describe("inline", () => {
 });
 
 describe("waiting for a state", () => {
-  it("moves time as far as it takes", async () => {
+  it("moves time as far as it takes", { tags: "slow" }, async () => {
     const { world, mail } = setup();
     const begin = world.clock.now();
     world.worker<Mail>(

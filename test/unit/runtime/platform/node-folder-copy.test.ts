@@ -11,7 +11,7 @@ import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 
-it("an open folder is copied as a consistent snapshot, and stays usable", async () => {
+it("an open folder is copied as a consistent snapshot, and stays usable", { tags: "slow" }, async () => {
   const [folder, other] = [tempFolder(), tempFolder()];
   const ports = nodePorts();
   const engine = await openFileEngine({ ports, folder, fsync: "everysec" });

@@ -90,7 +90,7 @@ describe("importing an export", () => {
     expect(lines.at(-1)).toMatchObject({ end: true, lines: lines.length - 1, isExact: true });
   });
 
-  it("preserves arbitrary bytes", async () => {
+  it("preserves arbitrary bytes", { tags: "slow" }, async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 8 }), async (payloads) => {
         const { source, target, queue } = setup();
@@ -156,7 +156,7 @@ describe("importing an export", () => {
 });
 
 describe("an import", () => {
-  it("rejects a truncated or modified export before any write", async () => {
+  it("rejects a truncated or modified export before any write", { tags: "slow" }, async () => {
     const { source, target, queue } = setup();
     await queue(source).addBulk(Array.from({ length: 5 }, (_, at) => ({ name: "a", data: { at, text: "é" } })));
     const { text } = await exported(source);
@@ -252,7 +252,7 @@ describe("an import", () => {
     expect(await errorOf(() => importChunks(target, [text]))).toMatchObject({ code: "queue_not_empty" });
   });
 
-  it("resumes after an interruption at any write, with the same result", async () => {
+  it("resumes after an interruption at any write, with the same result", { tags: "slow" }, async () => {
     const { source, engine } = setup();
     await populate(source);
     const { text } = await exported(source);

@@ -105,7 +105,7 @@ describe("a pattern", () => {
     expect(pattern.nextAfter(first - 1000)).toBe(first);
   });
 
-  it("that croner cannot read is rejected by validation", () => {
+  it("that croner cannot read is rejected by validation", { tags: "slow" }, () => {
     const random = createRandom(7);
     const items = "* 1 5 9 1-5 5,9 */5 1-9/3 ? L 5L MON JAN 1,L 5#2 15W LW mon-fri 59 31 FRI#L 7 0-7 SUNL".split(" ");
     const letters = ["*", "0", "1", "5", "9", "-", "/", ",", "L", "W", "#", "?", "MON", "JAN", "59", "23", "31"];

@@ -23,56 +23,68 @@ function callingWorld(call: Code, pack?: (tools: Tools) => unknown) {
   return blockingWorld(order, { part, ...(pack && { pack }) });
 }
 
-it.each(Object.keys(CALLS))("%s blocks its parent with its error, until the outage ends", async (kind) => {
-  const { clock, place, read, down, done, notices } = callingWorld(CALLS[kind]!);
-  const id = await place();
-  await clock.advance("1h");
-  const blocked = { reason: "failing", error: "Error: ship is down", child: { queueName: "shop" } };
-  expect(notices.filter(({ name }) => name === "order")).toMatchObject([{ blocked }]);
-  down.clear();
-  await clock.advance("10m");
-  expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
-});
+it.each(Object.keys(CALLS))(
+  "%s blocks its parent with its error, until the outage ends",
+  { tags: "slow" },
+  async (kind) => {
+    const { clock, place, read, down, done, notices } = callingWorld(CALLS[kind]!);
+    const id = await place();
+    await clock.advance("1h");
+    const blocked = { reason: "failing", error: "Error: ship is down", child: { queueName: "shop" } };
+    expect(notices.filter(({ name }) => name === "order")).toMatchObject([{ blocked }]);
+    down.clear();
+    await clock.advance("10m");
+    expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
+  },
+);
 
-it.each(Object.keys(CALLS))("the tries of %s stop within a day, and a retry of its parent wakes it", async (kind) => {
-  const { clock, skip, queue, place, after, read, down, done } = callingWorld(CALLS[kind]!);
-  const id = await place();
-  await skip(0);
-  await skip(23);
-  await skip(0);
-  expect((await read(id)).blocked?.stopped).toBe("expired");
-  down.clear();
-  for (const job of (await queue.searchJobs({ state: "scheduled" })).jobs)
-    expect(activityText(job, false)).toContain("has failed, and waits for a retry");
-  expect([await queue.getRetryingCount(), (await queue.searchJobs({ retrying: true })).jobs]).toEqual([0, []]);
-  expect(await queue.promoteJobs({ retrying: true })).toBe(0);
-  await clock.advance("1h");
-  expect(done).toEqual(["charge"]);
-  await after(queue.retry(id));
-  expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
-});
+it.each(Object.keys(CALLS))(
+  "the tries of %s stop within a day, and a retry of its parent wakes it",
+  { tags: "slow" },
+  async (kind) => {
+    const { clock, skip, queue, place, after, read, down, done } = callingWorld(CALLS[kind]!);
+    const id = await place();
+    await skip(0);
+    await skip(23);
+    await skip(0);
+    expect((await read(id)).blocked?.stopped).toBe("expired");
+    down.clear();
+    for (const job of (await queue.searchJobs({ state: "scheduled" })).jobs)
+      expect(activityText(job, false)).toContain("has failed, and waits for a retry");
+    expect([await queue.getRetryingCount(), (await queue.searchJobs({ retrying: true })).jobs]).toEqual([0, []]);
+    expect(await queue.promoteJobs({ retrying: true })).toBe(0);
+    await clock.advance("1h");
+    expect(done).toEqual(["charge"]);
+    await after(queue.retry(id));
+    expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
+  },
+);
 
 it.each([
   ["its first attempt", 1],
   ["a dozen tries", "2h"],
-] as const)("a called job that is paused for a day after %s runs again only on a retry", async (_, before) => {
-  const { clock, skip, queue, after, read, down, done, notices, triesOf } = callingWorld(CALLS["a plain job"]!);
-  const { id } = await queue.add("order", {});
-  await clock.advance(before);
-  await queue.pause();
-  await skip(23);
-  const tried = triesOf("ship");
-  await queue.resume();
-  await clock.advance("1h");
-  expect(triesOf("ship")).toBe(tried);
-  expect(notices.at(-1)?.blocked).toMatchObject({ error: "Error: ship is down", stopped: "expired" });
-  // The retry starts another day.
-  await after(queue.retry(id));
-  await skip(21);
-  down.clear();
-  await clock.advance("10m");
-  expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
-});
+] as const)(
+  "a called job that is paused for a day after %s runs again only on a retry",
+  { tags: "slow" },
+  async (_, before) => {
+    const { clock, skip, queue, after, read, down, done, notices, triesOf } = callingWorld(CALLS["a plain job"]!);
+    const { id } = await queue.add("order", {});
+    await clock.advance(before);
+    await queue.pause();
+    await skip(23);
+    const tried = triesOf("ship");
+    await queue.resume();
+    await clock.advance("1h");
+    expect(triesOf("ship")).toBe(tried);
+    expect(notices.at(-1)?.blocked).toMatchObject({ error: "Error: ship is down", stopped: "expired" });
+    // The retry starts another day.
+    await after(queue.retry(id));
+    await skip(21);
+    down.clear();
+    await clock.advance("10m");
+    expect([done, (await read(id)).state]).toEqual([["charge", "ship"], "completed"]);
+  },
+);
 
 it("a called job's day begins with its first failure, and its later ones do not extend it", async () => {
   const tooLong = ({ work }: Tools) =>

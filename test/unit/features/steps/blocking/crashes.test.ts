@@ -52,7 +52,7 @@ it.each<[string, Code, boolean?]>([
   ["a called job", ({ step }) => step.call("pdf", PDF)],
   ["a called job with removeOnFail", ({ step }) => step.call("pdf", PDF), true],
   ["a job of children.run", ({ children }) => children.run({ pdf: PDF })],
-])("repeated crashes make the job wait for a retry: %s", async (_, code, removeOnFail) => {
+])("repeated crashes make the job wait for a retry: %s", { tags: "slow" }, async (_, code, removeOnFail) => {
   const { clock, queue, id, state } = await crashingWorld(code, removeOnFail);
   await clock.advance("20m");
   await queue.send(id, "hello");

@@ -108,7 +108,7 @@ it.each<[string, Release]>([
   ["throws", { codec: { ...CODEC, decode: () => JSON.parse("{") as unknown } }],
   ["rejects", { codec: { ...CODEC, decode: () => Promise.reject(new Error("The key service is down")) } }],
   ["is missing", {}],
-])("reports a new, a started and a cancelled job whose data's codec %s", async (_, broken) => {
+])("reports a new, a started and a cancelled job whose data's codec %s", { tags: "slow" }, async (_, broken) => {
   const code: Code = async (step, { charge }) => {
     await charge();
     await step.sleep("review", "5m");

@@ -120,7 +120,9 @@ it("keeps a backoff that is longer than the day", async () => {
   expect(done).toEqual(["charge", "ship"]);
 });
 
-it("stays blocked while a try waits for a permit, and that wait does not extend the day", async () => {
+it("stays blocked while a try waits for a permit, and that wait does not extend the day", {
+  tags: "slow",
+}, async () => {
   const { world, clock, skip, queue, place, notices, triesOf } = blockingWorld((step, { work, context }) =>
     step.run("ship", () => carrier.run(context, work("ship"))),
   );

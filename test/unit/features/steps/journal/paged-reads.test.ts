@@ -117,7 +117,7 @@ describe("a backlog with several names", () => {
   it.each([
     ["one job", 13],
     ["successors", 3],
-  ])("reaches the waits of %s in order", async (_, perJob) => {
+  ])("reaches the waits of %s in order", { tags: "slow" }, async (_, perJob) => {
     const wanted = names.toSorted();
     const taken: unknown[] = [];
     const { queue, world } = loggedWorld({

@@ -50,11 +50,15 @@ it.each([
   { workers: 1, most: 1.1 },
   { workers: 4, most: 1.4 },
   { workers: 10, most: 1.5 },
-])("sends at most $most TURNs per job of ordinary traffic from $workers workers", async ({ workers, most }) => {
-  const { turns, delays } = await traffic({ workers });
-  expect(turns).toBeLessThanOrEqual(most);
-  expect(Math.max(...delays)).toBeLessThanOrEqual(ACK_DELAY_MS_MAX);
-});
+])(
+  "sends at most $most TURNs per job of ordinary traffic from $workers workers",
+  { tags: "slow" },
+  async ({ workers, most }) => {
+    const { turns, delays } = await traffic({ workers });
+    expect(turns).toBeLessThanOrEqual(most);
+    expect(Math.max(...delays)).toBeLessThanOrEqual(ACK_DELAY_MS_MAX);
+  },
+);
 
 it("shares calls in a lane without a limit too", async () => {
   const { turns, delays } = await traffic({ job: { lane: "a" } });
@@ -74,7 +78,7 @@ it.each([
   ["while jobs arrive rarely", { gapMs: 100, runMs: () => 150 }],
   ["when jobs do not overlap", { gapMs: 12, runMs: () => 10 }],
   ["while jobs wait for a slot", { options: { concurrency: 3 } }],
-])("acknowledges at once %s", async (_, setting) => {
+])("acknowledges at once %s", { tags: "slow" }, async (_, setting) => {
   expect(Math.max(...(await traffic(setting)).delays)).toBe(0);
 });
 

@@ -70,7 +70,7 @@ test.each<[string, () => Promise<unknown>]>([
   ["a limit on one lane", () => world.queue.lane("b").limit(50)],
   ["a rate on one lane", () => world.queue.lane("b").rate({ max: 100_000, duration: 1000 })],
   ["a limit on the queue", () => world.queue.setLimits({ concurrency: 500 })],
-])("with %s, nothing is prefetched and no completion waits", async (_, setUp) => {
+])("with %s, nothing is prefetched and no completion waits", { tags: "slow" }, async (_, setUp) => {
   await setUp();
   const { buffered, delays } = await work();
   for (let left = WARM_MS; left > 0; left--) {

@@ -233,7 +233,7 @@ describe("the only waiting process", () => {
     await world.closeAll();
   });
 
-  test("shares its jobs with a process that joins", async () => {
+  test("shares its jobs with a process that joins", { tags: "slow" }, async () => {
     const { world, addMany } = await alone(1);
     let theirs = 0;
     world.workerOn(world.otherEngine(), () => void theirs++);

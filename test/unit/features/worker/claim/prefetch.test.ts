@@ -21,7 +21,7 @@ describe("a job that kills its process", () => {
     [1, 3],
     [10, 3],
     [50, 2],
-  ])("dies alone at concurrency %i and crash limit %i", async (concurrency, crashLimit) => {
+  ])("dies alone at concurrency %i and crash limit %i", { tags: "slow" }, async (concurrency, crashLimit) => {
     await world.addMany(150);
     const poison = [70, 71, 90];
     world.supervise(({ data }) => (poison.includes(Number(data)) ? "crash" : undefined), { concurrency, crashLimit });

@@ -47,7 +47,7 @@ describe("a process that dies with jobs in flight", () => {
     await world.closeAll();
   });
 
-  test("leaves none of a hundred jobs without a live owner after a minute", async () => {
+  test("leaves none of a hundred jobs without a live owner after a minute", { tags: "slow" }, async () => {
     const { world, killed } = setup();
     await world.add(
       ...Array.from({ length: 100 }, (_, at) => ({ opts: { timeout: at % 2 === 0 ? 1000 : 6 * 3_600_000 } })),

@@ -84,7 +84,7 @@ describe("it refuses", () => {
     expect(await failureOf(scenario)).toMatchObject({ code: "uncheckable", message: expect.stringContaining(text) });
   });
 
-  it("undos that nothing judges", async () => {
+  it("undos that nothing judges", { tags: "slow" }, async () => {
     const scenario = ordering(({ pay }, step) => step.run("pay", ({ key }) => pay.charge(30, key), { undo() {} }));
     expect((await failureOf(scenario, { skip: "outage" })).message).toContain("nothing judged them");
   });
@@ -162,7 +162,9 @@ it("skip also covers a place that only another fault leads to", async () => {
   await checkFaults(scenario, { skip: [...skip, "error at bill/db"] });
 });
 
-it("follows a lost reply with an outage of the same step, although another step runs in between", async () => {
+it("follows a lost reply with an outage of the same step, although another step runs in between", {
+  tags: "slow",
+}, async () => {
   const scenario: FaultScenario = async (world, tools) => {
     const { pay, db, paid } = createFakes(tools);
     let invoiced = 0;

@@ -174,7 +174,7 @@ describe("a write that fails", () => {
     expect(await again.engine.command(["LRANGE", "list", "0", "-1"])).toEqual(["1", "3"]);
   });
 
-  it("rolls back exactly the incomplete records, wherever the write stopped", async () => {
+  it("rolls back exactly the incomplete records, wherever the write stopped", { tags: "slow" }, async () => {
     for (let room = 0; room < 260; room += 3) {
       const { engine, files, ports } = await openStore();
       for (const command of ALL_TYPES) await engine.command(command);

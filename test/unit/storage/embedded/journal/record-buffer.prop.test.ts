@@ -121,7 +121,7 @@ describe("records in many buffers", () => {
     );
   });
 
-  it("never need a large buffer, and are complete in the file that receives them", () => {
+  it("never need a large buffer, and are complete in the file that receives them", { tags: "slow" }, () => {
     const held = setup();
     const text = "x".repeat(1000);
     for (let count = 0; count < 16_000; count++) {

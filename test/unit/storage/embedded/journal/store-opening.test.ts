@@ -34,7 +34,9 @@ async function keysOf(disk: MemoryFiles): Promise<{ keys: string[]; warnings: st
 }
 
 describe("opening after a crash", () => {
-  it("truncates a torn end at the last complete record, and warns once with the position", async () => {
+  it("truncates a torn end at the last complete record, and warns once with the position", {
+    tags: "slow",
+  }, async () => {
     const { bytes, ends, diskWith } = await setup();
     const before = ends[3] as number;
     for (let size = before; size < bytes.length; size++) {
@@ -45,7 +47,7 @@ describe("opening after a crash", () => {
     }
   });
 
-  it("drops the last record if any of its bytes changed", async () => {
+  it("drops the last record if any of its bytes changed", { tags: "slow" }, async () => {
     const { bytes, ends, diskWith } = await setup();
     for (let at = ends[3] as number; at < bytes.length; at++) {
       const changed = Buffer.from(bytes);

@@ -161,21 +161,25 @@ function change(kind: Kind, { keyspace, run }: ReturnType<typeof store>, pick: (
 }
 
 describe.each(Object.entries(KINDS))("a large %s that is written in slices", (_, kind) => {
-  it.each([1, 2])("is written as it was at the start, despite writes between slices (seed %i)", (seed) => {
-    const value = walked(kind);
-    const pick = numbersFrom(seed);
-    let slices = 0;
-    for (let isLeft = true; isLeft; slices++) {
-      change(kind, value, pick);
-      isLeft = value.walk.next();
-      // A change is of two elements at the most.
-      expect(value.take()).toBeLessThanOrEqual(SLICE_ELEMENTS + 2 * CHANGES);
-    }
-    expect(kind.content(value.target.run)).toEqual(value.before);
-    expect(value.target.keyspace.expiryOf("k")).toBe(NOW + 9999);
-    expect(kind.content(value.run)).not.toEqual(value.before);
-    expect(slices).toBeLessThanOrEqual(Math.ceil(SIZE / SLICE_ELEMENTS) + 1);
-  });
+  it.each([1, 2])(
+    "is written as it was at the start, despite writes between slices (seed %i)",
+    { tags: "slow" },
+    (seed) => {
+      const value = walked(kind);
+      const pick = numbersFrom(seed);
+      let slices = 0;
+      for (let isLeft = true; isLeft; slices++) {
+        change(kind, value, pick);
+        isLeft = value.walk.next();
+        // A change is of two elements at the most.
+        expect(value.take()).toBeLessThanOrEqual(SLICE_ELEMENTS + 2 * CHANGES);
+      }
+      expect(kind.content(value.target.run)).toEqual(value.before);
+      expect(value.target.keyspace.expiryOf("k")).toBe(NOW + 9999);
+      expect(kind.content(value.run)).not.toEqual(value.before);
+      expect(slices).toBeLessThanOrEqual(Math.ceil(SIZE / SLICE_ELEMENTS) + 1);
+    },
+  );
 
   it("delays a concurrent command by at most one slice", () => {
     const value = walked(kind);
@@ -228,7 +232,7 @@ describe("a stream whose groups have many pending entries", () => {
     run("XINFO", "STREAM", "k", "FULL", "COUNT", "0"),
   ];
 
-  it.each([0, SIZE])("is written in slices as it was at the start, with %i entries left", (left) => {
+  it.each([0, SIZE])("is written in slices as it was at the start, with %i entries left", { tags: "slow" }, (left) => {
     const source = pendingStream(left);
     const before = pendingOf(source.run);
     const layer = new MemoryFiles().layer();

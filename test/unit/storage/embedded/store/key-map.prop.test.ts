@@ -58,7 +58,7 @@ class Pair {
 }
 
 describe("the key map compared with a Map", () => {
-  it("holds the same keys, each part in insertion order", () => {
+  it("holds the same keys, each part in insertion order", { tags: "slow" }, () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), fc.array(key), (steps, requested) => {
         const pair = new Pair();

@@ -81,7 +81,7 @@ describe("a rolled-back transition", () => {
     expect(run(["HPTTL", "h", "FIELDS", "1", "f"])).toEqual([5000]);
   });
 
-  it("leaves every key as it was, whatever it did", () => {
+  it("leaves every key as it was, whatever it did", { tags: "slow" }, () => {
     fc.assert(
       fc.property(commands, commands, (before, within) => {
         const { keyspace, run, dump } = setup();
@@ -97,7 +97,7 @@ describe("a rolled-back transition", () => {
     );
   });
 
-  it("does not affect the replies of later commands", () => {
+  it("does not affect the replies of later commands", { tags: "slow" }, () => {
     fc.assert(
       fc.property(commands, commands, commands, (before, within, after) => {
         const one = setup();
@@ -115,7 +115,9 @@ describe("a rolled-back transition", () => {
     );
   });
 
-  it("restores the lifetimes of keys and fields, whatever expires before, during and after it", () => {
+  it("restores the lifetimes of keys and fields, whatever expires before, during and after it", {
+    tags: "slow",
+  }, () => {
     let expired = 0;
     fc.assert(
       fc.property(inTime, fc.constantFrom(0, 1, 3), volatileCommands, inTime, (before, passed, within, after) => {

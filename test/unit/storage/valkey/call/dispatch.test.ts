@@ -234,7 +234,9 @@ describe("the dispatcher", () => {
     expect(session.texts).toEqual(["GET b", "EVALSHA c"]);
   });
 
-  it("runs the calls of two scripts in order, whenever the cache is flushed or another client reloads it", () => {
+  it("runs the calls of two scripts in order, whenever the cache is flushed or another client reloads it", {
+    tags: "slow",
+  }, () => {
     const event = constantFrom("call", "call other", "serve", "serve", "flush", "reload");
     assert(
       property(array(event, { maxLength: 60, size: "max" }), (events) => {

@@ -10,7 +10,7 @@ import { SCRIPTS } from "../../../../../src/storage/valkey/scripts.generated.ts"
 
 const fileAt = (path: string): URL => new URL(`../../../../../${path}`, import.meta.url);
 
-it("links each script to the published file, whose digest echomq serve knows", () => {
+it("links each script to the published file, whose digest echomq serve knows", { tags: "slow" }, () => {
   for (const command of Object.keys(VERBS) as Verb[]) {
     const { sha, text } = SCRIPTS[command];
     expect(text).toBe(readFileSync(fileAt(`lua/${VERBS[command].plane}/${command.toLowerCase()}.lua`), "latin1"));

@@ -170,7 +170,7 @@ describe("the version check", () => {
   it.each([
     ["4", true],
     ["5", false],
-  ])("while the key's primary is down, lets version %s connect: %s", async (version, isUp) => {
+  ])("while the key's primary is down, lets version %s connect: %s", { tags: "slow" }, async (version, isUp) => {
     const { cluster, clock } = await connect();
     cluster.stop(A);
     const { site } = await connect(cluster, version);
