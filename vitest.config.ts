@@ -76,6 +76,8 @@ const compiledSource: Plugin = {
 
 export default defineConfig({
   plugins: process.env["ECHOMQ_BUILT"] === "1" ? [compiledSource] : [],
+  // The dashboard's assets exist only in the build.
+  resolve: { alias: { "./assets.cjs": join(BUILD, "integrations/dashboard/http/assets.cjs") } },
   test: {
     server: { deps: { external: [/\/dist\//] } },
     include: selected.include,
