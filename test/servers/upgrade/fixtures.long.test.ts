@@ -6,8 +6,9 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { createProgram } from "../../../src/cli/program.ts";
 import { expectOutboxRelayed, outboxOf } from "./outbox-tables.ts";
 import { publicNames } from "./public-names.ts";
-import { currentBuild, fixturesOf, LATEST_RELEASE, RELEASES } from "./release.ts";
+import { currentBuild, fixturesOf, LATEST_RELEASE, RELEASES, type Release } from "./release.ts";
 import { closing } from "./resources.ts";
+import { expectLineTakesTurns } from "./sample-lines.ts";
 import { expectExpiringKeys, expectOpensWhole, openStore, STORES } from "./stores.ts";
 
 function eachName(line: string): string[] {
@@ -46,6 +47,20 @@ it("the latest release's folder still opens whole in five years", async () => {
   await expectOpensWhole(build, fixtures, "folder", LATEST_RELEASE);
 });
 
+/** Imports the release's export into a test world whose clock is at the time of that export. */
+async function worldAtRecording(release: Release) {
+  const { api, testing } = currentBuild();
+  const text = readFileSync(join(fixturesOf(release), "export.ndjson"), "utf8");
+  const { exportedAt } = JSON.parse(text.slice(0, text.indexOf("\n"))) as { exportedAt: number };
+  const world = closing(testing.createTestWorld({ now: exportedAt }));
+  await api.importQueues(() => Readable.from([Buffer.from(text)]), { connection: world.connection });
+  return world;
+}
+
+it.each(RELEASES.slice(RELEASES.indexOf("0.9.0")))("a limiter's line of %s keeps its order", async (release) => {
+  await expectLineTakesTurns(currentBuild(), await worldAtRecording(release));
+});
+
 /** Starting one takes longer than all of its tests. */
 const database = new PGlite();
 // Its start blocks the event loop. On a busy machine, a test that was connecting to Valkey just then would time out.
@@ -56,12 +71,8 @@ describe.each(RELEASES.slice(1))("data of %s that 0.1.0 did not have", (release)
   const read = (name: string) => readFileSync(join(fixturesOf(release), name), "utf8");
 
   it("keys that expire are readable at the time when they were written", async () => {
-    const build = currentBuild();
-    const text = read("export.ndjson");
-    const { exportedAt } = JSON.parse(text.slice(0, text.indexOf("\n"))) as { exportedAt: number };
-    const { connection } = closing(build.testing.createTestWorld({ now: exportedAt }));
-    await build.api.importQueues(() => Readable.from([Buffer.from(text)]), { connection });
-    await expectExpiringKeys(build, connection, release);
+    const { connection } = await worldAtRecording(release);
+    await expectExpiringKeys(currentBuild(), connection, release);
   });
 
   it.each(["as they are", "after the current migration"])("PostgreSQL outbox rows are relayed %s", async (how) => {

@@ -2,6 +2,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { beforeAll, describe, expect, it } from "vitest";
+import { RELEASED_SCRIPTS } from "../../../src/integrations/server/released-scripts.ts";
+import { REVISION } from "../../../src/protocol/revision.generated.ts";
+import { RELEASED } from "../../../src/storage/valkey/call/legacy-calls.ts";
 import { nativeModule, whyNoNative } from "../../support/server/native-module.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { expectJobsManageable } from "./management-workload.ts";
@@ -19,8 +22,10 @@ import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resour
 import { expectBlockingContinues, writeBlocking } from "./sample-blocking.ts";
 import { expectReadable, expectRunnable, writeSample } from "./sample-data.ts";
 import { expectDefinitionsRun, expectRetryCounted, writeDefinitions } from "./sample-definitions.ts";
+import { expectLinesServed, writeLines } from "./sample-lines.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
+import { expectRepairsHold, writeRepairs } from "./sample-repairs.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
 import { expectVersionsFinish, writeVersions } from "./sample-versions.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
@@ -36,6 +41,9 @@ const CRASHING_WORKER = `
     require("node:fs").writeSync(1, data + " ");
   }, { connection: process.argv[1], concurrency: 4, lease: "2s" });
 `;
+
+/** Until a transition changes, both releases have one revision, so each uses the other's module. */
+const ON_OTHER_MODULE = REVISION === RELEASED.revision ? "emq.admit" : "evalsha";
 
 const withModule = (path: string) => startValkey({ args: ["--loadmodule", path] });
 
@@ -53,6 +61,25 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     "the old serve": () => startServe(old),
     "the new serve": () => startServe(current),
   };
+
+  it("the recorded revision and script digests are those of the release", () => {
+    const { REVISION: revision } = old.load("./dist/protocol/revision.generated.js") as { REVISION: string };
+    const scripts = old.load("./dist/integrations/server/scripts.generated.js") as { SCRIPT_COMMANDS: unknown };
+    expect(RELEASED).toEqual({ version: LATEST_RELEASE, revision });
+    expect(new Map(RELEASED_SCRIPTS)).toEqual(scripts.SCRIPT_COMMANDS);
+  });
+
+  it("each release lists the workers of both with their versions", async () => {
+    const connection = (await startValkey()).url;
+    const { version } = current.load("echomq/package.json") as { version: string };
+    for (const { api } of [old, current]) closing(new api.Worker("mail", () => {}, { connection }));
+    for (const { api } of [old, current]) {
+      const queue = closing(new api.Queue("mail", { connection }));
+      const versions = async () => new Set((await queue.workers()).map((worker) => worker.version));
+      await expect.poll(versions, PATIENCE).toEqual(new Set([LATEST_RELEASE, version]));
+      expect(await queue.getProblems()).toEqual([]);
+    }
+  });
 
   it("getProblems judges the queue of an old worker", async () => {
     const connection = (await startValkey()).url;
@@ -87,10 +114,10 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
 
   describe.skipIf(whyNoNative())(withReason("the native module", whyNoNative()), () => {
     it.each([
-      { client: "new", server: "the old module", native: "auto", command: "evalsha" },
-      { client: "new", server: "the old module", native: "require", command: "evalsha" },
+      { client: "new", server: "the old module", native: "auto", command: ON_OTHER_MODULE },
+      { client: "new", server: "the old module", native: "require", command: ON_OTHER_MODULE },
       { client: "new", server: "the new module", native: "auto", command: "emq.admit" },
-      { client: "old", server: "the new module", native: "require", command: "evalsha" },
+      { client: "old", server: "the new module", native: "require", command: ON_OTHER_MODULE },
     ] as const)(
       "$client client, $server, native: $native sends $command",
       async ({ client, server, native, command }) => {
@@ -187,10 +214,14 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
     await expectRecoveryContinues(second, url);
     await writeBlocking(first, url);
     await expectBlockingContinues(second, url);
+    await writeRepairs(first, url);
+    await expectRepairsHold(second, url);
+    await writeLines(first, url);
+    await expectLinesServed(second, url);
   });
 
-  it("new clients refuse the serve of an earlier release", async () => {
-    const { url } = await startServe(await releasedBuild("0.7.0"));
+  it.each(["0.7.0", "0.8.0"] as const)("new clients refuse the serve of %s", async (release) => {
+    const { url } = await startServe(await releasedBuild(release));
     const queue = closing(new current.api.Queue("mail", { connection: url }));
     await expect(queue.add("welcome", 1)).rejects.toMatchObject({ code: "unsuitable_server" });
   });

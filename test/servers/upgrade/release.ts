@@ -21,7 +21,9 @@ export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
 
 /** The only release whose running processes can share a queue with this checkout. */
-export const LATEST_RELEASE = "0.8.0" satisfies Release;
+export const LATEST_RELEASE = "0.9.0" satisfies Release;
+
+export const OLDER_RELEASES = RELEASES.filter((release) => release !== LATEST_RELEASE);
 
 /** Building a release includes installing its dependencies. */
 export const BUILD_MS_MAX = 600_000;

@@ -79,11 +79,12 @@ export async function listKeys({ api, testing }: Build, connection: string): Pro
   const lease = api.connect(connection);
   const lines: string[] = [];
   const tenants: string[] = [];
-  const queues = "bookings bull files history limited mail orders parcels secrets shop tenants versions workflows";
+  const queues =
+    "bookings bull calls files history limited lines mail orders parcels repairs secrets shop tenants versions workflows";
   for (const queue of queues.split(" ")) {
     for (const { key, suffix, ...content } of await testing.dumpQueue(lease.engine, queue)) {
       // Exports leave out wake-up signals and the lane index, which is a cache.
-      if (/^(?:wake$|gindex:)/.test(suffix) || (await lease.engine.command(["PTTL", key])) !== -1) continue;
+      if (/^(?:wake$|gindex:)/.test(suffix) || content.isExpiring) continue;
       (queue === "tenants" ? tenants : lines).push(`${key} ${JSON.stringify(content)}\n`);
     }
   }

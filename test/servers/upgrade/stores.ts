@@ -9,9 +9,11 @@ import { PATIENCE, startValkey, tempFolder } from "./resources.ts";
 import { expectBlockingContinues, writeBlocking } from "./sample-blocking.ts";
 import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-data.ts";
 import { expectDefinitionsRun, expectRetryCounted, writeDefinitions } from "./sample-definitions.ts";
+import { expectLinesServed, expectRequeueIsNoFailure, writeLines } from "./sample-lines.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectRecordsUsable, expectStatistics, writeRecords } from "./sample-records.ts";
 import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
+import { expectRepairsHold, writeRepairs } from "./sample-repairs.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
 import { expectVersionsFinish, writeVersions } from "./sample-versions.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
@@ -29,6 +31,8 @@ const ADDITIONS = [
   { since: "0.6.0", write: writeDefinitions, expectUsable: expectDefinitionsRun, expectFresh: expectRetryCounted },
   { since: "0.7.0", write: writeRecovery, expectUsable: expectRecoveryContinues },
   { since: "0.8.0", write: writeBlocking, expectUsable: expectBlockingContinues },
+  { since: "0.9.0", write: writeRepairs, expectUsable: expectRepairsHold },
+  { since: "0.9.0", write: writeLines, expectUsable: expectLinesServed, expectFresh: expectRequeueIsNoFailure },
 ] as const;
 
 function additionsOf(release: Release) {
@@ -52,7 +56,15 @@ export function openStore(build: Build, fixtures: string, store: Store): Promise
 }
 
 export async function expectOpensWhole(build: Build, fixtures: string, store: Store, release: Release): Promise<void> {
-  const connection = await openStore(build, fixtures, store);
+  await expectWhole(build, await openStore(build, fixtures, store), { fixtures, store, release });
+}
+
+/** Checks a store that {@link openStore} has opened: it has every recorded key, and every job runs. */
+export async function expectWhole(
+  build: Build,
+  connection: string,
+  { fixtures, store, release }: { fixtures: string; store: Store; release: Release },
+): Promise<void> {
   const keys = readFileSync(join(fixtures, store === "folder" ? "folder-keys.txt" : "valkey-keys.txt"), "utf8");
   expect(await listKeys(build, connection)).toBe(keys);
   await expectReadable(build, connection);

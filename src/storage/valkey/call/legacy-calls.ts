@@ -9,13 +9,12 @@
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
-import { GREVIEW_ARG } from "../../../transition/positions.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
 export const RELEASED: { readonly version: OutdatedRelease; readonly revision: string } = {
-  version: "0.8.0",
-  revision: "609f36c1f41ac9ed",
+  version: "0.9.0",
+  revision: "4a3609edc56ccef0",
 };
 
 /** The revisions of the releases before it, whose servers are refused. Release 0.1.0 does not know `EMQ.REVISION`. */
@@ -26,6 +25,7 @@ export const UNSUPPORTED_REVISIONS: readonly unknown[] = [
   "75c8ad6c966869b2",
   "e391bdb858822a24",
   "d40a5104854c9f81",
+  "609f36c1f41ac9ed",
 ];
 
 /**
@@ -37,8 +37,6 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
-  GREVIEW: (args) => (args[GREVIEW_ARG.part] === "backoff" ? undefined : args),
-  SSAVE: (args) => (args.at(-2) === "holder" ? args.toSpliced(-2, 1, "unread", "", "worker") : args),
 };
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */

@@ -36,25 +36,9 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
-  "An operator can end a back-off": ({ command, args }) =>
-    command === "GREVIEW" && (args[0] === "backoff" || args.length > 2),
-  "Blocked work joins a limiter's line behind the healthy jobs": ({ command, args, outcomes, stored, lastSeen }) =>
-    command === "LINEJOIN" &&
-    outcomes.length === 0 &&
-    stored.every(({ name }) => name.startsWith("limited:jobs:")) &&
-    [...lastSeen].some(([key, job]) => key.endsWith(`:job:${args[0]}`) && "blocked" in job),
-  "A job whose run was requeued or has stalled is ready from then": ({ outcomes, stored }) =>
-    outcomes.length === 0 &&
-    stored.some(({ changed }) => changed.join() === "ready_at") &&
-    stored.every(
-      ({ name, before, changed }) =>
-        name === "gindex:ages" || ("started_at" in before && changed.join() === "ready_at"),
-    ),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
   // One entry per kind of data, below a comment that names it.
-  // When a job began to wait for a limiter.
-  { key: /^job:\w{14}$/, field: /^limiter_since$/ },
 ];

@@ -1,6 +1,6 @@
 /** The engine on a single server: its start, its sockets and its durability, without a network. */
 
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { RELEASED } from "../../../../src/storage/valkey/call/legacy-calls.ts";
 import { FakeNetwork, HELD, outcomeOf, replyError } from "./fake-library.ts";
 
@@ -47,6 +47,10 @@ describe("starting", () => {
   });
 
   it("reports the release of an outdated echomq serve", async () => {
+    // Until a transition changes, the release has the current revision, and its server is not outdated.
+    const { revision } = RELEASED;
+    Object.assign(RELEASED, { revision: "released" });
+    onTestFinished(() => void Object.assign(RELEASED, { revision }));
     const network = new FakeNetwork();
     network.on(/INFO server/, "server_name:echomq\r\n");
     network.on(/EMQ.REVISION/, RELEASED.revision);

@@ -6,7 +6,6 @@ import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import type { Verb } from "../../../../../src/protocol/verbs.generated.ts";
 import { scriptHead } from "../../../../../src/storage/valkey/call/call.ts";
 import { Dispatcher, type DispatcherOptions } from "../../../../../src/storage/valkey/call/dispatch.ts";
-import { downgrade } from "../../../../../src/storage/valkey/call/legacy-calls.ts";
 import { FakeSession } from "../fake-session.ts";
 
 const SCRIPT = { sha: "abc", text: "return 1" };
@@ -181,9 +180,4 @@ it("a plain command that gets NOSCRIPT is not repaired", async () => {
   session.reject("NOSCRIPT No matching script.");
   await expect(reply).rejects.toMatchObject({ code: "refused" });
   expect(session.texts).toEqual([]);
-});
-
-it("the released echomq serve is asked for every part of a review except the backoff", () => {
-  const review = (part: string) => ({ command: "GREVIEW", keys: [], args: [part, "0"] }) as const;
-  expect([downgrade(review("backoff")), downgrade(review("other"))]).toEqual([undefined, review("other")]);
 });

@@ -103,6 +103,7 @@ describe("choosing between native commands and Lua", () => {
     ["0.5.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "75c8ad6c966869b2" }],
     ["0.6.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "e391bdb858822a24" }],
     ["0.7.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "d40a5104854c9f81" }],
+    ["0.8.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "609f36c1f41ac9ed" }],
   ])("refuses serve %s in mode %s", async (_, mode, server) => {
     await expect(setup(mode).connect(server)).rejects.toMatchObject({ code: "unsuitable_server" });
   });
@@ -167,11 +168,4 @@ it("a downgrade can replace the keys and the command", () => {
   setDowngrade((_, keys) => ({ command: "EXPLAIN", keys: keys.slice(0, 1) }));
   const operation = { command: "STATE", keys: ["k", "new"], args: ["a"] } as const;
   expect(downgrade(operation)).toEqual({ command: "EXPLAIN", keys: ["k"], args: ["a"] });
-});
-
-it("asks the released serve for a step's unread messages in the form that it knows", () => {
-  const write = ["id", "1", "2", "s:a", "holder"];
-  const argsOf = (...last: string[]) => downgrade({ command: "SSAVE", keys: [], args: [...write, ...last] })?.args;
-  expect(argsOf("holder", "w1")).toEqual([...write, "unread", "", "worker", "w1"]);
-  expect(argsOf()).toEqual(write);
 });
