@@ -1,33 +1,42 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import type * as Program from "../../../src/cli/program.ts";
 import { loadLibraries } from "../../ecosystem/outbox/libraries.ts";
-import { expectOutboxRelayed, recordOutbox } from "./outbox-tables.ts";
-import { publicNames } from "./public-names.ts";
-import { currentBuild, fixturesOf, RELEASES, releasedBuild } from "./release.ts";
-import { expectExpiringKeys, expectOpensWhole, openStore, recordStores, STORES } from "./stores.ts";
+import { expectOutboxRelayed, outboxOf } from "./outbox-tables.ts";
+import { currentBuild, fixturesOf, LATEST_RELEASE, RELEASES, releasedBuild } from "./release.ts";
+import { closing, PATIENCE, startValkey } from "./resources.ts";
+import { expectWrittenDataOpens } from "./written-data.ts";
 
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
 /* oxlint-disable typescript/no-unsafe-member-access -- libraries load untyped */
 
-it.each(RELEASES)("opens data that %s has just written, including keys that expire", async (release) => {
-  const old = await releasedBuild(release);
-  const target = join(old.folder, "recorded");
-  rmSync(target, { recursive: true, force: true });
-  mkdirSync(target);
-  await recordStores(old, target, release);
-  const { createProgram } = old.load("./dist/cli/program.js") as typeof Program;
-  const names = `${publicNames(old, createProgram).join("\n")}\n`;
-  writeFileSync(join(target, "names.txt"), names);
-  const current = currentBuild();
-  if (release !== "0.1.0") {
-    const { Database } = await loadLibraries();
-    await recordOutbox(old, target, new Database(":memory:"));
-    for (const store of STORES) await expectExpiringKeys(current, await openStore(current, target, store), release);
-  }
-  for (const store of STORES) await expectOpensWhole(current, target, store, release);
-  expect(readFileSync(join(fixturesOf(release), "names.txt"), "utf8")).toBe(names);
+it(`opens data that ${LATEST_RELEASE} has just written, including keys that expire`, async () => {
+  await expectWrittenDataOpens(LATEST_RELEASE);
+});
+
+it(`keeps a new outbox row behind those that a relay of ${LATEST_RELEASE} has deferred at a backlog cap`, async () => {
+  const [old, current] = [outboxOf(await releasedBuild(LATEST_RELEASE)), currentBuild()];
+  const { Database } = await loadLibraries();
+  const database = closing(new Database(":memory:"));
+  database.exec(old.outboxMigration("sqlite"));
+  const add = database.transaction((data: number) => {
+    void new old.Outbox("mail").add(database, "send", data, { lane: "acme" });
+  });
+  const { url: connection } = await startValkey();
+  const queue = closing(new current.api.Queue("mail", { connection }));
+  await queue.lane("acme").ordered(true);
+  await queue.setLimits({ lanes: { maxWaiting: 2 } });
+  for (const data of [1, 2, 3, 4]) add(data);
+  const relay = closing(new old.OutboxRelay({ database, connection }));
+  await expect.poll(() => relay.stats(), PATIENCE).toMatchObject({ relayed: 2, pending: 2 });
+  await relay.close();
+
+  await queue.setLimits({ lanes: { maxWaiting: null } });
+  add(5);
+  const ran: unknown[] = [];
+  closing(new current.api.Worker("mail", ({ data }) => void ran.push(data), { connection }));
+  closing(new (outboxOf(current).OutboxRelay)({ database, connection }));
+  await expect.poll(() => ran, PATIENCE).toEqual([1, 2, 3, 4, 5]);
 });
 
 it.each(RELEASES.slice(1))("relays the rows of the SQLite outbox tables of %s", async (release) => {

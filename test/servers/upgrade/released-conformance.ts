@@ -1,0 +1,111 @@
+/** Runs a release's conformance scenarios on the current transitions. */
+
+import type * as Checked from "../../../src/conformance/checked-engine.ts";
+import type * as Port from "../../../src/conformance/engine-port.ts";
+import type * as Runner from "../../../src/conformance/runner.ts";
+import type { Scenario } from "../../../src/conformance/scenario.ts";
+import type { Trial } from "../../../src/conformance/trial.ts";
+import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
+import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
+import { VERBS, type VerbShape } from "../../../src/protocol/verbs.generated.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
+import { isNewData } from "./doctor.ts";
+import { type Release, releasedBuild } from "./release.ts";
+import { closing } from "./resources.ts";
+
+/**
+ * Makes a scenario expect the old doctor's findings about new data. The runner compares only codes, so a code is added
+ * only if all its findings are about new data and the current doctor does not report it.
+ */
+function expectingNewData(scenario: Scenario, engine: EmbeddedEngine, oldInspect: typeof inspectQueue): Scenario {
+  const expectFindings = [...(scenario.expectFindings ?? [])];
+  const run: Scenario["run"] = async (trial) => {
+    await scenario.run(trial);
+    const findingsOf = async (inspect: typeof inspectQueue) => {
+      const options = { overdueMs: Number.MAX_SAFE_INTEGER, children: false };
+      const reports = await Promise.all(
+        [trial.queue, ...trial.otherQueues].map((queue) => inspect(engine, queue, options)),
+      );
+      return reports.flatMap(({ findings }) => findings);
+    };
+    const found = await findingsOf(oldInspect);
+    if (!found.some(isNewData)) return;
+    const damage = [...found.filter((finding) => !isNewData(finding)), ...(await findingsOf(inspectQueue))];
+    for (const { code } of found) if (!damage.some((finding) => finding.code === code)) expectFindings.push(code);
+  };
+  return { ...scenario, expectFindings, run };
+}
+
+/** `refuse_shape` sends one argument too many or too few. Omits a call that a newly optional argument allows. */
+function allowingNewArguments(scenario: Scenario, oldCommands: typeof VERBS): Scenario {
+  if (scenario.name !== "refuse_shape") return scenario;
+  const most = ({ args, optional, rest }: VerbShape) => (rest === undefined ? args.length + optional.length : Infinity);
+  const takes = (shape: VerbShape, count: number) => count >= shape.args.length && count <= most(shape);
+  const run: Scenario["run"] = (trial) => {
+    // Before 0.3.0, `rejection` had another name.
+    const name = "refusal" in trial ? "refusal" : "rejection";
+    const released = trial as unknown as Record<typeof name, Trial["rejection"]>;
+    const rejection = released[name].bind(trial);
+    released[name] = async (command, keys, args) =>
+      !takes(oldCommands[command], args.length) && takes(VERBS[command], args.length)
+        ? `ERR wrong number of arguments for 'EMQ.${command}' command`
+        : await rejection(command, keys, args);
+    return scenario.run(trial);
+  };
+  return { ...scenario, run };
+}
+
+/** `refuse_values` sends one more than each maximum. Sends one more than the current maximum instead. */
+function withCurrentBounds(scenario: Scenario, oldCommands: typeof VERBS): Scenario {
+  if (scenario.name !== "refuse_values") return scenario;
+  const run: Scenario["run"] = (trial) => {
+    // No bound of the releases before 0.3.0 has changed.
+    if (Reflect.has(trial, "refusal")) return scenario.run(trial);
+    const rejection = trial.rejection.bind(trial);
+    trial.rejection = (command, keys, args) => {
+      const beyond = (commands: typeof VERBS, at: number) => String(Number(commands[command].args[at]?.max) + 1);
+      return rejection(
+        command,
+        keys,
+        args.map((arg, at) => (arg === beyond(oldCommands, at) ? beyond(VERBS, at) : arg)),
+      );
+    };
+    return scenario.run(trial);
+  };
+  return { ...scenario, run };
+}
+
+/** Returns the failures, the names of the scenarios that passed, and the commands and errors that none exercised. */
+export async function runReleasedScenarios(release: Release, isWanted: (name: string) => boolean) {
+  const old = await releasedBuild(release);
+  const { EnginePort } = old.load("./dist/conformance/engine-port.js") as typeof Port;
+  const { neverExercised, runScenario } = old.load("./dist/conformance/runner.js") as typeof Runner;
+  const { nothingExercised } = old.load("./dist/conformance/checked-engine.js") as typeof Checked;
+  const { SCENARIOS } = old.load("./dist/conformance/scenarios.js") as { SCENARIOS: Scenario[] };
+  const doctor = old.load(
+    `./dist/${release === "0.1.0" || release === "0.2.0" ? "" : "features/"}doctor/doctor.js`,
+  ) as { inspectQueue: typeof inspectQueue };
+  const { VERBS: oldCommands } = old.load("echomq/protocol") as { VERBS: typeof VERBS };
+  const ports = createTestPorts();
+  const engine = closing(new EmbeddedEngine({ ports }));
+  const port = new EnginePort({ engine, advance: (ms) => ports.clock.advance(ms) });
+  const options = { queue: "conformance", exercised: nothingExercised() };
+  const verdicts: (Runner.Verdict & { name: string })[] = [];
+  for (const scenario of SCENARIOS.filter(({ name }) => isWanted(name))) {
+    const verdict = await runScenario(
+      port,
+      expectingNewData(
+        allowingNewArguments(withCurrentBounds(scenario, oldCommands), oldCommands),
+        engine,
+        doctor.inspectQueue,
+      ),
+      options,
+    );
+    verdicts.push({ name: scenario.name, ...verdict });
+  }
+  return {
+    failures: verdicts.filter(({ kind }) => kind === "fail"),
+    passed: verdicts.filter(({ kind }) => kind === "ok").map(({ name }) => name),
+    unexercised: neverExercised(options.exercised),
+  };
+}
