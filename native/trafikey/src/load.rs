@@ -12,8 +12,17 @@ use crate::{block, clock, fence, guard, register};
 
 const NAME: &CStr = c"trafikey";
 
-/// The package version, encoded as an integer.
-const VERSION: c_int = 100;
+/// The package version as `MODULE LIST` shows it, with two digits for each later part: 1.2.3 is 10203.
+const VERSION: c_int = version_part(env!("CARGO_PKG_VERSION_MAJOR")) * 10_000
+    + version_part(env!("CARGO_PKG_VERSION_MINOR")) * 100
+    + version_part(env!("CARGO_PKG_VERSION_PATCH"));
+
+const fn version_part(digits: &str) -> c_int {
+    match c_int::from_str_radix(digits, 10) {
+        Ok(part) if part < 100 => part,
+        _ => panic!("each part of the package version must be below 100"),
+    }
+}
 
 const OK: c_int = raw::REDISMODULE_OK as c_int;
 const FAILED: c_int = raw::REDISMODULE_ERR as c_int;

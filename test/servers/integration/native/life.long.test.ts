@@ -1,6 +1,7 @@
 /** Every key that the native module wrote survives a restart, a failover and the module's removal. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { PACKAGE_VERSION } from "../../../../src/protocol/version.generated.ts";
 import { nativeModule, whyNoNative } from "../../../support/server/native-module.ts";
 import {
   type ServerOptions,
@@ -16,6 +17,12 @@ const STEPS = 600;
 const MODULE = ["--loadmodule", nativeModule()];
 
 const why = whyNoNative();
+
+it.skipIf(why !== undefined)(withReason("the module reports the package's version", why), async () => {
+  const { client } = await setup();
+  const version = PACKAGE_VERSION.split(".", 3).reduce((sum, part) => sum * 100 + Number.parseInt(part, 10), 0);
+  expect(await client.command("INFO", "modules")).toContain(`name=trafikey,ver=${version},`);
+});
 
 describe.skipIf(why !== undefined)(withReason("keys written by the native module", why), () => {
   it("load from a snapshot, with and without the module", async () => {
