@@ -203,38 +203,36 @@ describe("a graph", () => {
     deps: { B: ["A"], C: ["A"], D: ["B", "C"] },
   } as const;
 
-  it(
-    "keeps its order however fast its jobs are, with generated and explicit IDs",
-    { tags: "slow", timeout: 200_000 },
-    async () => {
-      const world = openFlowWorld();
-      const ran: string[] = [];
-      const seen: (string | undefined)[][] = [];
-      const handler = async (job: WorkerJob, { children }: Context) => {
-        const results = await children.results<string>();
-        ran.push(job.name);
-        if (job.name === "D") seen.push(results.map(({ result }) => result));
-        return job.name;
-      };
-      for (const queue of ["x", "y", "z"]) world.worker(queue, handler, { concurrency: 10 });
-      const flows = world.producer();
-      for (let round = 0; round < 200; round++) {
-        const nodes =
-          round % 20 === 0
-            ? { ...diamond.nodes, A: { ...diamond.nodes.A, opts: { jobId: `${round / 20 + 1}` } } }
-            : diamond.nodes;
-        await flows.addDAG({ nodes, deps: { B: ["A"], C: ["A"], D: ["B", "C"] } });
-        if (round % 50 === 49) await world.settle();
-      }
-      await world.settle();
-      expect(ran).toHaveLength(800);
-      expect(seen).toHaveLength(200);
-      for (const results of seen) expect([...results].sort()).toEqual(["B", "C"]);
-      for (const queue of ["x", "y", "z"]) expect(await world.flowKeys(queue)).toEqual([]);
-      expect(await world.violations("x", "y", "z")).toEqual([]);
-    },
-    200_000,
-  );
+  it("keeps its order however fast its jobs are, with generated and explicit IDs", {
+    tags: "slow",
+    timeout: 200_000,
+  }, async () => {
+    const world = openFlowWorld();
+    const ran: string[] = [];
+    const seen: (string | undefined)[][] = [];
+    const handler = async (job: WorkerJob, { children }: Context) => {
+      const results = await children.results<string>();
+      ran.push(job.name);
+      if (job.name === "D") seen.push(results.map(({ result }) => result));
+      return job.name;
+    };
+    for (const queue of ["x", "y", "z"]) world.worker(queue, handler, { concurrency: 10 });
+    const flows = world.producer();
+    for (let round = 0; round < 200; round++) {
+      const nodes =
+        round % 20 === 0
+          ? { ...diamond.nodes, A: { ...diamond.nodes.A, opts: { jobId: `${round / 20 + 1}` } } }
+          : diamond.nodes;
+      await flows.addDAG({ nodes, deps: { B: ["A"], C: ["A"], D: ["B", "C"] } });
+      if (round % 50 === 49) await world.settle();
+    }
+    await world.settle();
+    expect(ran).toHaveLength(800);
+    expect(seen).toHaveLength(200);
+    for (const results of seen) expect([...results].sort()).toEqual(["B", "C"]);
+    for (const queue of ["x", "y", "z"]) expect(await world.flowKeys(queue)).toEqual([]);
+    expect(await world.violations("x", "y", "z")).toEqual([]);
+  });
 
   it("releases all parents of a shared job, and rejects a job that already exists", async () => {
     const world = openFlowWorld();
