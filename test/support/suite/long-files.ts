@@ -26,7 +26,7 @@ export const COMPUTING = globs([
   "unit/integrations/**/*.prop",
   "unit/integrations/testing/check/*",
   "unit/storage/embedded/{journal,store}/*",
-  "upgrade/conformance",
+  "upgrade/{conformance,conformance-older-types}",
   "upgrade/transitions/*",
   "workflows/blocking/*",
 ]);
@@ -40,6 +40,8 @@ export const SLOWEST = [
   "upgrade/conformance.long",
   "browser/site.long",
   "journal/fault-stress.long",
+  "upgrade/written-data-older.long",
+  "upgrade/conformance-older-types.long",
   "upgrade/written-data.long",
   "upgrade/fixtures.long",
   "upgrade/mixed-releases.long",
