@@ -1,6 +1,7 @@
 """Exceptions, and the stored form of a handler's error (spec/job-errors.json)."""
 
 import json
+import re
 import traceback
 
 ERROR_BYTES_MAX = 4096
@@ -25,6 +26,9 @@ class UnrecoverableError(Exception):
 def error_text(error: BaseException, depth: int = 0) -> str:
     """Formats an exception so that other clients can read its name, stack and cause."""
     text = f"{type(error).__name__}: {str(error)[:3000]}"
+    if re.search(r"\n[^\S\n]+at .*\Z", text):
+        # An empty line keeps readers from taking the end of the message for stack frames.
+        text += "\n"
     for frame in reversed(traceback.extract_tb(error.__traceback__, limit=-10)):
         text += f"\n    at {frame.name} ({frame.filename}:{frame.lineno})"
     if isinstance(error, EchoMQError):

@@ -38,6 +38,8 @@ const ERRORS_MAX = 20;
 const WORKER_FRAME = /^\s+at (?:HandlerTable\.run |async handler of ")/;
 const EVENT_LOOP_FRAME = /^\s+at .*\(node:internal\/(?:process\/task_queues|timers):/;
 
+const ENDS_LIKE_A_FRAME = /\n[^\S\n]+at [^\n]*$/;
+
 /** How far the search for the innermost cause goes, which also ends a cycle. */
 const CAUSES_SEARCHED = 100;
 
@@ -86,7 +88,10 @@ function describe(
   seen.add(typeof thrown === "object" ? thrown : Symbol());
   const fits = (inner: unknown) => seen.size < ERRORS_MAX && !seen.has(inner);
   const stack = stackLines(thrown, depth === 0 ? Math.max(frames, OWN_FRAMES_MIN) : frames);
-  let text = `${cut(headline(thrown), characters)}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
+  const head = cut(headline(thrown), characters);
+  // Without this empty line, readers would take the end of the message for frames, which redaction leaves visible.
+  const end = typeof thrown === "object" && ENDS_LIKE_A_FRAME.test(head) ? "\n" : "";
+  let text = `${head}${end}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
   // The last level keeps its members, because an `AggregateError` often has no message of its own.
   for (const member of depth <= DEPTH_MAX ? aggregated(thrown) : []) {
     if (fits(member))
@@ -173,10 +178,9 @@ function stackLines(thrown: unknown, frames: number): string {
   const stack = memberOf(thrown, "stack");
   if (typeof stack !== "string") return "";
   const lines: string[] = [];
+  const rest = afterMessage(stack, memberOf(thrown, "message")).slice(0, 64 * 1024);
   // The message may have changed since the stack was captured, so identify frames by their "at" prefix.
-  for (const line of afterMessage(stack, memberOf(thrown, "message"))
-    .slice(0, 64 * 1024)
-    .split("\n")) {
+  for (const line of rest.split("\n")) {
     if (lines.length === frames || WORKER_FRAME.test(line)) break;
     if (/^\s+at /.test(line) && !EVENT_LOOP_FRAME.test(line)) lines.push(line.slice(0, STACK_LINE_CHARACTERS_MAX));
   }

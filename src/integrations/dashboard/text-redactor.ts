@@ -21,12 +21,13 @@ const ERROR_CODE = /^(?:[A-Z_]+|\d{1,3})$/;
  * Where no parentheses enclose the file, only its folders may have spaces, or a whole sentence could pass as its name.
  */
 const STACK_FRAMES = [
-  /^at [\w$.<>#[\] ]+ \((node:[\w/]+|.+\.[cm]?[jt]sx?):\d+:\d+\)$/,
+  /^at [\w$.<>#[\] -]+ \((node:[\w/]+|.+\.[cm]?[jt]sx?):\d+:\d+\)$/,
   /^at (?:async )?(node:[\w/]+|(?:.*[\\/])?[^\s\\/]+\.[cm]?[jt]sx?):\d+:\d+$/,
   /^at [\w<>]+ \((.+\.py):\d+\)$/,
 ];
 const ABSOLUTE_PATH = /^(?:file:\/{2,3})?(?:[A-Za-z]:)?[\\/][^:"<>|?*]+$/;
-const SECOND_PATH = /[\s(][\\/]/;
+/** A second path, or a parenthesis that has already closed the frame. */
+const MORE_THAN_A_PATH = /[\s(][\\/]|^[^(]*\)/;
 
 const HIDDEN_ERROR: StepError = { name: "Error", message: "A call failed in a queue that is not shown" };
 
@@ -118,13 +119,13 @@ export class TextRedactor {
 }
 
 /**
- * A stored error does not mark the end of its message, whose last lines may also begin with "at". To keep those hidden,
- * a file may have spaces only if it is a single absolute path.
+ * Not every client marks the end of a message, whose last lines may also begin with "at". To keep those hidden, a file
+ * may have spaces only if it is a single absolute path.
  */
 function isStackFrame(line: string): boolean {
   return STACK_FRAMES.some((form) => {
     const file = form.exec(line)?.[1];
-    return file !== undefined && (!/\s/.test(file) || (ABSOLUTE_PATH.test(file) && !SECOND_PATH.test(file)));
+    return file !== undefined && (!/\s/.test(file) || (ABSOLUTE_PATH.test(file) && !MORE_THAN_A_PATH.test(file)));
   });
 }
 

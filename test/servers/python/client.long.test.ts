@@ -100,6 +100,17 @@ it("generates the IDs of the test vectors", PATIENT, async () => {
   expect(stdout.trim().split("\n")).toEqual(ids.vectors.valid.map(({ id }) => id));
 });
 
+it("ends a message that looks like a stack frame with an empty line", PATIENT, async () => {
+  const program = `
+from echomq.errors import error_text
+try:
+    raise ValueError("bad\\n    at row (/my secret/a.py:1)")
+except ValueError as error:
+    print(error_text(error), end="")`;
+  const { stdout } = await run(PYTHON, ["-c", program]);
+  expect(stdout).toBe("ValueError: bad\n    at row (/my secret/a.py:1)\n\n    at <module> (<string>:4)");
+});
+
 it("counts a forwarded signal once, and gives a later one its usual effect", PATIENT, async () => {
   const program = `
 import signal, time

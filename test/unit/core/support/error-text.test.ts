@@ -11,7 +11,7 @@ describe("the text of a thrown value", () => {
   });
 
   test("does not repeat a line of the message as a stack frame", () => {
-    const message = "no answer\n    at noon\nor later";
+    const message = "mail: no answer\n    at noon\nor later";
     const stack = `Error: ${message}\n    at send (/app/mail.js:1:2)`;
     expect(errorText({ message, stack })).toBe(stack);
   });

@@ -116,6 +116,8 @@ describe("redaction", () => {
     ["at send (webpack://app/src/mail.ts:10:25)", true],
     ["at <module> (/my app (1)/mail.py:12)", true],
     ["at send (C:\\my app\\mail.py:12)", true],
+    ["at Object.send-mail (/my app/mail.js:10:25)", true],
+    ["at check (/app/a.js) for secret (rules.js:1:2)", false],
     ["at secret in /app/mail.js:1:2", false],
     ["at send (secret in app/mail.js:1:2)", false],
     ["at /orders secret in mail.js:1:2", false],
@@ -136,12 +138,12 @@ describe("redaction", () => {
   });
 
   it("keeps the frames of an error and its cause, but not the lines of their messages that begin with at", () => {
-    const message = "failed\n    at /my secret/upload.js:1:2\nand\n    at /orders secret in mail.js:1:2";
+    const message = "failed: twice\n    at /my secret/upload.js:1:2\nand\n  at /orders got secret, see app/mail.js:1:2";
     const filename = "/my app (1)/mail.js";
     const thrown: unknown = runInNewContext("Error(message, { cause: Error(message) })", { message }, { filename });
     const shown = redactor.error(parseJobError(errorText(thrown)));
-    expect(shown.stack.slice(0, 2)).toEqual(["[redacted]", `at ${filename}:1:1`]);
-    expect(shown.cause?.stack.slice(0, 2)).toEqual(["[redacted]", `at ${filename}:1:25`]);
+    expect(shown.stack[0]).toBe(`at ${filename}:1:1`);
+    expect(shown.cause?.stack[0]).toBe(`at ${filename}:1:25`);
     expect(JSON.stringify(shown)).not.toContain("secret");
   });
 
