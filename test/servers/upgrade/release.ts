@@ -21,7 +21,7 @@ export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
 
 /** The only release whose running processes can share a queue with this checkout. */
-export const LATEST_RELEASE = "0.9.0" satisfies Release;
+export const LATEST_RELEASE = RELEASES.at(-1)!;
 
 export const OLDER_RELEASES = RELEASES.filter((release) => release !== LATEST_RELEASE);
 
