@@ -67,7 +67,9 @@ async function countCosts(options, baseline) {
     () => countOnce(options, countsInstructions),
     (figures) => console.error(`Counting twice more, because of ${figures.join("; ")}`),
   );
-  return { measured, lacking: [], hasFailed: false };
+  const skipped = serverColumns(options.column).filter((column) => skipReason(column) !== undefined);
+  const lacking = skipped.map((column) => `The column ${column.name} was not counted: ${skipReason(column)}.`);
+  return { measured, lacking, hasFailed: false };
 }
 
 /**
@@ -95,9 +97,12 @@ async function countOnce({ column, row }, countsInstructions) {
   };
 }
 
-async function countFeatures(wanted = SERVERS, settings = {}) {
-  const columns = COLUMNS.filter(({ name }) => SERVERS.includes(name) && wanted.includes(name));
-  const usable = columns.filter((column) => skipReason(column) === undefined);
+function serverColumns(wanted = SERVERS) {
+  return COLUMNS.filter(({ name }) => SERVERS.includes(name) && wanted.includes(name));
+}
+
+async function countFeatures(wanted, settings = {}) {
+  const usable = serverColumns(wanted).filter((column) => skipReason(column) === undefined);
   return Object.assign({}, ...(await Promise.all(usable.map(({ name }) => featureCosts(name, settings)))));
 }
 
