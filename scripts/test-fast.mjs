@@ -10,12 +10,14 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { nearestTests } from "./test/nearest-tests.mjs";
+import { isSource, nearestTests } from "./test/nearest-tests.mjs";
 import { describeMissing } from "./test/prerequisites.mjs";
 import { staleWarning } from "./test/stale-generated.mjs";
 import { runVitest } from "./test/vitest.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
+
+const UNREACHED_ADVICE = "Add one, or if it runs in a child process, name its tests: npm run test:fast -- FOLDER";
 
 function gitPaths(command, ...args) {
   return execFileSync("git", [command, "-z", ...args], { cwd: root, encoding: "utf8" })
@@ -27,8 +29,8 @@ const exists = (path) => existsSync(join(root, path));
 
 function editedFiles() {
   const untracked = gitPaths("ls-files", "--others", "--exclude-standard");
-  const uncommitted = [...gitPaths("diff", "--name-only", "HEAD"), ...untracked];
-  return uncommitted.length > 0 ? uncommitted : gitPaths("show", "--name-only", "--format=", "HEAD");
+  const uncommitted = [...gitPaths("diff", "--name-only", "--no-renames", "HEAD"), ...untracked];
+  return uncommitted.length > 0 ? uncommitted : gitPaths("show", "--name-only", "--no-renames", "--format=", "HEAD");
 }
 
 function build() {
@@ -44,9 +46,18 @@ function compiledUrl(path) {
 
 /** A file of types, imports and re-exports has nothing that a test could run. The compiler has checked it. */
 function hasCode(path) {
-  if (!/^src\/(?!entry\/).*\.c?[jt]s$/.test(path) || !exists(path) || !existsSync(compiledUrl(path))) return false;
+  if (!isSource(path) || !/\.c?[jt]s$/.test(path) || !exists(path) || !existsSync(compiledUrl(path))) return false;
   const notCode = /\/\*.*?\*\/|\/\/[^\n]*|^(?:import |export [{*])[^;]*;/gms;
   return readFileSync(compiledUrl(path), "utf8").replaceAll(notCode, "").trim() !== "";
+}
+
+/** Coverage cannot show who reads a constant, so a file of constants also needs the tests of its importers. */
+function isReached({ path, groups }, results) {
+  const { href } = compiledUrl(path);
+  const hasRunImporters = groups.length <= 1;
+  return results.some(({ reached }) =>
+    reached.some(({ url, isCalled }) => url === href && (isCalled || hasRunImporters)),
+  );
 }
 
 /** Runs the groups of tests, nearest first, until one fails or all edited code has run. Returns each run's result. */
@@ -69,10 +80,9 @@ async function runNearest(edited) {
       results.push(await runVitest({ root, isLong: false, filters, env: { ECHOMQ_REACHED: "1" } }));
       if (results.at(-1).failed > 0) return results;
     }
-    const reached = new Set(results.flatMap((result) => result.reached));
-    waiting = waiting.filter(({ path }) => hasCode(path) && !reached.has(compiledUrl(path).href));
+    waiting = waiting.filter((file) => hasCode(file.path) && !isReached(file, results));
   }
-  const failures = waiting.map(({ path }) => `${path}: no quick test runs its code, unless in a child process`);
+  const failures = waiting.map(({ path }) => `${path}: no quick test runs its code. ${UNREACHED_ADVICE}`);
   return [...results, { passed: 0, failures, missing: [] }];
 }
 

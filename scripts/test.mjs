@@ -81,11 +81,13 @@ async function main() {
   await Promise.all([server, runGroup("style"), runGroup("other")]);
   if (isWanted("releases")) add(total, await runStep(RELEASES, RELEASES_LIMIT));
   await native.built;
+  const countBefore = countOf(total);
   for (const run of plan.runs) {
     add(total, await (plan.suite === "explore" ? explore(run) : runVitest(run)));
     // The Rust checks compute too, so they must end before the real-time files start.
     await native.results;
   }
+  if (isWanted("vitest") && countOf(total) === countBefore) add(total, failureOf("vitest: no test ran"));
   for (const result of await native.results) add(total, result);
   const lines = total.failed === 0 ? listed("skip", total.skips) : listed("FAIL", shortened(total.failures));
   for (const line of [...lines, ...describeMissing(total.missing)]) console.log(line);
@@ -109,6 +111,14 @@ async function explore(run) {
   const result = await runVitest({ ...run, env: { ...run.env, ECHOMQ_SEED: seed } });
   console.log(`ran with seed ${seed}; ${again}`);
   return result;
+}
+
+function countOf({ passed, failed, skipped }) {
+  return passed + failed + skipped;
+}
+
+function failureOf(text) {
+  return { passed: 0, failed: 1, skipped: 0, failures: [text], skips: [] };
 }
 
 function add(total, { passed, failed, skipped, leftOut = 0, failures, skips, missing = [] }) {
@@ -156,7 +166,7 @@ async function runStep([name, claim, ...command], { lacking, ...limits } = {}) {
   if (!isGood || name === "server") console.log(output.trimEnd().replaceAll(/^/gm, "     "));
   if (lack !== undefined) return lack;
   if (isGood) return { passed: 1, failed: 0, skipped: 0, failures: [], skips: [] };
-  return { passed: 0, failed: 1, skipped: 0, failures: [`${name}: ${claim}`], skips: [] };
+  return failureOf(`${name}: ${claim}`);
 }
 
 function capture(command, { limitMs = STEP_MS } = {}) {

@@ -48,8 +48,9 @@ export function nearestTests(root, paths) {
       : [[...ofFolder(path), ...importing(path)]];
 }
 
-function isSource(path) {
-  return path.startsWith("src/");
+/** The files in `src/entry/` only re-export, and only the tests of the package load them. */
+export function isSource(path) {
+  return path.startsWith("src/") && !path.startsWith("src/entry/");
 }
 
 /** Returns a function that lists the files which import a file directly. */

@@ -40,9 +40,10 @@ const CHECKS = [
 export function planOf(root, args) {
   const { values, positionals: paths } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
   const { suite, shard, only } = values;
-  const { filesOf, runs, minutes, tagsFilter, isLong = false, hasChecks = false } = SUITES[suite];
+  checkName("suite", suite, Object.keys(SUITES));
+  const { runs, minutes, tagsFilter, isLong = false, hasChecks = false } = SUITES[suite];
   const { index, count } = parseShard(shard ?? "1/1");
-  const matching = filesMatching(root, filesOf(root), paths);
+  const matching = filesMatching(root, suite, paths);
   // Neighbours in a folder take similar times, so dealing them out in turn gives shards of similar length.
   const files = matching.sort().filter((_, at) => at % count === index - 1);
   if (files.length === 0) throw new Error(`Shard ${index}/${count} has no test file. Use fewer shards.`);
@@ -56,10 +57,15 @@ export function planOf(root, args) {
     ...(isChecked && count === 1 ? ["releases"] : []),
     "vitest",
   ];
+  for (const step of steps) checkName("step", step, ["server", "build", "native", ...CHECKS, "releases", "vitest"]);
   // Vitest runs all quick files by default, and would need seconds to match a list of them.
   const filters = suite === "quick" && paths.length === 0 && count === 1 ? [] : files;
   const run = { root, isLong, filters, tagsFilter, limitMs: minutes * 60_000 };
   return { suite, isLong, steps, runs: steps.includes("vitest") ? runs.map((env) => ({ ...run, env })) : [] };
+}
+
+function checkName(kind, name, names) {
+  if (!names.includes(name)) throw new Error(`There is no ${kind} "${name}". Use one of: ${names.join(", ")}.`);
 }
 
 function parseShard(text) {
@@ -69,11 +75,12 @@ function parseShard(text) {
 }
 
 /** As in Vitest, an argument selects each file whose path contains it. */
-function filesMatching(root, files, paths) {
+function filesMatching(root, suite, paths) {
+  const files = SUITES[suite].filesOf(root);
   const matches = paths.flatMap((path) => {
     const part = isAbsolute(path) ? relative(root, path) : normalize(path);
     const found = files.filter((file) => file.includes(part));
-    if (found.length === 0) throw new Error(`No test file of this suite matches "${path}".`);
+    if (found.length === 0) throw new Error(`No file of the ${suite} suite matches "${path}".`);
     return found;
   });
   return paths.length === 0 ? files : [...new Set(matches)];

@@ -3,9 +3,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** The tag on a test or a suite, or in a comment for the whole file. */
-const SLOW_TAG = /\btags:[^}]*"slow"|@module-tag\s+slow/;
-
 const isLong = (path) => path.endsWith(".long.test.ts");
 
 /** The files of `npm test`, including the tests of types. */
@@ -13,9 +10,9 @@ export function quickFiles(root) {
   return testFiles(root, "test").filter((path) => !isLong(path));
 }
 
-/** The quick files in which some tests have the tag `slow`, or all do. */
+/** The files of `npm run test:slow`. Only loading a file shows for certain which of its tests have the tag. */
 export function slowFiles(root) {
-  return quickFiles(root).filter((path) => SLOW_TAG.test(readFileSync(join(root, path), "utf8")));
+  return quickFiles(root).filter((path) => path.endsWith(".test.ts"));
 }
 
 /** The files of `npm run test:long`. Those that need the newest outside packages have a command of their own. */

@@ -1,4 +1,4 @@
-/** Runs the conformance suite on the oldest supported Redis. `server-versions.long.test.ts` runs all of it. */
+/** Runs the conformance suite on the oldest supported Redis. `server-versions.long.test.ts` covers other versions. */
 
 import { condaServer } from "../../support/server/conda-server.ts";
 import { describeShortSuite } from "./describe-suite.ts";

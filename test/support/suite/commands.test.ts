@@ -1,5 +1,5 @@
 /**
- * Runs `npm test`, `npm run test:slow` and `npm run test:fast` in a small project with this repository's scripts.
+ * Runs the test commands in a small project with this repository's scripts.
  *
  * @module-tag slow
  */
@@ -22,11 +22,20 @@ const COPIED = [
   "test/support/random",
 ];
 
-const compilerOptions = { rootDir: ".", outDir: "../dist", module: "nodenext", lib: ["es5"], types: [] };
+const compilerOptions = {
+  rootDir: ".",
+  outDir: "../dist",
+  module: "nodenext",
+  lib: ["es5"],
+  types: [],
+  rewriteRelativeImportExtensions: true,
+};
 
 function testFile(source: string, body: string): string {
   return `import { expect, it } from "vitest";\nimport * as source from "${source}";\n${body}`;
 }
+
+const LONG_TEST = testFile("node:path", 'it("joins", () => expect(source.join("a", "b")).toBe("a/b"));');
 
 /** The tests beside `count.ts` load it, but only a test in another folder calls it. */
 const FILES = {
@@ -35,13 +44,28 @@ const FILES = {
   "test/support/server/global-setup.ts": "export function setup() {}",
   "src/tsconfig.json": JSON.stringify({ compilerOptions }),
   "src/features/lane/count.ts": "export const ones = [0].map(() => 1);\nexport const next = (n: number) => n + 1;",
-  "src/features/lane/lane.ts": 'export * from "./count.js";\nexport const name = () => "lane";',
+  "src/features/lane/lane.ts":
+    'export * from "./count.ts";\nexport * from "./limits.ts";\nexport const name = () => "lane";',
   "src/features/lane/types.ts": "/** A name. */\nexport type Name = string;",
   "src/features/lane/unused.ts": "export const unused = () => 1;",
   "test/unit/features/lane/lane.test.ts": testFile(
     "../../../../src/features/lane/lane.ts",
-    'it("has a name", () => expect(source.name()).toBe("lane"));',
+    `it("has a name", async () => {
+       await import("../../../../src/features/lane/unused.ts");
+       expect(source.name()).toBe("lane");
+     });`,
   ),
+  "src/features/lane/limits.ts": "export const LIMIT = 1;",
+  "src/features/queue/queue.ts": 'import { LIMIT } from "../lane/limits.ts";\nexport const limit = () => LIMIT;',
+  "test/unit/features/queue/queue.test.ts": testFile(
+    "../../../../src/features/queue/queue.ts",
+    'it("has a limit", { tags: "slow" }, () => expect(source.limit()).toBe(1));',
+  ),
+  "test/support/suite/core.txt":
+    "# One file that computes, and one in real time.\ncheckers/lanes/memory\nservers/kill\n",
+  "test/checkers/lanes/memory.long.test.ts": LONG_TEST,
+  "test/servers/kill.long.test.ts": LONG_TEST,
+  "test/servers/soak.long.test.ts": LONG_TEST,
   "test/servers/world.ts": 'export { next } from "../../src/features/lane/lane.ts";',
   "test/servers/far.test.ts": testFile(
     "./world.ts",
@@ -72,14 +96,27 @@ function setup() {
   return { cwd, env, run, edit };
 }
 
-it("npm test says that it left out a slow test, which test:slow runs", () => {
+it("npm test says that it left out the slow tests, which test:slow runs", () => {
   const { run, edit } = setup();
   edit("src/features/lane/count.ts", "n + 1", "n + 2");
   const quick = run("scripts/test.mjs", "--only=vitest");
   expect(quick).toMatchObject({ status: 0, lastLine: "2 passed, 0 failed, 1 skipped" });
-  expect(quick.stdout).toContain("Left out: 1 slow test (npm run test:slow)");
+  expect(quick.stdout).toContain("Left out: 2 slow tests (npm run test:slow)");
   const slow = run("scripts/test.mjs", "--suite=slow", "--only=vitest");
-  expect(slow).toMatchObject({ status: 1, lastLine: "0 passed, 1 failed" });
+  expect(slow).toMatchObject({ status: 1, lastLine: "1 passed, 1 failed" });
+});
+
+it("npm test fails if it has left out every test that was asked for", () => {
+  const { status, stdout } = setup().run("scripts/test.mjs", "--only=vitest", "features/queue");
+  expect(stdout).toContain("FAIL vitest: no test ran");
+  expect(status).toBe(1);
+});
+
+it.each([
+  { suite: "core", lastLine: "2 passed, 0 failed" },
+  { suite: "long", lastLine: "3 passed, 0 failed" },
+])("test:$suite runs each of its files once", ({ suite, lastLine }) => {
+  expect(setup().run("scripts/test.mjs", `--suite=${suite}`, "--only=vitest")).toMatchObject({ status: 0, lastLine });
 });
 
 it("npm test prints its progress into a pipe while a test is still running", async () => {
@@ -89,7 +126,7 @@ it("npm test prints its progress into a pipe while a test is still running", asy
   edit("test/servers/far.test.ts", 'it.skip("is skipped")', `import { existsSync } from "node:fs";\n${waiting}`);
   const child = spawn(process.execPath, ["scripts/test.mjs", "--only=vitest"], { cwd, env });
   createInterface(child.stdout).on("line", (line) => {
-    if (line.includes("1 of 2 files done (2 tests passed, 0 failed)")) writeFileSync(join(cwd, "seen"), "");
+    if (line.includes("2 of 3 files done (2 tests passed, 0 failed)")) writeFileSync(join(cwd, "seen"), "");
   });
   await once(child, "close");
   expect(child.exitCode).toBe(0);
@@ -111,17 +148,25 @@ describe("test:fast", () => {
     expect(status).toBe(1);
   });
 
-  it("fails if no test runs the edited file", () => {
+  it("finds an off-by-one in a constant that another folder uses", () => {
     const { run, edit } = setup();
+    edit("src/features/lane/limits.ts", "1", "2");
+    expect(run("scripts/test-fast.mjs").stdout).toContain("FAIL test/unit/features/queue/queue.test.ts > has a limit");
+  });
+
+  it("fails if no test runs an edited or a new file", () => {
+    const { cwd, run, edit } = setup();
     edit("src/features/lane/unused.ts", "1", "2");
+    cpSync(join(cwd, "src/features/lane/unused.ts"), join(cwd, "src/features/lane/new.ts"));
     const { status, stdout } = run("scripts/test-fast.mjs");
     expect(stdout).toContain("FAIL src/features/lane/unused.ts: no quick test runs its code");
+    expect(stdout).toContain("FAIL src/features/lane/new.ts: no quick test runs its code");
     expect(status).toBe(1);
   });
 
-  it("runs the tests that use an edited helper", () => {
-    const { run, edit } = setup();
-    edit("test/servers/world.ts", "{ next }", "*");
-    expect(run("scripts/test-fast.mjs")).toMatchObject({ status: 0, lastLine: "2 passed, 0 failed" });
+  it("runs the tests that use a helper, also after it has been renamed", () => {
+    const { cwd, env, run } = setup();
+    execFileSync("git", ["mv", "test/servers/world.ts", "test/servers/other.ts"], { cwd, env });
+    expect(run("scripts/test-fast.mjs").stdout).toContain("FAIL test/servers/far.test.ts");
   });
 });

@@ -10,14 +10,6 @@ const LONG = FILES.filter((path) => path.endsWith(".long.test.ts") && !path.incl
 const filesOf = (...args: string[]) => planOf(root, args).runs[0]!.filters;
 const stepsOf = (...args: string[]) => planOf(root, args).steps;
 
-it("test:slow loads every file that tags a test, so it runs all that npm test leaves out", () => {
-  const tagging = FILES.filter((path) => /\btags: \[?"slow"|@module-tag\s/.test(readText(path)));
-  expect(planOf(root, []).runs).toMatchObject([{ tagsFilter: "!slow", filters: [] }]);
-  expect(planOf(root, ["--suite=slow"]).runs).toMatchObject([
-    { tagsFilter: "slow", filters: expect.arrayContaining(tagging) },
-  ]);
-});
-
 describe("the core", () => {
   it("names only long files that exist, each once", () => {
     const core = filesOf("--suite=core");
@@ -57,11 +49,13 @@ describe("the long suite", () => {
   });
 
   it.each([
-    ["servers/crash servers/crahs", 'No test file of this suite matches "servers/crahs"'],
+    ["servers/crash servers/crahs", 'No file of the long suite matches "servers/crahs"'],
     ["--shard=7/6", "as in --shard=2/6"],
     ["--shard=0/6", "as in --shard=2/6"],
     ["--shard=2", "as in --shard=2/6"],
     ["crash/kill-worker --shard=2/2", "Shard 2/2 has no test file"],
+    ["--only=vitset", 'There is no step "vitset"'],
+    ["--suite=lnog", 'There is no suite "lnog"'],
     ["--shards=2/6", "Unknown option '--shards'"],
   ])("rejects %s", (line, message) => {
     expect(() => filesOf("--suite=long", ...line.split(" "))).toThrow(message);

@@ -22,19 +22,22 @@ const hasRun = ({ ranges }: Profiler.FunctionCoverage) => ranges[0]!.count > 0;
 const isTopLevel = ({ functionName, ranges }: Profiler.FunctionCoverage) =>
   functionName === "" && ranges[0]!.startOffset === 0;
 
-const reached: string[] = [];
+const reached: { url: string; isCalled: boolean }[] = [];
 
-async function note(isReached: (functions: Profiler.FunctionCoverage[]) => boolean): Promise<void> {
+/** Notes the modules whose functions a test has called, and those that have none left to call, such as constants. */
+async function note(phase: "imports" | "tests"): Promise<void> {
   const { result } = await thread.coverageSession!.post("Profiler.takePreciseCoverage");
-  reached.push(...result.filter(({ functions }) => isReached(functions)).map(({ url }) => url));
+  for (const { url, functions } of result) {
+    const isCalled = phase === "tests" && functions.some((one) => hasRun(one) && !isTopLevel(one));
+    if (isCalled || functions.every(hasRun)) reached.push({ url, isCalled });
+  }
 }
 
-// An import counts only if it leaves no function to call, as in a module of constants.
-beforeAll(() => note((functions) => functions.every(hasRun)));
+beforeAll(() => note("imports"));
 
 /* oxlint-disable no-empty-pattern -- Vitest requires a pattern for the fixtures */
 // biome-ignore lint/correctness/noEmptyPattern: Vitest requires a pattern for the fixtures
 afterAll(async ({}, file) => {
-  await note((functions) => functions.every(hasRun) || functions.some((one) => hasRun(one) && !isTopLevel(one)));
+  await note("tests");
   Object.assign(file.meta, { reached });
 });
