@@ -7,6 +7,7 @@
  */
 
 import { existsSync, readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { defineConfig, type Plugin } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
@@ -24,7 +25,8 @@ const PARTS = new Map([
   ["real-time", { include: LONG, exclude: COMPUTING, maxWorkers: 4 }],
 ]);
 const EVERY_FILE = ["test/**/*.test.ts"];
-const QUICK = { include: EVERY_FILE, exclude: LONG, maxWorkers: 3 };
+// Each thread compiles the source again, so a third one pays off only if it has a core.
+const QUICK = { include: EVERY_FILE, exclude: LONG, maxWorkers: availableParallelism() > 2 ? 3 : 2 };
 const UNDIVIDED = { include: all ? EVERY_FILE : LONG, exclude: [], maxWorkers: 4 };
 const selected = long ? (PARTS.get(process.env["ECHOMQ_PART"] ?? "") ?? UNDIVIDED) : QUICK;
 

@@ -45,6 +45,7 @@ export const SLOWEST = [
   "upgrade/written-data.long",
   "upgrade/fixtures.long",
   "upgrade/mixed-releases.long",
+  "access/features.long",
   "conformance/valkey.long",
   "conformance/serve-clients.long",
   "conformance/valkey-clients.long",
