@@ -26,7 +26,7 @@ it("resumes after any event", async () => {
   for (const [at, [id]] of all.entries()) expect(await after(id)).toEqual(all.slice(at + 1));
 });
 
-it("keeps at least maxLen changes and trims older ones", async () => {
+it("keeps at least maxLen changes and trims older ones", { tags: "slow" }, async () => {
   vi.useFakeTimers({ toFake: ["Date"] });
   const { queue, add, after } = open("trim");
   await queue.waitUntilReady();

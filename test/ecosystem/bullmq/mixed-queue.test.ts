@@ -23,7 +23,7 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     return { app, queue, worker, connection };
   }
 
-  it("a BullMQ producer gets the result of a flow from an EchoMQ worker", async () => {
+  it("a BullMQ producer gets the result of a flow from an EchoMQ worker", { tags: "slow" }, async () => {
     const { app, worker } = open("flow");
     const events = app.events();
     await events.waitUntilReady();

@@ -64,7 +64,7 @@ it("an order whose key is too old can be completed by hand", { tags: "slow" }, a
   expect([seconds.length, await queue.getState(id)]).toEqual([calls, "completed"]);
 });
 
-it("a step that bounds its calls makes five, and more only after fromStep", async () => {
+it("a step that bounds its calls makes five, and more only after fromStep", { tags: "slow" }, async () => {
   const world = createTestWorld();
   onTestFinished(() => world.close());
   const shop = defineShop();

@@ -147,7 +147,7 @@ it("rejects a dashboard for a folder without a store, and creates nothing", asyn
   expect(existsSync(join(folder, "typo"))).toBe(false);
 });
 
-it("ignores whitespace after a folder's path, unless a folder has that name", async () => {
+it("ignores whitespace after a folder's path, unless a folder has that name", { tags: "slow" }, async () => {
   const addTo = (path: string) => run(["add", "mail", "n", "--url", `file:${folder}/spaces/${path}`]);
   mkdirSync(join(folder, "spaces", "old "), { recursive: true });
   for (const path of ["jobs\r", "jobs ", "jobs?fsync=no\n", "old "]) expect((await addTo(path)).code).toBe(0);

@@ -251,7 +251,7 @@ describe("obliterate", () => {
     expect(await engine.command(["KEYS", "emq:{mail}:*"])).toEqual([]);
   });
 
-  it("shows progress, and can be rerun after Ctrl-C", async () => {
+  it("shows progress, and can be rerun after Ctrl-C", { tags: "slow" }, async () => {
     const { queue, engine, run, openEngine } = setupStore();
     await queue.addBulk(Array.from({ length: 1200 }, (_, n) => ({ name: "welcome", data: n })));
     const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" }, skipsRedraws: true });

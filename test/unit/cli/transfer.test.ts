@@ -144,7 +144,7 @@ describe("export and import", () => {
     expect(existsSync(`${path}.part`)).toBe(false);
   });
 
-  it("explain how to resume an interrupted import", async () => {
+  it("explain how to resume an interrupted import", { tags: "slow" }, async () => {
     const { source, target } = setup();
     await source.queue.addBulk(Array.from({ length: 350 }, () => ({ name: "a", data: 1 })));
     const { out } = await source.run(["export", "mail"]);

@@ -21,17 +21,21 @@ async function setup() {
 }
 
 describe("a rejected login", () => {
-  it.each(["", "?client=ioredis&protocol=3"])("names the missing colon in redis://PASSWORD@host%s", async (query) => {
-    const server = await startServer({ tcp: true });
-    onTestFinished(() => server.stop());
-    const open = (login: string) => openEngine({ connection: `redis://${login}@127.0.0.1:${server.port}${query}` });
-    const error = String(await open("s3cret").ready().catch(String));
-    expect(error).toContain("redis://:PASSWORD@host");
-    expect(error).not.toContain("s3cret");
-    await expect(open("app:wrong").ready()).rejects.toThrow("Check the connection's username and password");
-    // A user that needs no password still connects.
-    expect(await open("default").command(["PING"])).toBe("PONG");
-  });
+  it.each(["", "?client=ioredis&protocol=3"])(
+    "names the missing colon in redis://PASSWORD@host%s",
+    { tags: "slow" },
+    async (query) => {
+      const server = await startServer({ tcp: true });
+      onTestFinished(() => server.stop());
+      const open = (login: string) => openEngine({ connection: `redis://${login}@127.0.0.1:${server.port}${query}` });
+      const error = String(await open("s3cret").ready().catch(String));
+      expect(error).toContain("redis://:PASSWORD@host");
+      expect(error).not.toContain("s3cret");
+      await expect(open("app:wrong").ready()).rejects.toThrow("Check the connection's username and password");
+      // A user that needs no password still connects.
+      expect(await open("default").command(["PING"])).toBe("PONG");
+    },
+  );
 
   it("names it in a cluster's URL too", async () => {
     const { port } = await startFakeServer(([name]) => (name === "AUTH" ? "-WRONGPASS no\r\n" : "-NOAUTH no\r\n"));
@@ -47,7 +51,7 @@ describe("a rejected login", () => {
     expect(engine.whyDown?.message).toContain("sentinelPassword is missing or wrong");
   });
 
-  it("is retried on a reconnect", async () => {
+  it("is retried on a reconnect", { tags: "slow" }, async () => {
     const { user, setPassword, disconnect } = await setup();
     const engine = openEngine({ connection: { ...user, password: "first" } });
     await engine.ready();
@@ -84,7 +88,7 @@ describe("a credentials function", () => {
     expect(await engine.command(["ACL", "WHOAMI"])).toBe("app");
   });
 
-  it("is retried after an error or a malformed result, which is never printed", async () => {
+  it("is retried after an error or a malformed result, which is never printed", { tags: "slow" }, async () => {
     const { user } = await setup();
     let next = (): unknown => Promise.reject(new Error("token service down"));
     const engine = openEngine({ connection: { url: user.url, credentials: () => next() as never } });

@@ -83,7 +83,7 @@ it("a worker that starts on a nearly full server gives them up although no job d
   expect(await size()).toBe(10_000);
 });
 
-it("a count that the user has chosen is exact, and deletes in silence", async () => {
+it("a count that the user has chosen is exact, and deletes in silence", { tags: "slow" }, async () => {
   const { worker, fail, size, isAllowed, logged } = await setup({ removeOnFail: 10_000 });
   await fail(30);
   await worker.close();

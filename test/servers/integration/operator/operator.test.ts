@@ -47,7 +47,7 @@ async function addMany(queue: Queue, count: number, laneOf?: (at: number) => str
 }
 
 describe("a pause", () => {
-  it("lets no job added after it start until the queue is resumed", async () => {
+  it("lets no job added after it start until the queue is resumed", { tags: "slow" }, async () => {
     const { queue, worker } = setup("pb-160");
     const started: unknown[] = [];
     const workers = [1, 2, 3].map(() => worker((data) => started.push(data), { concurrency: 5 }));

@@ -33,7 +33,7 @@ describe.each(["embedded", "Valkey"])("on %s", (engine) => {
     return { queue, connection, find, failed };
   }
 
-  it("lists every job of every lane once, whatever the page size and budget", async () => {
+  it("lists every job of every lane once, whatever the page size and budget", { tags: "slow" }, async () => {
     const { queue, find } = setup();
     const lanes = [{}, { lane: "a:b" }, { lane: "zürich %" }, { lane: "c" }, { delay: 3_600_000 }];
     const jobs = await queue.addBulk(

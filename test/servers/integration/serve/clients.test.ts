@@ -46,7 +46,7 @@ describe("the EchoMQ client", () => {
     },
   );
 
-  it("runs any number of queues and workers from a URL on three sockets", async () => {
+  it("runs any number of queues and workers from a URL on three sockets", { tags: "slow" }, async () => {
     const { server } = await setup({ port: 0 });
     await runClasses(server.url, "classes");
     const names = Array.from({ length: 10 }, (_, at) => `many-${at}`);
@@ -65,7 +65,7 @@ describe("the EchoMQ client", () => {
     await liveWorkflows((await setup({ port: 0 })).server.url);
   });
 
-  it("runs flows, events and streams with no doctor findings", async () => {
+  it("runs flows, events and streams with no doctor findings", { tags: "slow" }, async () => {
     const { server, engine } = await setup({ port: 0 });
     const connection = { url: server.url, client: "ioredis", protocol: 3 } as const;
     const done: string[] = [];

@@ -134,7 +134,7 @@ describe("clients blocked on a group", () => {
 });
 
 describe("a blocking command", () => {
-  it("ends at its timeout, and never without one", async () => {
+  it("ends at its timeout, and never without one", { tags: "slow" }, async () => {
     const { wait, ports, blocked } = await setup();
     const [short, long] = await wait(
       ["BLPOP", "l", "1.5"],

@@ -98,7 +98,7 @@ describe.each(LIBRARIES)("a supplied %s client", (_name, make) => {
     expect(await client.get("n")).toBeNull();
   });
 
-  it("keeps working through the reconnects that its owner configured", async () => {
+  it("keeps working through the reconnects that its owner configured", { tags: "slow" }, async () => {
     const client = await setup();
     const engine = openEngine({ connection: client });
     await engine.ready();

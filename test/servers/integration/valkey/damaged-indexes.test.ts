@@ -8,7 +8,9 @@ const BASE = "emq:{q}:";
 const TURN_KEYS = ["pending", "active", "schedule", "wake", ""].map((type) => BASE + type);
 const [FIRST, SECOND] = ["JOB00000000001", "JOB00000000002"];
 
-it("a damaged worker registry or tag index stops neither a completion nor a claim from a lane", async () => {
+it("a damaged worker registry or tag index stops neither a completion nor a claim from a lane", {
+  tags: "slow",
+}, async () => {
   const server = await ownServer();
   const turn = (...runs: string[]) =>
     server.command("EVAL", SCRIPTS.TURN.text, "5", ...TURN_KEYS, "w", "60000", "1", ...runs);

@@ -34,7 +34,7 @@ async function setup(server: Pick<TestServer, "url">) {
 const EMPTY = "The server has lost its data, including any jobs, schedulers and limits";
 const gone = (what: string) => `The ${what} of the queue "mail" are gone after a reconnect`;
 
-it("warns in a process that has stored nothing", async () => {
+it("warns in a process that has stored nothing", { tags: "slow" }, async () => {
   const server = await ownServer();
   expect(await (await setup(server)).survive(() => server.restart())).toEqual([EMPTY]);
 });
@@ -102,7 +102,7 @@ it("is silent if the data has survived, or if this process removed it", { tags: 
 
 const OLDER = "The server has older data than before the reconnect";
 
-it("warns in a producer whose IDs were reserved after the snapshot", async () => {
+it("warns in a producer whose IDs were reserved after the snapshot", { tags: "slow" }, async () => {
   const server = await ownServer();
   const { queue, survive } = await setup(server);
   await server.command("SAVE");

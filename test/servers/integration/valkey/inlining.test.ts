@@ -103,7 +103,9 @@ it("leaves no call of a short function or of one with a single caller", () => {
   }
 });
 
-it("inlines a function tagged @inline everywhere, with only the branch that each call takes", async () => {
+it("inlines a function tagged @inline everywhere, with only the branch that each call takes", {
+  tags: "slow",
+}, async () => {
   const move = `(a,b,c)if b.kind=="rare"then \`rare(a)elseif b.kind=="usual"then a[#a+1]=math.max(b.at,unpack(c))end ${"a[#a+1]=#a ".repeat(30)}end`;
   const definitions = {
     main: "()local a={}`move(a,`usual(1),{5,#a})`move(a,`usual(9),{})return a end",

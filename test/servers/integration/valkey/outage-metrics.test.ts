@@ -8,7 +8,9 @@ import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.
 import { until } from "../../../support/until.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
 
-it("counts a connection as down from its start until it is ready, and from an outage until it is closed", async () => {
+it("counts a connection as down from its start until it is ready, and from an outage until it is closed", {
+  tags: "slow",
+}, async () => {
   const metrics = prometheusMetrics();
   onTestFinished(() => metrics.stop());
   const countDown = async () => Number(/^echomq_process_connections_down (\d+)$/m.exec(await metrics.text())![1]);

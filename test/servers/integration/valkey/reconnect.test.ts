@@ -19,7 +19,7 @@ describe.each(WAYS)("connections with %s", (_name, way) => {
     return { engine, ports };
   };
 
-  it("serve calls again after a killed socket, and report their state", async () => {
+  it("serve calls again after a killed socket, and report their state", { tags: "slow" }, async () => {
     const { engine } = await setup();
     const states: string[] = [];
     engine.onState((state) => states.push(state));
@@ -70,7 +70,7 @@ describe.each(WAYS)("connections with %s", (_name, way) => {
     expect(ports.logger.messages("info").at(-1)).toMatch(/^Connected to .+ again/);
   });
 
-  it("fail calls at once while disconnected, if so configured", async () => {
+  it("fail calls at once while disconnected, if so configured", { tags: "slow" }, async () => {
     await setup();
     const engine = openEngine({ connection: { ...way, url: server().url }, offline: "fail" });
     await engine.ready();

@@ -35,7 +35,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
   const blocked = () => blockedLines(server());
   const untilBlocked = (count = 1) => until(async () => (await blocked()).length === count);
 
-  it("delivers a signal once to an armed waiter", async () => {
+  it("delivers a signal once to an armed waiter", { tags: "slow" }, async () => {
     const { listen } = await setup();
     const { counter, handle } = listen("q");
     handle.arm();

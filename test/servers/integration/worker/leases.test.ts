@@ -78,7 +78,7 @@ describe("expired leases", () => {
     expect(await checkInvariants(test.engine, test.name)).toEqual([]);
   });
 
-  it("are each recovered once by twenty concurrent sweepers", async () => {
+  it("are each recovered once by twenty concurrent sweepers", { tags: "slow" }, async () => {
     const test = setup("sweepers");
     const ids = await expired(test, 1000);
     const engines = Array.from({ length: 20 }, () => new WorkerSetup(server(), test.name));

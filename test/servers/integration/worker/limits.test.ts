@@ -29,7 +29,9 @@ class Tally {
 }
 
 describe("queue limits", () => {
-  it("hold across four processes and let all jobs finish, even if they change meanwhile", async () => {
+  it("hold across four processes and let all jobs finish, even if they change meanwhile", {
+    tags: "slow",
+  }, async () => {
     const test = setup("ceiling");
     const tally = new Tally();
     await test.queue.setLimits({ concurrency: 3 });

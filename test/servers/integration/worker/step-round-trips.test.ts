@@ -62,7 +62,7 @@ it("steps of different jobs that end in one turn of the event loop are stored in
   expect(calls.join(" ")).toContain("SSAVE SSAVE SSAVE");
 });
 
-it("an ask that is answered at once costs at most nine script calls", async () => {
+it("an ask that is answered at once costs at most nine script calls", { tags: "slow" }, async () => {
   const { queue, calls } = setup("asked", async (_, { step }) => {
     await step.version(1);
     for (let at = 0; ; at++) await step.reply(`reply-${at}`, await step.wait(`ask-${at}`, { for: "go" }), at);

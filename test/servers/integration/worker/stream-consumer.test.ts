@@ -50,7 +50,7 @@ describe.each(WAYS)("streams with %s", (_name, way) => {
     for (const consumer of consumers) await consumer.close();
   });
 
-  it("resume after all connections break, with and without a group", async () => {
+  it("resume after all connections break, with and without a group", { tags: "slow" }, async () => {
     const { stream, consume } = await setup();
     const handled: string[] = [];
     const consumer = consume(handled);

@@ -49,7 +49,7 @@ describe("completion bash", () => {
     expect(complete("--v")).toEqual(["--version"]);
   });
 
-  it("offers state names where one belongs, skipping options and their values", async () => {
+  it("offers state names where one belongs, skipping options and their values", { tags: "slow" }, async () => {
     const { complete } = await setupBash();
     const states = ["pending", "active", "scheduled", "awaiting_children", "dead", "completed"];
     expect(complete("jobs", "mail", "")).toEqual(states);

@@ -76,7 +76,7 @@ describe("a remotely paused worker", () => {
     expect(await world.violations()).toEqual([]);
   });
 
-  test("stays paused through a long outage", async () => {
+  test("stays paused through a long outage", { tags: "slow" }, async () => {
     const { world, queue, paused } = setup();
     let ran = 0;
     const worker = world.worker(

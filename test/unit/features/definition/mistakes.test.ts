@@ -76,7 +76,7 @@ describe("a wait", () => {
   });
 });
 
-it("middleware that blocks a replay is not also logged as having failed after the run", async () => {
+it("middleware that blocks a replay is not also logged as having failed after the run", { tags: "slow" }, async () => {
   const world = openWorld();
   let isDown = false;
   const loadTenant: Middleware = (_job, _context, next) => (isDown ? Promise.reject(new Error("no database")) : next());

@@ -28,7 +28,7 @@ describe("a message", () => {
   it.for([
     ["10s", "10s"],
     ["6h", "1h"],
-  ] as const)("that an old worker has had for %s is read within %s", async ([before, after]) => {
+  ] as const)("that an old worker has had for %s is read within %s", { tags: "slow" }, async ([before, after]) => {
     const { world, seen, start, queue } = setup();
     const old = start(["renew"]);
     await queue.send((await queue.add("plan", {})).id, "pause");

@@ -136,7 +136,7 @@ describe("a tree", () => {
     }
   });
 
-  it("is rejected above the job limit of a flow", async () => {
+  it("is rejected above the job limit of a flow", { tags: "slow" }, async () => {
     const child = job("q");
     const children = Array.from({ length: FLOW_JOBS_MAX }, () => child);
     expect(await faultOf(planner().tree(job("q", children)))).toMatchObject({ code: "flow_too_large" });

@@ -113,7 +113,7 @@ describe("workers", () => {
     await only("no_worker");
   });
 
-  it("a missing handler is a problem once a deploy would be over", async () => {
+  it("a missing handler is a problem once a deploy would be over", { tags: "slow" }, async () => {
     const { add, advance, codes, only, start, follow } = problemWorld();
     start({ fine });
     await add(1, "later", () => ({ delay: "1d" }));
@@ -143,7 +143,9 @@ describe("workers", () => {
     await only("long_run", WAIT);
   });
 
-  it("a hung job explains the backlog, and a job that usually takes hours does not hide it", async () => {
+  it("a hung job explains the backlog, and a job that usually takes hours does not hide it", {
+    tags: "slow",
+  }, async () => {
     const { add, advance, codes, only, start, follow, sleep } = problemWorld();
     start({ fine, hang, video: () => sleep(2 * HOUR_MS) }, { concurrency: 2 });
     await add(1, "video");
@@ -162,7 +164,7 @@ describe("workers", () => {
 });
 
 describe("failures", () => {
-  it("a blocked job explains its lane, and does not hide a lane behind a lost message", async () => {
+  it("a blocked job explains its lane, and does not hide a lane behind a lost message", { tags: "slow" }, async () => {
     const { world, queue, add, advance, codes, only, follow } = problemWorld();
     let ship: () => void = fail;
     await queue.setLimits({ lanes: { ordered: true } });
@@ -198,7 +200,7 @@ describe("failures", () => {
     expect(message.includes("Once you have checked them all")).toBe(count > 1);
   });
 
-  it("a workflow that its called job blocks points to the error in that job's queue", async () => {
+  it("a workflow that its called job blocks points to the error in that job's queue", { tags: "slow" }, async () => {
     const { world, add, advance, only, follow } = problemWorld();
     const labels = defineQueue("labels", { jobs: { print: {} } });
     const work = defineQueue("work", { workflows: { order: { ifExhausted: "block" } } });
@@ -294,7 +296,7 @@ describe("failures", () => {
     await only("dying");
   });
 
-  it("an outage stays one problem after its first deaths, and its repair includes them", async () => {
+  it("an outage stays one problem after its first deaths, and its repair includes them", { tags: "slow" }, async () => {
     const { queue, add, advance, codes, only, start, follow } = problemWorld();
     let call: () => void = fail;
     start({ call: () => call() });
@@ -335,7 +337,9 @@ describe("failures", () => {
     expect(await codes()).toEqual([]);
   });
 
-  it("an outage of most calls is a problem, even if more jobs complete than are examined", async () => {
+  it("an outage of most calls is a problem, even if more jobs complete than are examined", {
+    tags: "slow",
+  }, async () => {
     const { add, advance, only, start } = problemWorld();
     start({ call: ({ lane }) => lane === "acme" && fail() }, { concurrency: 50 });
     await add(130, "call", () => ({ lane: "acme", backoff: "12m" }));
@@ -423,22 +427,26 @@ describe("waits", () => {
     },
   );
 
-  it.each(["queue", "lane", "worker"] as const)("a paused %s is a problem only beyond maxWait", async (what) => {
-    const { queue, add, advance, codes, only, start, follow } = problemWorld();
-    const worker = start({ fine });
-    await advance("1s");
-    await { queue, lane: queue.lane("acme"), worker }[what].pause();
-    await add(2, "fine", (at) => ({ lane: "acme", delay: at }));
-    await advance("14m");
-    expect(await codes(WAIT)).toEqual([]);
-    await advance("1h");
-    expect(await codes()).toEqual([]);
-    const problem = await only("long_wait", WAIT);
-    expect(problem.message).toContain(`${what} is paused`);
-    if (what === "worker") worker.resume();
-    await follow(problem);
-    expect(await codes(WAIT)).toEqual([]);
-  });
+  it.each(["queue", "lane", "worker"] as const)(
+    "a paused %s is a problem only beyond maxWait",
+    { tags: "slow" },
+    async (what) => {
+      const { queue, add, advance, codes, only, start, follow } = problemWorld();
+      const worker = start({ fine });
+      await advance("1s");
+      await { queue, lane: queue.lane("acme"), worker }[what].pause();
+      await add(2, "fine", (at) => ({ lane: "acme", delay: at }));
+      await advance("14m");
+      expect(await codes(WAIT)).toEqual([]);
+      await advance("1h");
+      expect(await codes()).toEqual([]);
+      const problem = await only("long_wait", WAIT);
+      expect(problem.message).toContain(`${what} is paused`);
+      if (what === "worker") worker.resume();
+      await follow(problem);
+      expect(await codes(WAIT)).toEqual([]);
+    },
+  );
 
   it.each(["plain", "flow", "started"])(
     "maxWait follows a %s job that waits hours for a limiter",
@@ -524,7 +532,7 @@ describe("waits", () => {
     await only("long_wait", WAIT);
   });
 
-  it("a scheduler is held by a job that snoozes for longer than maxWait", async () => {
+  it("a scheduler is held by a job that snoozes for longer than maxWait", { tags: "slow" }, async () => {
     const { queue, advance, codes, only, start, follow } = problemWorld();
     start({ poll: () => Promise.reject(snooze("7m")), nap: (_, { step }) => step.sleep("nap", "9h") });
     for (const id of ["nap", "poll"]) await queue.upsertJobScheduler(id, { every: "1h", overlap: "skip" });

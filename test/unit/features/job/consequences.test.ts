@@ -45,6 +45,7 @@ it.each([true, false])("says that a child loses its messages (its call is redone
 
 it.each(["remove", "removeChildren", "removeJobs", "clean"])(
   "%s names only the job with a failed refund",
+  { tags: "slow" },
   async (by) => {
     const { queue, run, down, warnings, finished } = outageWorld();
     const refunded = await run();

@@ -272,7 +272,7 @@ describe("result", () => {
 });
 
 describe("addAndWait", () => {
-  it("resolves for all of a thousand jobs that are deleted on completion", async () => {
+  it("resolves for all of a thousand jobs that are deleted on completion", { tags: "slow" }, async () => {
     const { clock, queue, worker, store } = setup();
     worker((job) => (job.data as number) * 2, { concurrency: 50 });
     const numbers = Array.from({ length: 1000 }, (_, n) => n);

@@ -9,7 +9,7 @@ async function crowd({ queue }: TenantWorld, count: number): Promise<void> {
 }
 
 describe("topLanes", () => {
-  it.each([10, 1100])("ranks by depth, age and activity beside %d other lanes", async (others) => {
+  it.each([10, 1100])("ranks by depth, age and activity beside %d other lanes", { tags: "slow" }, async (others) => {
     const world = await tenantWorld({ lanes: { concurrency: 2 } });
     const top = async (by: "depth" | "age" | "active") => (await world.queue.topLanes({ by, limit: 1 }))[0];
     await world.queue.lane("delayed").pause();

@@ -23,7 +23,7 @@ it.each([1, 40])("serves other keys while %i lanes are paused", { tags: "slow" }
   expect(names().slice(lanes.length)).toEqual(lanes.slice(paused));
 });
 
-it("runs the jobs of every key within seconds if the limiter is gone", async () => {
+it("runs the jobs of every key within seconds if the limiter is gone", { tags: "slow" }, async () => {
   const { world, seen, work } = await afterShutdown(50, 3_600_000);
   work("a", () => {});
   await world.advance(8000);

@@ -117,6 +117,7 @@ describe("a workflow that a long step keeps out of the line", () => {
 
   it.each([undefined, "nested", "runAll"] as const)(
     "gets a permit ahead of another lane's backlog after a second (second limiter: %s)",
+    { tags: "slow" },
     async (second) => {
       const { world, begin, add, pageTimes } = importer(
         { concurrency: 1 },

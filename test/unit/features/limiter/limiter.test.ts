@@ -22,7 +22,7 @@ describe("concurrency", () => {
     expect(seen.runs).toBeLessThan(2.2 * 90);
   });
 
-  it("serves a quiet process beside one that always has a caller waiting", async () => {
+  it("serves a quiet process beside one that always has a caller waiting", { tags: "slow" }, async () => {
     const { world, calls, start, add } = setup({ concurrency: 1 });
     await add("busy", 100, 20);
     start("busy", { concurrency: 5 });

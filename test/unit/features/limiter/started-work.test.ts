@@ -61,6 +61,7 @@ describe("a handler that has had a permit", () => {
 
   it.each<LimiterOptions>([{ concurrency: 2 }, { rate: { max: 30, duration: "1m", algorithm: "bucket", burst: 1 } }])(
     "repeats no call when permits are seconds apart, under %j",
+    { tags: "slow" },
     async (limits) => {
       const { world, names, seen, call, work, add, limiterOf } = setup(limits);
       const limiter = limiterOf();

@@ -52,7 +52,9 @@ it("a later run has the room that an earlier one has freed, and no more", { tags
   expect(summary(shown(await collect(queue.watch(id)).done))).toEqual(["intro", "try 2", "more", 70]);
 });
 
-it("a watcher continues from a chunk that was trimmed meanwhile, and keeps the earlier steps", async () => {
+it("a watcher continues from a chunk that was trimmed meanwhile, and keeps the earlier steps", {
+  tags: "slow",
+}, async () => {
   const { world, queue } = stepWorld(retried(5, 2, "1m"));
   const { id } = await queue.add("flow", {}, { delay: "1s" });
   const { done } = collect(queue.watch(id));
@@ -71,7 +73,7 @@ it.each([
   ["is refused", new EchoMQError("permission", "NOPERM"), "before"],
   ["is unknown to the server", new EchoMQError("unsupported", "unknown command"), "before"],
   ["loses its reply", broken(), "after"],
-] as const)("the output is whole if the trim %s", async (_, error, when) => {
+] as const)("the output is whole if the trim %s", { tags: "slow" }, async (_, error, when) => {
   const world = new WorkerWorld();
   const queue = new Queue(QUEUE, { connection: world.engine.store });
   onTestFinished(() => queue.close().then(() => world.closeAll()));

@@ -116,7 +116,7 @@ it("a cursor of an earlier job with the same jobId resets the page", async () =>
   expect(lines(events, "reset", "output")).toEqual(["reset all", "a", "b"]);
 });
 
-it("a watcher that falls behind catches up from the server", async () => {
+it("a watcher that falls behind catches up from the server", { tags: "slow" }, async () => {
   const numbers = Array.from({ length: 3000 }, (_, at) => at);
   const { world, queue } = stepWorld((_, { output }) => numbers.forEach((number) => void output(number)), DELETING);
   const { id } = await queue.add("flow", {}, { delay: "1s" });

@@ -156,7 +156,9 @@ it("a sample of a large index has both of its ends", async () => {
   });
 });
 
-it("the dashboard resumes the workflows of one error, and counts those whose tries have stopped", async () => {
+it("the dashboard resumes the workflows of one error, and counts those whose tries have stopped", {
+  tags: "slow",
+}, async () => {
   const { queue, twoOutages, down, after, get, post } = setup();
   const { mailed, shipped } = await twoOutages();
   expect(await get("count", group("Error: mail is down"))).toMatchObject({ count: 1, stopped: 1 });
@@ -206,7 +208,7 @@ it("a listener's error does not quote the data that a schema has rejected", asyn
   expect(errors[0]).not.toContain("secret");
 });
 
-it("the command line resumes or cancels the workflows of one error", async () => {
+it("the command line resumes or cancels the workflows of one error", { tags: "slow" }, async () => {
   const { queue, twoOutages, down, after, cli } = setup();
   const { mailed, shipped } = await twoOutages();
   down.clear();
@@ -219,14 +221,18 @@ it("the command line resumes or cancels the workflows of one error", async () =>
   expect(states).toEqual(["dead", "completed", "completed"]);
 });
 
-it.each(["retry", "promote"])("echomq %s warns only of a workflow whose tries have stopped", async (command) => {
-  const { queue, twoOutages, down, after, cli } = setup();
-  const { mailed, shipped } = await twoOutages();
-  down.clear();
-  expect(await after(cli(command, "shop", shipped[0]!))).toMatchObject({ code: 0, err: "" });
-  expect(await after(cli(command, "shop", mailed))).toMatchObject({ code: 0, err: expect.stringContaining(LATE) });
-  expect(await queue.getState(mailed)).toBe("completed");
-});
+it.each(["retry", "promote"])(
+  "echomq %s warns only of a workflow whose tries have stopped",
+  { tags: "slow" },
+  async (command) => {
+    const { queue, twoOutages, down, after, cli } = setup();
+    const { mailed, shipped } = await twoOutages();
+    down.clear();
+    expect(await after(cli(command, "shop", shipped[0]!))).toMatchObject({ code: 0, err: "" });
+    expect(await after(cli(command, "shop", mailed))).toMatchObject({ code: 0, err: expect.stringContaining(LATE) });
+    expect(await queue.getState(mailed)).toBe("completed");
+  },
+);
 
 it("the dashboard and the command line say that an undone workflow is over", async () => {
   const { queue, place, read, after, get, post, cli } = setup();
@@ -241,7 +247,7 @@ it("the dashboard and the command line say that an undone workflow is over", asy
   expect((await read(id)).data).toEqual({});
 });
 
-it("resumed workflows keep to the queue's limits", async () => {
+it("resumed workflows keep to the queue's limits", { tags: "slow" }, async () => {
   const { queue, clock, down, done } = setup();
   await queue.addBulk(Array.from({ length: 12 }, () => ({ name: "order", data: {} })));
   await clock.advance("1m");

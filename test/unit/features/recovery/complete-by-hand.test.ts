@@ -242,22 +242,26 @@ it("the undo of a rollback, and a failure hook, can be completed", async () => {
   expect([done, (await read(id)).cleanUp]).toEqual([["charge"], "done"]);
 });
 
-it.each(["completeStep", "retry"])("%s on a child whose tries have stopped also frees its parent", async (method) => {
-  const { queue, place, after, skip, down, read } = blockingWorld((step, { job }) => step.call("part", job("part")), {
-    async part(step, tools) {
-      await chargeAndShip(step, tools);
-      await step.sleep("returns", "7d");
-    },
-  });
-  const id = await place();
-  await skip(25);
-  await skip(1);
-  const { child, stopped } = (await read(id)).blocked!;
-  down.clear();
-  await after<unknown>(method === "retry" ? queue.retry(child!.id) : queue.completeStep(child!.id, "ship"));
-  await skip(1);
-  expect([stopped, (await read(id)).blocked]).toEqual(["expired", undefined]);
-});
+it.each(["completeStep", "retry"])(
+  "%s on a child whose tries have stopped also frees its parent",
+  { tags: "slow" },
+  async (method) => {
+    const { queue, place, after, skip, down, read } = blockingWorld((step, { job }) => step.call("part", job("part")), {
+      async part(step, tools) {
+        await chargeAndShip(step, tools);
+        await step.sleep("returns", "7d");
+      },
+    });
+    const id = await place();
+    await skip(25);
+    await skip(1);
+    const { child, stopped } = (await read(id)).blocked!;
+    down.clear();
+    await after<unknown>(method === "retry" ? queue.retry(child!.id) : queue.completeStep(child!.id, "ship"));
+    await skip(1);
+    expect([stopped, (await read(id)).blocked]).toEqual(["expired", undefined]);
+  },
+);
 
 it("a refusal says that a step still has attempts, or which step blocks the job", async () => {
   const { queue, place } = blockingWorld((step, tools) =>

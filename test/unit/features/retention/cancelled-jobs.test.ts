@@ -42,7 +42,7 @@ function setup(workerOptions: WorkerOptions = {}) {
   return { world, queue, end, fill, states, indexed: () => world.connection.command(["ZRANGE", INDEX, "0", "-1"]) };
 }
 
-it("keeps 10,000 of each", async () => {
+it("keeps 10,000 of each", { tags: "slow" }, async () => {
   const { end, fill, states } = setup();
   const oldest = [await end("failed"), await end("cancelled")];
   const second = await end("failed");

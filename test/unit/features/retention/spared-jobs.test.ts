@@ -38,15 +38,19 @@ it.each([
   [{}, "dead"],
   [{ removeOnFail: 10_000 }, "absent"],
   [{ removeOnFail: 5 }, "absent"],
-])("with %o, jobs that were asked to stay are %s, and a failed clean-up stays", async (options, state) => {
-  const { kill, fill, states } = setup();
-  const own = [false, 20_000, { age: 86_400_000 }].map((removeOnFail) => ({ opts: { removeOnFail } }));
-  const asked = [...(await kill({}, ...own)), ...(await kill({ removeOnFail: false }))];
-  const others = await kill({}, { name: "order" }, {}, { opts: { removeOnFail: 500 } });
-  await fill();
-  await kill(options);
-  expect(await states([...asked, ...others])).toEqual([state, state, state, state, "dead", "absent", "absent"]);
-});
+])(
+  "with %o, jobs that were asked to stay are %s, and a failed clean-up stays",
+  { tags: "slow" },
+  async (options, state) => {
+    const { kill, fill, states } = setup();
+    const own = [false, 20_000, { age: 86_400_000 }].map((removeOnFail) => ({ opts: { removeOnFail } }));
+    const asked = [...(await kill({}, ...own)), ...(await kill({ removeOnFail: false }))];
+    const others = await kill({}, { name: "order" }, {}, { opts: { removeOnFail: 500 } });
+    await fill();
+    await kill(options);
+    expect(await states([...asked, ...others])).toEqual([state, state, state, state, "dead", "absent", "absent"]);
+  },
+);
 
 it("trims behind more spared jobs than one call reads, also after some are removed", { tags: "slow" }, async () => {
   const { world, kill, states } = setup();

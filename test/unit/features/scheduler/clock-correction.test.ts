@@ -13,18 +13,22 @@ function setup() {
   return { world, queue: world.queue("q"), ids, startWorker };
 }
 
-it.each([{ every: "1m" }, { pattern: "* * * * *" }])("%j keeps running, under new job IDs", async (repeat) => {
-  const { world, queue, ids, startWorker } = setup();
-  await queue.upsertJobScheduler("s", repeat);
-  startWorker();
-  startWorker();
-  await world.clock.advance("630s");
-  world.clock.shift(-300_000);
-  await world.clock.advance("10m");
-  // The step is noticed when the next occurrence was due, and the schedule continues from there.
-  expect(ids.length).toBeOneOf([19, 20]);
-  expect(new Set(ids).size).toBe(ids.length);
-});
+it.each([{ every: "1m" }, { pattern: "* * * * *" }])(
+  "%j keeps running, under new job IDs",
+  { tags: "slow" },
+  async (repeat) => {
+    const { world, queue, ids, startWorker } = setup();
+    await queue.upsertJobScheduler("s", repeat);
+    startWorker();
+    startWorker();
+    await world.clock.advance("630s");
+    world.clock.shift(-300_000);
+    await world.clock.advance("10m");
+    // The step is noticed when the next occurrence was due, and the schedule continues from there.
+    expect(ids.length).toBeOneOf([19, 20]);
+    expect(new Set(ids).size).toBe(ids.length);
+  },
+);
 
 it("a worker that starts after the step brings back every scheduler", { tags: "slow" }, async () => {
   const { world, queue, ids, startWorker } = setup();

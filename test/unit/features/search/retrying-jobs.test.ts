@@ -151,7 +151,7 @@ it.each(["pending", "due"])("counts over 1,000 %s jobs whose backoff has ended",
   expect(await queue.getRetryingCount()).toBe(1220);
 });
 
-it("estimates a large count", async () => {
+it("estimates a large count", { tags: "slow" }, async () => {
   const { queue, world } = stepWorld(refused, { ...RETRIES, worker: { concurrency: 100 } });
   await queue.addBulk(Array.from({ length: 250 }, () => ({ name: "job", data: {} })));
   await world.drain();

@@ -33,11 +33,15 @@ async function chain(removeOnComplete: boolean, reads: readonly number[]) {
 }
 
 describe.each([true, false])("with removeOnComplete %s", (removeOnComplete) => {
-  it.each([[[1]], [[1, 2, 3]]])("cancelJobs stops a chain that moves on after the reads %j", async (reads) => {
-    const { queue } = await chain(removeOnComplete, reads);
-    expect(await queue.cancelJobs(filter)).toBe(1);
-    expect(await queue.cancelJobs(filter, { dryRun: true })).toBe(0);
-  });
+  it.each([[[1]], [[1, 2, 3]]])(
+    "cancelJobs stops a chain that moves on after the reads %j",
+    { tags: "slow" },
+    async (reads) => {
+      const { queue } = await chain(removeOnComplete, reads);
+      expect(await queue.cancelJobs(filter)).toBe(1);
+      expect(await queue.cancelJobs(filter, { dryRun: true })).toBe(0);
+    },
+  );
 
   it.each([[[1]], [[1, 2, 3]]])(
     "sendToJobs reaches a chain that moves on after the reads %j",

@@ -201,7 +201,7 @@ describe("a call by tag", () => {
     expect(found).toEqual(from === "first" ? expected : expected.toReversed());
   });
 
-  it("reaches more jobs than one page has, and refuses a missing tag", async () => {
+  it("reaches more jobs than one page has, and refuses a missing tag", { tags: "slow" }, async () => {
     const { queue } = setup();
     await queue.addBulk(many(1001, () => tags));
     await expect(queue.cancelJobs({ tag: undefined })).rejects.toMatchObject({ code: "invalid_option" });

@@ -347,7 +347,9 @@ it.each([
   expect(await states(job)).toEqual(["go waiting"]);
 });
 
-it("says that nothing was sent if the mailbox or the queue is full, or the data is invalid", async () => {
+it("says that nothing was sent if the mailbox or the queue is full, or the data is invalid", {
+  tags: "slow",
+}, async () => {
   const { queue, started } = setup(once);
   const { id } = await started();
   await queue.pause();

@@ -95,20 +95,24 @@ describe.each([
     expect(done).toEqual(["refund", ...effects]);
   });
 
-  it.each(["plain", "busy"])("a workflow without undos adds its %s child again in a retry", async (name) => {
-    const { worker, start: deploy, handlers, queue, started, finished, done } = orderWorld(start, ship);
-    await worker.close();
-    deploy({
-      ...handlers,
-      flow: (_, context) => context.step.run("a", () => {}).then(() => start(context, job(name))),
-    });
-    const order = await started();
-    await queue.cancel(order.id);
-    await finished(order, "dead");
-    await queue.retry(order.id);
-    await finished(order);
-    expect(done).toEqual(["ship"]);
-  });
+  it.each(["plain", "busy"])(
+    "a workflow without undos adds its %s child again in a retry",
+    { tags: "slow" },
+    async (name) => {
+      const { worker, start: deploy, handlers, queue, started, finished, done } = orderWorld(start, ship);
+      await worker.close();
+      deploy({
+        ...handlers,
+        flow: (_, context) => context.step.run("a", () => {}).then(() => start(context, job(name))),
+      });
+      const order = await started();
+      await queue.cancel(order.id);
+      await finished(order, "dead");
+      await queue.retry(order.id);
+      await finished(order);
+      expect(done).toEqual(["ship"]);
+    },
+  );
 
   it("the refund waits for a descendant's undo", async () => {
     const { queue, started, finished, done } = orderWorld(start, job("pack", job("reserve")));
@@ -168,25 +172,35 @@ describe.each([
     expect(done).toEqual(["refund"]);
   });
 
-  it.each([1, 2])("the next worker takes over from one that crashes after cancellation %i", async (count) => {
-    const { world, worker, start: restart, handlers, started, finished, done } = orderWorld(failsBeside, deep);
-    await worker.close();
-    const engine = stoppingAt(world.connection, count, () => new Promise(() => process.crashAfter(0, () => restart())));
-    const process: SimulatedProcess = new SimulatedProcess({
-      api: undefined as never,
-      engine,
-      latencyMs: 0,
-      number: 0,
-    });
-    const first = new Worker("q", handlers, { connection: process.connection });
-    await finished(await started(), "dead");
-    expect(process.isCrashed).toBe(true);
-    await Promise.all([first.close({ timeout: 0 }), world.clock.advance("1m")]);
-    expect(done).toEqual(["refund"]);
-  });
+  it.each([1, 2])(
+    "the next worker takes over from one that crashes after cancellation %i",
+    { tags: "slow" },
+    async (count) => {
+      const { world, worker, start: restart, handlers, started, finished, done } = orderWorld(failsBeside, deep);
+      await worker.close();
+      const engine = stoppingAt(
+        world.connection,
+        count,
+        () => new Promise(() => process.crashAfter(0, () => restart())),
+      );
+      const process: SimulatedProcess = new SimulatedProcess({
+        api: undefined as never,
+        engine,
+        latencyMs: 0,
+        number: 0,
+      });
+      const first = new Worker("q", handlers, { connection: process.connection });
+      await finished(await started(), "dead");
+      expect(process.isCrashed).toBe(true);
+      await Promise.all([first.close({ timeout: 0 }), world.clock.advance("1m")]);
+      expect(done).toEqual(["refund"]);
+    },
+  );
 });
 
-it("a cancelled workflow does not wait for children that a crash kept from being stored", async () => {
+it("a cancelled workflow does not wait for children that a crash kept from being stored", {
+  tags: "slow",
+}, async () => {
   const others = Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`ship-${at}`, ship]));
   const start: Start = ({ children }, child) => children.run({ child, ...others });
   const { world, queue, worker, start: restart, handlers, finished, done } = orderWorld(start, job("slow"));

@@ -144,26 +144,30 @@ it("a second bulk retry does not run the grandchild of a call that the first has
   expect([await recover(), done]).toEqual([[0], ["charge", "refund", "charge", "ship"]]);
 });
 
-it.each(["call", "children"] as const)("a redone call replaces a dead grandchild with a jobId (%s)", async (part) => {
-  const kept = (name: string) => ({ queueName: "q", name, opts: { jobId: name } });
-  const { run, recover, done } = outageWorld((call) => ({
-    async parent(_, context) {
-      await context.step.run("charge", call("charge"), { undo: call("refund") });
-      await PARTS.nested(context);
-    },
-    async fulfil(_, context) {
-      await context.step.call("mail", kept("mail"));
-      await context.step.call("reserve", kept("reserve"), { undo: call("release") });
-      await PARTS[part](context);
-    },
-    mail: call("mail"),
-    reserve: call("reserve"),
-  }));
-  await run("parent");
-  expect(done.splice(0)).toEqual(["charge", "mail", "reserve", "release", "refund"]);
-  await recover();
-  expect(done).toEqual(["charge", "reserve", "ship"]);
-});
+it.each(["call", "children"] as const)(
+  "a redone call replaces a dead grandchild with a jobId (%s)",
+  { tags: "slow" },
+  async (part) => {
+    const kept = (name: string) => ({ queueName: "q", name, opts: { jobId: name } });
+    const { run, recover, done } = outageWorld((call) => ({
+      async parent(_, context) {
+        await context.step.run("charge", call("charge"), { undo: call("refund") });
+        await PARTS.nested(context);
+      },
+      async fulfil(_, context) {
+        await context.step.call("mail", kept("mail"));
+        await context.step.call("reserve", kept("reserve"), { undo: call("release") });
+        await PARTS[part](context);
+      },
+      mail: call("mail"),
+      reserve: call("reserve"),
+    }));
+    await run("parent");
+    expect(done.splice(0)).toEqual(["charge", "mail", "reserve", "release", "refund"]);
+    await recover();
+    expect(done).toEqual(["charge", "reserve", "ship"]);
+  },
+);
 
 it("a clean-up marks its children once, however often its refund is tried", async () => {
   const { queue, world, run, down, finished } = outageWorld((call) => ({

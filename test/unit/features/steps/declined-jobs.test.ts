@@ -83,7 +83,7 @@ it("is undone by a cancellation once its handler matches again", async () => {
   expect([outside.refunds, (await stored())?.cleanUp]).toEqual([1, "done"]);
 });
 
-it("also runs once if its version is too low", async () => {
+it("also runs once if its version is too low", { tags: "slow" }, async () => {
   const { world, outside, start, worker, queue, id, pass } = await setup();
   await Promise.all([worker.close(), queue.remove(id)]);
   const newer = start((step) => step.version(2).then(() => step.sleep("pause", "1s")));

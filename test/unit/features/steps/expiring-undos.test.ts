@@ -32,10 +32,14 @@ it.each([
   ["worker", false, {}, AGE],
   ["job", true, AGE, {}],
   ["worker", true, {}, AGE],
-])("warns that the %s's age deletes a failed clean-up (force: %s)", async (_, force, ofJob, ofWorker) => {
-  const { id, nextHour, warnings, state } = await cancelled(ofJob, ofWorker, failing("down"), force);
-  expect([state, warnings]).toEqual([undefined, [expect.stringMatching(`${id} .*failed clean-up.* at ${nextHour}`)]]);
-});
+])(
+  "warns that the %s's age deletes a failed clean-up (force: %s)",
+  { tags: "slow" },
+  async (_, force, ofJob, ofWorker) => {
+    const { id, nextHour, warnings, state } = await cancelled(ofJob, ofWorker, failing("down"), force);
+    expect([state, warnings]).toEqual([undefined, [expect.stringMatching(`${id} .*failed clean-up.* at ${nextHour}`)]]);
+  },
+);
 
 it.each([false, true])("warns even if the age is over at once (force: %s)", async (force) => {
   const { warnings, state } = await cancelled({ removeOnFail: { age: "1ms" } }, {}, failing("down"), force);

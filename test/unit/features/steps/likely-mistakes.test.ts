@@ -53,7 +53,7 @@ const MISTAKES: readonly [WarningCode, string, Flow][] = [
   ],
 ];
 
-it.each(MISTAKES)("%s: %s", async (code, text, flow) => {
+it.each(MISTAKES)("%s: %s", { tags: "slow" }, async (code, text, flow) => {
   const warning = [code, expect.stringContaining(text)];
   expect(await warningsOf(flow, {}, ["one", "two"])).toEqual([warning, warning]);
   expect(await warningsOf(flow, { silenceWarnings: [code] })).toEqual([]);

@@ -68,26 +68,31 @@ it.each([
   ["an undo", "before", "1d"],
   ["fromStep", "after", "1d"],
   ["fromStep", "before", undefined],
-] as const)("a wait that %s discards takes its message again, sent %s the next run", async (cause, when, keyTtl) => {
-  let isDown = true;
-  const { queue, world, started, result } = stepWorld(async (_, { step }) => {
-    const next = async (name: string) => (await step.wait(name, { for: "go", timeout: "1m" }))?.data ?? "none";
-    const kept = await next("kept");
-    await step.run("charge", () => 1, cause === "an undo" ? { undo() {} } : {});
-    const again = [await next("first"), await next("second")];
-    await step.run("ship", () => (isDown ? Promise.reject(new Error("down")) : 1));
-    return [kept, ...again, await next("extra")];
-  });
-  const job = await started({ attempts: 1 });
-  const sendAll = () => Promise.all(["a", "b", "c", "b"].map((key) => queue.send(job.id, "go", key, { key, keyTtl })));
-  await sendAll();
-  await world.waitForState(job.id, "dead");
-  isDown = false;
-  if (when === "before") await queue.pause();
-  await queue.retry(job.id, cause === "fromStep" ? { fromStep: "charge" } : {});
-  await world.clock.advance(10);
-  const outcomes = await sendAll();
-  await queue.resume();
-  if (when === "after") expect(outcomes).toEqual(["duplicate", "sent", "sent", "duplicate"]);
-  expect(await result(job)).toEqual(["a", "b", "c", "none"]);
-});
+] as const)(
+  "a wait that %s discards takes its message again, sent %s the next run",
+  { tags: "slow" },
+  async (cause, when, keyTtl) => {
+    let isDown = true;
+    const { queue, world, started, result } = stepWorld(async (_, { step }) => {
+      const next = async (name: string) => (await step.wait(name, { for: "go", timeout: "1m" }))?.data ?? "none";
+      const kept = await next("kept");
+      await step.run("charge", () => 1, cause === "an undo" ? { undo() {} } : {});
+      const again = [await next("first"), await next("second")];
+      await step.run("ship", () => (isDown ? Promise.reject(new Error("down")) : 1));
+      return [kept, ...again, await next("extra")];
+    });
+    const job = await started({ attempts: 1 });
+    const sendAll = () =>
+      Promise.all(["a", "b", "c", "b"].map((key) => queue.send(job.id, "go", key, { key, keyTtl })));
+    await sendAll();
+    await world.waitForState(job.id, "dead");
+    isDown = false;
+    if (when === "before") await queue.pause();
+    await queue.retry(job.id, cause === "fromStep" ? { fromStep: "charge" } : {});
+    await world.clock.advance(10);
+    const outcomes = await sendAll();
+    await queue.resume();
+    if (when === "after") expect(outcomes).toEqual(["duplicate", "sent", "sent", "duplicate"]);
+    expect(await result(job)).toEqual(["a", "b", "c", "none"]);
+  },
+);

@@ -69,7 +69,7 @@ it("a retried job gets new messages, after those that the last dead job left", a
 it.each([
   [false, "(1)(2)(4)"],
   [true, "(1)(4)"],
-])("unread messages go to the waiting job; cancelled: %s", async (isCancelled, expected) => {
+])("unread messages go to the waiting job; cancelled: %s", { tags: "slow" }, async (isCancelled, expected) => {
   const { queue, world, send, second, handled } = await afterOutage();
   await queue.retryJobs({}, { limit: 2 });
   if (isCancelled) await queue.cancel(second);

@@ -33,7 +33,7 @@ describe("step.race", () => {
     expect(await result(job)).toEqual(["late", 7]);
   });
 
-  it("stops and undoes the losers before it returns, once", async () => {
+  it("stops and undoes the losers before it returns, once", { tags: "slow" }, async () => {
     const { done, effect } = effectLog();
     const { world, queue, result } = timedWorld("3m", async (_, { step }) => {
       const { winner, value } = await step.race("quote", {
@@ -178,7 +178,7 @@ describe("a worker that comes late takes the same branch", () => {
     ["dies", 40_000, "step_deadline"],
     ["completes", 90_000, "late"],
     ["dies", 90_000, "late"],
-  ])("with a child that misses its deadline and %s after %i ms", async (ending, ms, winner) => {
+  ])("with a child that misses its deadline and %s after %i ms", { tags: "slow" }, async (ending, ms, winner) => {
     const { world, queue, started, result } = timedWorld("1m", (_job, { step }) => {
       const call = (own: Step) => own.call("pay", { queueName: "c", name: "pay" }, { deadline: "10s" });
       return step.race("decision", { call, late }).then(

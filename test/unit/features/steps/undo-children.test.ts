@@ -28,7 +28,7 @@ it.each<[string, (context: Context) => unknown]>([
   ["children.run", ({ children }) => children.run({ ship: { queueName: "q", name: "ship" } })],
   ["a call", ({ step }) => step.call("ship", { queueName: "q", name: "ship" })],
   ["a call with a jobId", ({ step }) => step.call("ship", { queueName: "q", name: "ship", opts: { jobId: "s-1" } })],
-])("a retry charges again before it ships once with %s", async (_, rest) => {
+])("a retry charges again before it ships once with %s", { tags: "slow" }, async (_, rest) => {
   const { done, effect } = effectLog();
   const { world, queue, started, finished } = stepWorld({
     async flow(_job, context) {

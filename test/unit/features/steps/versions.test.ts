@@ -57,7 +57,7 @@ async function setup(first: (steps: Steps) => Handler = ({ order }) => versioned
 }
 
 describe("a deploy", () => {
-  test.each([0, 1])("with a guard changes only new jobs, not one of version %i", async (old) => {
+  test.each([0, 1])("with a guard changes only new jobs, not one of version %i", { tags: "slow" }, async (old) => {
     const t = await setup(({ order }) => (old === 0 ? (_job, { step }) => order(step, 0) : versioned(1, order)));
     await t.deploy(
       versioned(2, async (step, version) => {

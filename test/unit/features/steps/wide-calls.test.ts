@@ -73,7 +73,7 @@ test("the next run adds a lost child again after a doctor's repair, or if its li
   expect(await pages.getJob(ids[11]!)).toBeDefined();
 });
 
-test("a workflow does not wait only for children that a failover has lost", async () => {
+test("a workflow does not wait only for children that a failover has lost", { tags: "slow" }, async () => {
   const { job, ids, stored, finish, lose, finished } = await setup();
   await lose(ids.slice(1));
   await finish(0);

@@ -145,18 +145,22 @@ describe("a retention limit", () => {
     await stream.close();
   });
 
-  it.each([{ maxLength: 50 }, { maxAge: "1m" }] as const)("%j holds if each writer appends once", async (bound) => {
-    const { ports, engine, stream } = setup();
-    for (let at = 0; at < 400; at++) {
-      const writer = new EventStreamCore("q", "s", { engine, release: async () => {} }, { node: 1, ...bound });
-      await (at % 2 === 0 ? writer.append({ n: "1" }) : writer.appendBatch([{ n: "1" }]));
-      await writer.close();
-      await ports.clock.advance(1000);
-    }
-    expect(await stream.length()).toBeGreaterThanOrEqual(50);
-    expect(await stream.length()).toBeLessThan(170);
-    await stream.close();
-  });
+  it.each([{ maxLength: 50 }, { maxAge: "1m" }] as const)(
+    "%j holds if each writer appends once",
+    { tags: "slow" },
+    async (bound) => {
+      const { ports, engine, stream } = setup();
+      for (let at = 0; at < 400; at++) {
+        const writer = new EventStreamCore("q", "s", { engine, release: async () => {} }, { node: 1, ...bound });
+        await (at % 2 === 0 ? writer.append({ n: "1" }) : writer.appendBatch([{ n: "1" }]));
+        await writer.close();
+        await ports.clock.advance(1000);
+      }
+      expect(await stream.length()).toBeGreaterThanOrEqual(50);
+      expect(await stream.length()).toBeLessThan(170);
+      await stream.close();
+    },
+  );
 
   it("does not fail appends if it cannot be enforced", async () => {
     const { ports, engine, stream, add } = setup({ maxLength: 1 });

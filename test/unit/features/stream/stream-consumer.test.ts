@@ -332,7 +332,7 @@ describe("a record in flight", () => {
     expect(await world.pending()).toBe(2);
   });
 
-  it("counts towards the prefetch limit", async () => {
+  it("counts towards the prefetch limit", { tags: "slow" }, async () => {
     const world = new StreamWorld();
     const ends: (() => void)[] = [];
     await world.append(...names(500));

@@ -5,7 +5,7 @@ import { WorkerWorld } from "./worker-world.ts";
 const many = (count: number, job: { name: string; lane?: string }) => Array.from({ length: count }, () => job);
 
 describe("jobs that keep snoozing", () => {
-  it.each([{}, { lane: "a" }])("let a newer job run (%j)", async (place) => {
+  it.each([{}, { lane: "a" }])("let a newer job run (%j)", { tags: "slow" }, async (place) => {
     const world = new WorkerWorld();
     await world.add(...many(30, { name: "poll", ...place }), { name: "prepare", ...place });
     let isPrepared = false;

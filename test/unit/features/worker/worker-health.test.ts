@@ -142,7 +142,7 @@ describe("the health of a worker", () => {
     await world.closeAll();
   });
 
-  test("reflects an outage, and does not treat a pause as one", async () => {
+  test("reflects an outage, and does not treat a pause as one", { tags: "slow" }, async () => {
     const world = new WorkerWorld();
     const worker = world.worker(async () => {});
     expect(worker.health()).toMatchObject({ reason: "starting", isConsuming: false });

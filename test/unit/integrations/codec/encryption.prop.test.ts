@@ -23,7 +23,7 @@ it("any JSON value round-trips", { tags: "slow" }, async () => {
   );
 });
 
-it("a payload with one changed byte never decodes to other data or crashes the reader", async () => {
+it("a payload with one changed byte never decodes to other data or crashes the reader", { tags: "slow" }, async () => {
   const codec = setup();
   const text = fc.string({ minLength: 1, maxLength: 200 });
   await fc.assert(

@@ -172,7 +172,7 @@ describe("a worker with a codec", () => {
     });
   });
 
-  it("completes the job with a warning when the result cannot be encoded", async () => {
+  it("completes the job with a warning when the result cannot be encoded", { tags: "slow" }, async () => {
     const codec: Codec = {
       name: "picky",
       encode: async (data) => {

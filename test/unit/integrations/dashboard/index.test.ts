@@ -248,7 +248,7 @@ it("logs actions with their user and without their payload", async () => {
   ]);
 });
 
-it("sends as many commands for fifty viewers as for one, and none without viewers", async () => {
+it("sends as many commands for fifty viewers as for one, and none without viewers", { tags: "slow" }, async () => {
   const { get, connection, clock } = await setup();
   const spies = [vi.spyOn(connection, "command"), vi.spyOn(connection, "act")];
   async function commandsFor(length: number) {

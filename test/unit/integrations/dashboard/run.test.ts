@@ -84,7 +84,9 @@ it.each([
   },
 );
 
-it("reads no steps for any poll of the page while the run is unchanged, and notices a change", async () => {
+it("reads no steps for any poll of the page while the run is unchanged, and notices a change", {
+  tags: "slow",
+}, async () => {
   const { id, sent, read, get, clock, queue } = await largeRun();
   const { stamp } = await read(id);
   await clock.advance(5000);
@@ -238,7 +240,9 @@ it("suggests a definition's names, with JSON in the shape of each schema that ca
   });
 });
 
-it("does not name the child that blocks a workflow, or its error, if the child's queue is not shown", async () => {
+it("does not name the child that blocks a workflow, or its error, if the child's queue is not shown", {
+  tags: "slow",
+}, async () => {
   const { after, get, world, queue } = runWorld(
     () =>
       (_, { step }) =>

@@ -35,7 +35,7 @@ describe("the table on SQLite", () => {
     return { store, add, next };
   }
 
-  it("gives every relay the open batch, which only its own token finishes", async () => {
+  it("gives every relay the open batch, which only its own token finishes", { tags: "slow" }, async () => {
     const { store, add, next } = await setup();
     add("a", [1]);
     await store.setAside("other", 1, "too late");

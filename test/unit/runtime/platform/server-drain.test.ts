@@ -111,7 +111,7 @@ it("closes idle and unused connections after a quiet second", async () => {
   await Promise.all([closed, used.ended, unused.ended]);
 });
 
-it("sends all of a large response to a slow client, which was promised keep-alive", async () => {
+it("sends all of a large response to a slow client, which was promised keep-alive", { tags: "slow" }, async () => {
   const { clock, drain, open } = await setup();
   const { socket, request, ended } = await open();
   const [response, body] = [await request(), "x".repeat(16_000_000)];

@@ -62,7 +62,7 @@ function failingAfter(engine: Engine, writes: number): Engine {
 }
 
 describe("importing an export", () => {
-  it("restores every queue byte for byte", async () => {
+  it("restores every queue byte for byte", { tags: "slow" }, async () => {
     const { source, target } = setup();
     await populate(source);
     const { text, report } = await exported(source);
@@ -313,7 +313,7 @@ describe("an export of changing queues", () => {
     return parts;
   }
 
-  it("is rejected unless allowed, and inconsistencies are then repaired", async () => {
+  it("is rejected unless allowed, and inconsistencies are then repaired", { tags: "slow" }, async () => {
     const { source, target, engine, queue } = setup();
     const mail = queue(source);
     await mail.addBulk(Array.from({ length: 300 }, (_, at) => ({ name: "a", data: at, opts: { lane: `l${at % 7}` } })));
@@ -342,18 +342,22 @@ describe("an export of changing queues", () => {
     expect((await inspectQueue(target, "mail")).isClean).toBe(true);
   });
 
-  it.each([true, false])("is always rejected with flows, and advises a snapshot (running: %s)", async (running) => {
-    const { source } = setup();
-    await populate(source);
-    const name = POPULATED[0];
-    const mail = new QueueCore<Record<string, unknown>>(name, borrowed(source));
-    await mail.addBulk(Array.from({ length: 200 }, () => ({ name: "a", data: 1 })));
-    const change = () => mail.add("c", 1);
-    expect(await errorOf(() => exportedWith(source, change, { running }))).toMatchObject({
-      code: "queue_changed",
-      message: expect.stringMatching(/has workflows or flows.*Stop all producers and workers.*snapshot\.$/),
-    });
-  });
+  it.each([true, false])(
+    "is always rejected with flows, and advises a snapshot (running: %s)",
+    { tags: "slow" },
+    async (running) => {
+      const { source } = setup();
+      await populate(source);
+      const name = POPULATED[0];
+      const mail = new QueueCore<Record<string, unknown>>(name, borrowed(source));
+      await mail.addBulk(Array.from({ length: 200 }, () => ({ name: "a", data: 1 })));
+      const change = () => mail.add("c", 1);
+      expect(await errorOf(() => exportedWith(source, change, { running }))).toMatchObject({
+        code: "queue_changed",
+        message: expect.stringMatching(/has workflows or flows.*Stop all producers and workers.*snapshot\.$/),
+      });
+    },
+  );
 
   it("is exact if nothing changed, whatever was allowed", async () => {
     const { source, queue } = setup();

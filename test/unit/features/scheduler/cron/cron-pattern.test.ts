@@ -195,7 +195,7 @@ it.each([
 });
 
 describe("a formatted local time", () => {
-  it("matches the calendar from 1900 to 9998", () => {
+  it("matches the calendar from 1900 to 9998", { tags: "slow" }, () => {
     const random = createRandom(3);
     const [from, to] = [Date.UTC(1900, 0, 1), Date.UTC(9998, 11, 31)];
     for (let round = 0; round < 5000; round++) {

@@ -39,7 +39,7 @@ it("a slow loop is ended after five seconds of refusals", async () => {
   expect([done.at(-1), lines.at(-1)]).toEqual(["second 5", ENDLESS]);
 });
 
-it("a shield starts those five seconds again, but only for 100 rounds", async () => {
+it("a shield starts those five seconds again, but only for 100 rounds", { tags: "slow" }, async () => {
   const { lines, done } = await cancelledBefore(async ({ step, pause, effect }) => {
     for (let round = 1; round < 110; round++) {
       await tryStep(step, `poll-${round}`);

@@ -119,7 +119,7 @@ test.each<[string, () => Promise<unknown>]>([
   ["order", () => world.queue.lane("a").ordered(true)],
   ["rate", () => world.queue.lane("a").rate({ max: 1, duration: "1m" })],
   ["default", () => world.queue.setLimits({ lanes: { concurrency: 1 } })],
-])("a new %s requeues the prefetched jobs", async (_, act) => {
+])("a new %s requeues the prefetched jobs", { tags: "slow" }, async (_, act) => {
   await untilPrefetched();
   await act();
   await world.settle();

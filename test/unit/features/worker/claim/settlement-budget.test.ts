@@ -36,7 +36,7 @@ it.each([
   ["lane back-offs", true, throwing(new RateLimitError("1h", { scope: "lane" })), 20],
   ["failures in lanes", true, throwing(new Error("boom")), 41],
   ["failures without a lane", false, throwing(new Error("boom")), 62],
-])("bounds the %s per TURN, and claims beside only a few", async (_, hasLanes, end, most) => {
+])("bounds the %s per TURN, and claims beside only a few", { tags: "slow" }, async (_, hasLanes, end, most) => {
   const turns = await burst(hasLanes, end);
   expect(turns.reduce((sum, { settled }) => sum + settled, 0)).toBe(JOBS);
   expect(Math.max(...turns.map(({ settled }) => settled))).toBeLessThanOrEqual(most);

@@ -23,7 +23,7 @@ function setup(hook: PoisonHook) {
   return { ...parts, worker, onPoison, crash };
 }
 
-test("at most 1000 jobs wait for the hook, and the others are counted in a warning", async () => {
+test("at most 1000 jobs wait for the hook, and the others are counted in a warning", { tags: "slow" }, async () => {
   const { world, worker, crash, logger } = setup(hang);
   for (const count of [1000, 1, 2]) await crash(count);
   await Promise.all([worker.close({ timeout: 0 }), world.advance(1100)]);

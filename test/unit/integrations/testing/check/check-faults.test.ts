@@ -115,7 +115,7 @@ describe("it refuses", () => {
     expect(message).not.toContain("clock.advance");
   });
 
-  it("a handler that retries until a time that never comes", async () => {
+  it("a handler that retries until a time that never comes", { tags: "slow" }, async () => {
     const scenario = billing(async ({ pay, paid }, id) => {
       const endAt = Date.now() + 100;
       while (paid() === 0 && Date.now() < endAt) await pay.charge(30, id).catch(() => realWork(10));
@@ -143,7 +143,7 @@ describe("it refuses", () => {
   });
 });
 
-it("skip covers everything inside a place", async () => {
+it("skip covers everything inside a place", { tags: "slow" }, async () => {
   expect((await failureOf(unkeyed, { skip: "lost-reply at bill/pay" })).details["only"]).toMatch(/^crash/);
   await checkFaults(unkeyed, { skip: ["lost-reply", "crash at bill"] });
 });
@@ -237,7 +237,9 @@ describe("service", () => {
   });
 });
 
-it("changes globals only for the scenario, and restores them after concurrent checks and a failure", async () => {
+it("changes globals only for the scenario, and restores them after concurrent checks and a failure", {
+  tags: "slow",
+}, async () => {
   const globals = () => [Date, Date.now, Date.prototype.constructor, Math.random, fetch];
   const before = globals();
   const checks = Promise.all([

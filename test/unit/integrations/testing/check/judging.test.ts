@@ -44,7 +44,7 @@ describe("an outage that leaves a job dead", () => {
     expect(await hintOf(scenario, only)).toMatch(/"block"\.$/);
   });
 
-  it("fails if its parent completes without it", async () => {
+  it("fails if its parent completes without it", { tags: "slow" }, async () => {
     const once = defineQueue("once", { jobs: { bill: { opts: { attempts: 1 } } } });
     const calling =
       (onError?: () => void): FaultScenario =>

@@ -34,7 +34,7 @@ async function markFirst(table: Table) {
   await table.add("invoice");
 }
 
-it.each(["a handler", "the set-up"])("finds lost work on a client that %s opens", async (opener) => {
+it.each(["a handler", "the set-up"])("finds lost work on a client that %s opens", { tags: "slow" }, async (opener) => {
   const { details } = await failureOf(
     writing(async (table, service) => {
       const db = service("db", { open: async () => ({ table: () => table }) });

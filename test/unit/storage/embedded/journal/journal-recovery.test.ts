@@ -112,7 +112,7 @@ describe("a burst of writes", () => {
     expect(await Promise.all(calls)).toEqual(["stored", "stored", "stored"]);
   });
 
-  it("waits for the disk once too much is unsynced", async () => {
+  it("waits for the disk once too much is unsynced", { tags: "slow" }, async () => {
     const files = new MemoryFiles();
     const operations: string[] = [];
     const layer = files.layer();

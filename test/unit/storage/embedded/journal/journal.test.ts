@@ -127,7 +127,7 @@ describe("a reply", () => {
     expect(await again.engine.command(["GET", "late"])).toBe("v");
   });
 
-  it("triggers an immediate sync with everysec if much is unsynced", async () => {
+  it("triggers an immediate sync with everysec if much is unsynced", { tags: "slow" }, async () => {
     const { engine, files } = await openStore();
     const text = "x".repeat(1 << 20);
     for (let bytes = 0; bytes <= UNSYNCED_BYTES_HURRIED; bytes += text.length) await engine.command(["SET", "k", text]);

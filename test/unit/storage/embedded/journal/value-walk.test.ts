@@ -194,7 +194,7 @@ describe.each(Object.entries(KINDS))("a large %s that is written in slices", (_,
 });
 
 describe("a sorted set that grows ahead of the walk", () => {
-  it("is written to its end, without larger slices", () => {
+  it("is written to its end, without larger slices", { tags: "slow" }, () => {
     const kind = KINDS["sorted set"] as Kind;
     const value = walked(kind);
     let slices = 0;

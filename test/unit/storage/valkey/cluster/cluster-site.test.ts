@@ -81,7 +81,9 @@ describe("command sockets", () => {
     expect([nodes(), sent("CLUSTER").length]).toEqual([[], refreshes + 1]);
   });
 
-  it("loses only the slots of a stopped primary, and sends a waiting call to its successor", async () => {
+  it("loses only the slots of a stopped primary, and sends a waiting call to its successor", {
+    tags: "slow",
+  }, async () => {
     const { cluster, site, seen, clock, read, sent } = await connect();
     await clock.advance(1000);
     cluster.commands.length = 0;
@@ -111,7 +113,7 @@ describe("command sockets", () => {
     expect(nodes()).toEqual([A, C]);
   });
 
-  it("warns once in each outage of all nodes, and inspects a node only once", async () => {
+  it("warns once in each outage of all nodes, and inspects a node only once", { tags: "slow" }, async () => {
     const { cluster, seen, clock, sent } = await connect();
     const warn = vi.spyOn(cluster.ports.logger, "warn");
     for (const outages of [1, 2]) {
@@ -178,7 +180,7 @@ describe("the version check", () => {
     expect(site.isUp(SLOT)).toBe(isUp);
   });
 
-  it("lets only a client that has passed it use a new primary meanwhile", async () => {
+  it("lets only a client that has passed it use a new primary meanwhile", { tags: "slow" }, async () => {
     const { cluster, site, clock } = await connect();
     cluster.stop(A);
     cluster.owner = C;
