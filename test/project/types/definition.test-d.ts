@@ -238,6 +238,29 @@ test("a step can return the job from queue.add, which comes back without its met
   await step.run("nested", async () => ({ job: await add() }));
 });
 
+test("a job without data makes the members that lane and tags read optional", () => {
+  const send = { data: typed<{ tenant: string; to: string }>() };
+  const trial = { data: z.object({ tenant: z.string() }) };
+  defineQueue("a", {
+    jobs: { send, nightly: {}, anything: { data: typed() } },
+    workflows: { trial },
+    lane: (data) => {
+      expectTypeOf(data.tenant).toEqualTypeOf<string | undefined>();
+      return data.tenant;
+    },
+    tags: ({ tenant }) => (tenant === undefined ? [] : [tenant]),
+  });
+  defineQueue("b", { jobs: { send }, workflows: { nightly: {} }, lane: (data) => data.tenant });
+  defineQueue("c", { jobs: { send }, tags: (data) => [data.tenant] });
+  // @ts-expect-error: the member is misspelt.
+  defineQueue("d", { jobs: { send, nightly: {} }, lane: (data) => data.tennant });
+  // @ts-expect-error: the nightly job has no tenant.
+  defineQueue("e", { jobs: { send, nightly: {} }, tags: (data) => [data.tenant] });
+  // @ts-expect-error: no job declares its data.
+  defineQueue("f", { jobs: { nightly: {} }, lane: (data) => data.tenant });
+  defineQueue("g", { jobs: { send, nightly: {} }, lane: (data) => (data as { tenant?: string }).tenant });
+});
+
 test("any defined queue can be passed as a Queue", () => {
   const erase = (queue: Queue) => queue.cancelJobs({ lane: "acme" });
   const review = {
