@@ -4,7 +4,7 @@ import { JOB_NAME } from "./rows.mjs";
 
 const TENANTS = 100;
 
-/** As in src/features/worker/tag-pruner.ts. */
+/** As in src/features/worker/upkeep/tag-pruner.ts. */
 const PRUNE_RUN_LENGTH = 20;
 
 /** With the default of a minute, a run would end before the server has had to delete any result. */

@@ -222,20 +222,20 @@ export type { Delivery } from "./features/stream/stream-group.ts";
 export type { RecordFields, StreamRecord } from "./features/stream/stream-record.ts";
 export type { TailOptions, TailSignal } from "./features/stream/stream-tail.ts";
 export type { AppendVerdict } from "./features/stream/stream-writer.ts";
+export { WorkerJob } from "./features/worker/attempt/worker-job.ts";
 export type { BatchContext, BatchReport, BatchVerdict, BatchVerdicts } from "./features/worker/batch/batch-gatherer.ts";
-export type { BatchHandler } from "./features/worker/batch/batch-worker.ts";
-export type { DeadJob, JobDeath } from "./features/worker/death/dead-job.ts";
+export type { BatchHandler } from "./features/worker/batch-worker.ts";
 export type {
   ChildFailure,
   ChildName,
   ChildResult,
   Children,
   WaitOptions,
-} from "./features/worker/handler/children.ts";
+} from "./features/worker/calls/children.ts";
+export { type TypedChildren, typedChildren } from "./features/worker/calls/typed-children.ts";
 export type { Context } from "./features/worker/handler/context.ts";
-export { type TypedChildren, typedChildren } from "./features/worker/handler/typed-children.ts";
-export { WorkerJob } from "./features/worker/handler/worker-job.ts";
-export type { PoisonHook } from "./features/worker/lease/poison-reporter.ts";
+export type { DeadJob, JobDeath } from "./features/worker/reporting/dead-job.ts";
+export type { PoisonHook } from "./features/worker/reporting/poison-reporter.ts";
 export type {
   ContextOf,
   Handler,
@@ -244,9 +244,9 @@ export type {
   WorkerEvents,
   WorkerListener,
   WorkflowContext,
-} from "./features/worker/worker-events.ts";
-export type { NotConsuming, WorkerHealth } from "./features/worker/worker-health.ts";
-export type { WorkerState } from "./features/worker/worker-state.ts";
+} from "./features/worker/reporting/worker-events.ts";
+export type { NotConsuming, WorkerHealth } from "./features/worker/reporting/worker-health.ts";
+export type { WorkerState } from "./features/worker/reporting/worker-state.ts";
 export {
   /** @deprecated Import it from `echomq/low-level`. */
   type AdmitOutcome,

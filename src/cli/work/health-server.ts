@@ -9,7 +9,7 @@
  */
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import type { WorkerHealth } from "../../features/worker/worker-health.ts";
+import type { WorkerHealth } from "../../features/worker/reporting/worker-health.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { CliError } from "../cli-error.ts";

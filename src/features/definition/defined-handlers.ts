@@ -12,10 +12,10 @@ import { DEFINITION, type Definition, definitionFor } from "../job/definition.ts
 import { KnownNames } from "../job/job-rules.ts";
 import { messageRulesOf } from "../steps/host/outgoing.ts";
 import type { Ending } from "../steps/state/step-call.ts";
+import type { WorkerJob } from "../worker/attempt/worker-job.ts";
 import type { Context } from "../worker/handler/context.ts";
+import { START_WORKFLOW, type StartsWorkflow } from "../worker/handler/context-steps.ts";
 import { type AnyHandler, HandlerTable } from "../worker/handler/handler-table.ts";
-import type { WorkerJob } from "../worker/handler/worker-job.ts";
-import { START_WORKFLOW, type StartsWorkflow } from "../worker/workflow/context-steps.ts";
 import { type AnyMiddleware, runMiddleware } from "./middleware.ts";
 import { wrapWorkflow } from "./wrap-workflow.ts";
 

@@ -7,8 +7,8 @@
 
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { Ending } from "../steps/state/step-call.ts";
+import type { WorkerJob } from "../worker/attempt/worker-job.ts";
 import type { Context } from "../worker/handler/context.ts";
-import type { WorkerJob } from "../worker/handler/worker-job.ts";
 import { DECIDE_ENDING, type DecidesEnding } from "../worker/settlement/decided-ending.ts";
 
 declare const FROM_NEXT: unique symbol;

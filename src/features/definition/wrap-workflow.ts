@@ -8,7 +8,7 @@
 import { ParkedError } from "../retry/control-error.ts";
 import { isInterruption } from "../steps/journal/step-errors.ts";
 import type { Ending } from "../steps/state/step-call.ts";
-import type { START_WORKFLOW, StartsWorkflow } from "../worker/workflow/context-steps.ts";
+import type { START_WORKFLOW, StartsWorkflow } from "../worker/handler/context-steps.ts";
 import { type AnyMiddleware, runMiddleware, type WrappedRun } from "./middleware.ts";
 
 /** What has become of the handler. Only the first two states can change. */

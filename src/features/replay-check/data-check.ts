@@ -13,7 +13,7 @@ import { type Message, parseJournal } from "../steps/journal/journal.ts";
 import { FIELD, PREFIX } from "../steps/journal/journal-fields.ts";
 import { pageLength } from "../steps/journal/page-size.ts";
 import { StepCommands } from "../steps/journal/step-commands.ts";
-import { withinTimeout } from "../worker/handler/within-timeout.ts";
+import { withinTimeout } from "../worker/settlement/within-timeout.ts";
 import { type DataFinding, DataFindings, failsJobs } from "./data-findings.ts";
 import type { ReplaySource } from "./read-only-hosts.ts";
 

@@ -1,7 +1,7 @@
 /** Lets a replay check go on to its next jobs while others wait, for up to five seconds each, for a slow branch. */
 
 import type { RunSlot } from "../steps/host/step-host.ts";
-import { WaitingReplays } from "../worker/lease/waiting-replays.ts";
+import { WaitingReplays } from "../worker/attempt/waiting-replays.ts";
 
 /** The replays of one check. */
 export class ParallelReplays {

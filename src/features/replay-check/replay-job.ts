@@ -18,10 +18,10 @@ import { StepCommands, type StoredJournal } from "../steps/journal/step-commands
 import { StepRun } from "../steps/replay/step-run.ts";
 import { lowestVersionOf } from "../steps/state/workflow-version.ts";
 import { errorMismatch, STARTED_AS_WORKFLOW } from "../steps/versions/mismatch.ts";
-import { Attempt } from "../worker/attempt.ts";
+import { Attempt } from "../worker/attempt/attempt.ts";
+import { startUntracked } from "../worker/attempt/leased-attempts.ts";
+import { WorkerJob } from "../worker/attempt/worker-job.ts";
 import { JobContext } from "../worker/handler/context.ts";
-import { WorkerJob } from "../worker/handler/worker-job.ts";
-import { startUntracked } from "../worker/lease/leased-attempts.ts";
 import { type ReplaySource, readOnlyContextParts, readOnlyJobAccess, readOnlyStepHost } from "./read-only-hosts.ts";
 
 /** One job's replay. */

@@ -3,7 +3,7 @@
 import type { Engine } from "../../../src/core/engine/engine.ts";
 import { turnReply } from "../../../src/features/command/turn-call.ts";
 import { QueueCore } from "../../../src/features/queue/queue.ts";
-import type { WorkerJob } from "../../../src/features/worker/handler/worker-job.ts";
+import type { WorkerJob } from "../../../src/features/worker/attempt/worker-job.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";

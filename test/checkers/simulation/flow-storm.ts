@@ -10,8 +10,8 @@
 import { FlowRelayCore } from "../../../src/features/flow/relay/flow-relay.ts";
 import { FlowProducerCore } from "../../../src/features/queue/flow-producer.ts";
 import { ParkedError, UnrecoverableError } from "../../../src/features/retry/control-error.ts";
+import type { WorkerJob } from "../../../src/features/worker/attempt/worker-job.ts";
 import type { Context } from "../../../src/features/worker/handler/context.ts";
-import type { WorkerJob } from "../../../src/features/worker/handler/worker-job.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { readText, trackedFiles } from "./repository.ts";
 
 const WORKER = "src/features/worker/";
-const ATTEMPT = `${WORKER}attempt.ts`;
+const ATTEMPT = `${WORKER}attempt/attempt.ts`;
 
 const [, members = ""] = readText(ATTEMPT).split("export class Attempt {");
 const fields = [...members.matchAll(/^ {2}(\w+)(?:\??:| =) /gm)].map(([, field]) => field);

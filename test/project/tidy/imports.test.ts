@@ -95,17 +95,15 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
 };
 
 /** The part of the worker that takes a plain job from its claim to its acknowledgement. */
-const PLAIN_JOB_PATH = /^src\/features\/worker\/(?:attempt\.ts|(?:claim|lease|handler|settlement)\/)/;
+const PLAIN_JOB_PATH = /^src\/features\/worker\/(?:attempt|claim|lease|calls|handler|settlement)\//;
 
-/** All that this part may import from the code for workflows, besides its interface and its view of an attempt. */
+/** A handler's context hands out `step`, and creates it when the handler first takes it. */
+const STEP_PROVIDERS = ["handler/context-steps.ts", "handler/children-beside-steps.ts"];
+
+/** All that the rest of this part may import from the code for workflows. */
 const WORKFLOW_IMPORTS: Readonly<Record<string, readonly string[]>> = {
-  // The context hands out `step`, and creates it when the handler first takes it.
-  "handler/context.ts": [
-    "../../steps/replay/step-run.ts",
-    "../../steps/contract/step.ts",
-    "../workflow/children-beside-steps.ts",
-    "../workflow/context-steps.ts",
-  ],
+  "attempt/workflows.ts": ["../../steps/host/step-host.ts"],
+  "handler/context.ts": ["../../steps/replay/step-run.ts", "../../steps/contract/step.ts"],
 };
 
 const groupOf = (folder: string) => Object.keys(GROUPS).find((name) => GROUPS[name]?.flat().includes(folder)) ?? folder;
@@ -174,12 +172,9 @@ it("features do not import an engine implementation", () => {
 
 it("the worker's code for plain jobs knows workflows through one interface", () => {
   const found = importsWhere(({ path, text }) => {
-    const isAllowed = WORKFLOW_IMPORTS[path.replace("src/features/worker/", "")]?.includes(text) === true;
-    return (
-      PLAIN_JOB_PATH.test(path) &&
-      /\/(?:steps\/|recovery\/(?:journal|cancel)\/|workflow\/(?!(?:workflows|attempt-workflow)\.ts))/.test(text) &&
-      !isAllowed
-    );
+    const file = path.replace("src/features/worker/", "");
+    const isAllowed = STEP_PROVIDERS.includes(file) || WORKFLOW_IMPORTS[file]?.includes(text) === true;
+    return PLAIN_JOB_PATH.test(path) && /\/(?:steps|recovery\/(?:journal|cancel)|workflow)\//.test(text) && !isAllowed;
   });
   expect(found).toEqual([]);
 });

@@ -7,7 +7,7 @@
 
 import type { PoolMember, SlotUser } from "../../pool/pool-member.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
-import type { LeasedAttempts } from "../lease/leased-attempts.ts";
+import type { LeasedAttempts } from "../attempt/leased-attempts.ts";
 import type { BacklogEstimate } from "./backlog-estimate.ts";
 import type { CrashSuspects } from "./crash-suspects.ts";
 import type { PrefetchSizer } from "./prefetch-size.ts";

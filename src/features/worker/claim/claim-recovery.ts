@@ -11,7 +11,7 @@ import { bytesReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { readServerNow } from "../../command/server-clock.ts";
 import { type TurnJob, turnJobs } from "../../command/turn-call.ts";
-import type { Expiry } from "../attempt.ts";
+import type { Expiry } from "../attempt/attempt.ts";
 import { OUTAGE_DELAY_MS_MAX } from "./outage.ts";
 
 /**

@@ -12,8 +12,8 @@
 import type { Clock } from "../../../core/engine/ports.ts";
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
-import type { Attempt } from "../attempt.ts";
-import type { LeasedAttempts } from "../lease/leased-attempts.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import type { LeasedAttempts } from "../attempt/leased-attempts.ts";
 
 /**
  * How long a running handler keeps others from starting, in ms. Without a limit, one endless job would idle the whole

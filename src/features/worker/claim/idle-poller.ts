@@ -5,11 +5,11 @@
  */
 
 import type { Clock } from "../../../core/engine/ports.ts";
-import type { Presence } from "../presence.ts";
 import type { ClaimBudget } from "./claim-budget.ts";
 import type { LoopState } from "./loop-state.ts";
 import type { Outage } from "./outage.ts";
 import type { PollPace } from "./poll-pace.ts";
+import type { Presence } from "./presence.ts";
 import type { RequestTimes } from "./request-times.ts";
 import type { TurnChannel } from "./turn-channel.ts";
 import type { WakeKeeper } from "./wake-keeper.ts";

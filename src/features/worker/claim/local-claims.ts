@@ -6,7 +6,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { addLocalWorker, type LocalWorker, removeLocalWorker } from "../../job/local-workers.ts";
-import type { LeasedAttempts } from "../lease/leased-attempts.ts";
+import type { LeasedAttempts } from "../attempt/leased-attempts.ts";
 import { AckDelay } from "./ack-delay.ts";
 import type { BacklogEstimate } from "./backlog-estimate.ts";
 import type { ClaimBudget } from "./claim-budget.ts";

@@ -10,9 +10,9 @@
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import { Ring } from "../../../core/support/ring-buffer.ts";
-import type { Attempt } from "../attempt.ts";
-import type { LeasedAttempts } from "../lease/leased-attempts.ts";
-import { requeued } from "../settlement/settlement.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import type { LeasedAttempts } from "../attempt/leased-attempts.ts";
+import { requeued } from "../attempt/settlement.ts";
 import { type PrefetchSizer, START_MS } from "./prefetch-size.ts";
 
 /** Maximum handlers started before their microtasks are drained. */

@@ -8,7 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { TURN_LETTER_ANNOUNCE, TURN_LETTER_START } from "../../../transition/spec-names.generated.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt } from "../attempt/attempt.ts";
 
 /** Maximum rows in each of the two runs. With settlements and claims, this stays below the protocol limit of 1000. */
 const ROWS_PER_RUN_MAX = 350;

@@ -17,20 +17,14 @@ import { CALLER_RUN, type CallerRun, type LimiterHost } from "../../permits/limi
 import { unfinishedWorkReason } from "../../retry/unfinished-work.ts";
 import type { Step } from "../../steps/contract/step.ts";
 import type { StepRun } from "../../steps/replay/step-run.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import type { AttemptContext } from "../attempt/run.ts";
+import type { WorkerJob } from "../attempt/worker-job.ts";
+import type { ChildAccess, Children } from "../calls/children.ts";
 import type { Ending } from "../settlement/decide-settlement.ts";
 import { DECIDE_ENDING, type DecidesEnding, decidedEnding } from "../settlement/decided-ending.ts";
-import { childrenBesideSteps } from "../workflow/children-beside-steps.ts";
-import {
-  ContextSteps,
-  mayHaveSteps,
-  START_WORKFLOW,
-  type StartsWorkflow,
-  type StepParts,
-} from "../workflow/context-steps.ts";
-import type { ChildAccess, Children } from "./children.ts";
-import type { AttemptContext } from "./run.ts";
-import type { WorkerJob } from "./worker-job.ts";
+import { childrenBesideSteps } from "./children-beside-steps.ts";
+import { ContextSteps, mayHaveSteps, START_WORKFLOW, type StartsWorkflow, type StepParts } from "./context-steps.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
 

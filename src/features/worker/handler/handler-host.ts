@@ -5,10 +5,10 @@ import type { TurnJob } from "../../command/turn-call.ts";
 import type { Definition } from "../../job/definition.ts";
 import type { OutputHost } from "../../output/output-host.ts";
 import type { LimiterHost } from "../../permits/limiter-host.ts";
-import type { Workflows } from "../workflow/workflows.ts";
-import type { ChildAccess } from "./children.ts";
+import type { WorkerJob } from "../attempt/worker-job.ts";
+import type { Workflows } from "../attempt/workflows.ts";
+import type { ChildAccess } from "../calls/children.ts";
 import type { JobContext } from "./context.ts";
-import type { WorkerJob } from "./worker-job.ts";
 
 /** The worker details that a handler host needs. */
 export interface HostedWorker {

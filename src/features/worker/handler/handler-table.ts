@@ -8,9 +8,9 @@
 import { NAME_BYTES_MAX, NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import type { WorkerJob } from "../attempt/worker-job.ts";
 import type { Context, JobContext } from "./context.ts";
 import { HandlerHost } from "./handler-host.ts";
-import type { WorkerJob } from "./worker-job.ts";
 
 /** A handler as the runner calls it. */
 export type AnyHandler = (job: WorkerJob, context: Context) => unknown;

@@ -7,8 +7,8 @@
 
 import type { Clock } from "../../../core/engine/ports.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import type { Attempt } from "../attempt.ts";
-import type { ChildAccess } from "./children.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import type { ChildAccess } from "../calls/children.ts";
 import type { HandlerHost } from "./handler-host.ts";
 import type { HandlerTable } from "./handler-table.ts";
 import type { HandlerRunnerOptions } from "./runner-options.ts";

@@ -6,16 +6,16 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { MistakeLog } from "../../../core/support/mistake-log.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import type { WorkerCommands } from "../attempt/worker-commands.ts";
+import type { WorkerJob } from "../attempt/worker-job.ts";
+import type { Workflows } from "../attempt/workflows.ts";
+import type { HandlerCalls } from "../calls/handler-calls.ts";
 import type { AttemptEnder } from "../settlement/attempt-ender.ts";
-import type { WorkerCommands } from "../worker-commands.ts";
 import type { WorkerSettings } from "../worker-options.ts";
-import type { Workflows } from "../workflow/workflows.ts";
 import type { ContextParts } from "./context.ts";
-import type { HandlerCalls } from "./handler-calls.ts";
 import type { HandlerTable } from "./handler-table.ts";
 import type { TimeLimits } from "./time-limits.ts";
-import type { WorkerJob } from "./worker-job.ts";
 
 /** A job without a handler. */
 export interface UnknownJob {

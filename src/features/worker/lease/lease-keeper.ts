@@ -14,7 +14,7 @@ import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeExtendmReply } from "../../command/reply/job/extendm.generated.ts";
 import { readMarks } from "../../recovery/job-marks.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt } from "../attempt/attempt.ts";
 
 /** Maximum leases per command (docs/protocol/calls.md). */
 export const LEASES_PER_CALL_MAX = 1000;

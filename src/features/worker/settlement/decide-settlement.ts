@@ -9,8 +9,8 @@ import { isServerTrouble, rerunDelayMs } from "../../../core/support/server-trou
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { type Control, controlOf } from "../../retry/control-error.ts";
 import { waitMs } from "../../retry/retry-after.ts";
-import type { Attempt } from "../attempt.ts";
-import { cancelled, requeued, type Settlement } from "./settlement.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import { cancelled, requeued, type Settlement } from "../attempt/settlement.ts";
 
 /** What a handler returned or threw. `isInvalid`: the job's data fails its schema. */
 export type Ending = { readonly value: unknown } | { readonly error: unknown; readonly isInvalid?: boolean };

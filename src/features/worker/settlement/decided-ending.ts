@@ -7,7 +7,7 @@
 
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { limiterDelay, ParkedError } from "../../retry/control-error.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt } from "../attempt/attempt.ts";
 import { awaitsChildren, controlOfThrown, type Ending } from "./decide-settlement.ts";
 
 /** The key of {@link DecidesEnding}'s method. It is registered, so that handlers can come from another package copy. */

@@ -5,7 +5,7 @@ import { BACKOFF_MS_DEFAULT, MS_MAX } from "../../../core/support/defaults.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { backoffDelayMs } from "../../retry/backoff.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt } from "../attempt/attempt.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 
 /** Timeout for a backoff function, after which the default delay of one second applies. */

@@ -37,7 +37,7 @@ import { readOutline } from "../../steps/journal/journal-reader.ts";
 import { readOwnChildren, type Signals } from "../../steps/journal/step-commands.ts";
 import { restoredError } from "../../steps/journal/step-errors.ts";
 import { fenceMark } from "../../steps/state/workflow-version.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt } from "../attempt/attempt.ts";
 import type { AttemptJournal } from "./attempt-journal.ts";
 import { findFailingJobs, wakeFailingJobs } from "./called-jobs.ts";
 import type { StepChildren } from "./step-children.ts";

@@ -27,7 +27,7 @@ import {
   storedJournalOf,
 } from "../../steps/journal/step-commands.ts";
 import { AdvanceMark } from "../../steps/versions/advance-mark.ts";
-import type { Attempt } from "../attempt.ts";
+import type { Attempt } from "../attempt/attempt.ts";
 import { inSharedTick } from "../claim/shared-tick.ts";
 import { callWithLease } from "./leased-calls.ts";
 import type { StepsSource } from "./steps-source.ts";

@@ -13,8 +13,8 @@ import { hasWaitingParent } from "../../flow/read/flow-parents.ts";
 import { TRIES_MS, tryDelayMs } from "../../steps/blocking/exhausted-steps.ts";
 import { parseChildError } from "../../steps/execution/child-outcome.ts";
 import { restoredError } from "../../steps/journal/step-errors.ts";
-import type { Attempt } from "../attempt.ts";
-import type { Failure, Settlement } from "../settlement/settlement.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import type { Failure, Settlement } from "../attempt/settlement.ts";
 import type { StepsSource } from "./steps-source.ts";
 
 const LAST_LINE = /\n {4}at called job \(tries stop (\S+)\)$/;

@@ -3,8 +3,8 @@
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
 import type { Status } from "../../steps/journal/step-commands.ts";
 import { cancelledError } from "../../steps/journal/step-errors.ts";
-import type { Attempt } from "../attempt.ts";
-import { leaseLost } from "../handler/child-reader.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import { leaseLost } from "../calls/child-reader.ts";
 import type { StepsSource } from "./steps-source.ts";
 import { workflowOf } from "./workflow-state.ts";
 

@@ -3,8 +3,8 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
-import type { Attempt } from "../attempt.ts";
-import { hasSpentAll } from "../claim/verdict.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import { hasSpentAll } from "../attempt/verdict.ts";
 
 /** Call it before the settlement is sent, which may delete the messages. It does not delay that. */
 export function warnOfUnread(engine: Engine, queueName: string, attempt: Attempt, log: ThrottledLog): void {

@@ -3,7 +3,7 @@
 import { passive } from "../../../core/support/emitter.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import type { AttemptFailure } from "../../../features/retry/attempt-failure.ts";
-import type { SupervisedWorker } from "../../../features/worker/worker-probe.ts";
+import type { SupervisedWorker } from "../../../features/worker/reporting/worker-probe.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";

@@ -2,7 +2,7 @@
 
 import { durationMs } from "../../../core/support/duration.ts";
 import { invalidOption } from "../../../core/support/option-check.ts";
-import type { WorkerProbe } from "../../../features/worker/worker-probe.ts";
+import type { WorkerProbe } from "../../../features/worker/reporting/worker-probe.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { endsWithin } from "../host-clock.ts";
 import { TestWorld, type TestWorldOptions } from "../test-world.ts";

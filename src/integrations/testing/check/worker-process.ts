@@ -5,7 +5,7 @@ import type { Engine, Reply } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { Probe } from "../../../core/engine/probe.ts";
 import { turnReply } from "../../../features/command/turn-call.ts";
-import type { SupervisedWorker } from "../../../features/worker/worker-probe.ts";
+import type { SupervisedWorker } from "../../../features/worker/reporting/worker-probe.ts";
 
 interface ProcessOptions {
   readonly engine: Engine;

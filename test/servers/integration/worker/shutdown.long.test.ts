@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { CLOSE_FLUSH_MS_MAX } from "../../../../src/features/worker/shutdown/worker-lifecycle.ts";
+import { CLOSE_FLUSH_MS_MAX } from "../../../../src/features/worker/worker-lifecycle.ts";
 import { Worker } from "../../../../src/index.ts";
 import { leaseRenewal } from "../../../support/lease-renewal.ts";
 import { startFaultProxy } from "../../../support/server/fault-proxy.ts";

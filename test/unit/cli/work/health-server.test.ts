@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { Server } from "node:net";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { HealthServer, healthAddress, healthReport } from "../../../../src/cli/work/health-server.ts";
-import type { WorkerHealth } from "../../../../src/features/worker/worker-health.ts";
+import type { WorkerHealth } from "../../../../src/features/worker/reporting/worker-health.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 
 const LOCAL = { host: "127.0.0.1", port: 0 };

@@ -3,9 +3,9 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { FlowBatch } from "../../../../src/features/flow/add/flow-literal.ts";
 import type { AddedBatch } from "../../../../src/features/queue/flow-producer.ts";
-import { BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import type { WorkerJob } from "../../../../src/features/worker/attempt/worker-job.ts";
+import { BatchWorkerCore } from "../../../../src/features/worker/batch-worker.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
-import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { failCalls } from "../../../support/fail-calls.ts";

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import { Flows } from "../../../../src/features/flow/commands/flow-commands.ts";
+import type { WorkerJob } from "../../../../src/features/worker/attempt/worker-job.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
-import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { type FlowWorld, openFlowWorld } from "./flow-world.ts";
 

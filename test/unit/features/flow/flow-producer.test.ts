@@ -2,8 +2,8 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { QueueEventsCore } from "../../../../src/features/event/queue-events.ts";
+import type { WorkerJob } from "../../../../src/features/worker/attempt/worker-job.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
-import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { openFlowWorld } from "./flow-world.ts";
 

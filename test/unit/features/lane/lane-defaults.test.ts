@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { RateLimitError } from "../../../../src/features/retry/control-error.ts";
-import { BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { BatchWorkerCore } from "../../../../src/features/worker/batch-worker.ts";
 import { QUEUE } from "../worker/worker-world.ts";
 import { tenantWorld } from "./tenant-world.ts";
 

@@ -5,8 +5,8 @@ import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import type { LimiterOptions } from "../../../../src/features/limiter/limiter-options.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
+import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
-import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
 
 export function setup(limits: LimiterOptions) {

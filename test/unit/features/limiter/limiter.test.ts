@@ -5,9 +5,9 @@ import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { readQueueNames } from "../../../../src/features/command/queue-names.ts";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import { snooze } from "../../../../src/features/retry/control-error.ts";
-import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch-worker.ts";
+import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
-import type { Handler } from "../../../../src/features/worker/worker-events.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
 import { setup } from "./limited-world.ts";
 

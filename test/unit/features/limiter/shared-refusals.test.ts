@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
-import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch-worker.ts";
 import { setup } from "./limited-world.ts";
 
 /**

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { WorkerPool } from "../../../../src/features/pool/worker-pool.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import { BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { BatchWorkerCore } from "../../../../src/features/worker/batch-worker.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";

@@ -1,7 +1,7 @@
 /** A replay that waits for a slow branch leaves its worker slot to other jobs, and takes one again before it works. */
 
 import { expect, test } from "vitest";
-import { WaitingReplays } from "../../../../src/features/worker/lease/waiting-replays.ts";
+import { WaitingReplays } from "../../../../src/features/worker/attempt/waiting-replays.ts";
 import { checkReplay, type Handler, type Step, WorkerPool } from "../../../../src/index.ts";
 import { stepWorld } from "./step-world.ts";
 

@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, test, vi } from "vitest";
-import { BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { BatchWorkerCore } from "../../../../src/features/worker/batch-worker.ts";
 import { StreamWorld } from "../stream/stream-world.ts";
 import { broken } from "./remote-engine.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { RequeueError } from "../../../../src/features/retry/control-error.ts";
-import { BatchWorkerCore, type BatchWorkerOptions } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { BatchWorkerCore, type BatchWorkerOptions } from "../../../../src/features/worker/batch-worker.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";
 

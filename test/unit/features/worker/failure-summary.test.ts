@@ -1,7 +1,7 @@
 /** Which failures the log counts as alike, and what its summary says. */
 
 import { expect, it } from "vitest";
-import { FailureLog } from "../../../../src/features/worker/failure-log.ts";
+import { FailureLog } from "../../../../src/features/worker/reporting/failure-log.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 
 function setup() {

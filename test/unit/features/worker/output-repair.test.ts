@@ -1,8 +1,8 @@
 /** After a reconnect, a job's outcome waits until its output has been checked. */
 
 import { expect, it, vi } from "vitest";
-import type { Attempt } from "../../../../src/features/worker/attempt.ts";
-import { OutputRepair } from "../../../../src/features/worker/output-repair.ts";
+import type { Attempt } from "../../../../src/features/worker/attempt/attempt.ts";
+import { OutputRepair } from "../../../../src/features/worker/calls/output-repair.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { broken } from "./remote-engine.ts";

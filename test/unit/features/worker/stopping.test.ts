@@ -1,7 +1,7 @@
 /** `pause` and `close` beside running and half-prepared handlers, and cancellations that overtake a claim. */
 
 import { describe, expect, it } from "vitest";
-import { BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { BatchWorkerCore } from "../../../../src/features/worker/batch-worker.ts";
 import type { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import { StreamWorld } from "../stream/stream-world.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";

@@ -1,7 +1,7 @@
 /** When a worker prunes the tag index, and for how long. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { TagPruner } from "../../../../src/features/worker/tag-pruner.ts";
+import { TagPruner } from "../../../../src/features/worker/upkeep/tag-pruner.ts";
 import { VirtualWorld } from "./virtual-world.ts";
 import { KEYS } from "./watched-worker.ts";
 

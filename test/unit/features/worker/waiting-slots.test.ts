@@ -1,9 +1,9 @@
 /** Jobs that wait in place for a permit leave one of the worker's slots free. */
 
 import { expect, it } from "vitest";
-import type { Attempt } from "../../../../src/features/worker/attempt.ts";
-import { PermitState } from "../../../../src/features/worker/permit-state.ts";
-import { WaitingSlots } from "../../../../src/features/worker/waiting-slots.ts";
+import type { Attempt } from "../../../../src/features/worker/attempt/attempt.ts";
+import { PermitState } from "../../../../src/features/worker/attempt/permit-state.ts";
+import { WaitingSlots } from "../../../../src/features/worker/limits/waiting-slots.ts";
 
 const running = () => ({ phase: "running" }) as Attempt;
 

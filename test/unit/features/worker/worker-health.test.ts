@@ -1,7 +1,7 @@
 /** How a worker reports that it is unhealthy: the messages, and when only a restart can help. */
 
 import { describe, expect, it, test } from "vitest";
-import { type HealthInput, judgeHealth } from "../../../../src/features/worker/worker-health.ts";
+import { type HealthInput, judgeHealth } from "../../../../src/features/worker/reporting/worker-health.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { WorkerWorld } from "./worker-world.ts";
 

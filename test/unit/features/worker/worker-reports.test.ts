@@ -1,7 +1,7 @@
 /** What a worker tells its listeners, its log and its health check, and what its handlers may write. */
 
 import { describe, expect, it, vi } from "vitest";
-import { type HealthInput, judgeHealth } from "../../../../src/features/worker/worker-health.ts";
+import { type HealthInput, judgeHealth } from "../../../../src/features/worker/reporting/worker-health.ts";
 import { EchoMQError, snooze } from "../../../../src/index.ts";
 import { hang, watchedWorker } from "./watched-worker.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
+import type { WorkerJob } from "../../../../src/features/worker/attempt/worker-job.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";

@@ -9,7 +9,7 @@ import {
   type BatchHandler,
   BatchWorkerCore,
   type BatchWorkerOptions,
-} from "../../../../../src/features/worker/batch/batch-worker.ts";
+} from "../../../../../src/features/worker/batch-worker.ts";
 import { WorkerPool } from "../../../../../src/index.ts";
 import { codeOf, throwing } from "../../../../support/errors.ts";
 import { broken } from "../remote-engine.ts";

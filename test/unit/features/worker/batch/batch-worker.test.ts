@@ -8,7 +8,7 @@ import {
   type BatchHandler,
   BatchWorkerCore,
   type BatchWorkerOptions,
-} from "../../../../../src/features/worker/batch/batch-worker.ts";
+} from "../../../../../src/features/worker/batch-worker.ts";
 import type { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import type { RemoteEngine } from "../remote-engine.ts";
 import { QUEUE, WorkerWorld } from "../worker-world.ts";

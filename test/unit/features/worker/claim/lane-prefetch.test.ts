@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { OPERATOR_BUDGET_DEFAULT } from "../../../../../src/features/command/operator-commands.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import { RateLimitError } from "../../../../../src/features/retry/control-error.ts";
-import type { WorkerJob } from "../../../../../src/features/worker/handler/worker-job.ts";
+import type { WorkerJob } from "../../../../../src/features/worker/attempt/worker-job.ts";
 import { QUEUE } from "../worker-world.ts";
 import { PrefetchWorld } from "./prefetch-world.ts";
 

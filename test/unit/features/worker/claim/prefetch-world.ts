@@ -1,7 +1,7 @@
 /** A queue on virtual time whose handlers can block the event loop or kill their process. */
 
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
-import type { WorkerJob } from "../../../../../src/features/worker/handler/worker-job.ts";
+import type { WorkerJob } from "../../../../../src/features/worker/attempt/worker-job.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { QUEUE, WorkerWorld } from "../worker-world.ts";
 

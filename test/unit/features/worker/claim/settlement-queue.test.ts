@@ -2,9 +2,9 @@
 
 import { describe, expect, it } from "vitest";
 import { RetentionPolicy } from "../../../../../src/features/command/retention-policy.ts";
-import { Attempt } from "../../../../../src/features/worker/attempt.ts";
+import { Attempt } from "../../../../../src/features/worker/attempt/attempt.ts";
+import type { SettlementOp } from "../../../../../src/features/worker/attempt/settlement.ts";
 import { SettlementQueue } from "../../../../../src/features/worker/claim/settlement-queue.ts";
-import type { SettlementOp } from "../../../../../src/features/worker/settlement/settlement.ts";
 
 function setup() {
   const queue = new SettlementQueue(new RetentionPolicy({ completed: { count: 5, ms: 0 } }));

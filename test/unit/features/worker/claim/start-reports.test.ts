@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { borrowed } from "../../../../../src/core/support/engine-lease.ts";
 import { QueueEventsCore } from "../../../../../src/features/event/queue-events.ts";
 import { RateLimitError } from "../../../../../src/features/retry/control-error.ts";
-import type { WorkerJob } from "../../../../../src/features/worker/handler/worker-job.ts";
+import type { WorkerJob } from "../../../../../src/features/worker/attempt/worker-job.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { throwing } from "../../../../support/errors.ts";
 import { broken } from "../remote-engine.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { TurnJob } from "../../../../../src/features/command/turn-call.ts";
-import { Attempt } from "../../../../../src/features/worker/attempt.ts";
-import { judgeSettlement } from "../../../../../src/features/worker/claim/verdict.ts";
-import type { SettlementOp } from "../../../../../src/features/worker/settlement/settlement.ts";
+import { Attempt } from "../../../../../src/features/worker/attempt/attempt.ts";
+import type { SettlementOp } from "../../../../../src/features/worker/attempt/settlement.ts";
+import { judgeSettlement } from "../../../../../src/features/worker/attempt/verdict.ts";
 
 const LEASE_UNTIL = 1000;
 const STALE = "EMQSTALE retry token mismatch";

@@ -1,7 +1,7 @@
 /** Every call of a run that has lost its lease throws `lease_lost`, and changes nothing. */
 
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { WorkerJob } from "../../../../../src/features/worker/handler/worker-job.ts";
+import type { WorkerJob } from "../../../../../src/features/worker/attempt/worker-job.ts";
 import { QUEUE, WorkerWorld } from "../worker-world.ts";
 
 const CALLS: Record<string, (job: WorkerJob) => Promise<unknown>> = {

@@ -2,9 +2,9 @@
 
 import { expect, it } from "vitest";
 import { snooze } from "../../../../../src/features/retry/control-error.ts";
-import { Attempt } from "../../../../../src/features/worker/attempt.ts";
-import { LeasedAttempts, startUntracked } from "../../../../../src/features/worker/lease/leased-attempts.ts";
-import { permitOf } from "../../../../../src/features/worker/permit-state.ts";
+import { Attempt } from "../../../../../src/features/worker/attempt/attempt.ts";
+import { LeasedAttempts, startUntracked } from "../../../../../src/features/worker/attempt/leased-attempts.ts";
+import { permitOf } from "../../../../../src/features/worker/attempt/permit-state.ts";
 import { decideSettlement, type Ending } from "../../../../../src/features/worker/settlement/decide-settlement.ts";
 import { decidedEnding } from "../../../../../src/features/worker/settlement/decided-ending.ts";
 import { workflowOf } from "../../../../../src/features/worker/workflow/workflow-state.ts";

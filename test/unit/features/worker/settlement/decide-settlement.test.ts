@@ -2,10 +2,10 @@
 
 import { expect, test } from "vitest";
 import { limiterDelay, RequeueError, sandboxDelay, snooze } from "../../../../../src/features/retry/control-error.ts";
-import { Attempt } from "../../../../../src/features/worker/attempt.ts";
-import { permitOf } from "../../../../../src/features/worker/permit-state.ts";
+import { Attempt } from "../../../../../src/features/worker/attempt/attempt.ts";
+import { permitOf } from "../../../../../src/features/worker/attempt/permit-state.ts";
+import { opOf, type Settlement } from "../../../../../src/features/worker/attempt/settlement.ts";
 import { decideSettlement } from "../../../../../src/features/worker/settlement/decide-settlement.ts";
-import { opOf, type Settlement } from "../../../../../src/features/worker/settlement/settlement.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 
 const PERMIT = { limiter: "api", line: "api:", level: 0, cost: 1, unusedOffer: undefined };

@@ -3,8 +3,8 @@
 import { describe, expect, it, vi } from "vitest";
 import { ThrottledLog } from "../../../../../src/core/support/throttled-log.ts";
 import { TurnJob } from "../../../../../src/features/command/turn-call.ts";
-import { Attempt, type PendingOutput } from "../../../../../src/features/worker/attempt.ts";
-import { HandlerCalls } from "../../../../../src/features/worker/handler/handler-calls.ts";
+import { Attempt, type PendingOutput } from "../../../../../src/features/worker/attempt/attempt.ts";
+import { HandlerCalls } from "../../../../../src/features/worker/calls/handler-calls.ts";
 import { callWithLease, releaseLease } from "../../../../../src/features/worker/workflow/leased-calls.ts";
 import type { StepsSource } from "../../../../../src/features/worker/workflow/steps-source.ts";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";

@@ -1,0 +1,418 @@
+/**
+ * Implements `context.children`.
+ *
+ * Waiting suspends the job and frees its slot and lease. The handler then reruns from the start, so children have keys
+ * that make adding them idempotent. They are recorded in the parent, under the fencing token, before they are stored; a
+ * rerun stores missing ones under the same IDs.
+ */
+
+import { isOutage, isUncertain } from "../../../core/engine/connection-errors.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
+import { MS_MAX } from "../../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../../core/support/duration.ts";
+import { assertKnownOptions, assertWhole } from "../../../core/support/option-check.ts";
+import { isServerFull } from "../../../core/support/server-trouble.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { failedKey } from "../../../transition/store/keys.ts";
+import { numberReply } from "../../command/command-reply.ts";
+import { Jobs } from "../../command/job-commands.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import type { RetentionPolicy } from "../../command/retention-policy.ts";
+import { readServerNow } from "../../command/server-clock.ts";
+import { flushFinished } from "../../flow/add/finished-children.ts";
+import type { ChildAdder } from "../../flow/add/flow-child-adder.ts";
+import type { ChildPolicy, FlowJob, Returning } from "../../flow/add/flow-literal.ts";
+import type { Flows, KnownChild } from "../../flow/commands/flow-commands.ts";
+import { CHILDREN_PER_EXPECT } from "../../flow/commands/flow-commands.ts";
+import { withinLease } from "../../flow/commands/within-lease.ts";
+import { markIfHolding } from "../../flow/lanes/awaited-jobs.ts";
+import { readChildrenIn } from "../../flow/read/child-pages.ts";
+import { byKey, type Child, childResult, openChildren, placeOf } from "../../flow/read/flow-children.ts";
+import { isStepChild } from "../../flow/read/step-child.ts";
+import type { PayloadCodec } from "../../payload/payload-codec.ts";
+import { retryDeadChildren } from "../../recovery/retry/retry-children.ts";
+import { ParkedError } from "../../retry/control-error.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import { ChildReader, leaseLost } from "./child-reader.ts";
+import { expectChildren } from "./expect-children.ts";
+import type { HandlerCalls } from "./handler-calls.ts";
+import { leaseEndOf } from "./lease-end.ts";
+
+/** Identifies a child job. */
+export interface ChildName {
+  readonly id: string;
+  readonly queueName: string;
+  /** Its graph node name or the key passed to `add`, if any. */
+  readonly key: string | undefined;
+}
+
+/** A completed child. */
+export interface ChildResult<Result = unknown> extends ChildName {
+  /** The handler's return value. */
+  readonly result: Result;
+}
+
+/** A failed or removed child. */
+export interface ChildFailure extends ChildName {
+  /** Its last error, or `removed`. */
+  readonly error: string;
+  readonly policy: ChildPolicy;
+}
+
+/** Options of {@link Children.wait} and {@link Children.run}. */
+export interface WaitOptions {
+  /** Maximum wait, at least 1 ms. Default: no limit. */
+  readonly timeout?: Duration;
+}
+
+/** A job's children. Lists are in the order in which the children were added. */
+export interface Children {
+  /** Returns the completed children and their results. */
+  results<Result = unknown>(): Promise<ChildResult<Result>[]>;
+  /** Returns the failed children whose policy is `ignore` or `continue`. */
+  failures(): Promise<ChildFailure[]>;
+  /** Returns the unfinished children. */
+  pending(): Promise<ChildName[]>;
+  /**
+   * Adds children without waiting for them. Existing keys are skipped, so it is safe to call on every run.
+   *
+   * @throws EchoMQError the errors of `FlowProducer.add`, and `lease_lost`.
+   */
+  add(children: Readonly<Record<string, FlowJob>>): Promise<void>;
+  /**
+   * Suspends the job until its children finish, then reruns the handler from the start. It suspends by throwing, so do
+   * not swallow that error. Waiting uses no slot or attempt and keeps the lane and priority. An ordered lane stays
+   * closed meanwhile, except to the jobs that this one waits for.
+   *
+   * Returns immediately if no child is pending, once after a `continue` child fails, or if a crash left a child of a
+   * later `add` call unstored.
+   *
+   * @throws EchoMQError `children_timeout` (with `details.pending`) in the run after the timeout; `lease_lost`.
+   */
+  wait(options?: WaitOptions): Promise<void>;
+  /**
+   * Adds children, waits for them and returns their results by key. A result is `undefined` if the child failed, or
+   * if it is still pending because a sibling with the `continue` policy failed.
+   *
+   * @throws EchoMQError the same errors as {@link Children.add} and {@link Children.wait}.
+   * @example
+   * const { pages, images } = await context.children.run({
+   *   pages: { name: "fetch", queueName: "files", data: { url } },
+   *   images: { name: "scan", queueName: "files", data: { url } },
+   * });
+   */
+  run<Results extends Readonly<Record<string, unknown>> = Record<string, unknown>>(
+    children: { readonly [Key in keyof Results]: FlowJob & Returning<Results[Key]> },
+    options?: WaitOptions,
+  ): Promise<{ readonly [Key in keyof Results]: Results[Key] | undefined }>;
+}
+
+/** The children of one attempt, with the parts from which `run` is made. */
+export interface ChildAccess extends Omit<Children, "run"> {
+  /** The results of the children with these keys, by key. */
+  resultsByKey(keys: readonly string[]): Promise<Record<string, unknown>>;
+  /** Whether the pending children all belong to later calls, and one cannot end until the handler gets there. */
+  wouldDeadlock(): Promise<boolean>;
+}
+
+/** Dependencies of {@link AttemptChildren}. */
+export interface ChildrenSource {
+  readonly engine: Engine;
+  readonly calls: HandlerCalls;
+  readonly flows: Flows;
+  readonly queue: string;
+  /** The worker's ID. */
+  readonly worker: Bytes;
+  readonly adder: ChildAdder;
+  /** Whether errors block a job. Its children must then not die of one either, because that would end it. */
+  readonly blocksIfExhausted: (attempt: Attempt) => boolean;
+  /** The codec of a child's queue. */
+  readonly codecOf: (queue: string) => PayloadCodec;
+  readonly resultBytesMax: number;
+  /** The default retention. */
+  readonly retention: RetentionPolicy;
+  /** The handler is about to be thrown out of a wait. `suspend` must be called when it has ended. */
+  readonly onWaiting: (attempt: Attempt, suspend: () => Promise<void>) => void;
+  /** The job was suspended or failed by a child, so the attempt needs no settlement. */
+  readonly onParked: (attempt: Attempt, outcome: "parked" | "dead") => void;
+}
+
+/** A wait to store. A `timeoutMs` of 0 means no limit. */
+interface Wait {
+  readonly timeoutMs: number;
+  readonly hasHandlerEnded: boolean;
+}
+
+/** Retry delay for suspending a job during an outage. The lease bounds the retries. */
+const OUTAGE_RETRY_MS = 100;
+
+/** States in which a job no longer waits for children. */
+const OVER: ReadonlySet<string> = new Set(["absent", "completed", "dead"]);
+
+const WAIT_TABLE = { owner: "wait", known: ["timeout"], foreign: { ttl: "it is called timeout" } };
+
+/** Implements {@link Children} for one attempt. */
+export class AttemptChildren implements ChildAccess {
+  readonly #source: ChildrenSource;
+  readonly #attempt: Attempt;
+  readonly #jobs: Jobs;
+  readonly #reader: ChildReader;
+  /** Keys of the children that this run stored or found already stored. */
+  readonly #added = new Set<string>();
+
+  constructor(source: ChildrenSource, attempt: Attempt) {
+    this.#source = source;
+    this.#attempt = attempt;
+    this.#jobs = new Jobs(source.engine);
+    const job = { id: attempt.id, queueName: source.queue };
+    this.#reader = new ChildReader(source.engine, job, attempt.claimed.token, source.worker);
+  }
+
+  async results<Result = unknown>(): Promise<ChildResult<Result>[]> {
+    return await this.#resultsOf<Result>(() => true);
+  }
+
+  async failures(): Promise<ChildFailure[]> {
+    const ended = await this.#readIn("failed", "ignored");
+    return ended.map((child) => ({ ...nameOf(child), error: child.error ?? "", policy: child.policy }));
+  }
+
+  async pending(): Promise<ChildName[]> {
+    return (await this.#readIn("open")).map(nameOf);
+  }
+
+  async add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
+    // A full server only frees memory when other jobs finish, so this job must not hold a slot while waiting.
+    await this.#source.calls.retrying(this.#attempt, () => this.#add(children), isServerFull);
+  }
+
+  async #add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
+    const { adder, queue } = this.#source;
+    // The adder rejects anything but an object.
+    const keys = Object.keys(children ?? {});
+    const known = byKey((await this.#reader.beforeAdding(keys)).filter((child) => !isStepChild(child)));
+    const { id, lane } = this.#attempt.claimed;
+    const leaseEnd = leaseEndOf(this.#attempt);
+    const isCalled = this.#source.blocksIfExhausted(this.#attempt);
+    const store = () =>
+      adder.add({ id, queue, lane, children, known, leaseEnd, isCalled, expect: (links) => this.#expect(links) });
+    await store();
+    if (this.#retriesDead && (await this.#retryDead([...known.values()]))) await store();
+    for (const key of keys) this.#added.add(key);
+  }
+
+  /** Whether a manual retry has left dead children for this run to retry. */
+  get #retriesDead(): boolean {
+    return this.#attempt.workflow?.retriesOwnChildren === true;
+  }
+
+  async #retryDead(children: readonly Child[]): Promise<boolean> {
+    const engine = withinLease(this.#source.engine, leaseEndOf(this.#attempt));
+    const { id, workflow } = this.#attempt;
+    const job = { id, queueName: this.#source.queue };
+    return workflow !== undefined && (await retryDeadChildren(engine, job, children));
+  }
+
+  async wait(options: WaitOptions = {}): Promise<void> {
+    const timeoutMs = checkedWaitMs(options);
+    await this.#retrying(() => this.#assertInTime());
+    if (this.#retriesDead) await this.#retrying(() => this.#retryOthers());
+    // Only a rerun can find unstored children.
+    if (this.#attempt.claimed.token > 1 && (await this.#retrying(() => this.#lacksOne()))) return;
+    // A job with steps gets here only if a child has failed it, and its steps clean up in a later run.
+    if (this.#attempt.workflow?.usesSteps !== true && (await this.#retrying(() => this.#mustLeave()))) {
+      let suspending: Promise<unknown> | undefined;
+      this.#source.onWaiting(this.#attempt, async () => {
+        suspending ??= this.#suspend({ timeoutMs, hasHandlerEnded: true });
+        await suspending;
+      });
+      throw new ParkedError();
+    }
+    if (await this.#suspend({ timeoutMs, hasHandlerEnded: false })) throw new ParkedError();
+  }
+
+  async wouldDeadlock(): Promise<boolean> {
+    if (this.#attempt.claimed.token === 1) return false;
+    if (this.#retriesDead) await this.#retrying(() => this.#retryOthers());
+    const isAhead = ({ key }: Child) => key !== undefined && !this.#added.has(key);
+    return (await this.#readIn("open")).every(isAhead) && (await this.#retrying(() => this.#lacksOne()));
+  }
+
+  /** A wait covers all children, so one that cannot end at once retries the dead children of the calls after it. */
+  async #retryOthers(): Promise<void> {
+    const open = (await this.#read()).filter(({ key, state }) => state === "open" && key !== undefined);
+    const others = open.filter(({ key = "" }) => !this.#added.has(key));
+    if (others.length > 0 && others.length < open.length) await this.#retryDead(others);
+  }
+
+  /** Whether `PARK` would release the job now. */
+  async #mustLeave(): Promise<boolean> {
+    const { engine, queue } = this.#source;
+    const { id, lease, phase } = this.#attempt;
+    if (lease.isLost || phase !== "running") throw leaseLost();
+    const row = new QueueKeys(queue).row(id);
+    const [open, eager, failed] = await Promise.all([
+      openChildren(engine, queue, id),
+      engine.command(["HGET", row, "eager"]),
+      engine.command(["EXISTS", failedKey(row)]),
+    ]);
+    return failed === 1 || (open > 0 && eager === null);
+  }
+
+  /** Releases the job, and returns false if there is nothing to wait for. */
+  async #suspend(wait: Wait): Promise<boolean> {
+    const reply = await this.#retrying(() => this.#park(wait));
+    if (reply === "open") return false;
+    this.#source.onParked(this.#attempt, reply);
+    return true;
+  }
+
+  async resultsByKey(keys: readonly string[]): Promise<Record<string, unknown>> {
+    const wanted = new Set(keys);
+    const own = await this.#resultsOf(({ key }) => key !== undefined && wanted.has(key));
+    const resultOf = new Map(own.map(({ key, result }) => [key, result]));
+    return Object.fromEntries(keys.map((key) => [key, resultOf.get(key)]));
+  }
+
+  /** Leaves out the children of `step.call`, or a replay would list more children than the first run did. */
+  async #read(): Promise<Child[]> {
+    const children = await this.#retrying(() => this.#reader.list());
+    return children.filter((child) => !isStepChild(child));
+  }
+
+  async #readIn(...states: Child["state"][]): Promise<Child[]> {
+    const children = await this.#retrying(() => this.#reader.listIn(...states));
+    return children.filter((child) => !isStepChild(child));
+  }
+
+  async #resultsOf<Result>(isWanted: (child: Child) => boolean): Promise<ChildResult<Result>[]> {
+    const wanted = (await this.#read()).filter((child) => child.state === "done" && isWanted(child));
+    const done = await this.#retrying(() => this.#reader.withResults(wanted));
+    return await Promise.all(
+      done.map(async (child) => ({ ...nameOf(child), result: await this.#decoded<Result>(child) })),
+    );
+  }
+
+  #retrying<Reply>(call: () => Promise<Reply>): Promise<Reply> {
+    return this.#source.calls.retrying(this.#attempt, call);
+  }
+
+  async #decoded<Result>(child: Child): Promise<Result> {
+    const { codecOf, resultBytesMax } = this.#source;
+    return (await childResult(child, codecOf(child.queueName), resultBytesMax)) as Result;
+  }
+
+  /** Records children in the parent, under the fencing token. */
+  async #expect(children: readonly KnownChild[]): Promise<void> {
+    for (let at = 0; at < children.length; at += CHILDREN_PER_EXPECT) {
+      const page = children.slice(at, at + CHILDREN_PER_EXPECT);
+      await expectChildren(this.#source, this.#attempt, page).finally(() => this.#reader.invalidate());
+    }
+  }
+
+  /** Throws if an earlier wait timed out with children still pending. */
+  async #assertInTime(): Promise<void> {
+    const { engine, queue } = this.#source;
+    const { id } = this.#attempt;
+    const until = await engine.command(["HGET", new QueueKeys(queue).row(id), "wait_until"]);
+    if (until === null || numberReply(until) > (await readServerNow(engine))) return;
+    if ((await openChildren(engine, queue, id)) === 0) return;
+    const children = await this.#read();
+    // A failed child takes precedence over the timeout.
+    if (children.some(({ state }) => state === "failed")) return;
+    const pending = children.filter(({ state }) => state === "open").map(nameOf);
+    // The last child finished in the meantime.
+    if (pending.length === 0) return;
+    const message = `Job ${id} timed out waiting for its children; ${pending.length} still pending`;
+    throw new EchoMQError("children_timeout", message, { details: { id, pending } });
+  }
+
+  /** Whether a crashed run left a child unstored that this run has yet to add. Waiting for it would deadlock. */
+  async #lacksOne(): Promise<boolean> {
+    return await this.#isOneLacking(async () => await this.#notAdded());
+  }
+
+  /** Whether a child or descendant is unstored. `read` reloads the pending children. */
+  async #isOneLacking(read: () => Promise<readonly Child[]>): Promise<boolean> {
+    const { engine } = this.#source;
+    for (const child of await read()) {
+      const { id, queueName } = placeOf(child);
+      const state = await this.#jobs.getState(queueName, id);
+      if (state === "absent") {
+        // It was never stored, or its result is still in the signal list.
+        await flushFinished(engine, this.#jobs, [{ id, queueName }]);
+        if ((await read()).some((open) => open.id === child.id)) return true;
+      }
+      if (state === "dead" && child.key !== undefined && this.#retriesDead) return true;
+      if (OVER.has(state)) continue;
+      // A child that resumed early may wait for its remaining children. It stores keyed ones itself.
+      const isMeant = ({ key }: Child) => state === "awaiting_children" || key === undefined;
+      const below = async () => (await readChildrenIn(engine, { id, queueName }, "open")).filter(isMeant);
+      if (await this.#isOneLacking(below)) return true;
+    }
+    return false;
+  }
+
+  /** Pending children whose keys this run has not added. */
+  async #notAdded(): Promise<Child[]> {
+    const children = await this.#read();
+    return children.filter(({ key, state }) => state === "open" && key !== undefined && !this.#added.has(key));
+  }
+
+  /**
+   * Suspends the job. A rejection after a lost reply means that the first try succeeded, because only this worker can
+   * settle the claim.
+   */
+  async #park(wait: Wait): Promise<"parked" | "dead" | "open"> {
+    const attempt = this.#attempt;
+    if (attempt.lease.isLost || attempt.phase !== "running") throw leaseLost();
+    attempt.lease.setReleasing(true);
+    try {
+      const reply = await this.#withRetriesOnPark(wait);
+      // Before the run ends, because a worker that is closing does not wait for what follows.
+      const { engine, queue: queueName } = this.#source;
+      if (reply === "parked") await markIfHolding(engine, { id: attempt.id, queueName }).catch(() => {});
+      return reply;
+    } finally {
+      attempt.lease.setReleasing(false);
+    }
+  }
+
+  async #withRetriesOnPark({ timeoutMs, hasHandlerEnded }: Wait): Promise<"parked" | "dead" | "open"> {
+    const { engine, flows, queue } = this.#source;
+    const { id, claimed, phase, retention = this.#source.retention } = this.#attempt;
+    let mayBeParked = false;
+    while (this.#attempt.phase === phase) {
+      try {
+        if (this.#attempt.outputRepair !== undefined) await this.#attempt.outputRepair;
+        const reply = await flows.parkWith(queue, id, { token: claimed.token, timeoutMs, retention, hasHandlerEnded });
+        if (reply === "parked" || reply === "dead" || reply === "open") return reply;
+        if (mayBeParked) return "parked";
+        throw leaseLost();
+      } catch (error) {
+        if (!isOutage(error)) throw error;
+        mayBeParked ||= isUncertain(error);
+        this.#attempt.run.noteServerWait();
+      }
+      if (engine.ports.clock.now() >= this.#attempt.lease.until) break;
+      await new Promise<void>((resolve) => engine.ports.clock.after(OUTAGE_RETRY_MS, resolve));
+    }
+    throw leaseLost();
+  }
+}
+
+/** How a handler sees a child. */
+export function nameOf({ id, queueName, key }: Child): ChildName {
+  return { id, queueName, key };
+}
+
+/** Validates the options of a wait, and returns its timeout in ms; 0 for no limit. */
+export function checkedWaitMs(options: WaitOptions): number {
+  assertKnownOptions(options, WAIT_TABLE);
+  const { timeout } = options;
+  if (timeout === undefined) return 0;
+  const ms = durationMs(timeout, "timeout");
+  assertWhole(ms, "timeout", { min: 1, max: MS_MAX });
+  return ms;
+}

@@ -1,0 +1,143 @@
+/**
+ * Shields a handler's calls on its own job from temporary server failures.
+ *
+ * Progress and log writes are best effort: the job does not depend on them, and a full server only frees memory when
+ * jobs finish. Other calls are retried for as long as the attempt lasts, because failing would repeat finished work.
+ */
+
+import type { ConnectionStatus, Engine } from "../../../core/engine/engine.ts";
+import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import { safeToIgnore } from "../attempt/safe-to-ignore.ts";
+import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
+
+/** A best-effort write without a reply after this long is overdue, and the handler continues. */
+const OVERDUE_MS = 1000;
+
+/** Maximum overdue best-effort writes per worker. Further writes are dropped without being sent. */
+const OVERDUE_WRITES_MAX = 1000;
+
+/** Dependencies of {@link HandlerCalls}. */
+export interface HandlerCallsOptions {
+  readonly engine: Engine;
+  /** The status of the server that holds the queue. */
+  readonly status: ConnectionStatus;
+  readonly log: ThrottledLog;
+  /** Called when a reply shows that a running attempt no longer holds its job. */
+  readonly onLost: (attempt: Attempt, why: string) => void;
+  /** Called before a call of an attempt whose start listeners have not learned of yet. */
+  readonly onUnannounced: () => void;
+}
+
+/** Runs the server calls of one worker's handlers. */
+export class HandlerCalls {
+  readonly #options: HandlerCallsOptions;
+  #overdueWrites = 0;
+  /** A write became overdue and no call has succeeded since, so waiting for the next one is pointless. */
+  #isStalled = false;
+
+  constructor(options: HandlerCallsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Sends a best-effort write. Resolves to `fallback` if the server cannot store it or it is overdue. An overdue write
+   * continues in the background.
+   *
+   * @throws EchoMQError `lease_lost`, and input validation errors.
+   */
+  bestEffort<Reply>(attempt: Attempt, write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
+    return safeToIgnore(this.#write(attempt, write, fallback));
+  }
+
+  async #write<Reply>(attempt: Attempt, write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
+    const { engine, status, log } = this.#options;
+    const drop = (error: unknown): Reply => {
+      const message = `could not store progress or a log line of job ${attempt.id}. The job continues without it.`;
+      log.warn("dropped-write", message, { error });
+      return fallback;
+    };
+    assertNotLost(attempt);
+    if (this.#overdueWrites >= OVERDUE_WRITES_MAX) return drop("too many writes are waiting for the server");
+    const reply = this.#send(attempt, write).catch((error: unknown) => {
+      if (isTransient(error)) return drop(error);
+      throw error;
+    });
+    const waitMs = status.state === "ready" && !this.#isStalled ? OVERDUE_MS : 0;
+    if (await within(engine.ports.clock, reply, waitMs)) return await reply;
+    if (waitMs > 0) this.#isStalled = true;
+    this.#overdueWrites += 1;
+    void reply.catch(drop).finally(() => {
+      this.#overdueWrites -= 1;
+    });
+    return fallback;
+  }
+
+  /**
+   * Makes an idempotent call and retries temporary server failures while the handler runs.
+   *
+   * @param isFinal identifies errors that are not worth holding the slot for.
+   * @throws the abort reason if the handler is aborted, and any error other than a temporary server failure.
+   */
+  async retrying<Reply>(
+    attempt: Attempt,
+    call: () => Promise<Reply>,
+    isFinal?: (error: unknown) => boolean,
+  ): Promise<Reply> {
+    const { engine, log } = this.#options;
+    for (let delayMs = OUTAGE_DELAY_MS_MIN; ; delayMs = Math.min(delayMs * 2, OUTAGE_DELAY_MS_MAX)) {
+      try {
+        return await this.#send(attempt, call);
+      } catch (error) {
+        if (!isTransient(error) || isFinal?.(error) === true || attempt.phase !== "running") throw error;
+        attempt.run.noteServerWait();
+        log.warn("waiting-call", `job ${attempt.id} is waiting for the server to accept a call.`, { error });
+      }
+      await new Promise<void>((resolve) => engine.ports.clock.after(delayMs, resolve));
+      if (attempt.run.stopReason !== undefined) throw attempt.run.stopReason;
+    }
+  }
+
+  /** Makes one call, and records on the attempt what it reveals about the server and the lease. */
+  async #send<Reply>(attempt: Attempt, call: () => Promise<Reply>): Promise<Reply> {
+    const { status, onLost, onUnannounced } = this.#options;
+    assertNotLost(attempt);
+    if (attempt.isUnannounced) onUnannounced();
+    const noteWait = (): void => attempt.run.noteServerWait();
+    if (status.state !== "ready") noteWait();
+    // Only an attempt with a timeout needs to know that it was held up.
+    const stopWatching = attempt.run.limit === undefined ? undefined : status.onState(noteWait);
+    try {
+      const reply = await call();
+      this.#isStalled = false;
+      if ((reply === "gone" || reply === "absent") && attempt.phase === "running") {
+        onLost(attempt, "the job no longer exists");
+        assertNotLost(attempt);
+      }
+      return reply;
+    } catch (error) {
+      if (isEchoMQError(error, "lease_lost") && attempt.phase === "running")
+        onLost(attempt, "a write found it expired");
+      throw error;
+    } finally {
+      stopWatching?.();
+    }
+  }
+}
+
+/**
+ * Listeners receive the same job object after the run, and may still use it. But a handler can outlive its attempt, if
+ * it has steps or was abandoned.
+ */
+function assertNotLost({ lease, phase, run }: Attempt): void {
+  if (!lease.isLost || (phase !== "running" && run.handler === "idle")) return;
+  throw new EchoMQError("lease_lost", "This job's lease was lost; another worker may be running it or has finished it");
+}
+
+/** Whether a call that failed with this error can succeed later. */
+export function isTransient(error: unknown): boolean {
+  return isServerTrouble(error) || isEchoMQError(error, "overloaded");
+}

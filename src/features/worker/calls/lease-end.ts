@@ -1,0 +1,16 @@
+/** The time limit for an attempt's writes to other jobs (rule F7 in docs/reference/jobs/flow-rules.md). */
+
+import type { LeaseEnd } from "../../flow/commands/within-lease.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import { leaseLost } from "./child-reader.ts";
+
+/**
+ * A run that has suspended its job may still finish its writes, until the lease would have expired. With two parallel
+ * calls of `children.run`, one can suspend the job while the other is storing children that the job already waits for.
+ */
+export function leaseEndOf({ lease }: Attempt): LeaseEnd {
+  return () => {
+    if (lease.isLost) throw leaseLost();
+    return lease.until;
+  };
+}

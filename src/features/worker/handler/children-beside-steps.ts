@@ -1,0 +1,65 @@
+/**
+ * Makes `context.children` take part in a job's steps.
+ *
+ * Once a job has steps, waiting for children is a step too. The job is then never suspended under a running function,
+ * its other waits go on meanwhile, and a cancellation is thrown there.
+ */
+
+import { EchoMQError } from "../../../protocol/errors.ts";
+import type { StepRun } from "../../steps/replay/step-run.ts";
+import { type ChildAccess, type Children, checkedWaitMs, type WaitOptions } from "../calls/children.ts";
+
+/** The part of a child's key that names the wait. A step's name has a size limit. */
+const LABEL_CHARACTERS_MAX = 60;
+
+/** `runOf` returns the attempt's run if the job may have steps. */
+export function childrenBesideSteps(id: string, own: ChildAccess, runOf: () => StepRun | undefined): Children {
+  /** Resolves to the run, if the job has steps. Those may begin in the same tick, as in `Promise.all`. */
+  async function stepsOf(): Promise<StepRun | undefined> {
+    await Promise.resolve();
+    const run = runOf();
+    if (run?.hasSteps === false) await run.opening;
+    return run?.hasSteps === true ? run : undefined;
+  }
+
+  async function wait(options: WaitOptions, label: string, add: (() => Promise<void>) | undefined): Promise<void> {
+    const timeoutMs = checkedWaitMs(options);
+    const park = () => own.wait(options);
+    let run = await stepsOf();
+    if (run === undefined) {
+      await add?.();
+      run = await stepsOf();
+      if (run === undefined) return await park();
+    }
+    const deadline = timeoutMs === 0 ? undefined : { inMs: timeoutMs };
+    const request = { kind: "children", deadline, add, park, wouldDeadlock: () => own.wouldDeadlock() } as const;
+    const outcome = await run.callInternal(label, request, run.root.current);
+    if (outcome !== "timed_out") return;
+    const pending = await own.pending();
+    const message = `Job ${id} timed out waiting for its children; ${pending.length} still pending`;
+    throw new EchoMQError("children_timeout", message, { details: { id, pending } });
+  }
+
+  /** The job must stay active until the handler has the reply. */
+  const during = <Reply>(call: Promise<Reply>): Promise<Reply> => runOf()?.during(call) ?? call;
+
+  async function run(children: Parameters<Children["add"]>[0], options: WaitOptions = {}): Promise<unknown> {
+    const keys = Object.keys(children ?? {});
+    await wait(options, (keys[0] ?? "").slice(0, LABEL_CHARACTERS_MAX), () => own.add(children));
+    const results = own.resultsByKey(keys);
+    return await (runOf()?.beforeOutcomes(results) ?? results);
+  }
+
+  return {
+    results: () => during(own.results()),
+    failures: () => during(own.failures()),
+    pending: () => during(own.pending()),
+    async add(children) {
+      // A dying job is only replayed for its undos.
+      const steps = await stepsOf();
+      if (steps?.isDying !== true && steps?.isOnPlaceholders !== true) await during(own.add(children));
+    },
+    wait: (options = {}) => wait(options, "", undefined),
+    run: (children, options) => run(children, options) as Promise<never>,
+  };
+}

@@ -1,0 +1,109 @@
+/**
+ * Stores a definition's limits before a worker's first claim, and again if its server has come back empty.
+ *
+ * A missing limit alone proves no loss, because an operator may have removed it. So after a reconnect the worker looks
+ * for the queue's worker list, which exists while any worker runs. Only a TURN writes that list, and TURNs wait for
+ * this check, so the list does not come back before the limits do. That needs no `INFO`, and works on every server.
+ *
+ * A worker without these limits, such as one of an earlier release, can still write the list first. The engine's own
+ * signs of a loss cover that case where the server offers them.
+ */
+
+import type { Engine, EngineState } from "../../../core/engine/engine.ts";
+import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import type { Outage } from "../claim/outage.ts";
+import type { TurnLoop } from "../claim/turn-loop.ts";
+import type { WorkerReporter } from "../reporting/worker-reporter.ts";
+
+/** The delay between attempts while the server is unreachable or full. */
+const RETRY_MS = 1000;
+
+/** Dependencies of {@link LimitsKeeper}. */
+interface LimitsKeeperOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly reporter: WorkerReporter;
+  /** Stores the declared limits that the queue lacks. */
+  readonly store: () => Promise<void>;
+  /** Whether the worker has stopped for good, or is closing. */
+  readonly isEnding: () => boolean;
+  readonly outage: Outage;
+  readonly loop: TurnLoop;
+}
+
+/** Keeps the declared limits of one worker on its server. */
+export class LimitsKeeper {
+  readonly #options: LimitsKeeperOptions;
+  #first: Promise<void> | undefined;
+  /** From the start of an outage until the limits are known to be stored. */
+  #doubt: { readonly lossesBefore: Promise<number>; isLost: boolean } | undefined;
+  /** Counts the changes of the connection. A check that began before the latest proves nothing. */
+  #epoch = 0;
+
+  constructor(options: LimitsKeeperOptions) {
+    this.#options = options;
+  }
+
+  /** Stores the limits at the first call. Throws `permission`, or `closed` if the worker closes meanwhile. */
+  ready(): Promise<void> {
+    this.#first ??= this.#untilDone(this.#options.store);
+    return this.#first;
+  }
+
+  onState(state: EngineState): void {
+    if (this.#first === undefined || state === "closed") return;
+    this.#epoch += 1;
+    this.#doubt ??= { lossesBefore: this.#countLosses(), isLost: false };
+    // A pause would not do: it still sends TURNs.
+    this.#options.outage.isHeld = true;
+    if (state === "ready") void this.#recover(this.#epoch);
+  }
+
+  async #recover(epoch: number): Promise<void> {
+    const { reporter, isEnding, outage, loop } = this.#options;
+    try {
+      await this.#untilDone(async () => (epoch === this.#epoch ? await this.#restoreIfLost() : undefined));
+    } catch (error) {
+      const problem = `goes on without its declared limits after the server came back empty: ${causeText(error)}`;
+      if (!isEnding()) reporter.logger.warn(`${reporter.subject}: ${problem}`, { code: "DATA_LOST" });
+    }
+    if (epoch !== this.#epoch) return;
+    // Without a prompt registration, the next reconnect would look like another loss.
+    if (this.#doubt?.isLost === true) loop.sendPresence();
+    this.#doubt = undefined;
+    outage.isHeld = false;
+    loop.wakeUp();
+  }
+
+  async #restoreIfLost(): Promise<void> {
+    const { engine, queue, store } = this.#options;
+    const doubt = this.#doubt;
+    if (doubt === undefined) return;
+    const hasWorkers = (await engine.command(["EXISTS", new QueueKeys(queue).workers])) === 1;
+    if (!hasWorkers || (await doubt.lossesBefore) < (await this.#countLosses())) doubt.isLost = true;
+    if (doubt.isLost) await store();
+  }
+
+  async #countLosses(): Promise<number> {
+    const { engine, queue } = this.#options;
+    return (await engine.countDataLosses?.(new QueueKeys(queue).workers)) ?? 0;
+  }
+
+  /** Waits for a server that is unreachable or full, because no job may run without the declared limits. */
+  async #untilDone(work: () => Promise<void>): Promise<void> {
+    const { engine, reporter, isEnding } = this.#options;
+    while (!isEnding()) {
+      try {
+        return await work();
+      } catch (error) {
+        if (!isServerTrouble(error) || isEnding()) throw error;
+        reporter.log.warn("limits", `claims no job until it has stored the declared limits: ${causeText(error)}`);
+      }
+      await new Promise<void>((resolve) => engine.ports.clock.after(RETRY_MS, resolve));
+    }
+    throw new EchoMQError("closed", "The worker was closed before it had stored the declared limits");
+  }
+}

@@ -1,0 +1,197 @@
+/**
+ * Emits `dead`, or logs a line, for each job that dies in one of this worker's attempts or that its sweep reports. A
+ * job that was cancelled on purpose gets no line, unless its clean-up has failed.
+ *
+ * The server hands each death to one worker, once. A crash or a lost reply after that loses the report, not the job.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { errorText } from "../../../core/support/error-text.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { withoutRejectedValues } from "../../../protocol/mismatch-text.ts";
+import { printable } from "../../../protocol/printable.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { expiryKey } from "../../../transition/store/keys.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import type { SweepDeath } from "../../command/reply/job/sweep.generated.ts";
+import type { TurnJob } from "../../command/turn-call.ts";
+import { aliasText } from "../../deduplication/dedup-name.ts";
+import { cleanUpOf } from "../../job/clean-up-state.ts";
+import { errorLine } from "../../job/error-line.ts";
+import type { JobActions } from "../../job/job.ts";
+import { DEADLINE_REASON, isDeadlineReason } from "../../job/job-deadline.ts";
+import { validated } from "../../payload/schema.ts";
+import { readMarks } from "../../recovery/job-marks.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import { jobIdOf } from "../attempt/worker-job.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import { DeadJob, type DeathCause, type JobDeath } from "./dead-job.ts";
+import { diesOfCrashes } from "./poison-reporter.ts";
+import type { WorkerReporter } from "./worker-reporter.ts";
+
+/** How long a report waits for the codec, the schema or the server. It is then made without what they add. */
+const DETAILS_MS_MAX = 10_000;
+
+/** Dependencies of {@link DeathReporter}. */
+interface DeathReporterOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly settings: WorkerSettings;
+  readonly actions: JobActions;
+  readonly reporter: WorkerReporter;
+  /** The job's parents may have died with it, which only a sweep reports. */
+  readonly onAttemptDied: () => void;
+  /** Called for every death, in a run or outside one. */
+  readonly onDeath: () => void;
+}
+
+/** A dead job, with its data if a run has decoded it. */
+interface Subject extends Pick<TurnJob, "id" | "name" | "lane" | "opts" | "bytes"> {
+  readonly jobId: string | undefined;
+  readonly decoded?: { readonly data: unknown } | undefined;
+}
+
+/** Reports the deaths that one worker learns of. */
+export class DeathReporter {
+  readonly #options: DeathReporterOptions;
+  readonly #pending = new Set<Promise<void>>();
+  #isClosed = false;
+
+  constructor(options: DeathReporterOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when the deaths so far have been reported. */
+  async ended(): Promise<void> {
+    await Promise.all(this.#pending);
+  }
+
+  /** From now on, deaths are logged, because `closed` is the last event. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /** Reports an attempt whose job is dead. With `isHeard`, a `failed` listener has got it, so it needs no log line. */
+  reportAttempt(attempt: Attempt, cause: DeathCause, isHeard: boolean): void {
+    const { id, name, lane, opts, bytes } = attempt.claimed;
+    if (attempt.workflow !== undefined)
+      this.#track(this.#warnOfLostUndos(id, isEchoMQError(cause.error, "clean_up_failed")));
+    this.#options.onAttemptDied();
+    this.#options.onDeath();
+    if (!this.#options.reporter.events.isHandled("dead")) {
+      if (!isHeard && !endsAsRequested(attempt, cause)) this.#log(attempt.claimed, errorText(cause.error));
+      return;
+    }
+    const subject = { id, name, lane, opts, bytes, jobId: jobIdOf(opts), decoded: attempt.run.job };
+    this.#track(this.#deathOf(attempt, cause).then((death) => this.#emit(subject, death)));
+  }
+
+  /** Reports a death that `SWEEP` has returned. */
+  reportSwept({ id, reason, error, name, payload: bytes, alias, lane, cleanUp, opts }: SweepDeath): void {
+    const subject = { id, name: textOf(name), lane: textOf(lane), opts: textOf(opts), bytes, jobId: aliasText(alias) };
+    const death = {
+      reason,
+      error: new EchoMQError("job_failed", textOf(error), { details: { id } }),
+      hasFailedCleanUp: cleanUpOf("dead", cleanUp || undefined) === "failed",
+    };
+    this.#options.onDeath();
+    if (death.hasFailedCleanUp) this.#track(this.#warnOfLostUndos(id, true));
+    if (!this.#options.reporter.events.isHandled("dead")) {
+      if (needsWarning(death)) this.#log(subject, describe(reason, textOf(error)));
+      return;
+    }
+    this.#track(this.#emit(subject, death));
+  }
+
+  /**
+   * Warns if an age in `removeOnFail` deletes a job whose clean-up has failed. Each job gets a line, even with
+   * listeners, because that line outlasts the only record of what is owed. `hasFailed` is used if the job is gone.
+   */
+  async #warnOfLostUndos(id: string, hasFailed: boolean): Promise<void> {
+    const { engine, queue: queueName, reporter } = this.#options;
+    const expiry = () => engine.command(["ZSCORE", expiryKey(new QueueKeys(queueName).base), id]);
+    const at = await this.#inTime(expiry, undefined);
+    if (at === undefined || (at === null && !hasFailed)) return;
+    const { status } = (await this.#inTime(() => readMarks(engine, { id, queueName }), undefined)) ?? {};
+    const isLost = status === "gone" ? hasFailed : at !== null && status === "clean_up_failed";
+    if (!isLost) return;
+    const fate =
+      status === "gone"
+        ? "It has been deleted, so undo its steps by hand."
+        : `The age in removeOnFail deletes it at ${new Date(Number(at)).toJSON()}. Retry its clean-up before then.`;
+    reporter.logger.warn(`${reporter.subject}: job ${id} has a failed clean-up. ${fate}`, { id });
+  }
+
+  /** The server can know more than the attempt: of a late cancellation, or of the child that began a clean-up. */
+  async #deathOf(attempt: Attempt, { error, isByChild }: DeathCause): Promise<JobDeath> {
+    const { engine, queue: queueName } = this.#options;
+    const reading = readMarks(engine, { id: attempt.id, queueName }, "failed_child");
+    const { stopReason, failed_child: child, hasUndosLeft } = (await this.#inTime(() => reading, undefined)) ?? {};
+    const abort = attempt.abortReason;
+    const cancel = stopReason ?? (abort?.code === "cancelled" ? abort.details["reason"] : undefined);
+    let reason: JobDeath["reason"] = "failed";
+    if (cancel !== undefined) reason = cancel === DEADLINE_REASON ? "deadline" : "cancelled";
+    else if (child || isByChild) reason = "child";
+    else if (diesOfCrashes(attempt)) reason = "crashed";
+    return {
+      reason,
+      // Listeners pass it on to logs and error trackers.
+      error: withoutRejectedValues(error),
+      hasFailedCleanUp: hasUndosLeft === true || isEchoMQError(error, "clean_up_failed"),
+    };
+  }
+
+  async #emit(subject: Subject, death: JobDeath): Promise<void> {
+    const { actions, reporter } = this.#options;
+    const name = subject.name || NAME_DEFAULT;
+    const data = subject.decoded === undefined ? await this.#decode(name, subject.bytes) : subject.decoded.data;
+    const job = new DeadJob(actions, { ...subject, name, data, lane: subject.lane || undefined }, subject.opts);
+    const isHeard = !this.#isClosed && reporter.events.emit("dead", job, death);
+    if (!isHeard && needsWarning(death)) this.#log(subject, errorText(death.error));
+  }
+
+  async #decode(name: string, bytes: Bytes): Promise<unknown> {
+    const { codec, resultBytesMax, schemas } = this.#options.settings;
+    const data = await this.#inTime(() => codec.decode(bytes, resultBytesMax), undefined);
+    const schema = schemas?.[name];
+    return schema === undefined ? data : await this.#inTime(() => validated(schema, data), data);
+  }
+
+  async #inTime<Value>(read: () => Value | Promise<Value>, fallback: Value): Promise<Value> {
+    const reading = Promise.resolve()
+      .then(read)
+      .catch(() => fallback);
+    return (await within(this.#options.engine.ports.clock, reading, DETAILS_MS_MAX)) ? await reading : fallback;
+  }
+
+  #track(reporting: Promise<void>): void {
+    this.#pending.add(reporting);
+    void reporting.then(() => this.#pending.delete(reporting));
+  }
+
+  #log({ id, name }: Pick<Subject, "id" | "name">, why: string): void {
+    const { logger, subject } = this.#options.reporter;
+    logger.warn(`${subject}: job ${id} (${quote(name || NAME_DEFAULT)}) is dead: ${printable(errorLine(why))}`);
+  }
+}
+
+function needsWarning({ reason, hasFailedCleanUp }: JobDeath): boolean {
+  return reason !== "cancelled" || hasFailedCleanUp;
+}
+
+/** Whether a run ends with nothing but a requested cancellation. A deadline also cancels, but it is a failure. */
+function endsAsRequested({ abortReason }: Attempt, { error }: DeathCause): boolean {
+  const isRequested = abortReason?.code === "cancelled" && !isDeadlineReason(String(abortReason.details["reason"]));
+  return isRequested && isEchoMQError(error, "cancelled");
+}
+
+/** The cause of a death outside a handler, for the log. */
+function describe(reason: JobDeath["reason"], error: string): string {
+  if (reason === "expired") return "expired before starting";
+  if (reason === "crashed") return `it reached the crash limit (${error})`;
+  if (reason === "child") return `a child failed: ${error}`;
+  return reason === "cancelled" ? `cancelled: ${error}` : error;
+}

@@ -1,0 +1,122 @@
+/**
+ * Calls `onPoison` for jobs that this worker's sweep found at the crash limit, or whose clean-up it ran afterwards.
+ *
+ * Calls are sequential and never block the worker. Each gets 30 seconds, and at most 1000 jobs wait. Jobs missed
+ * through overflow, shutdown or a lost reply are still in `dead`, with `deathReason` `crashed`.
+ */
+
+import type { Clock, Logger } from "../../../core/engine/ports.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import type { Jobs } from "../../command/job-commands.ts";
+import { isCrashError } from "../../job/clean-up-state.ts";
+import { type JobReader, type StoredJob, storedJob } from "../../job/job.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+
+/** How long a hook call is awaited. It is not aborted afterwards. */
+export const POISON_HOOK_MS_MAX = 30_000;
+
+export const POISON_WAITING_MAX = 1000;
+
+/** The `onPoison` hook. It may be async. */
+export type PoisonHook = (job: StoredJob, details: { readonly crashes: number }) => unknown;
+
+/** Dependencies of {@link PoisonReporter}. */
+export interface PoisonReporterOptions {
+  readonly hook: PoisonHook;
+  readonly jobs: Jobs;
+  readonly queue: string;
+  readonly reader: JobReader;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The log prefix: `worker of queue "mail"`. */
+  readonly subject: string;
+  readonly crashLimit: number;
+}
+
+/** Whether an attempt ends the clean-up of a job that had reached the crash limit. */
+export function diesOfCrashes({ workflow }: Attempt): boolean {
+  return workflow?.death !== undefined && isCrashError(workflow.death.text);
+}
+
+/** Calls a worker's `onPoison` hook. */
+export class PoisonReporter {
+  readonly #options: PoisonReporterOptions;
+  #waiting: string[] = [];
+  #run: Promise<void> | undefined;
+  #isStopped = false;
+  /** Resolved by {@link PoisonReporter.abandon}, so that a hung hook leaves no timer running. */
+  readonly #abandoned: Promise<void>;
+  #noteAbandoned: () => void = () => {};
+
+  constructor(options: PoisonReporterOptions) {
+    this.#options = options;
+    this.#abandoned = new Promise((resolve) => {
+      this.#noteAbandoned = resolve;
+    });
+  }
+
+  /** Queues jobs that have just died. Those with another reason are skipped later. */
+  report(ids: readonly string[]): void {
+    if (this.#isStopped) {
+      if (ids.length > 0) this.#warnSkipped(ids.length);
+      return;
+    }
+    const room = Math.max(0, POISON_WAITING_MAX - this.#waiting.length);
+    this.#waiting.push(...ids.slice(0, room));
+    if (ids.length > room) this.#warn(`onPoison is too slow and was skipped for ${ids.length - room} dead jobs`);
+    if (this.#waiting.length > 0) this.#run ??= this.#reportAll();
+  }
+
+  /** Resolves when all jobs are reported or abandoned. */
+  ended(): Promise<void> {
+    return this.#run ?? Promise.resolve();
+  }
+
+  /** Stops reporting and logs how many jobs were skipped. */
+  abandon(): void {
+    this.#isStopped = true;
+    const left = this.#waiting.length;
+    this.#waiting = [];
+    this.#noteAbandoned();
+    if (left > 0) this.#warnSkipped(left);
+  }
+
+  async #reportAll(): Promise<void> {
+    for (let id = this.#waiting.shift(); id !== undefined; id = this.#waiting.shift()) {
+      try {
+        await this.#reportOne(id);
+      } catch (error) {
+        this.#failed(id, error);
+      }
+    }
+    this.#run = undefined;
+  }
+
+  async #reportOne(id: string): Promise<void> {
+    const { hook, jobs, queue, reader, clock } = this.#options;
+    const row = await jobs.getRow(queue, id);
+    if (row === undefined || this.#isStopped) return;
+    const job = await storedJob(reader, id, row);
+    // A cancelled job dies at its first stall but is not poison.
+    if (job.deathReason !== "crashed") return;
+    // A clean-up starts with a new crash count.
+    const crashes = job.cleanUp === undefined ? job.crashes : Math.max(job.crashes, this.#options.crashLimit);
+    const ending = Promise.resolve(hook(job, { crashes }));
+    const isOver = await within(clock, Promise.race([ending, this.#abandoned]), POISON_HOOK_MS_MAX);
+    if (this.#isStopped) ending.catch((error: unknown) => this.#failed(id, error));
+    else if (isOver) await ending;
+    else this.#warn(`stopped waiting for onPoison for job ${id} after ${POISON_HOOK_MS_MAX} ms`);
+  }
+
+  #failed(id: string, error: unknown): void {
+    this.#options.logger.error(`${this.#options.subject}: onPoison failed for job ${id}`, { error });
+  }
+
+  #warnSkipped(count: number): void {
+    this.#warn(`closed before onPoison was called for ${count} dead jobs`);
+  }
+
+  #warn(text: string): void {
+    this.#options.logger.warn(`${this.#options.subject}: ${text}`);
+  }
+}

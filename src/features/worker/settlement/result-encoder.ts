@@ -1,0 +1,113 @@
+/**
+ * Encodes what a handler returned.
+ *
+ * The work is done, so a result that cannot be stored must not make the job run again. The job completes without it.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { errorBytes } from "../../../core/support/error-text.ts";
+import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import { rereadChildren } from "../../flow/read/flow-children.ts";
+import { readLinks } from "../../flow/read/flow-parents.ts";
+import { isStepChild } from "../../flow/read/step-child.ts";
+import { RESULT_PART } from "../../output/output-entry.ts";
+import { withCodecRetries } from "../../payload/codec-retries.ts";
+import { emptiedClasses } from "../../payload/emptied-classes.ts";
+import { DROPPED_RESULT } from "../../payload/payload-codec.ts";
+import type { Attempt, PendingOutput } from "../attempt/attempt.ts";
+import type { HandlerCalls } from "../calls/handler-calls.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import type { EmptiedResults } from "./emptied-results.ts";
+import { withinTimeout } from "./within-timeout.ts";
+
+/** How long a completion waits for the check of its result. */
+const CHECK_MS_MAX = 1000;
+
+/** Dependencies of {@link encodeResult}. */
+export interface ResultSource {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly settings: WorkerSettings;
+  readonly calls: HandlerCalls;
+  readonly emptied: EmptiedResults;
+  readonly log: ThrottledLog;
+  readonly outputOf: (attempt: Attempt) => PendingOutput;
+}
+
+/** Returns the bytes to store, if any. Never throws or rejects. */
+export function encodeResult(
+  source: ResultSource,
+  attempt: Attempt,
+  value: unknown,
+): Bytes | Promise<Bytes | undefined> {
+  const { codec, resultBytesMax } = source.settings;
+  let first: Bytes | Promise<Bytes>;
+  let needsCheck = false;
+  try {
+    first = codec.encodeResult(value, resultBytesMax);
+    needsCheck = source.emptied.needsCheck(attempt.claimed.name, value);
+  } catch (error) {
+    first = Promise.resolve().then(() => {
+      throw error;
+    });
+  }
+  const encoded = typeof first === "string" ? first : finishEncoding(source, attempt, value, first);
+  return needsCheck ? warnIfEmptied(source, attempt, value, encoded) : encoded;
+}
+
+/** The result of a `step.call` is a step's result too, but only the child's worker can see what it has lost. */
+async function warnIfEmptied(
+  source: ResultSource,
+  attempt: Attempt,
+  value: unknown,
+  encoded: Bytes | Promise<Bytes | undefined>,
+): Promise<Bytes | undefined> {
+  const { engine, settings, emptied } = source;
+  const bytes = await encoded;
+  if (bytes === undefined) return bytes;
+  const check = async (): Promise<void> => {
+    const classes = emptiedClasses(value, await settings.codec.decodeResult(bytes, settings.resultBytesMax));
+    if (classes.size === 0 || !(await isCalledByStep(source, attempt))) return;
+    for (const className of classes) emptied.report({ id: attempt.id, className });
+  };
+  // A failed check must not cost the job its result.
+  const checking = check().catch(() => {});
+  await within(engine.ports.clock, checking, CHECK_MS_MAX);
+  return bytes;
+}
+
+async function finishEncoding(
+  source: ResultSource,
+  attempt: Attempt,
+  value: unknown,
+  first: Promise<Bytes>,
+): Promise<Bytes | undefined> {
+  const { engine, settings, log } = source;
+  const { clock } = engine.ports;
+  let tries = 0;
+  const encoding = withCodecRetries(clock, () =>
+    tries++ === 0 ? first : settings.codec.encodeResult(value, settings.resultBytesMax),
+  );
+  try {
+    return await withinTimeout(clock, encoding, attempt.run.timeoutMs, "Encoding the result");
+  } catch (error) {
+    const advice = "Return plain data within sizeLimit, or nothing.";
+    const message = `job ${attempt.id} completes without a result, because its return value cannot be stored.`;
+    log.warn("dropped-result", `${message} ${advice}`, { error });
+    if (isEchoMQError(error, "payload_too_large")) await source.outputOf(attempt).omit(RESULT_PART);
+    // If in doubt, it is reported: a workflow must not go on without the result.
+    const isAwaited = await source.calls.retrying(attempt, () => isCalledByStep(source, attempt)).catch(() => true);
+    return isAwaited ? DROPPED_RESULT + errorBytes(error) : undefined;
+  }
+}
+
+/** Only the child of a `step.call` reports the loss, because other clients cannot read that report. */
+async function isCalledByStep({ engine, queue }: ResultSource, { id }: Attempt): Promise<boolean> {
+  for (const parent of await readLinks(engine, { id, queueName: queue })) {
+    if ((await rereadChildren(engine, parent, [parent.childId])).some(isStepChild)) return true;
+  }
+  return false;
+}

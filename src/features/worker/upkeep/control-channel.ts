@@ -1,0 +1,85 @@
+/**
+ * Subscribes a worker to cancellations, pauses, signals and scheduler changes.
+ *
+ * Messages are only hints: renewals and heartbeats read the same state, so a lost message or missing ACL permission
+ * only adds latency. A failed subscription is retried on reconnect.
+ */
+
+import type { Engine, Subscription } from "../../../core/engine/engine.ts";
+import type { Logger } from "../../../core/engine/ports.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+
+/** Dependencies of {@link ControlChannel}. */
+export interface ControlChannelOptions {
+  readonly engine: Engine;
+  readonly channel: Bytes;
+  readonly workerId: string;
+  readonly logger: Logger;
+  /** The job may have been cancelled. */
+  readonly onCancel: (id: string) => void;
+  /** A running job was sent a message. */
+  readonly onMessage: (id: string) => void;
+  /** Messages are arriving now, and earlier ones were missed. */
+  readonly onSubscribed: () => void;
+  /** The worker may have been paused or resumed. */
+  readonly onPause: () => void;
+  /** Prefetched jobs must not start. */
+  readonly onRecall: () => void;
+  /** The queue was paused. */
+  readonly onQueuePause: () => void;
+  /** Another worker has left jobs whose names it does not handle. */
+  readonly onOtherNames: () => void;
+  /** The signal list is no longer empty. */
+  readonly onSignals: () => void;
+  /** A scheduler is now due earlier than all others in the queue. */
+  readonly onRepeat: () => void;
+}
+
+/** The subscription of one worker. */
+export class ControlChannel {
+  readonly #options: ControlChannelOptions;
+  #subscription: Promise<Subscription | undefined> | undefined;
+  #isStopped = false;
+
+  constructor(options: ControlChannelOptions) {
+    this.#options = options;
+  }
+
+  /** Subscribes if needed. Call it whenever the connection is ready. */
+  start(): void {
+    if (this.#isStopped) return;
+    this.#subscription ??= this.#subscribe();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    const subscription = await this.#subscription;
+    await subscription?.close();
+  }
+
+  async #subscribe(): Promise<Subscription | undefined> {
+    const { engine, channel, logger, onSubscribed } = this.#options;
+    try {
+      const subscription = await engine.subscribe(channel, (message) => this.#onMessage(message), onSubscribed);
+      onSubscribed();
+      return subscription;
+    } catch (error) {
+      logger.debug("Could not subscribe to cancellations and pauses; polling for them instead", { error });
+      this.#subscription = undefined;
+      return undefined;
+    }
+  }
+
+  #onMessage(message: Bytes): void {
+    if (this.#isStopped) return;
+    const name = message.slice(1);
+    if (message === "f") this.#options.onSignals();
+    else if (message === "n") this.#options.onOtherNames();
+    else if (message === "p") this.#options.onQueuePause();
+    else if (message === "u") this.#options.onRecall();
+    else if (message === "r") this.#options.onRepeat();
+    else if (message.startsWith("c")) this.#options.onCancel(name);
+    else if (message.startsWith("m")) this.#options.onMessage(name);
+    else if (message.startsWith("w") && textOf(name) === this.#options.workerId) this.#options.onPause();
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * Ends the jobs of a queue whose `deadline` has passed (docs/protocol/jobs.md).
+ *
+ * It sends nothing until a sweep reports that the queue has deadlines, or this worker claims a job that has one. The
+ * server's clock decides, so a job is checked before each run, and a timer is set for the next deadline.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Timer } from "../../../core/engine/ports.ts";
+import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
+import { deadlinesKey } from "../../../transition/store/keys.ts";
+import { readEach } from "../../command/job-place.ts";
+import type { QueueKeys } from "../../command/queue-keys.ts";
+import { decodeOverdueReply } from "../../command/reply/job/overdue.generated.ts";
+import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
+import { cancelChildrenOfOverdue } from "../../recovery/cancel/cancel-workflow.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+
+/** Maximum IDs per command. */
+const IDS_PER_CALL_MAX = 100;
+
+/** A later deadline gets its timer after a later sweep. */
+const TIMER_MS_MAX = 3_600_000;
+
+/** Dependencies of {@link DeadlineKeeper}. */
+export interface DeadlineKeeperOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+  /** Retention for dead jobs. */
+  readonly keepDead: Keep;
+  /** Jobs may have died, which a sweep reports. */
+  readonly onDeaths: () => void;
+}
+
+/** The service that enforces the deadlines of one queue. */
+export class DeadlineKeeper extends PeriodicService {
+  readonly #options: DeadlineKeeperOptions;
+  /** Jobs whose runs have ended, so that their index entries may be stale. Each round takes them all. */
+  #ended: string[] = [];
+  #isSweepDue = false;
+  #next: { readonly at: number; readonly timer: Timer } | undefined;
+  /** Resolves when the latest job that was passed to {@link startInTurn} has started. */
+  #lastStart: Promise<void> | undefined;
+
+  constructor(options: DeadlineKeeperOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  /** Whether a job waits for its check. Jobs claimed after it must wait too, to start in order. */
+  get isChecking(): boolean {
+    return this.#lastStart !== undefined;
+  }
+
+  /** Calls `start` once the job's deadline, if it has one, has been checked. */
+  startInTurn(attempt: Attempt, start: (attempt: Attempt, isCancelled: boolean) => void): void {
+    // If the check fails, the job starts, and a later round ends it.
+    const check = attempt.hasDeadline ? this.#call([attempt.id]).catch(this.#options.onError) : undefined;
+    const turn = Promise.all([check, this.#lastStart]).then(([cancelled]) => {
+      if (this.#lastStart === turn) this.#lastStart = undefined;
+      if (attempt.phase === "running") start(attempt, Array.isArray(cancelled) && cancelled.length > 0);
+    });
+    this.#lastStart = turn;
+  }
+
+  /** Drops the job's index entry if it has finished. */
+  noteEnd(attempt: Attempt): void {
+    if (!attempt.hasDeadline) return;
+    this.#ended.push(attempt.id);
+    this.kick();
+  }
+
+  /** Ends the jobs that are due. */
+  sweep(): void {
+    this.#isSweepDue = true;
+    this.kick();
+  }
+
+  override async stop(): Promise<void> {
+    this.#next?.timer.cancel();
+    await super.stop();
+  }
+
+  protected override firstDelayMs(): number {
+    return Number.POSITIVE_INFINITY;
+  }
+
+  protected override nextDelayMs(): number {
+    return Number.POSITIVE_INFINITY;
+  }
+
+  protected override async round(): Promise<void> {
+    const ended = this.#ended;
+    const isSweepDue = this.#isSweepDue;
+    this.#ended = [];
+    this.#isSweepDue = false;
+    const calls: Promise<unknown>[] = isSweepDue ? [this.#call([])] : [];
+    while (ended.length > 0) calls.push(this.#call(ended.splice(0, IDS_PER_CALL_MAX)));
+    await Promise.all(calls);
+  }
+
+  /** Checks the given jobs, or else the due ones. Returns those that are cancelled. */
+  async #call(ids: readonly string[]): Promise<string[]> {
+    const { engine, keys, keepDead, onError } = this.#options;
+    const { cancelled, nextInMs } = decodeOverdueReply(
+      await engine.act("OVERDUE", [keys.base, deadlinesKey(keys.base)], [...keepDeadArguments(keepDead), ...ids]),
+    );
+    this.#expect(nextInMs);
+    if (nextInMs === 0 && ids.length === 0) this.#options.onDeaths();
+    // A running child can hold the lane or the slot that its parent needs to clean up.
+    const stopChildren = (id: string) => cancelChildrenOfOverdue(engine, { id, queueName: keys.queue });
+    readEach(cancelled, stopChildren).catch(onError);
+    return cancelled;
+  }
+
+  #expect(inMs: number): void {
+    const { clock } = this.#options;
+    const at = clock.now() + inMs;
+    if (inMs < 0 || inMs > TIMER_MS_MAX || !this.isRunning || at >= (this.#next?.at ?? Number.POSITIVE_INFINITY))
+      return;
+    this.#next?.timer.cancel();
+    const onDue = (): void => {
+      this.#next = undefined;
+      this.sweep();
+    };
+    this.#next = { at, timer: clock.after(inMs, onDue, { background: true }) };
+  }
+}

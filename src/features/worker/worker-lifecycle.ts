@@ -1,0 +1,338 @@
+/**
+ * A worker's state, and the order in which its parts start, recover from an outage and shut down.
+ */
+
+import type { ConnectionStatus, EngineState } from "../../core/engine/engine.ts";
+import { FOLDER_RETRY_MS, isFolderUnavailable, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
+import type { Ports } from "../../core/engine/ports.ts";
+import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { within } from "../../core/support/with-deadline.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { Attempt } from "./attempt/attempt.ts";
+import { LimitsKeeper } from "./limits/limits-keeper.ts";
+import type { WorkerReporter } from "./reporting/worker-reporter.ts";
+import type { WorkerState } from "./reporting/worker-state.ts";
+import { CloseDeadline } from "./shutdown/close-deadline.ts";
+import type { WorkerParts } from "./worker-parts.ts";
+
+/** How long a closing worker waits for aborted steps to store their results. It is part of the time for the flush. */
+const STEPS_STORE_MS_MAX = 500;
+
+/**
+ * Total time after the `close` deadline for final acknowledgements and stopping services. It is only used up if the
+ * server or a hook hangs.
+ */
+export const CLOSE_FLUSH_MS_MAX = 1000;
+
+/** Starts, pauses and closes one worker. */
+export class WorkerLifecycle {
+  readonly #lease: EngineLease;
+  readonly #status: ConnectionStatus;
+  readonly #ports: Ports;
+  readonly #parts: WorkerParts;
+  readonly #reporter: WorkerReporter;
+  readonly #limits: LimitsKeeper;
+  readonly #stopWatching: () => void;
+  #state: WorkerState = "idle";
+  #isPaused = false;
+  #begunAt = 0;
+  #running: Promise<void> | undefined;
+  #endRun: () => void = () => {};
+  #closing: Promise<void> | undefined;
+  #deadline: CloseDeadline | undefined;
+  /** Waiting for the engine to reconnect or fail permanently. */
+  #isAwaitingReturn = false;
+  #hasSuccessor = false;
+
+  constructor(
+    lease: EngineLease,
+    parts: WorkerParts,
+    { queue, reporter }: { queue: string; reporter: WorkerReporter },
+  ) {
+    this.#lease = lease;
+    this.#status = parts.status;
+    this.#ports = lease.engine.ports;
+    this.#parts = parts;
+    this.#reporter = reporter;
+    this.#limits = new LimitsKeeper({
+      engine: lease.engine,
+      queue,
+      reporter,
+      outage: parts.outage,
+      loop: parts.loop,
+      store: () => parts.storeDeclaredLimits(),
+      isEnding: () => this.isClosing || this.#state === "failed",
+    });
+    this.#stopWatching = parts.status.onState((state) => this.#onEngineState(state));
+  }
+
+  get state(): WorkerState {
+    return this.#state;
+  }
+
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** Whether `close` has been called. */
+  get isClosing(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  /** Client time at which `run` was called; 0 before that. */
+  get begunAt(): number {
+    return this.#begunAt;
+  }
+
+  /** Resolves when the engine has connected, any sandboxed handlers have loaded, and declared limits are stored. */
+  ready(): Promise<void> {
+    const { host, hasDeclaredLimits } = this.#parts;
+    let ready = this.#status.ready();
+    if (hasDeclaredLimits) ready = ready.then(() => this.#limits.ready());
+    return host === undefined ? ready : Promise.all([ready, host.ready()]).then(() => {});
+  }
+
+  /** Starts the worker once. Resolves when it closes or fails permanently. */
+  run(): Promise<void> {
+    if (this.#running !== undefined) return this.#running;
+    if (this.#closing !== undefined) return this.#closing;
+    this.#running = new Promise((resolve) => {
+      this.#endRun = resolve;
+    });
+    this.#state = "starting";
+    this.#begunAt = this.#ports.clock.now();
+    // This keeps the process alive until the worker stops.
+    this.#parts.wake.start();
+    this.#beginWhenReady(true);
+    return this.#running;
+  }
+
+  /** Stops claiming, and requeues jobs that have not started. */
+  pause(): void {
+    this.#isPaused = true;
+    if (this.#state === "running") this.#state = "paused";
+    this.#parts.loop.pause();
+  }
+
+  /** Resumes claiming unless the worker is closing. */
+  resume(): void {
+    this.#isPaused = false;
+    if (this.#state === "paused") this.#state = "running";
+    if (this.#closing === undefined) this.#parts.loop.resume();
+  }
+
+  /** Closes the worker. The earliest deadline of all calls applies. */
+  close(timeoutMs: number): Promise<void> {
+    this.#deadline ??= new CloseDeadline(this.#ports.clock, timeoutMs);
+    this.#deadline.bringForward(timeoutMs);
+    this.#closing ??= this.#close(this.#deadline);
+    return this.#closing;
+  }
+
+  /** Ends this life of a worker that `checkFaults` restarts. To the application, the worker keeps running. */
+  yieldTo(successor: WorkerLifecycle, cause: "crash" | "deploy"): void {
+    this.#hasSuccessor = true;
+    if (this.#isPaused) successor.pause();
+    void successor.run().then(this.#endRun);
+    // A crashed worker has lost its connection and timers already. Stopping its loop frees its slots in a pool.
+    if (cause === "crash") this.#parts.loop.stop();
+    else void this.close(WORKER_CLOSE_MS_DEFAULT);
+  }
+
+  /** Waits for a folder that is full or locked: a restart may overlap the previous process. */
+  #beginWhenReady(isFirstTry: boolean): void {
+    if (this.#closing !== undefined) return;
+    this.ready().then(
+      () => this.#begin(),
+      (error) => {
+        if (!isFolderUnavailable(error) || this.#closing !== undefined) return this.#giveUp(error);
+        this.#ports.clock.after(FOLDER_RETRY_MS, () => this.#beginWhenReady(false), { background: true });
+        if (isFirstTry && !this.#reporter.events.emit("error", error)) {
+          this.#reporter.logger.warn(`${this.#reporter.subject}: waiting for the folder: ${causeText(error)}`);
+        }
+      },
+    );
+  }
+
+  #begin(): void {
+    if (this.#closing !== undefined) return;
+    this.#state = this.#isPaused ? "paused" : "running";
+    this.#parts.loop.start();
+    this.#parts.leases.start();
+    this.#parts.sweeper.start();
+    this.#parts.deadlines.start();
+    this.#parts.tagPruner.start();
+    this.#parts.memory.start();
+    this.#parts.control.start();
+    this.#parts.flowRelay?.start();
+    this.#parts.flowWatch.start();
+    this.#parts.laneCleaner.start();
+    this.#parts.lines.start();
+    this.#parts.repeats?.start();
+    this.#parts.repairer?.start();
+    this.#parts.registerQueue();
+    this.#parts.tryBlockedJobs();
+  }
+
+  /** Reports a fatal error and lets the process exit. */
+  #giveUp(error: unknown): void {
+    if (this.#closing !== undefined || this.#state === "failed") return;
+    this.#state = "failed";
+    const reason = new EchoMQError("lease_lost", "The server rejected this worker, so the lease will expire", {
+      cause: error,
+    });
+    for (const attempt of this.#parts.loop.leased()) if (attempt.phase === "running") attempt.run.stop(reason);
+    this.#parts.outage.stop();
+    this.#parts.loop.stop();
+    // Stop renewing, so that other workers can recover the jobs.
+    // An open connection would keep the process alive. If disconnecting fails, `close` reports it.
+    Promise.all(this.#stopServices())
+      .then(() => this.#lease.release())
+      .catch(() => undefined);
+    const { events, subject, logger } = this.#reporter;
+    if (!events.emit("error", error))
+      reportUnhandledFatal(error, { subject: `${subject}:`, logger, ports: this.#ports });
+    this.#endRun();
+  }
+
+  #onEngineState(state: EngineState): void {
+    this.#limits.onState(state);
+    if (this.#state !== "running" && this.#state !== "paused" && this.#state !== "closing") return;
+    this.#parts.outputRepair.onState(state);
+    if (state === "ready") {
+      // Wake-up signals and renewals may have been lost with the connection.
+      this.#parts.wake.requireTurn();
+      this.#parts.leases.kick();
+      this.#parts.control.start();
+      this.#parts.flowRelay?.kick();
+      this.#parts.repeats?.kick();
+      this.#parts.outage.retryNow();
+    } else if (state === "closed" && this.#closing === undefined) {
+      this.#giveUp(new EchoMQError("closed", "The worker's engine was closed"));
+    } else if (state === "down" && !this.#isAwaitingReturn) {
+      // The outage may be permanent if the password or protocol version changed.
+      this.#isAwaitingReturn = true;
+      this.#status.ready().then(
+        () => {
+          this.#isAwaitingReturn = false;
+        },
+        (error) => this.#giveUp(error),
+      );
+    }
+    this.#parts.loop.wakeUp();
+  }
+
+  async #close(deadline: CloseDeadline): Promise<void> {
+    const hasBegun = this.#state === "running" || this.#state === "paused";
+    const { clock } = this.#ports;
+    this.#state = "closing";
+    this.#parts.loop.leave();
+    if (hasBegun) {
+      // A store in memory ends with its process, so no later worker would finish its workflows.
+      if (this.#lease.engine.isInMemory !== true)
+        for (const { run } of this.#parts.loop.leased()) run.context?.handOver();
+      await deadline.waitFor(this.#parts.loop.quiet());
+      deadline.catchUp();
+      await this.#stopHandlers();
+      await this.#flush({ deadlineAt: deadline.at, endAt: deadline.at + CLOSE_FLUSH_MS_MAX });
+    }
+    this.#parts.outage.stop();
+    this.#parts.loop.stop();
+    this.#reporter.stop();
+    this.#stopWatching();
+    const leftMs = () => deadline.at + CLOSE_FLUSH_MS_MAX - clock.now();
+    // Deliver the last child results without relying on another process.
+    if (hasBegun) await within(clock, this.#parts.flowRelay?.drained() ?? Promise.resolve(), leftMs());
+    if (hasBegun && this.#reporter.events.isHandled("dead")) {
+      await within(
+        clock,
+        this.#parts.sweeper.finish(() => clock.now() < deadline.at),
+        leftMs(),
+      );
+    }
+    const services = Promise.all([...this.#stopServices(), this.#parts.adder.release()]);
+    // A sweep in flight may have found more to report.
+    await within(
+      clock,
+      services.then(() => Promise.all([this.#parts.poison?.ended(), this.#parts.deaths.ended()])),
+      leftMs(),
+    );
+    this.#parts.poison?.abandon();
+    this.#parts.deaths.close();
+    // Listeners may still use their jobs, which need the connection.
+    await this.#waitForListeners(deadline);
+    if (this.#hasSuccessor) return;
+    try {
+      await this.#lease.release();
+    } finally {
+      // `close` reports disconnect errors; callers of `run` need not wait for the disconnect.
+      this.#state = "closed";
+      this.#reporter.events.emit("closed");
+      this.#endRun();
+    }
+    await this.#waitForListeners(deadline);
+    const { listeners, logger, subject } = this.#reporter;
+    if (listeners.count > 0) logger.warn(`${subject}: closed while ${listeners.count} event listeners were running`);
+  }
+
+  async #waitForListeners(deadline: CloseDeadline): Promise<void> {
+    const { listeners } = this.#reporter;
+    if (listeners.count > 0) await deadline.waitFor(listeners.ended());
+  }
+
+  #stopServices(): Promise<void>[] {
+    this.#parts.longRuns.stop();
+    this.#parts.outputRepair.stop();
+    const services = [
+      this.#parts.wake,
+      this.#parts.leases,
+      this.#parts.sweeper,
+      this.#parts.deadlines,
+      this.#parts.tagPruner,
+      this.#parts.memory,
+      this.#parts.control,
+      this.#parts.flowRelay,
+      this.#parts.flowWatch,
+      this.#parts.laneCleaner,
+      this.#parts.lines,
+      this.#parts.repeats,
+      this.#parts.repairer,
+      this.#parts.stats,
+      this.#parts.host,
+    ];
+    return services.flatMap((service) => (service === undefined ? [] : [service.stop()]));
+  }
+
+  /** Aborts running handlers and requeues their jobs. Steps get a moment to store the results that they have. */
+  async #stopHandlers(): Promise<void> {
+    const reason = new EchoMQError("closing", "The worker is closing and will requeue the job");
+    for (const attempt of this.#parts.loop.leased()) if (attempt.phase === "running") attempt.run.stop(reason);
+    const { loop } = this.#parts;
+    const hasSteps = ({ phase, workflow }: Attempt): boolean => phase === "running" && workflow?.usesSteps === true;
+    loop.abandonRunning(hasSteps);
+    if ([...loop.leased()].some(hasSteps)) await within(this.#ports.clock, loop.handlersEnded(), STEPS_STORE_MS_MAX);
+    loop.abandonRunning();
+  }
+
+  /** Sends the last settlements and the TURN for any wake-up signal received during shutdown. */
+  async #flush(until: { readonly deadlineAt: number; readonly endAt: number }): Promise<void> {
+    const { clock } = this.#ports;
+    // Only wait past the deadline if the server is reachable.
+    const leftMs = () => (this.#status.state === "ready" ? until.endAt : until.deadlineAt) - clock.now();
+    await within(clock, this.#parts.loop.quiet(), leftMs());
+    await within(clock, this.#parts.wake.stop(), until.endAt - clock.now());
+    if (this.#status.state === "ready") {
+      this.#parts.wake.requireTurn();
+      this.#parts.loop.wakeUp();
+      await within(clock, this.#parts.loop.quiet(), leftMs());
+    }
+    const left = this.#parts.loop.unsettled;
+    if (left > 0) {
+      this.#reporter.logger.warn(
+        `${this.#reporter.subject}: closed with ${left} job outcomes unacknowledged; those jobs may run again`,
+      );
+    }
+  }
+}
