@@ -23,9 +23,12 @@ it("folders of src have kebab-case names", () => {
   expect([...folders].filter((folder) => !/^[a-z]+(?:-[a-z]+)*$/.test(folder))).toEqual([]);
 });
 
-it("unit test folders mirror source folders", () => {
+it("unit test folders mirror source folders, apart from those for scenarios that cross several", () => {
   const tests = code.filter((path) => path.startsWith("test/unit/"));
-  const mirrored = (path: string) => dirname(path).slice("test/unit/".length);
+  const mirrored = (path: string) =>
+    dirname(path)
+      .slice("test/unit/".length)
+      .replace(/\/scenarios$/, "");
   const isMirror = (path: string) => ["src", "."].some((top) => existsSync(join(root, top, mirrored(path))));
   const lost = tests.filter((path) => !isMirror(path));
   expect(lost).toEqual([]);

@@ -68,7 +68,7 @@ export const SLOWEST = [
   "differential/driver.long",
   "differential/native.long",
   "worker/idle-requests.long",
-  "worker/heap.long",
+  "worker/scenarios/heap.long",
   "crash/folder-stress.long",
   "guarantees/memory.long",
   "conformance/embedded",

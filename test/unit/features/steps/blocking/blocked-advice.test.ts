@@ -1,0 +1,86 @@
+/** What operators are told to do with a blocked workflow does no harm. */
+
+import { expect, it } from "vitest";
+import { readRedoneSteps } from "../../../../../src/features/recovery/retry/retry-effects.ts";
+import { type Handler, Queue } from "../../../../../src/index.ts";
+import { effectLog, failing, stepWorld } from "../step-world.ts";
+
+/** A subscription that a renamed step has blocked. `fix` deploys matching code without starting a worker. */
+async function blockedSubscription() {
+  const { done, effect } = effectLog();
+  let name = "january";
+  const setup = stepWorld(async (_, { step }) => {
+    await step.version(1);
+    await step.run("sign up", effect("sign up"));
+    await step.run(name, effect("january"));
+    await step.wait("confirmed");
+    await step.sleep("month", "30d");
+    await step.run("february", effect("february"));
+  });
+  const job = await setup.started();
+  name = "renamed";
+  await setup.queue.send(job.id, "confirmed");
+  await setup.world.drain();
+  expect((await setup.queue.doctor()).blockedCount).toBe(1);
+  return { ...setup, job, done, fix: () => (name = "january") };
+}
+
+it("promoteJobs({ blocked: true }) frees blocked jobs by itself, and leaves sleeping ones alone", async () => {
+  const { queue, world, done, fix } = await blockedSubscription();
+  fix();
+  expect(await queue.promoteJobs({ blocked: true }, { dryRun: true })).toBe(1);
+  expect(await queue.promoteJobs({ blocked: true })).toBe(1);
+  await world.drain();
+  expect(await queue.doctor()).not.toHaveProperty("blockedCount");
+  expect(await queue.promoteJobs({ blocked: true }, { suspended: true })).toBe(0);
+  await world.clock.advance("1h");
+  expect(done).toEqual(["sign up", "january"]);
+});
+
+it("it ends no sleep of a job that a worker frees just before the promotion arrives", async () => {
+  const { world, job, done, fix } = await blockedSubscription();
+  fix();
+  const { connection } = world;
+  const act: typeof connection.act = async (...call) => {
+    if (call[0] === "SRESUME" || call[0] === "RELEASE") await world.clock.advance("1m");
+    return await connection.act(...call);
+  };
+  const member = (name: string | symbol): unknown => {
+    const value: unknown = Reflect.get(connection, name);
+    return typeof value === "function" ? value.bind(connection) : value;
+  };
+  const slow = new Proxy(connection, { get: (_, name) => (name === "act" ? act : member(name)) });
+  const operator = new Queue("q", { connection: slow });
+  await operator.promoteJobs({ blocked: true }, { suspended: true });
+  await operator.close();
+  await world.clock.advance("1h");
+  expect([done, await job.getState()]).toEqual([["sign up", "january"], "scheduled"]);
+});
+
+it("names the steps that fromStep runs again for a blocked job", async () => {
+  const { world, job } = await blockedSubscription();
+  const redone = (step: string) => readRedoneSteps(world.connection, { id: job.id, queueName: "q" }, step);
+  expect(await redone("january")).toEqual(["january", "confirmed"]);
+  await expect(redone("renamed")).rejects.toMatchObject({ code: "invalid_step" });
+});
+
+it.each(["reserve", "mail", "charge", "ship"])(
+  "names exactly the steps that a retry from %s runs",
+  async (fromStep) => {
+    const { done, effect } = effectLog();
+    let ship: () => void = failing("no courier");
+    const flow: Handler = async (_, { step }) => {
+      await step.version(1);
+      await step.run("reserve", effect("reserve"));
+      await Promise.all([step.run("mail", effect("mail")), step.run("charge", effect("charge"), { undo: () => {} })]);
+      await step.run("ship", () => ship());
+    };
+    const { queue, world, started, finished } = stepWorld(flow);
+    const { id } = await finished(await started(), "dead");
+    const named = await readRedoneSteps(world.connection, { id, queueName: "q" }, fromStep);
+    [done.length, ship] = [0, effect("ship")];
+    await queue.retry(id, { fromStep });
+    await finished({ id });
+    expect(named).toEqual(done);
+  },
+);
