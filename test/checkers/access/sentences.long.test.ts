@@ -185,17 +185,21 @@ describe("a producer", () => {
     }
   });
 
-  sentence("with the previous rule, also waiting ones", ["Replacing jobs", "Waiting for results"], async (admin) => {
-    const producer = queueOf("producer");
-    workerOf("default");
-    for (const place of PLACES) {
-      const jobId = `order ${place.lane}`;
-      await reaches(admin, (await producer.add("waits", 1, { ...place, jobId })).id, "scheduled");
-      expect(await producer.cancel(jobId, "stop")).toBe("marked");
-      await producer.add("done", 1, { ...place, jobId, replaceFinished: true, delay: "1h" });
-      expect(await producer.cancel(jobId)).toBe("removed");
-    }
-  });
+  sentence(
+    "To cancel waiting jobs, it needs the previous rule too",
+    ["Replacing jobs", "Waiting for results"],
+    async (admin) => {
+      const producer = queueOf("producer");
+      workerOf("default");
+      for (const place of PLACES) {
+        const jobId = `order ${place.lane}`;
+        await reaches(admin, (await producer.add("waits", 1, { ...place, jobId })).id, "scheduled");
+        expect(await producer.cancel(jobId, "stop")).toBe("marked");
+        await producer.add("done", 1, { ...place, jobId, replaceFinished: true, delay: "1h" });
+        expect(await producer.cancel(jobId)).toBe("removed");
+      }
+    },
+  );
 
   sentence("Grant this before starting any `QueueEvents` listener", ["Publishing events"], async () => {
     const events = closing(new QueueEvents("mail", as("default")));

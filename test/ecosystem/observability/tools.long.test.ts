@@ -67,7 +67,7 @@ it("the recipe reports blocked workflows to Sentry, with their cause", async () 
   const events = await resultOf("blocks.mjs", saved("recipe", sampleOf("docs/recipes/error-reports.md")));
   const expected = [
     /^changed blocked, code mismatch: .*"first"/,
-    /^crashes blocked, tries stopped: .*exit/,
+    /^crashes blocked, retries stopped: .*exit/,
     /^guarded blocked, failing: middleware is down/,
     /^step blocked, failing: .*step is down/,
   ];
