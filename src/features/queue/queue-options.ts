@@ -89,7 +89,7 @@ const QUEUE_TABLE = {
     prefix: "the key prefix is always emq:; use another database or queue name",
     streams: "events: { stream: true, maxBytes, maxAge } keeps them in a stream",
     skipVersionCheck: "the protocol version check cannot be disabled",
-    limiter: "await queue.setLimits({ rate: { max, duration } })",
+    limiter: "declare limits: { rate: { max, duration } } in defineQueue, or pass the same limits to queue.setLimits",
     settings: "set attempts and backoff in defaultJobOptions, and lease and heartbeatInterval on the Worker",
     redis: "use connection",
     blockingConnection: "remove it: blocking connections are opened automatically",

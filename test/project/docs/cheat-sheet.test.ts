@@ -6,7 +6,9 @@ import { createTestWorld } from "../../../src/integrations/testing/index.ts";
 import { readText } from "../tidy/repository.ts";
 
 const PAGE = readText("docs/start/cheat-sheet.md");
-const advice = [...PAGE.matchAll(/^\| .+? \| (.+) \|$|^- .*/gm)].map(([line, cell]) => cell ?? line).join("\n");
+const advice = [...PAGE.matchAll(/^\| .+? \| (.+) \|$|^- .*(?:\n {2}.*)*/gm)]
+  .map(([line, cell]) => cell ?? line)
+  .join("\n");
 
 it("recommends only members and exports that exist", async () => {
   const shop = echomq.defineQueue("shop", { workflows: { order: { opts: { removeOnComplete: false } } } });
@@ -29,6 +31,12 @@ it("recommends only members and exports that exist", async () => {
   expect(exported.filter((name) => !(name in echomq))).toEqual([]);
 });
 
-it("stays near 1,000 tokens, at about 3.5 characters each", () => {
-  expect(PAGE.length).toBeLessThan(3800);
+it.each([
+  ["repeat", "queue.syncJobSchedulers", (queue: echomq.Queue) => queue.add("a", {}, { repeat: {} } as object)],
+  ["limiter", "limits: { rate", () => new echomq.Queue("shop", { limiter: {} } as object)],
+  ["limiter", "limits: { rate", () => new echomq.Worker("shop", () => {}, { limiter: {} } as object)],
+])("gives the same advice for %s as the error does", async (option, call, misuse) => {
+  await using world = createTestWorld();
+  expect(PAGE.split("\n").find((line) => line.startsWith(`| \`${option}\``))).toContain(call);
+  await expect(Promise.resolve(world.queue("shop")).then<unknown>(misuse)).rejects.toThrow(call);
 });

@@ -50,7 +50,7 @@ describe("queue limits", () => {
   it("are rejected as worker options, with a pointer to the queue", async () => {
     const { Worker } = await import("../../../../src/index.ts");
     const options = { connection: "memory:", limiter: { max: 1, duration: 1000 } } as object;
-    expect(() => new Worker("mail", () => {}, options)).toThrow("queue.setLimits({ rate: { max, duration } })");
+    expect(() => new Worker("mail", () => {}, options)).toThrow("limits: { rate: { max, duration } } in defineQueue");
   });
 
   it("let a rate-limited lane be listed once, drained and counted", async () => {
