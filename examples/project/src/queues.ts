@@ -13,7 +13,13 @@ export const mail = defineQueue("mail", {
   lane: (data) => data.tenantId,
   // Each tenant sends at most two mails at a time.
   limits: { lanes: { concurrency: 2 } },
-  defaultJobOptions: { timeout: "30s" },
+  defaultJobOptions: {
+    // Without a timeout, a hanging request would keep its worker slot forever.
+    timeout: "30s",
+    // By default, a completed job is deleted at once, so you could not look it up and its jobId could run again.
+    // The count bounds the memory that the kept jobs take.
+    removeOnComplete: { age: "1d", count: 10_000 },
+  },
 });
 
 export const billing = defineQueue("billing", {
@@ -23,8 +29,9 @@ export const billing = defineQueue("billing", {
       data: forTenant.extend({ email: z.email() }),
       messages: { subscribe: z.object({ plan: z.enum(["monthly", "yearly"]) }) },
       result: typed<"paid" | "declined" | "expired">(),
-      // A completed trial keeps its jobId for this long, so that its status can be read.
-      opts: { removeOnComplete: { age: "30d" } },
+      // A completed trial stays longer than a mail. While it does, its status can be read, and its jobId cannot start
+      // a second trial.
+      opts: { removeOnComplete: { age: "30d", count: 100_000 } },
     },
   },
   lane: (data) => data.tenantId,
