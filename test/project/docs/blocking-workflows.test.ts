@@ -5,8 +5,13 @@ import { lineAt, readText, trackedFiles } from "../tidy/repository.ts";
 
 const TEACHING = /^(?:README\.md|docs\/(?:start|concepts|guide|recipes|operate)\/.+\.md|examples\/.+\.m?[jt]s)$/;
 
-/** The samples in which a step's `attempts` are a decision to give up. Their text says why. */
-const GIVES_UP = ["docs/guide/ai-sdk.md", "docs/recipes/reminders.md", "examples/assistant/assistant.mjs"];
+/** The samples that set a step's `attempts` in order to give up. Their text says why. */
+const GIVES_UP = [
+  "docs/guide/ai-sdk.md",
+  "docs/guide/workflow-failures.md",
+  "docs/recipes/reminders.md",
+  "examples/assistant/assistant.mjs",
+];
 
 /** The workflows whose next scheduled run redoes all of their work. A blocked one would only hold that run up. */
 const REDONE = ["refreshPrices"];
@@ -66,8 +71,9 @@ it("a step has attempts only where it must give up", () => {
   expect(limited.map(({ path }) => path)).toEqual(GIVES_UP);
 });
 
-it("the five rules and their pitfalls fit on one screen", () => {
-  const [rules = ""] = readText("docs/guide/workflow-failures.md").split("## An outage");
-  expect(rules.match(/^\d\. /gm)).toHaveLength(5);
-  expect(rules.split("\n").length).toBeLessThan(40);
+it("the page on failures follows an order, with a diagram, before it states the five rules", () => {
+  const [story = "", rest = ""] = readText("docs/guide/workflow-failures.md").split("## The five rules");
+  expect(story).toContain("```ts run");
+  expect(story).toContain("```mermaid");
+  expect(rest.split("\n## ")[0]!.match(/^\d\. /gm)).toHaveLength(5);
 });
