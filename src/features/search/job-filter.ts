@@ -32,7 +32,7 @@ export interface JobFilter {
   readonly waitsFor?: string | undefined;
   /** What kind of thing a scheduled job waits for. */
   readonly waitKind?: WaitKind | undefined;
-  /** Whether the job is a workflow whose handler does not match its stored steps. */
+  /** Whether the job is a blocked workflow: it keeps failing, or its handler does not match its stored steps. */
   readonly blocked?: boolean | undefined;
   /** How far a workflow's clean-up is. */
   readonly cleanUp?: CleanUpState | undefined;

@@ -41,7 +41,7 @@ export interface JobSummary {
   /** Present if it is scheduled and not blocked. */
   readonly waitKind?: WaitKind;
   readonly priority: number;
-  /** Whether it waits for its next attempt, or that of a step or an undo. False once its tries have stopped. */
+  /** Whether it waits for its next attempt, or that of a step or an undo. False once automatic retries stop. */
   readonly isRetrying: boolean;
   /** Present if a step or an undo waits for a retry. `error` is then that step's. */
   readonly retryingStep?: RetryingStep;
@@ -51,7 +51,7 @@ export interface JobSummary {
   readonly isWorkflow?: true;
   /** Present if it was cancelled, even after its death. It may still be running or cleaning up. */
   readonly isCancelled?: true;
-  /** Present if it is a workflow whose handler does not match its stored steps. */
+  /** Present if it is a blocked workflow: it keeps failing, or its handler does not match its stored steps. */
   readonly blocked?: BlockedState;
   /** How far a workflow's clean-up is, if it has begun. */
   readonly cleanUp?: CleanUpState;

@@ -28,7 +28,7 @@ export interface BlockedCounts {
   readonly mismatch: number;
   /** They keep failing, and are still being tried. */
   readonly failing: number;
-  /** Their tries have stopped, so they wait for an operator. */
+  /** Their automatic retries have stopped, so they wait for an operator. */
   readonly stopped: number;
 }
 

@@ -17,7 +17,7 @@ export interface StepContext {
   readonly signal: Signal;
   /** The step's attempt number, starting at 1. */
   readonly attempt: number;
-  /** Whether the step fails for good if this attempt throws. */
+  /** Whether the step fails permanently if this attempt throws. It is `false` if the error would only block the job. */
   readonly isLastAttempt: boolean;
 }
 
@@ -34,7 +34,10 @@ export type Undo<Result = unknown> = (context: UndoContext<Result>) => unknown;
 
 /** Options of {@link Step.run}. The defaults are the job's. */
 export interface StepRunOptions<Result = unknown> {
-  /** Runs before the job dies, in a rollback, or when the step's branch loses a race. It gets its step's options. */
+  /**
+   * Runs before the job dies, in a rollback, or when the step's branch loses a race. It has its step's `backoff` and
+   * `timeout`.
+   */
   readonly undo?: Undo<Result> | undefined;
   /**
    * How often the undo may fail, including its first run. Default: the step's `attempts`, or no limit under
@@ -48,7 +51,8 @@ export interface StepRunOptions<Result = unknown> {
    */
   readonly commit?: boolean | undefined;
   /**
-   * How often the step may fail, including the first run. Using them up fails it, even under `ifExhausted: "block"`.
+   * How many attempts the step gets before it throws `step_failed`. Under `ifExhausted: "block"`, a step without this
+   * option does not give up: when it has used the job's attempts, it blocks the job and is still retried.
    */
   readonly attempts?: number | undefined;
   /** The delay before each retry. */
@@ -107,8 +111,8 @@ export type StepMessage<Messages = Record<string, unknown>> = {
  * Durable steps. Each outcome is stored under the step's name, and a later run of the handler gets it back without
  * running the step again. Names are 1 to 256 bytes without braces, and unique within a job.
  *
- * Every method throws `invalid_step` for a repeated name or a nested step, `step_limit` if the journal is full, and
- * `cancelled` if the job is cancelled before the step ends. A suspended job leaves its promises pending.
+ * Every method throws `invalid_step` for a repeated name or a nested step, `step_limit` if the step journal is full,
+ * and `cancelled` if the job is cancelled before the step finishes. A suspended job leaves its promises pending.
  */
 export interface Step {
   /**
@@ -135,7 +139,11 @@ export interface Step {
   /**
    * Runs a function until it succeeds, stores its result and returns it as the codec decodes it.
    *
-   * @throws EchoMQError `step_failed` once the step has used its attempts. `cause` is a copy of the last error.
+   * Under `ifExhausted: "block"`, a function that keeps throwing blocks the job and is retried for about 22 hours. The
+   * handler does not see those errors.
+   *
+   * @throws EchoMQError `step_failed` if the function throws `UnrecoverableError` or uses up `attempts` that you set on
+   *   this step. Without `"block"`, also when it has used the job's attempts. `cause` is a copy of the last error.
    */
   run<Result>(
     name: string,
@@ -158,7 +166,9 @@ export interface Step {
    * Replies to a message from `queue.ask`. Pass the object that {@link Step.wait} has returned. The first reply counts,
    * and one to a message from `send` does nothing. The value is encoded like a result, and can have 1 MiB.
    *
-   * @throws EchoMQError `step_failed` if no wait has returned `message`, or the value cannot be encoded.
+   * Under `ifExhausted: "block"`, the job is blocked if no wait has returned `message`, or the value cannot be encoded.
+   *
+   * @throws EchoMQError `step_failed` in those cases without `"block"`.
    * @example
    * const message = await step.wait("item-1", { for: "add" });
    * await step.reply("total-1", message, total);
@@ -167,7 +177,11 @@ export interface Step {
   /**
    * Adds a child job, suspends this job until it finishes, and returns its result.
    *
-   * @throws EchoMQError `step_failed` if the child is invalid, dies, is removed or misses its deadline.
+   * Under `ifExhausted: "block"`, a child that is invalid or keeps failing blocks this job. A plain child job dies of
+   * repeated errors only if it has its own `attempts`, which includes those from `defaultJobOptions`.
+   *
+   * @throws EchoMQError `step_failed` if the child dies, is removed or misses its deadline. Without `"block"`, also if
+   *   it is invalid.
    */
   call<Result = unknown>(
     name: string,
@@ -178,7 +192,10 @@ export interface Step {
    * Adds a job once, and returns its ID without waiting for it. The job is no child, so a cancellation does not reach
    * it. An undo can call this too.
    *
-   * @throws EchoMQError `step_failed` at once if the job is invalid, and otherwise when the step has used its attempts.
+   * Under `ifExhausted: "block"`, this job is blocked if the new one is invalid, or adding it keeps failing.
+   *
+   * @throws EchoMQError `step_failed` without `"block"`: at once if the job is invalid, and otherwise when the step has
+   *   used its attempts.
    * @example
    * await step.add("welcome", mail.job("send", { to: "ada@example.com" }));
    */
@@ -187,8 +204,10 @@ export interface Step {
    * Sends a message once to the job with this ID or `jobId`. The outcomes are those of `queue.send`. An undo can call
    * this too.
    *
-   * @throws EchoMQError `step_failed` at once if the message is invalid, and otherwise when the step has used its
-   *   attempts.
+   * Under `ifExhausted: "block"`, this job is blocked if the message is invalid, or sending it keeps failing.
+   *
+   * @throws EchoMQError `step_failed` without `"block"`: at once if the message is invalid, and otherwise when the step
+   *   has used its attempts.
    * @example
    * await step.send("tell", orders, "order-7", "paid", { cents: 900 });
    */
@@ -200,31 +219,34 @@ export interface Step {
   ): Promise<"sent" | "kept" | "finished" | "gone">;
   /**
    * Runs the branches together, and stores which one returns or throws first. The steps of the others throw
-   * `cancelled`, their children are cancelled, and their undos run before the race ends.
+   * `cancelled`, their children are cancelled, and their undos run before the race returns.
    *
-   * @throws the winner's error; EchoMQError `step_failed` if an undo fails.
+   * @throws the winner's error; EchoMQError `step_failed` if an undo fails permanently, as for {@link Step.rollback}.
    */
   race<Branches extends RaceBranches>(name: string, branches: Branches): Promise<RaceResult<Branches>>;
   /**
-   * Waits for the functions and calls in progress, runs the undos of all steps so far, latest first, and lets the
-   * handler go on. A cancellation does not interrupt the undos.
+   * Waits for the functions and calls in progress, runs the undos of the steps so far, latest first, and lets the
+   * handler go on. Steps that a `commit` covers are not undone. A cancellation does not interrupt the undos.
    *
-   * @throws EchoMQError `step_failed` if an undo fails. The others have still run.
+   * Under `ifExhausted: "block"`, an undo that keeps throwing blocks the job and is retried.
+   *
+   * @throws EchoMQError `step_failed` if an undo throws `UnrecoverableError` or uses up its `undoAttempts`. Without
+   *   `"block"`, also when it has used its step's attempts. The other undos have still run.
    */
   rollback(name: string): Promise<void>;
   /**
    * Registers a hook that runs durably each time the job dies, and is retried like an undo. It reverses nothing, so
-   * rollbacks and commits leave it alone, and a retry keeps the results after it. `error` is a copy of what ends the
-   * job, with the `code` `cancelled` after a cancellation or a deadline.
+   * rollbacks and commits leave it alone, and a retry keeps the results after it. `error` is a copy of the error that
+   * the job dies of, with the `code` `cancelled` after a cancellation or a deadline.
    *
    * @example
    * await step.onFailure("notice", ({ error, key }) => mailer.send({ key, text: error.message }));
    */
   onFailure(name: string, hook: (context: StepContext & { readonly error: Error }) => unknown): Promise<void>;
-  /** Runs steps that a cancellation must not interrupt. It waits until `work` has ended. */
+  /** Runs steps that a cancellation must not interrupt. A cancellation waits until `work` has finished. */
   shield<Result>(work: (step: Step) => Result): Promise<Awaited<Result>>;
   /**
-   * Runs the handler again with an empty journal, and with `data` if given. Buffered messages stay, and undos are
+   * Runs the handler again without its stored steps, and with `data` if given. Buffered messages stay, and undos are
    * discarded. Never resolves.
    */
   restart(data?: unknown): Promise<never>;

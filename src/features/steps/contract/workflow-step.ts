@@ -71,14 +71,14 @@ export interface WorkflowStep<Data>
   ): Promise<NoInfer<Called<Result, QueuesOf<Data>[Queue][Name]>>>;
   /** Adds an independent job from `definition.job()` or the workflow's `queues` once, and returns its ID. */
   add(name: string, job: DefinedJob | FlowNodeLiteral<QueuesOf<Data>>): Promise<string>;
-  /** Runs the branches together, stores which ends first, and stops the others. See {@link Step.race}. */
+  /** Runs the branches together, stores which finishes first, and stops the others. See {@link Step.race}. */
   race<Branches extends RaceBranches<WorkflowStep<Data>>>(
     name: string,
     branches: Branches,
   ): Promise<RaceResult<Branches>>;
   /** Runs steps that a cancellation must not interrupt. */
   shield<Result>(work: (step: WorkflowStep<Data>) => Result): Promise<Awaited<Result>>;
-  /** Starts the handler over with new data, and without its stored steps and undos. Never resolves. */
+  /** Runs the handler again with new data, and without its stored steps and undos. Never resolves. */
   restart(data?: Data): Promise<never>;
 }
 

@@ -5,7 +5,7 @@ import { type Occurrence, readOverrides } from "../../job/stored-options.ts";
 
 /** Why a job is dead. */
 export interface JobDeath {
-  /** The job's `deathReason`, except that a job which a dead child has ended has `child` instead of `failed`. */
+  /** The job's `deathReason`, except that a job which died because its child did has `child` instead of `failed`. */
   readonly reason: "failed" | "child" | "crashed" | "cancelled" | "expired" | "deadline";
   /** The error that ended the last run. If no handler was running, a `job_failed` error with the job's `lastError`. */
   readonly error: unknown;

@@ -68,8 +68,8 @@ export interface WorkerEvents<Payloads = Record<string, unknown>, Result = unkno
    */
   "attempt-failed": [job: JobOf<Payloads>, failure: AttemptFailure];
   /**
-   * A workflow has become blocked, or its tries have stopped. `blocked.reason` is `failing` if an error has outlasted
-   * its attempts. Otherwise the code does not match its stored steps. Logged if there is no listener.
+   * A workflow has become blocked, or its automatic retries have stopped. `blocked.reason` is `failing` if an error has
+   * outlasted its attempts. Otherwise the code does not match its stored steps. Logged if there is no listener.
    */
   blocked: [job: JobOf<Payloads>, error: unknown, blocked: BlockedState];
   /** A job is dead, for any reason, even if no handler ran. One worker emits it. Logged if there is no listener. */
