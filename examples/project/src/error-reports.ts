@@ -20,7 +20,7 @@ export function reportDeaths(queue: string) {
 /** Returns a listener for `blocked`. In an outage, a workflow is blocked instead of dying. */
 export function reportBlocks(queue: string) {
   return (job: { id: string; name: string }, error: unknown, { reason, stopped }: BlockedState): void => {
-    const cause = reason === "failing" ? (stopped ? "tries stopped" : "failing") : "code mismatch";
+    const cause = reason === "failing" ? (stopped ? "retries stopped" : "failing") : "code mismatch";
     const tags = { queue, job: job.name, jobId: job.id, cause };
     Sentry.captureException(error, { tags, fingerprint: ["{{ default }}", queue, job.name, cause] });
     log.error({ ...tags, err: error }, "A workflow is blocked");
