@@ -3,10 +3,10 @@
  */
 
 import { EchoMQError } from "../../protocol/errors.ts";
+import { hasStale, isStale } from "../recovery/journal/reopen-state.ts";
 import { RunningStep } from "../steps/execution/running-step.ts";
 import { counterOf, type Journal } from "../steps/journal/journal.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";
-import { hasStale, isStale } from "../steps/journal/stale-steps.ts";
 import type { StepRun } from "../steps/replay/step-run.ts";
 import { handlerPart, stepPart } from "./output-entry.ts";
 import type { FinishedWork, OutputHost } from "./output-host.ts";

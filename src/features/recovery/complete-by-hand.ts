@@ -29,10 +29,10 @@ import {
 } from "../steps/journal/journal.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";
 import { readEntries } from "../steps/journal/journal-reader.ts";
-import { hasStale, isStale } from "../steps/journal/stale-steps.ts";
 import { StepCommands } from "../steps/journal/step-commands.ts";
 import { awaitsRetry, type FunctionEntry, type StepEntry } from "../steps/journal/step-entry.ts";
 import { invalidStep, resultTooLarge } from "../steps/journal/step-errors.ts";
+import { hasStale, isStale, reopenMarks } from "./journal/reopen-state.ts";
 import { wakeAncestors } from "./retry/blocked-jobs.ts";
 
 /** The most changes in one command. If a commit discards more undos, the next replay stores the rest. */
@@ -118,9 +118,10 @@ function finish(journal: Journal, name: string, entry: FunctionEntry & { finishe
   // Only the handler knows a step's options, but each failed try of a commit step has marked it as in doubt.
   const stored: StepEntry = done.kind === "run" && entry.inDoubt === true ? { ...done, commit: true } : done;
   journal.entries.set(name, stored);
-  const changes: Change[] = [entryChange(name, stored), [FIELD.stale, ""], ...unblock(journal, entry.finishedAt)];
+  const noStale = reopenMarks(journal, { type: "stale_resolved" });
+  const changes = [entryChange(name, stored), ...noStale, ...unblock(journal, entry.finishedAt)];
   // An earlier retry has now got further. Otherwise it could still reopen a caught failure, and discard this step.
-  if (stored.kind === "run") changes.push([FIELD.reopen, ""]);
+  if (stored.kind === "run") changes.push(...reopenMarks(journal, { type: "got_further" }));
   return stored.commit === true ? [...changes, ...commit(journal, name, stored.after)] : changes;
 }
 

@@ -39,3 +39,10 @@ it("only its two readers decode the marks of a cancellation", () => {
   );
   expect(reads, "use readMarks or cancelMarksOf (docs/internals/recovery.md)").toEqual([]);
 });
+
+it("only reopen-state.ts reads and writes the marks of a reopened failure", () => {
+  const marks = /\bFIELD\.(?:escaped|escapedFirst|caught|reopen|stale)\b/;
+  expect(trackedFiles().filter((path) => /^src\/.*\.ts$/.test(path) && marks.test(readText(path)))).toEqual([
+    "src/features/recovery/journal/reopen-state.ts",
+  ]);
+});

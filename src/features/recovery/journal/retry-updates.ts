@@ -137,6 +137,15 @@ export function firstOrder(steps: readonly Named[]): number {
   return steps.reduce((first, [, { order = NEVER }]) => Math.min(first, order), NEVER);
 }
 
+/** The latest outcome among these steps (`order`), or the latest that led to one of them (`after`); 0 for none. */
+export function latest(field: "order" | "after", steps: readonly Named[]): number {
+  return steps.reduce((last, [, entry]) => Math.max(last, entry[field] ?? 0), 0);
+}
+
+export function isFailure({ state, kind }: StepEntry): boolean {
+  return state === "failed" && kind !== "undo";
+}
+
 export function undoOf({ entries }: Journal, name: string): StepEntry | undefined {
   return entries.get(internalName("undo", name));
 }

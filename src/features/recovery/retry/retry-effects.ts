@@ -10,12 +10,13 @@ import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
 import { byStart, counterOf, type Journal, publicName } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readEntries } from "../../steps/journal/journal-reader.ts";
-import { isStale, storedMessageOf } from "../../steps/journal/stale-steps.ts";
+import { storedMessageOf } from "../../steps/journal/returned-messages.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
 import type { StepEntry, StepState } from "../../steps/journal/step-entry.ts";
 import { invalidStep } from "../../steps/journal/step-errors.ts";
 import { readMarks } from "../job-marks.ts";
 import { applyOperatorChanges } from "../journal/operator-changes.ts";
+import { isStale, readReopening } from "../journal/reopen-state.ts";
 import { mayHaveRolledBack } from "../journal/retry-changes.ts";
 import { isUndone, type Named } from "../journal/retry-updates.ts";
 
@@ -69,9 +70,10 @@ export async function readRetryEffects(
     state === "dead" && from === "" && mayHaveRolledBack(journal) && work.some(([, { after }]) => after >= failedAt);
   applyOperatorChanges(journal);
   const holding = before.filter(([, { message, redelivered }]) => message !== undefined && redelivered === undefined);
-  const caughtAt = fields.has(FIELD.caught)
-    ? (before.find(([name]) => entries.get(name)?.state === "failed")?.[1].order ?? 0)
-    : Number.POSITIVE_INFINITY;
+  const caughtAt =
+    readReopening(journal).lastCaught > 0
+      ? (before.find(([name]) => entries.get(name)?.state === "failed")?.[1].order ?? 0)
+      : Number.POSITIVE_INFINITY;
   const isAtRisk = (entry: StepEntry) => isStale(journal, entry) || entry.after >= caughtAt;
   const waits = holding.filter(([name]) => entries.get(name)?.message === undefined);
   const undecided = [...entries.values()].filter((entry) => entry.message !== undefined && isAtRisk(entry));

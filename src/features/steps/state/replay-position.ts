@@ -5,6 +5,7 @@
  * received that outcome, so from then on the step is expected.
  */
 
+import { isStale } from "../../recovery/journal/reopen-state.ts";
 import {
   byStart,
   CLEAN_UP_WAIT,
@@ -15,7 +16,6 @@ import {
   owesUndo,
 } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import { isStale } from "../journal/stale-steps.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
 
 /** The position of one run. */

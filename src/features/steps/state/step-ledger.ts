@@ -3,7 +3,13 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
-import { mayReopenCaught } from "../../recovery/journal/retry-changes.ts";
+import {
+  hasStale,
+  isStale,
+  type ProgressTest,
+  reopenMarks,
+  watchProgress,
+} from "../../recovery/journal/reopen-state.ts";
 import { asCommitted } from "../journal/commits.ts";
 import {
   type Change,
@@ -14,11 +20,12 @@ import {
   owesUndo,
   publicName,
   STEPS_BYTES_MAX,
+  setFields,
 } from "../journal/journal.ts";
 import { FIELD, type JournalField } from "../journal/journal-fields.ts";
-import { hasStale, isStale, returnedMessage } from "../journal/stale-steps.ts";
-import type { StepEntry, StepState } from "../journal/step-entry.ts";
-import { epochFor, newKey, wasJustDiscarded } from "../journal/step-epochs.ts";
+import { returnedMessage } from "../journal/returned-messages.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
+import { epochFor, newKey } from "../journal/step-epochs.ts";
 import { failedEntry, invalidStep, resultTooLarge } from "../journal/step-errors.ts";
 import { WAIT_MS_MIN } from "../journal/step-times.ts";
 import { isKind, type StepCall } from "./step-call.ts";
@@ -42,8 +49,8 @@ export class StepLedger {
   readonly #undoable = new Set<string>();
   /** The `order` of the latest rollback. */
   #rolledBackAt = 0;
-  /** While a caught failure may yet be reopened: the state in which each step was stored. */
-  #mayReopen: ReadonlyMap<string, StepState> | undefined;
+  /** Set while a caught failure may yet be reopened. */
+  #isFurther: ProgressTest | undefined;
   /** The `stoppedAfter` of each race that has ended since the last write. */
   readonly #raceEnds = new Map<string, number>();
   #count: number;
@@ -55,9 +62,7 @@ export class StepLedger {
     this.journal = journal;
     this.hasStarted = journal.fields.has(FIELD.writes);
     this.#state = state;
-    this.#mayReopen = mayReopenCaught(journal)
-      ? new Map([...journal.entries].map(([name, { state }]) => [name, state]))
-      : undefined;
+    this.#isFurther = watchProgress(journal);
     this.#count = journal.entries.size;
     this.#bytes = journal.bytes;
     this.#lastOrder = lastOrderOf(journal);
@@ -83,7 +88,7 @@ export class StepLedger {
    * not count as progress of a retry, which would keep the caught failure from being reopened (rule C14).
    */
   noteHandlerEnded(): void {
-    this.#mayReopen = undefined;
+    this.#isFurther = undefined;
   }
 
   /**
@@ -124,10 +129,10 @@ export class StepLedger {
   /** Updates a step, and returns the changes to store. An outcome gets the next position in the order. */
   update(call: StepCall, entry: StepEntry, now: number): Change[] {
     this.hasNewOutcome ||= entry.state !== "waiting";
-    const isFurther = this.#isFurther(call.name, entry);
+    const isFurther = this.#isFurther?.(call.name, entry, this.#state.position.uncalled.values()) === true;
     call.entry = entry.state === "waiting" ? entry : { ...entry, order: ++this.#lastOrder, finishedAt: now };
     const changes = [this.rewrite(call), ...this.#dropStale(call.entry)];
-    if (isFurther) changes.push(this.mark(FIELD.reopen, ""));
+    if (isFurther) changes.push(...setFields(this.journal, reopenMarks(this.journal, { type: "got_further" })));
     // In a journal without this mark, any part of a function's time may have been a wait.
     const isSlow = (entry.kind === "run" || entry.kind === "undo") && now - entry.startedAt >= WAIT_MS_MIN;
     if (isSlow && !this.journal.fields.has(FIELD.timedFrom))
@@ -195,15 +200,6 @@ export class StepLedger {
     return this.#isCleaningUp ? CLEAN_UP_LIMITS : LIMITS;
   }
 
-  /** A new step, or the success of a reopened one, shows that a retry has got further than the run that died. */
-  #isFurther(name: string, { kind, state }: StepEntry): boolean {
-    if (this.#mayReopen === undefined || kind === "undo" || wasJustDiscarded(this.journal, name)) return false;
-    // A step that a deploy has added in front of the caught failure is new, but is no progress past that failure.
-    const caught = counterOf(this.journal, FIELD.caught);
-    if ([...this.#state.position.uncalled.values()].some(({ order }) => order === caught)) return false;
-    return !this.#mayReopen.has(name) || (state === "completed" && this.#mayReopen.get(name) === "waiting");
-  }
-
   /** Turns a result that does not fit into a failure. A message is never lost that way. */
   fitted(name: string, entry: StepEntry, now: number): StepEntry {
     if (entry.result === undefined || entry.kind === "wait") return entry;
@@ -247,7 +243,7 @@ export class StepLedger {
       changes.push(entryChange(name, undefined), this.mark(...newKey(name, counterOf(this.journal, FIELD.epoch))));
       changes.push(...returnedMessage(this.journal, entry));
     }
-    return [this.mark(FIELD.stale, ""), ...changes];
+    return [...setFields(this.journal, reopenMarks(this.journal, { type: "stale_resolved" })), ...changes];
   }
 }
 

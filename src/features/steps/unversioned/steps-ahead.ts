@@ -4,8 +4,8 @@
  * New code may have removed some of them, so every answer has to stay useful if they are never called.
  */
 
+import { isStale } from "../../recovery/journal/reopen-state.ts";
 import { endedByCancel, type Journal, mayNeedUndo, owesUndo } from "../journal/journal.ts";
-import { isStale } from "../journal/stale-steps.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
 import type { Role } from "../state/guesses.ts";
 import { isCalledByHandler, type ReplayPosition } from "../state/replay-position.ts";

@@ -6,6 +6,7 @@ import { readServerNow } from "../../../features/command/server-clock.ts";
 import { readOverrides } from "../../../features/job/stored-options.ts";
 import { mayComplete } from "../../../features/recovery/complete-by-hand.ts";
 import { retryTimesOf } from "../../../features/recovery/journal/operator-changes.ts";
+import { readReopening } from "../../../features/recovery/journal/reopen-state.ts";
 import { readBlock } from "../../../features/steps/blocking/block-state.ts";
 import {
   entryField,
@@ -76,7 +77,6 @@ async function readRun(
   const setting = { journal, addedAt, errors };
   const steps = withRunning(stored, running).map((step) => timesOf(step, setting, services));
   const blocked = readBlock(journal, state).blocked;
-  const cause = journal.fields.get(FIELD.escaped);
   return {
     name: textOf(name),
     state,
@@ -98,7 +98,7 @@ async function readRun(
     /** When operators last retried it. */
     retries: retryTimesOf(journal).map((at) => at - addedAt),
     /** The step whose failure ended the job. */
-    cause: cause && textOf(cause),
+    cause: readReopening(journal).escapedName,
     steps,
     hasShortNames: !wholeNames && shortenNames(uneventful(steps, blocked?.expected)),
     errors: [...errors.keys()],
