@@ -5,24 +5,35 @@
  * `catch` block of one parallel branch from the ordinary work of another.
  */
 
-import type { StepCall } from "./step-call.ts";
+import type { Cause, StepCall } from "./step-call.ts";
 
-/** The causes in one run. A failure is identified by its `order`, which is negated if it is in doubt. 0 means none. */
+/** A failure and those that led to it, by their `order`. */
+export type CauseChain = ReadonlyMap<number, Cause>;
+
+const NO_CAUSE: Cause = { order: 0, isInDoubt: false };
+
+/** Whether `cause` is in the chain. A failure that is only there in doubt does not match one that is certain. */
+export function isInChain({ order, isInDoubt }: Cause, chain: CauseChain): boolean {
+  const found = chain.get(order);
+  return found !== undefined && (isInDoubt || !found.isInDoubt);
+}
+
+/** The causes in one run. */
 export class FailureCauses {
   /** The failure that led to the latest outcome, or is that outcome. */
-  current = 0;
+  current: Cause = NO_CAUSE;
   /** Each delivered failure, with the one that its own step reacted to. */
-  readonly #parents = new Map<number, number>();
+  readonly #parents = new Map<number, Cause>();
   readonly #handled = new Set<number>();
 
   noteCalled({ entry, cause }: StepCall): void {
-    if (entry.kind !== "undo" && entry.kind !== "race") this.#handled.add(Math.abs(cause));
+    if (entry.kind !== "undo" && entry.kind !== "race") this.#handled.add(cause.order);
   }
 
   noteDelivered({ entry, cause }: StepCall): void {
     const { state, order = 0 } = entry;
     if (state === "failed") this.#parents.set(order, cause);
-    this.current = state === "failed" ? order : cause;
+    this.current = state === "failed" ? { order, isInDoubt: false } : cause;
   }
 
   /**
@@ -31,7 +42,7 @@ export class FailureCauses {
    * that counted as a result of the same failure, the refund would be aborted with the job's ordinary work (rule C11).
    */
   doubt(): void {
-    this.current = -Math.abs(this.current);
+    if (this.current.order > 0) this.current = { order: this.current.order, isInDoubt: true };
   }
 
   /** Lets the code that follows `call` react to the current failure, whatever is delivered meanwhile. */
@@ -47,13 +58,11 @@ export class FailureCauses {
     return this.#handled.has(order);
   }
 
-  /**
-   * The current failure, those that led to it, and 0. Each is there negated, and also as it is unless it is in doubt.
-   */
-  chain(): Set<number> {
-    const chain = new Set([0]);
-    for (let cause = this.current; !chain.has(cause); cause = this.#parents.get(Math.abs(cause)) ?? 0)
-      chain.add(cause).add(-Math.abs(cause));
+  /** The current failure, those that led to it, and the absence of any. */
+  chain(): CauseChain {
+    const chain = new Map([[0, NO_CAUSE]]);
+    for (let cause = this.current; !isInChain(cause, chain); cause = this.#parents.get(cause.order) ?? NO_CAUSE)
+      chain.set(cause.order, cause);
     return chain;
   }
 }

@@ -19,6 +19,14 @@ export type Fate = "go" | "hold" | "cancel" | "guess";
 /** What a function returned or threw. */
 export type Ending = { readonly value: unknown } | { readonly error: unknown };
 
+/** The failure that some code of the handler reacts to (failure-causes.ts). */
+export interface Cause {
+  /** The failure's `order`; 0 for none. */
+  readonly order: number;
+  /** The code may belong to another branch, and only have run after that failure by chance. */
+  readonly isInDoubt: boolean;
+}
+
 /** A step between its call and the delivery of its outcome. */
 export interface StepCall<Kind extends StepKind = StepKind> {
   readonly name: string;
@@ -28,8 +36,8 @@ export interface StepCall<Kind extends StepKind = StepKind> {
   /** Whether the journal has an entry for it. */
   isStored: boolean;
   readonly scope: Scope;
-  /** The failure that the handler was reacting to when it made this call, as `FailureCauses` identifies it. */
-  readonly cause: number;
+  /** The failure that the handler was reacting to when it made this call. */
+  readonly cause: Cause;
   /** This run has started it, or has begun to wait for it. */
   hasStarted?: boolean;
   /** It runs in spite of a pending cancellation, because a deploy added it before that cancellation's place. */

@@ -1,6 +1,7 @@
 /** Decides whether a step that has no outcome may go on. */
 
 import type { Cancellation } from "./cancellation.ts";
+import { type CauseChain, isInChain } from "./failure-causes.ts";
 import type { Guesses } from "./guesses.ts";
 import type { ReplayPosition } from "./replay-position.ts";
 import { type Fate, hasChildren, outlastsCancel, type StepCall } from "./step-call.ts";
@@ -19,8 +20,8 @@ export type Phase = "forward" | "ending" | "collecting" | "undoing" | "frozen";
 /** The state of a run that decides the fate of its steps. */
 export interface RunState {
   phase: Phase;
-  /** The failures that led to the handler's end, and 0. Reactions to any other are clean-up in a parallel branch. */
-  endCauses: ReadonlySet<number>;
+  /** The failures that led to the handler's end. Reactions to any other are clean-up in a parallel branch. */
+  endCauses: CauseChain;
   readonly root: Scope;
   /** The functions and calls that the handler waits for. */
   readonly work: ReadonlySet<StepCall>;
@@ -45,7 +46,7 @@ export function fateOf(call: StepCall, now: RunState): Fate {
   if (cancel.order !== undefined)
     return entry.after >= cancel.order && !now.version.rules.staysCancelled ? "go" : "cancel";
   if (phase === "ending")
-    return entry.kind === "race" || (isWork(call) && !now.endCauses.has(call.cause)) ? "go" : "hold";
+    return entry.kind === "race" || (isWork(call) && !isInChain(call.cause, now.endCauses)) ? "go" : "hold";
   return cancel.isPending ? fateBeforeCancel(call) : "go";
 }
 
@@ -70,7 +71,7 @@ function fateOfRestart({ scope }: StepCall, { phase, cancel, root }: RunState): 
 function fateOfRollback({ scope, cause }: StepCall, now: RunState): Fate {
   const work = [...now.work].filter((call) => call.entry.lost !== true);
   if (scope.isShielded) return work.every((call) => fateOf(call, now) === "hold") ? "go" : "hold";
-  const isCleanUp = now.cancel.order !== undefined || !now.endCauses.has(cause);
+  const isCleanUp = now.cancel.order !== undefined || !isInChain(cause, now.endCauses);
   return work.length === 0 && (now.phase === "forward" || isCleanUp) ? "go" : "hold";
 }
 
