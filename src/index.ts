@@ -222,6 +222,7 @@ export type { Delivery } from "./features/stream/stream-group.ts";
 export type { RecordFields, StreamRecord } from "./features/stream/stream-record.ts";
 export type { TailOptions, TailSignal } from "./features/stream/stream-tail.ts";
 export type { AppendVerdict } from "./features/stream/stream-writer.ts";
+export type { JobOf } from "./features/worker/attempt/worker-job.ts";
 export { WorkerJob } from "./features/worker/attempt/worker-job.ts";
 export type { BatchContext, BatchReport, BatchVerdict, BatchVerdicts } from "./features/worker/batch/batch-gatherer.ts";
 export type { BatchHandler } from "./features/worker/batch-worker.ts";
@@ -234,19 +235,12 @@ export type {
 } from "./features/worker/calls/children.ts";
 export { type TypedChildren, typedChildren } from "./features/worker/calls/typed-children.ts";
 export type { Context } from "./features/worker/handler/context.ts";
+export type { ContextOf, Handler, Handlers, WorkflowContext } from "./features/worker/handler/handler-types.ts";
 export type { DeadJob, JobDeath } from "./features/worker/reporting/dead-job.ts";
-export type { PoisonHook } from "./features/worker/reporting/poison-reporter.ts";
-export type {
-  ContextOf,
-  Handler,
-  Handlers,
-  JobOf,
-  WorkerEvents,
-  WorkerListener,
-  WorkflowContext,
-} from "./features/worker/reporting/worker-events.ts";
+export type { WorkerEvents, WorkerListener } from "./features/worker/reporting/worker-events.ts";
 export type { NotConsuming, WorkerHealth } from "./features/worker/reporting/worker-health.ts";
 export type { WorkerState } from "./features/worker/reporting/worker-state.ts";
+export type { PoisonHook } from "./features/worker/settings/worker-settings.ts";
 export {
   /** @deprecated Import it from `echomq/low-level`. */
   type AdmitOutcome,

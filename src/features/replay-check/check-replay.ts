@@ -16,7 +16,7 @@ import type { PayloadMap } from "../queue/queue-options.ts";
 import { readMarks } from "../recovery/job-marks.ts";
 import type { RunSlot } from "../steps/host/step-host.ts";
 import { HandlerTable } from "../worker/handler/handler-table.ts";
-import type { Handler, Handlers } from "../worker/reporting/worker-events.ts";
+import type { Handler, Handlers } from "../worker/handler/handler-types.ts";
 import { type WorkerOptions, workerSettings } from "../worker/worker-options.ts";
 import { DataCheck, type DataReport } from "./data-check.ts";
 import { ParallelReplays } from "./parallel-replays.ts";

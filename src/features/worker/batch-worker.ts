@@ -15,8 +15,8 @@ import { quote } from "../../protocol/quote.ts";
 import { definitionOf, type QueueSource, queueNameOf } from "../job/definition.ts";
 import type { RequiredResult } from "../job/result-types.ts";
 import { checkedPool, type JoinPool } from "../pool/worker-pool.ts";
+import type { JobOf } from "./attempt/worker-job.ts";
 import { type BatchContext, BatchGatherer, type BatchReport, type BatchVerdicts } from "./batch/batch-gatherer.ts";
-import type { JobOf } from "./reporting/worker-events.ts";
 import { WorkerCore } from "./worker.ts";
 import type { WorkerOptions } from "./worker-options.ts";
 

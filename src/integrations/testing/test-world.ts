@@ -17,7 +17,7 @@ import type { RequiredResult } from "../../features/job/result-types.ts";
 import { type CodecOption, PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import type { PayloadMap } from "../../features/queue/queue-options.ts";
-import type { Handler, Handlers } from "../../features/worker/reporting/worker-events.ts";
+import type { Handler, Handlers } from "../../features/worker/handler/handler-types.ts";
 import { Queue, type QueueOptions, Worker, type WorkerOptions } from "../../index.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";

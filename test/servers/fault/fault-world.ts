@@ -12,7 +12,7 @@ import type { Ports } from "../../../src/core/engine/ports.ts";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { QueueCore } from "../../../src/features/queue/queue.ts";
 import type { QueueOptions } from "../../../src/features/queue/queue-options.ts";
-import type { Handler } from "../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../src/features/worker/worker-options.ts";
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";

@@ -1,7 +1,7 @@
 /** A handler's own calls on a real server that is full or rejects writes. */
 
 import { expect, it, onTestFinished } from "vitest";
-import type { Handler } from "../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../src/features/worker/handler/handler-types.ts";
 import { startServer } from "../../support/server/start-server.ts";
 import { openWorld, PATIENCE } from "./fault-world.ts";
 

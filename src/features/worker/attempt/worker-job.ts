@@ -214,6 +214,11 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   }
 }
 
+/** A job typed by the queue's map of names to payloads. */
+export type JobOf<Payloads> = {
+  [Name in keyof Payloads & string]: WorkerJob<Payloads[Name], Name>;
+}[keyof Payloads & string];
+
 /** The `jobId` in a job's stored options. Other clients may store anything there. */
 export function jobIdOf(opts: string): string | undefined {
   if (opts === "") return undefined;

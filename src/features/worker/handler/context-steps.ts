@@ -15,7 +15,6 @@ import type { StepRun, StepRunSource } from "../../steps/replay/step-run.ts";
 import { isVersioned } from "../../steps/state/workflow-version.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { WorkerJob } from "../attempt/worker-job.ts";
-import { workflowOf } from "../workflow/workflow-state.ts";
 
 /** How many job names are remembered to use steps. */
 const NAMES_MAX = 1000;
@@ -123,9 +122,9 @@ export class ContextSteps {
     if (run?.hasSteps === true) runInCleanContext(() => run.halt(reason));
   }
 
+  /** Passes on a cancellation that the attempt's workflow has noted. */
   cancel(reason: EchoMQError): void {
-    const { attempt, parts, hooks } = this.#owner;
-    workflowOf(attempt).noteCancel(reason);
+    const { parts, hooks } = this.#owner;
     runInCleanContext(() => {
       if (this.#run !== undefined) this.#run.cancel(reasonOf(reason));
       else if (parts.workflowNames !== undefined) this.start();

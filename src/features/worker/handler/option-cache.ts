@@ -4,7 +4,7 @@ import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { RetentionPolicy } from "../../command/retention-policy.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { type JobOverrides, readOverrides } from "../../job/stored-options.ts";
-import type { WorkerSettings } from "../worker-options.ts";
+import type { WorkerSettings } from "../settings/worker-settings.ts";
 
 /** A raw `opts` field and its parsed values for one worker. */
 interface ParsedOptions {

@@ -11,17 +11,11 @@ import type { WorkerCommands } from "../attempt/worker-commands.ts";
 import type { WorkerJob } from "../attempt/worker-job.ts";
 import type { Workflows } from "../attempt/workflows.ts";
 import type { HandlerCalls } from "../calls/handler-calls.ts";
+import type { WorkerSettings } from "../settings/worker-settings.ts";
 import type { AttemptEnder } from "../settlement/attempt-ender.ts";
-import type { WorkerSettings } from "../worker-options.ts";
 import type { ContextParts } from "./context.ts";
 import type { HandlerTable } from "./handler-table.ts";
 import type { TimeLimits } from "./time-limits.ts";
-
-/** A job without a handler. */
-export interface UnknownJob {
-  readonly id: string;
-  readonly name: string;
-}
 
 /** Dependencies of the handler runner. */
 export interface HandlerRunnerOptions {

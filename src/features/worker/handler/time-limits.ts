@@ -9,8 +9,8 @@ import type { Ports } from "../../../core/engine/ports.ts";
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { Attempt } from "../attempt/attempt.ts";
+import type { WorkerSettings } from "../settings/worker-settings.ts";
 import type { AttemptEnder } from "../settlement/attempt-ender.ts";
-import type { WorkerSettings } from "../worker-options.ts";
 
 /** Dependencies of {@link TimeLimits}. */
 interface TimeLimitsOptions {

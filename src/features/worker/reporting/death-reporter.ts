@@ -27,7 +27,7 @@ import { validated } from "../../payload/schema.ts";
 import { readMarks } from "../../recovery/job-marks.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import { jobIdOf } from "../attempt/worker-job.ts";
-import type { WorkerSettings } from "../worker-options.ts";
+import type { WorkerSettings } from "../settings/worker-settings.ts";
 import { DeadJob, type DeathCause, type JobDeath } from "./dead-job.ts";
 import { diesOfCrashes } from "./poison-reporter.ts";
 import type { WorkerReporter } from "./worker-reporter.ts";

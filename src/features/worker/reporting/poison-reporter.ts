@@ -9,16 +9,14 @@ import type { Clock, Logger } from "../../../core/engine/ports.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import type { Jobs } from "../../command/job-commands.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
-import { type JobReader, type StoredJob, storedJob } from "../../job/job.ts";
+import { type JobReader, storedJob } from "../../job/job.ts";
 import type { Attempt } from "../attempt/attempt.ts";
+import type { PoisonHook } from "../settings/worker-settings.ts";
 
 /** How long a hook call is awaited. It is not aborted afterwards. */
 export const POISON_HOOK_MS_MAX = 30_000;
 
 export const POISON_WAITING_MAX = 1000;
-
-/** The `onPoison` hook. It may be async. */
-export type PoisonHook = (job: StoredJob, details: { readonly crashes: number }) => unknown;
 
 /** Dependencies of {@link PoisonReporter}. */
 export interface PoisonReporterOptions {

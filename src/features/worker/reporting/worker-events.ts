@@ -1,57 +1,14 @@
-/**
- * Handler types and worker events.
- */
+/** The events of a worker. worker-reporter.ts emits them. */
 
 import type { BlockedState } from "../../job/blocked-state.ts";
-import type { RequiredResult } from "../../job/result-types.ts";
 import type { AttemptFailure } from "../../retry/attempt-failure.ts";
-import type { WorkflowStep } from "../../steps/contract/workflow-step.ts";
-import type { IfWorkflow } from "../../steps/messages/workflow-types.ts";
-import type { WorkerJob } from "../attempt/worker-job.ts";
-import type { Context } from "../handler/context.ts";
+import type { JobOf } from "../attempt/worker-job.ts";
 import type { DeadJob, JobDeath } from "./dead-job.ts";
-
-/** A job typed by the queue's map of names to payloads. */
-export type JobOf<Payloads> = {
-  [Name in keyof Payloads & string]: WorkerJob<Payloads[Name], Name>;
-}[keyof Payloads & string];
 
 /** A dead job typed by the queue's map of names to payloads. */
 type DeadJobOf<Payloads> = {
   [Name in keyof Payloads & string]: DeadJob<Payloads[Name], Name>;
 }[keyof Payloads & string];
-
-/** The second argument of a `Workflow`'s handler. You can pass it to a function that takes a plain {@link Context}. */
-export interface WorkflowContext<Data> extends Omit<Context, "step"> {
-  /** Durable steps, checked against the workflow's types. */
-  readonly step: WorkflowStep<Data>;
-}
-
-/** The second argument of a handler for this data: a {@link WorkflowContext} if it is a `Workflow`. */
-export type ContextOf<Data> = IfWorkflow<Data, WorkflowContext<Data>, Context>;
-
-/**
- * Processes a job and returns its result. Throwing fails the attempt, except for control errors such as
- * `UnrecoverableError` and `snooze`.
- */
-export type Handler<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>> = (
-  job: JobOf<Payloads>,
-  context: ContextOf<Payloads[keyof Payloads]>,
-) => Result | Promise<Result>;
-
-/** Handlers by job name. Other jobs are requeued for another worker and reported by `unknown-name`. */
-export type Handlers<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>> = {
-  readonly [Name in keyof Payloads & string]?: NamedHandler<
-    Payloads[Name],
-    Name,
-    Result & RequiredResult<Payloads, Name>
-  >;
-};
-
-/** One of {@link Handlers}. Declared as a method, because untyped queues need bivariant parameters. */
-type NamedHandler<Payload, Name extends string, Result> = {
-  run(job: WorkerJob<Payload, Name>, context: ContextOf<Payload>): Result | Promise<Result>;
-}["run"];
 
 /**
  * Local worker events. `completed` and `failed` are emitted after the server's acknowledgement. `job.name` narrows

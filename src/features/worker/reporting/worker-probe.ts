@@ -1,10 +1,8 @@
-/** What a worker offers to `checkFaults`: its handlers' calls, its events, and restarts. */
+/** What a worker offers to `checkFaults`: its events, and restarts. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { type Probe, probeOf } from "../../../core/engine/probe.ts";
+import type { Probe } from "../../../core/engine/probe.ts";
 import type { Emitter } from "../../../core/support/emitter.ts";
-import type { HandlerTable } from "../handler/handler-table.ts";
-import type { HandlerRunnerOptions } from "../handler/runner-options.ts";
 import type { WorkerEvents } from "./worker-events.ts";
 
 /** A worker that can be restarted. The object that the application holds stays the same, and keeps its listeners. */
@@ -20,16 +18,4 @@ export interface SupervisedWorker {
 export interface WorkerProbe extends Probe {
   /** Returns the connection on which the worker must start. */
   supervise(worker: SupervisedWorker): Engine;
-}
-
-/** Returns the handlers, wrapped by the probe if there is one. */
-export function probedHandlers({ handlers, ports, settings }: HandlerRunnerOptions): Pick<HandlerTable, "run"> {
-  const around = probeOf(ports)?.around;
-  if (around === undefined) return handlers;
-  return {
-    run(job, context) {
-      const kind = settings.workflows?.(job.name) === undefined ? "job" : "workflow";
-      return around({ id: job.id, name: job.name, kind }, () => handlers.run(job, context));
-    },
-  };
 }

@@ -15,7 +15,6 @@ import type { StatsRecorder } from "../../stats/stats-recorder.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import { judgeSettlement } from "../attempt/verdict.ts";
 import type { WorkerJob } from "../attempt/worker-job.ts";
-import type { UnknownJob } from "../handler/runner-options.ts";
 import { RunningListeners } from "../shutdown/running-listeners.ts";
 import type { DeathCause } from "./dead-job.ts";
 import { FailureLog } from "./failure-log.ts";
@@ -180,7 +179,7 @@ export class WorkerReporter {
   }
 
   /** Reports a missing handler, once per name. */
-  unknownName({ id, name }: UnknownJob): void {
+  unknownName({ id, name }: { readonly id: string; readonly name: string }): void {
     const names = this.#unknownNames;
     if (names.has(name) || names.size > UNKNOWN_NAMES_MAX) return;
     names.add(name);

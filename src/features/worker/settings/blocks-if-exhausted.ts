@@ -2,7 +2,7 @@
 
 import { isCalled } from "../../job/stored-options.ts";
 import type { Attempt } from "../attempt/attempt.ts";
-import type { WorkerSettings } from "../worker-options.ts";
+import type { WorkerSettings } from "./worker-settings.ts";
 
 /**
  * A workflow's own setting decides. Without one, it blocks if it has been blocked before, so that rolling back a deploy

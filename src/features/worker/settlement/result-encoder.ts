@@ -19,7 +19,7 @@ import { emptiedClasses } from "../../payload/emptied-classes.ts";
 import { DROPPED_RESULT } from "../../payload/payload-codec.ts";
 import type { Attempt, PendingOutput } from "../attempt/attempt.ts";
 import type { HandlerCalls } from "../calls/handler-calls.ts";
-import type { WorkerSettings } from "../worker-options.ts";
+import type { WorkerSettings } from "../settings/worker-settings.ts";
 import type { EmptiedResults } from "./emptied-results.ts";
 import { withinTimeout } from "./within-timeout.ts";
 

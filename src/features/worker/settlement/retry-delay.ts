@@ -6,7 +6,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { backoffDelayMs } from "../../retry/backoff.ts";
 import type { Attempt } from "../attempt/attempt.ts";
-import type { WorkerSettings } from "../worker-options.ts";
+import type { WorkerSettings } from "../settings/worker-settings.ts";
 
 /** Timeout for a backoff function, after which the default delay of one second applies. */
 export const BACKOFF_RESULT_MS_MAX = 5000;

@@ -7,9 +7,11 @@ import { unthrownProblem } from "../../../features/retry/control-error.ts";
 import { hasUnfinishedWork } from "../../../features/retry/unfinished-work.ts";
 import type { Ending } from "../../../features/steps/state/step-call.ts";
 import { KnownMismatches } from "../../../features/steps/versions/known-mismatches.ts";
+import type { Attempt } from "../../../features/worker/attempt/attempt.ts";
 import type { JobContext } from "../../../features/worker/handler/context.ts";
 import type { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
 import { adoptSpan } from "../../../features/worker/handler/traced-run.ts";
+import { workflowOf } from "../../../features/worker/workflow/workflow-state.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { nodePorts } from "../../platform/node-ports.ts";
@@ -32,6 +34,7 @@ export class JobRunner {
   readonly #mismatches = new KnownMismatches();
   #latestRun = 0;
   #context: JobContext | undefined;
+  #attempt: Attempt | undefined;
 
   constructor(handlers: HandlerTable, settings: Load, send: (message: FromSandbox) => void) {
     this.#handlers = handlers;
@@ -52,9 +55,14 @@ export class JobRunner {
   receive(message: ToSandbox): void {
     if (message.emq === "run") void runInCleanContext(() => this.#run(message));
     else if (message.emq === "abort") this.#context?.abort(unpackError(message.reason) as EchoMQError);
-    else if (message.emq === "cancel") this.#context?.cancel(unpackError(message.reason) as EchoMQError);
+    else if (message.emq === "cancel") this.#cancel(unpackError(message.reason) as EchoMQError);
     else if (message.emq === "handOver") this.#context?.handOver();
     else if (message.emq === "reply") this.#calls.onReply(message.call, message);
+  }
+
+  #cancel(reason: EchoMQError): void {
+    if (this.#attempt !== undefined) workflowOf(this.#attempt).noteCancel(reason);
+    this.#context?.cancel(reason);
   }
 
   async #run(run: Run): Promise<void> {
@@ -71,6 +79,7 @@ export class JobRunner {
       workflowNames: run.allowsSteps ? this.#workflowNames : undefined,
     });
     this.#context = context;
+    this.#attempt = attempt;
     const runHandler = () => {
       if (run.trace !== undefined) adoptSpan(attempt);
       return this.#handlers.run(job, context);
@@ -99,6 +108,7 @@ export class JobRunner {
     const { recycleAboveMb, writesJson } = this.#settings;
     const isOversized = recycleAboveMb !== undefined && usedBytes() > recycleAboveMb * 2 ** 20;
     this.#context = undefined;
+    this.#attempt = undefined;
     this.#calls.release();
     try {
       const value = writesJson ? applyToJson(outcome.value, true) : outcome.value;

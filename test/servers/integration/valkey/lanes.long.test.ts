@@ -6,7 +6,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Lanes } from "../../../../src/features/command/lane-commands.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";

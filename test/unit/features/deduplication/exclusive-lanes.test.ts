@@ -1,7 +1,7 @@
 /** `singleton` and `stately` jobs keep their ID until they finish, and leave no lane behind. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { FlowWorld } from "../flow/flow-world.ts";
 
 function setup() {

@@ -7,7 +7,7 @@ import type { AnyQueueEvent } from "../../../../src/features/event/event-types.t
 import { LISTENERS_HEARTBEAT_MS, LISTENERS_MS } from "../../../../src/features/event/listener-marker.ts";
 import { QueueEventsCore, type QueueEventsOptions } from "../../../../src/features/event/queue-events.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";

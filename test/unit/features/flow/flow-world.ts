@@ -4,7 +4,7 @@ import { onTestFinished } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { FlowProducerCore, type FlowProducerOptions } from "../../../../src/features/queue/flow-producer.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import type { Handler, Handlers } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler, Handlers } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { dumpQueue } from "../../../../src/integrations/testing/dump.ts";

@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import type { FlowJob } from "../../../../src/features/flow/add/flow-literal.ts";
 import { WATCH_REST_MS } from "../../../../src/features/flow/flow-watch.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { FlowWorld } from "./flow-world.ts";
 

@@ -1,7 +1,7 @@
 /** The warning about a child that its tenant's limits do not count. */
 
 import { expect, it } from "vitest";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { setup } from "../limiter/limited-world.ts";
 
 it.each([

@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";

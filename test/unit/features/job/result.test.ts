@@ -7,7 +7,7 @@ import { LINGER_MS } from "../../../../src/features/job/result-waits.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import type { QueueOptions } from "../../../../src/features/queue/queue-options.ts";
 import { UnrecoverableError } from "../../../../src/features/retry/control-error.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";

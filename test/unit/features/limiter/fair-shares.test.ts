@@ -2,7 +2,7 @@
 
 import { describe, expect, it, vi } from "vitest";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { setup } from "./limited-world.ts";
 
 describe("a step's first permit", () => {

@@ -5,7 +5,7 @@ import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import type { LimiterOptions } from "../../../../src/features/limiter/limiter-options.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
 

@@ -6,7 +6,7 @@ import { readQueueNames } from "../../../../src/features/command/queue-names.ts"
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import { snooze } from "../../../../src/features/retry/control-error.ts";
 import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch-worker.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
 import { setup } from "./limited-world.ts";

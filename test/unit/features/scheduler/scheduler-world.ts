@@ -6,7 +6,7 @@ import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { Repeats } from "../../../../src/features/scheduler/repeat-commands.ts";
 import { SchedulerLoop } from "../../../../src/features/scheduler/scheduler-loop.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";

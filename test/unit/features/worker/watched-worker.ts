@@ -4,7 +4,7 @@ import { onTestFinished } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import type { Fault } from "./remote-engine.ts";

@@ -2,7 +2,7 @@
 
 import { describe, expect, it, vi } from "vitest";
 import { FOLDER_RETRY_MS } from "../../../../src/core/engine/fatal-error.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { codeOf, throwing } from "../../../support/errors.ts";

@@ -1,7 +1,7 @@
 /** One queue on one store, with as many workers as a test wants, all on virtual time. */
 
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
-import type { Handler, Handlers } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler, Handlers } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";

@@ -4,7 +4,7 @@ import { availableParallelism } from "node:os";
 import { pathToFileURL } from "node:url";
 import { describe, expect, it, vi } from "vitest";
 import { snooze } from "../../../../src/features/retry/control-error.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { SandboxHost } from "../../../../src/runtime/sandbox/sandbox-host.ts";
 import { hang } from "../../features/worker/watched-worker.ts";

@@ -12,7 +12,7 @@ import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { snooze } from "../../../../src/features/retry/control-error.ts";
 import { withUnfinishedWork } from "../../../../src/features/retry/unfinished-work.ts";
 import type { Context, JobContext } from "../../../../src/features/worker/handler/context.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import { defineQueue } from "../../../../src/index.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";

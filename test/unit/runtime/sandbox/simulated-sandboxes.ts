@@ -10,7 +10,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { PassThrough } from "node:stream";
 import { onTestFinished, vi } from "vitest";
 import { HandlerTable } from "../../../../src/features/worker/handler/handler-table.ts";
-import type { Handler } from "../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import type { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";

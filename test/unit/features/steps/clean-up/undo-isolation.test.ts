@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import { UnrecoverableError } from "../../../../../src/features/retry/control-error.ts";
-import type { Handlers } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handlers } from "../../../../../src/features/worker/handler/handler-types.ts";
 import { QUEUE, WorkerWorld } from "../../worker/worker-world.ts";
 
 const REFUND_MS = 3000;

@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { JobOptions } from "../../../../../src/features/job/job-options.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import { QUEUE, WorkerWorld } from "../worker-world.ts";
 
 /** Runs one job to its end, and returns it as it is stored then. */

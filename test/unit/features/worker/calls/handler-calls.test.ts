@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { snooze } from "../../../../../src/features/retry/control-error.ts";
 import type { BatchReport } from "../../../../../src/features/worker/batch/batch-gatherer.ts";
 import { BatchWorkerCore } from "../../../../../src/features/worker/batch-worker.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { StreamWorld } from "../../stream/stream-world.ts";
 import { QUEUE, WorkerWorld } from "../worker-world.ts";

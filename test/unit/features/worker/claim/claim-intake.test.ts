@@ -2,7 +2,7 @@
 
 import { describe, expect, it, vi } from "vitest";
 import { DelayedError, RateLimitError, snooze } from "../../../../../src/features/retry/control-error.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import type { WorkerCore } from "../../../../../src/features/worker/worker.ts";
 import { WorkerPool } from "../../../../../src/index.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";

@@ -5,7 +5,7 @@ import { borrowed } from "../../../../../src/core/support/engine-lease.ts";
 import type { RunSpan, Telemetry } from "../../../../../src/features/job/telemetry.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import { snooze, UnrecoverableError } from "../../../../../src/features/retry/control-error.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { throwing } from "../../../../support/errors.ts";
 import { failCalls } from "../../../../support/fail-calls.ts";

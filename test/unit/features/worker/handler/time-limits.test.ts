@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { borrowed } from "../../../../../src/core/support/engine-lease.ts";
 import { LimiterCore } from "../../../../../src/features/limiter/limiter.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { codeOf, throwing } from "../../../../support/errors.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";

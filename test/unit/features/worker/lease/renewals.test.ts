@@ -1,7 +1,7 @@
 /** When a worker renews its leases, and how it reports those that it loses. */
 
 import { describe, expect, test } from "vitest";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { broken } from "../remote-engine.ts";
 import { hang, KEYS, watchedWorker } from "../watched-worker.ts";

@@ -3,8 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { borrowed } from "../../../../../src/core/support/engine-lease.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import type { DeadJob, JobDeath } from "../../../../../src/features/worker/reporting/dead-job.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { throwing } from "../../../../support/errors.ts";
 import { failCalls } from "../../../../support/fail-calls.ts";

@@ -1,8 +1,8 @@
 /** What `onPoison` receives, and what becomes of the jobs that wait for a slow hook. */
 
 import { expect, test, vi } from "vitest";
-import type { PoisonHook } from "../../../../../src/features/worker/reporting/poison-reporter.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
+import type { PoisonHook } from "../../../../../src/features/worker/settings/worker-settings.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";
 

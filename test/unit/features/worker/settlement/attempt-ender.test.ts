@@ -3,7 +3,7 @@
 import { describe, expect, test, vi } from "vitest";
 import type { StandardSchema } from "../../../../../src/features/payload/schema.ts";
 import { RateLimitError, snooze } from "../../../../../src/features/retry/control-error.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { failing } from "../../steps/step-world.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";

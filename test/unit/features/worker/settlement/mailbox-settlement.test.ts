@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { snooze, UnrecoverableError } from "../../../../../src/features/retry/control-error.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { failCalls } from "../../../../support/fail-calls.ts";
 import { broken } from "../remote-engine.ts";

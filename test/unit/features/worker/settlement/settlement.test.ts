@@ -8,7 +8,7 @@ import {
   snooze,
   UnrecoverableError,
 } from "../../../../../src/features/retry/control-error.ts";
-import type { Handler } from "../../../../../src/features/worker/reporting/worker-events.ts";
+import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import { BACKOFF_RESULT_MS_MAX } from "../../../../../src/features/worker/settlement/retry-delay.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { type EchoMQError, isEchoMQError } from "../../../../../src/protocol/errors.ts";
