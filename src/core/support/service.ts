@@ -11,6 +11,8 @@ import type { Clock, Timer } from "../engine/ports.ts";
 export interface Service {
   start(): void;
   stop(): Promise<void>;
+  /** Called when the connection is back. Messages may have been lost with it. */
+  onReconnect?(): void;
 }
 
 /** Dependencies of a {@link PeriodicService}. */

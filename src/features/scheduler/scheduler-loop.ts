@@ -93,6 +93,10 @@ export class SchedulerLoop extends PeriodicService {
     this.#correction = new ClockCorrection(options.engine, options.queue, options.logger);
   }
 
+  onReconnect(): void {
+    this.kick();
+  }
+
   /** Applies a sweep's hint that the next occurrence is in `ms`; negative for none. */
   expect(ms: number): void {
     if (ms < 0 || this.#retryMs > 0 || this.#isStuck) return;

@@ -46,25 +46,13 @@ export class WorkerLifecycle {
   #isAwaitingReturn = false;
   #hasSuccessor = false;
 
-  constructor(
-    lease: EngineLease,
-    parts: WorkerParts,
-    { queue, reporter }: { queue: string; reporter: WorkerReporter },
-  ) {
+  constructor(lease: EngineLease, parts: WorkerParts) {
     this.#lease = lease;
     this.#status = parts.status;
     this.#ports = lease.engine.ports;
     this.#parts = parts;
-    this.#reporter = reporter;
-    this.#limits = new LimitsKeeper({
-      engine: lease.engine,
-      queue,
-      reporter,
-      outage: parts.outage,
-      loop: parts.loop,
-      store: () => parts.storeDeclaredLimits(),
-      isEnding: () => this.isClosing || this.#state === "failed",
-    });
+    this.#reporter = parts.reporter;
+    this.#limits = new LimitsKeeper({ ...parts, isEnding: () => this.isClosing || this.#state === "failed" });
     this.#stopWatching = parts.status.onState((state) => this.#onEngineState(state));
   }
 
@@ -88,9 +76,9 @@ export class WorkerLifecycle {
 
   /** Resolves when the engine has connected, any sandboxed handlers have loaded, and declared limits are stored. */
   ready(): Promise<void> {
-    const { host, hasDeclaredLimits } = this.#parts;
+    const { host } = this.#parts.handlers;
     let ready = this.#status.ready();
-    if (hasDeclaredLimits) ready = ready.then(() => this.#limits.ready());
+    if (this.#parts.definition?.limits !== undefined) ready = ready.then(() => this.#limits.ready());
     return host === undefined ? ready : Promise.all([ready, host.ready()]).then(() => {});
   }
 
@@ -160,20 +148,7 @@ export class WorkerLifecycle {
     if (this.#closing !== undefined) return;
     this.#state = this.#isPaused ? "paused" : "running";
     this.#parts.loop.start();
-    this.#parts.leases.start();
-    this.#parts.sweeper.start();
-    this.#parts.deadlines.start();
-    this.#parts.tagPruner.start();
-    this.#parts.memory.start();
-    this.#parts.control.start();
-    this.#parts.flowRelay?.start();
-    this.#parts.flowWatch.start();
-    this.#parts.laneCleaner.start();
-    this.#parts.lines.start();
-    this.#parts.repeats?.start();
-    this.#parts.repairer?.start();
-    this.#parts.registerQueue();
-    this.#parts.tryBlockedJobs();
+    for (const service of this.#parts.services.all) service?.start();
   }
 
   /** Reports a fatal error and lets the process exit. */
@@ -204,10 +179,7 @@ export class WorkerLifecycle {
     if (state === "ready") {
       // Wake-up signals and renewals may have been lost with the connection.
       this.#parts.wake.requireTurn();
-      this.#parts.leases.kick();
-      this.#parts.control.start();
-      this.#parts.flowRelay?.kick();
-      this.#parts.repeats?.kick();
+      for (const service of this.#parts.services.all) service?.onReconnect?.();
       this.#parts.outage.retryNow();
     } else if (state === "closed" && this.#closing === undefined) {
       this.#giveUp(new EchoMQError("closed", "The worker's engine was closed"));
@@ -242,13 +214,14 @@ export class WorkerLifecycle {
     this.#parts.loop.stop();
     this.#reporter.stop();
     this.#stopWatching();
+    const { flowRelay, sweeper, poison, deaths } = this.#parts.services;
     const leftMs = () => deadline.at + CLOSE_FLUSH_MS_MAX - clock.now();
     // Deliver the last child results without relying on another process.
-    if (hasBegun) await within(clock, this.#parts.flowRelay?.drained() ?? Promise.resolve(), leftMs());
+    if (hasBegun) await within(clock, flowRelay?.drained() ?? Promise.resolve(), leftMs());
     if (hasBegun && this.#reporter.events.isHandled("dead")) {
       await within(
         clock,
-        this.#parts.sweeper.finish(() => clock.now() < deadline.at),
+        sweeper.finish(() => clock.now() < deadline.at),
         leftMs(),
       );
     }
@@ -256,11 +229,11 @@ export class WorkerLifecycle {
     // A sweep in flight may have found more to report.
     await within(
       clock,
-      services.then(() => Promise.all([this.#parts.poison?.ended(), this.#parts.deaths.ended()])),
+      services.then(() => Promise.all([poison?.ended(), deaths.ended()])),
       leftMs(),
     );
-    this.#parts.poison?.abandon();
-    this.#parts.deaths.close();
+    poison?.abandon();
+    deaths.close();
     // Listeners may still use their jobs, which need the connection.
     await this.#waitForListeners(deadline);
     if (this.#hasSuccessor) return;
@@ -282,27 +255,12 @@ export class WorkerLifecycle {
     if (listeners.count > 0) await deadline.waitFor(listeners.ended());
   }
 
+  /** The statistics are flushed after the services that record some, and sandboxes end last. */
   #stopServices(): Promise<void>[] {
-    this.#parts.longRuns.stop();
-    this.#parts.outputRepair.stop();
-    const services = [
-      this.#parts.wake,
-      this.#parts.leases,
-      this.#parts.sweeper,
-      this.#parts.deadlines,
-      this.#parts.tagPruner,
-      this.#parts.memory,
-      this.#parts.control,
-      this.#parts.flowRelay,
-      this.#parts.flowWatch,
-      this.#parts.laneCleaner,
-      this.#parts.lines,
-      this.#parts.repeats,
-      this.#parts.repairer,
-      this.#parts.stats,
-      this.#parts.host,
-    ];
-    return services.flatMap((service) => (service === undefined ? [] : [service.stop()]));
+    const { longRuns, outputRepair, wake, services, stats, handlers } = this.#parts;
+    longRuns.stop();
+    outputRepair.stop();
+    return [wake, ...services.all, stats, handlers.host].flatMap((part) => part?.stop() ?? []);
   }
 
   /** Aborts running handlers and requeues their jobs. Steps get a moment to store the results that they have. */

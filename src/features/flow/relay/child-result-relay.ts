@@ -55,6 +55,10 @@ export class ChildResultRelay extends PeriodicService {
     this.#status = queueStatus(options.engine, options.queue);
   }
 
+  onReconnect(): void {
+    this.kick();
+  }
+
   override kick(): void {
     if (this.#repeats < REPEATS_MAX || !this.isRunning) return super.kick();
     const { clock, engine } = this.#options;

@@ -135,7 +135,9 @@ export interface ChildrenSource {
   /** The handler is about to be thrown out of a wait. `suspend` must be called when it has ended. */
   readonly onWaiting: (attempt: Attempt, suspend: () => Promise<void>) => void;
   /** The job was suspended or failed by a child, so the attempt needs no settlement. */
-  readonly onParked: (attempt: Attempt, outcome: "parked" | "dead") => void;
+  readonly onParked: (attempt: Attempt) => void;
+  /** Follows `onParked` if a child has failed the job. */
+  readonly onFailedByChild: (attempt: Attempt) => void;
 }
 
 /** A wait to store. A `timeoutMs` of 0 means no limit. */
@@ -264,7 +266,8 @@ export class AttemptChildren implements ChildAccess {
   async #suspend(wait: Wait): Promise<boolean> {
     const reply = await this.#retrying(() => this.#park(wait));
     if (reply === "open") return false;
-    this.#source.onParked(this.#attempt, reply);
+    this.#source.onParked(this.#attempt);
+    if (reply === "dead") this.#source.onFailedByChild(this.#attempt);
     return true;
   }
 

@@ -41,6 +41,6 @@ export interface HandlerRunnerOptions {
   readonly isBatchDone: (attempt: Attempt) => Promise<boolean>;
   /** Called when the handler starts. */
   readonly onActive: (job: WorkerJob) => void;
-  /** There is no handler for the job's name. The runner leaves the attempt to this function. */
+  /** There is no handler for the job's name. The attempt's settlement delays it, and this function must send that. */
   readonly onUnknown: (attempt: Attempt) => void;
 }

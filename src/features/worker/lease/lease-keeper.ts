@@ -56,6 +56,10 @@ export class LeaseKeeper extends PeriodicService {
     this.#options = options;
   }
 
+  onReconnect(): void {
+    this.kick();
+  }
+
   /** Checks now whether a leased job was cancelled or removed. */
   async checkCancelled(id: string): Promise<void> {
     const attempt = this.#options.leasedUnder(id);

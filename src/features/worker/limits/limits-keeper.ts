@@ -10,10 +10,13 @@
  */
 
 import type { Engine, EngineState } from "../../../core/engine/engine.ts";
+import type { MistakeLog } from "../../../core/support/mistake-log.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import type { Definition } from "../../job/definition.ts";
+import { storeDeclaredLimits } from "../../rate-limit/declared-limits.ts";
 import type { Outage } from "../claim/outage.ts";
 import type { TurnLoop } from "../claim/turn-loop.ts";
 import type { WorkerReporter } from "../reporting/worker-reporter.ts";
@@ -26,8 +29,8 @@ interface LimitsKeeperOptions {
   readonly engine: Engine;
   readonly queue: string;
   readonly reporter: WorkerReporter;
-  /** Stores the declared limits that the queue lacks. */
-  readonly store: () => Promise<void>;
+  readonly definition: Definition | undefined;
+  readonly mistakes: MistakeLog;
   /** Whether the worker has stopped for good, or is closing. */
   readonly isEnding: () => boolean;
   readonly outage: Outage;
@@ -49,7 +52,7 @@ export class LimitsKeeper {
 
   /** Stores the limits at the first call. Throws `permission`, or `closed` if the worker closes meanwhile. */
   ready(): Promise<void> {
-    this.#first ??= this.#untilDone(this.#options.store);
+    this.#first ??= this.#untilDone(() => this.#store());
     return this.#first;
   }
 
@@ -79,12 +82,18 @@ export class LimitsKeeper {
   }
 
   async #restoreIfLost(): Promise<void> {
-    const { engine, queue, store } = this.#options;
+    const { engine, queue } = this.#options;
     const doubt = this.#doubt;
     if (doubt === undefined) return;
     const hasWorkers = (await engine.command(["EXISTS", new QueueKeys(queue).workers])) === 1;
     if (!hasWorkers || (await doubt.lossesBefore) < (await this.#countLosses())) doubt.isLost = true;
-    if (doubt.isLost) await store();
+    if (doubt.isLost) await this.#store();
+  }
+
+  /** Stores the declared limits that the queue lacks. */
+  #store(): Promise<void> {
+    const { engine, queue, definition, mistakes } = this.#options;
+    return storeDeclaredLimits(engine, queue, definition?.limits ?? {}, mistakes);
   }
 
   async #countLosses(): Promise<number> {

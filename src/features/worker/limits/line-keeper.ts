@@ -125,6 +125,12 @@ export class LineKeeper extends PeriodicService {
     };
   }
 
+  /** Adds a job to its line once the server has delayed it for want of a permit. */
+  noteEnd(attempt: Attempt, verdict: string | undefined): void {
+    if (attempt.settlement?.reason === "permit_refused" && verdict !== "dead")
+      this.join(attempt, attempt.settlement.permit);
+  }
+
   /** Adds a job that has been delayed or suspended to a line. `latest` is when it is due for another reason. */
   join({ id, claimed }: Attempt, wait: PermitWait, latest: number = MS_MAX): void {
     const { engine, keys, onError } = this.#options;

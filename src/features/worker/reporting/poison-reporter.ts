@@ -8,15 +8,19 @@
 import type { Clock, Logger } from "../../../core/engine/ports.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import type { Jobs } from "../../command/job-commands.ts";
+import { KEEP_ALL, type Keep } from "../../command/retention-policy.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
 import { type JobReader, storedJob } from "../../job/job.ts";
 import type { Attempt } from "../attempt/attempt.ts";
-import type { PoisonHook } from "../settings/worker-settings.ts";
+import type { PoisonHook, WorkerSettings } from "../settings/worker-settings.ts";
 
 /** How long a hook call is awaited. It is not aborted afterwards. */
 export const POISON_HOOK_MS_MAX = 30_000;
 
 export const POISON_WAITING_MAX = 1000;
+
+/** How long a crashed job is kept for `onPoison` when retention is off. */
+const POISON_KEPT_MS = 60_000;
 
 /** Dependencies of {@link PoisonReporter}. */
 export interface PoisonReporterOptions {
@@ -36,6 +40,11 @@ export function diesOfCrashes({ workflow }: Attempt): boolean {
   return workflow?.death !== undefined && isCrashError(workflow.death.text);
 }
 
+/** Retention for jobs at the crash limit, extended so that `onPoison` can read them. */
+export function keepCrashed({ keepDead, onPoison }: WorkerSettings): Keep {
+  return keepDead.count === 0 && onPoison !== undefined ? { count: KEEP_ALL, ms: POISON_KEPT_MS } : keepDead;
+}
+
 /** Calls a worker's `onPoison` hook. */
 export class PoisonReporter {
   readonly #options: PoisonReporterOptions;
@@ -51,6 +60,11 @@ export class PoisonReporter {
     this.#abandoned = new Promise((resolve) => {
       this.#noteAbandoned = resolve;
     });
+  }
+
+  /** Call it once the server has acknowledged an attempt. */
+  noteEnd(attempt: Attempt): void {
+    if (diesOfCrashes(attempt)) this.report([attempt.id]);
   }
 
   /** Queues jobs that have just died. Those with another reason are skipped later. */

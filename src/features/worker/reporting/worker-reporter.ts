@@ -2,7 +2,9 @@
  * Turns what happens in a worker into events and log lines. No listener is required: problems are logged without one.
  */
 
+import type { ConnectionStatus } from "../../../core/engine/engine.ts";
 import type { Logger, Ports } from "../../../core/engine/ports.ts";
+import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { Emitter } from "../../../core/support/emitter.ts";
 import { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -30,6 +32,13 @@ const UNKNOWN_NAMES_MAX = 1000;
 interface Recorders {
   readonly stats: StatsRecorder;
   readonly deaths: { reportAttempt(attempt: Attempt, cause: DeathCause, isHeard: boolean): void };
+}
+
+/** What decides whether the error of a background service is worth a report. */
+interface WorkerCondition {
+  readonly status: ConnectionStatus;
+  readonly outage: { readonly isOn: boolean };
+  readonly isClosing: () => boolean;
 }
 
 /**
@@ -114,6 +123,11 @@ export class WorkerReporter {
     }
   }
 
+  /** Reports an attempt that needs no settlement. A run that has lost its lease is counted as a stall instead. */
+  dropped({ run }: Attempt, stats: StatsRecorder): void {
+    if (run.stopReason?.code !== "lease_lost") stats.recordUnfinished(run);
+  }
+
   /** Reports a failed attempt of a step or an undo. */
   stepFailed({ run: { job } }: Attempt, failure: AttemptFailure): void {
     if (job !== undefined) this.#attemptFailed(job, failure, false);
@@ -142,7 +156,7 @@ export class WorkerReporter {
   }
 
   /** Reports a job that died because a required child failed. */
-  endedByChild(attempt: Attempt, { deaths }: Recorders): void {
+  endedByChild(attempt: Attempt, deaths: Recorders["deaths"]): void {
     const error = new EchoMQError("job_failed", `Job ${attempt.id} is dead, because one of its children failed`, {
       details: { id: attempt.id },
     });
@@ -179,7 +193,8 @@ export class WorkerReporter {
   }
 
   /** Reports a missing handler, once per name. */
-  unknownName({ id, name }: { readonly id: string; readonly name: string }): void {
+  unknownName({ id, claimed }: Attempt): void {
+    const name = claimed.name || NAME_DEFAULT;
     const names = this.#unknownNames;
     if (names.has(name) || names.size > UNKNOWN_NAMES_MAX) return;
     names.add(name);
@@ -191,8 +206,16 @@ export class WorkerReporter {
     this.events.emit("unknown-name", { id, name });
   }
 
+  /** Emits the error of a claim. Returns whether a listener got it, or the engine logs it to the same logger. */
+  claimFailed(error: unknown, status: ConnectionStatus): boolean {
+    if (this.events.emit("error", error)) return true;
+    return this.logger === this.#ports.logger && status.state === "down" && isEchoMQError(error, "disconnected");
+  }
+
   /** Emits the error of a background service, or logs it if there is no listener. */
-  serviceFailed(what: string, error: unknown): void {
+  serviceFailed(what: string, error: unknown, { status, outage, isClosing }: WorkerCondition): void {
+    // The turn loop already reports an unreachable server.
+    if (outage.isOn || status.state !== "ready" || isClosing()) return;
     if (this.events.emit("error", error)) return;
     const now = this.#ports.clock.now();
     if (now - this.#serviceLineAt < SERVICE_LINE_EVERY_MS) return;

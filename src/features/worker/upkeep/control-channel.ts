@@ -8,6 +8,8 @@
 import type { Engine, Subscription } from "../../../core/engine/engine.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+import type { TurnLoop } from "../claim/turn-loop.ts";
 
 /** Dependencies of {@link ControlChannel}. */
 export interface ControlChannelOptions {
@@ -15,18 +17,15 @@ export interface ControlChannelOptions {
   readonly channel: Bytes;
   readonly workerId: string;
   readonly logger: Logger;
+  readonly loop: TurnLoop;
   /** The job may have been cancelled. */
   readonly onCancel: (id: string) => void;
   /** A running job was sent a message. */
-  readonly onMessage: (id: string) => void;
+  readonly onMessage: (attempt: Attempt) => void;
   /** Messages are arriving now, and earlier ones were missed. */
   readonly onSubscribed: () => void;
-  /** The worker may have been paused or resumed. */
+  /** The queue was paused, or the worker may have been paused or resumed. */
   readonly onPause: () => void;
-  /** Prefetched jobs must not start. */
-  readonly onRecall: () => void;
-  /** The queue was paused. */
-  readonly onQueuePause: () => void;
   /** Another worker has left jobs whose names it does not handle. */
   readonly onOtherNames: () => void;
   /** The signal list is no longer empty. */
@@ -45,10 +44,14 @@ export class ControlChannel {
     this.#options = options;
   }
 
-  /** Subscribes if needed. Call it whenever the connection is ready. */
+  /** Subscribes if needed. */
   start(): void {
     if (this.#isStopped) return;
     this.#subscription ??= this.#subscribe();
+  }
+
+  onReconnect(): void {
+    this.start();
   }
 
   async stop(): Promise<void> {
@@ -72,14 +75,25 @@ export class ControlChannel {
 
   #onMessage(message: Bytes): void {
     if (this.#isStopped) return;
+    const { loop, workerId, onPause } = this.#options;
     const name = message.slice(1);
     if (message === "f") this.#options.onSignals();
     else if (message === "n") this.#options.onOtherNames();
-    else if (message === "p") this.#options.onQueuePause();
-    else if (message === "u") this.#options.onRecall();
     else if (message === "r") this.#options.onRepeat();
-    else if (message.startsWith("c")) this.#options.onCancel(name);
-    else if (message.startsWith("m")) this.#options.onMessage(name);
-    else if (message.startsWith("w") && textOf(name) === this.#options.workerId) this.#options.onPause();
+    // Prefetched jobs must not start.
+    else if (message === "u") loop.recall();
+    else if (message === "p") {
+      loop.recall();
+      onPause();
+    } else if (message.startsWith("w") && textOf(name) === workerId) {
+      loop.sendPresence();
+      onPause();
+    } else if (message.startsWith("c")) {
+      loop.recallJob(name);
+      this.#options.onCancel(name);
+    } else if (message.startsWith("m")) {
+      const attempt = loop.leasedUnder(name);
+      if (attempt !== undefined) this.#options.onMessage(attempt);
+    }
   }
 }

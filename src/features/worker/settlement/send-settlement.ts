@@ -1,8 +1,8 @@
 /**
- * Completes or fails a job that `send` has added, with the command that passes its unread messages to a successor.
+ * Chooses the command that carries a settlement to the server.
  *
- * The same command completes a workflow that is kept as history. Other settlements travel in a `TURN`, which therefore
- * needs no code for either.
+ * Most travel in a `TURN`. `SFINISH` completes or fails a job that `send` has added, and passes its unread messages to
+ * a successor. It also completes a workflow that is kept as history. A `TURN` therefore needs no code for either.
  */
 
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
@@ -20,9 +20,11 @@ import { hasMailbox } from "../../job/stored-options.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import { JOB_GONE } from "../attempt/verdict.ts";
 import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
+import type { TurnLoop } from "../claim/turn-loop.ts";
 
-/** Dependencies of {@link settleWithMailbox}. */
-export interface MailboxSettlement {
+/** Dependencies of {@link sendSettlement}. */
+export interface SettlementSource {
+  readonly loop: TurnLoop;
   readonly engine: Engine;
   readonly keys: QueueKeys;
   readonly log: ThrottledLog;
@@ -32,6 +34,7 @@ export interface MailboxSettlement {
   readonly generateId: () => Promise<string>;
   /** Whether the worker has closed, so that an outage is not worth waiting for. */
   readonly hasStopped: () => boolean;
+  readonly warnOfUnread: (attempt: Attempt) => void;
 }
 
 /** The verdicts that a `TURN` has for the same outcomes. */
@@ -42,8 +45,19 @@ const VERDICTS: Readonly<Record<string, string>> = {
   clean_up: "clean_up",
 };
 
+/** Sends the settlement that is recorded on an attempt. */
+export function sendSettlement(source: SettlementSource, attempt: Attempt): void {
+  if (mayEndMailbox(attempt, source.history)) {
+    void source.loop.settleOutsideTurn(attempt, settleWithMailbox(source, attempt));
+    return;
+  }
+  // The reply of `SFINISH` says whether messages were left unread. With a `TURN`, that takes a read of its own.
+  if (attempt.workflow?.mayHaveUnread === true) source.warnOfUnread(attempt);
+  source.loop.settle(attempt);
+}
+
 /** Whether an attempt completes or fails a job that `send` has added, or completes a workflow as history. */
-export function mayEndMailbox(attempt: Attempt, history: Keep | undefined): boolean {
+function mayEndMailbox(attempt: Attempt, history: Keep | undefined): boolean {
   const { op, claimed } = attempt;
   if (op !== "complete" && op !== "completeWithResult" && op !== "fail" && op !== "kill") return false;
   return hasMailbox(claimed.opts) || isHistory(attempt, history);
@@ -55,7 +69,7 @@ function isHistory({ op, workflow, run }: Attempt, history: Keep | undefined): h
 }
 
 /** Resolves to the settlement's verdict, and waits out an outage. Never rejects: the job then stalls and runs again. */
-export async function settleWithMailbox(source: MailboxSettlement, attempt: Attempt): Promise<string | undefined> {
+async function settleWithMailbox(source: SettlementSource, attempt: Attempt): Promise<string | undefined> {
   const { engine, log, hasStopped } = source;
   for (let delayMs = OUTAGE_DELAY_MS_MIN; ; delayMs = Math.min(delayMs * 2, OUTAGE_DELAY_MS_MAX)) {
     try {
@@ -73,7 +87,7 @@ export async function settleWithMailbox(source: MailboxSettlement, attempt: Atte
 }
 
 /** Generates an ID only once the server asks for one, because most jobs need no successor. */
-async function send(source: MailboxSettlement, attempt: Attempt): Promise<string> {
+async function send(source: SettlementSource, attempt: Attempt): Promise<string> {
   const { engine, keys, retention } = source;
   const rest = outcomeArguments(attempt, attempt.retention ?? retention, source.history);
   for (let next = ""; ; next = await successorId(source)) {
@@ -85,7 +99,7 @@ async function send(source: MailboxSettlement, attempt: Attempt): Promise<string
 }
 
 /** A worker's ACL may forbid reserving IDs. A random node will do, because the server rejects an ID that is in use. */
-async function successorId({ engine: { ports }, generateId }: MailboxSettlement): Promise<string> {
+async function successorId({ engine: { ports }, generateId }: SettlementSource): Promise<string> {
   try {
     return await generateId();
   } catch (error) {

@@ -1,0 +1,40 @@
+/**
+ * Reports the handlers that run for long without a timeout, and tells those that advance from those that may hang.
+ *
+ * A timer or a polling loop can repeat one progress value forever, so only a change counts. Values are compared at
+ * heartbeats, which costs short jobs nothing.
+ */
+
+import { LongRunWatch, type LongRunWatchOptions } from "../../../core/support/long-run-watch.ts";
+import { LONG_RUN_MS } from "../../command/turn-call.ts";
+import type { Attempt } from "../attempt/attempt.ts";
+
+/** Watches the long runs of one worker. */
+export class LongRuns extends LongRunWatch<Attempt> {
+  readonly #changes = new WeakMap<Attempt, { readonly text: string | undefined; readonly at: number }>();
+
+  constructor(options: Omit<LongRunWatchOptions<Attempt>, "running">, leased: () => Iterable<Attempt>) {
+    const running = () => [...leased()].filter(({ phase, run }) => phase === "running" && run.limit === undefined);
+    super({ ...options, running });
+  }
+
+  /** The reported runs in which no call within {@link LONG_RUN_MS}, including this one, has seen new progress. */
+  withoutProgress(now: number): Attempt[] {
+    return this.runs.filter((attempt) => {
+      const text = jsonOf(attempt.progress);
+      const last = this.#changes.get(attempt);
+      if (text === last?.text) return last === undefined || now - last.at >= LONG_RUN_MS;
+      this.#changes.set(attempt, { text, at: now });
+      return false;
+    });
+  }
+}
+
+/** An invalid value has failed the handler's call, and must not fail the heartbeat too. */
+function jsonOf(value: unknown): string | undefined {
+  try {
+    return JSON.stringify(value);
+  } catch {
+    return undefined;
+  }
+}
