@@ -2,7 +2,9 @@
 
 import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
+import type { Ports } from "../../core/engine/ports.ts";
 import { MistakeLog } from "../../core/support/mistake-log.ts";
+import type { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { RetentionPolicy } from "../command/retention-policy.ts";
 import type { AddedFlowJob } from "../flow/add/flow-writer.ts";
@@ -14,6 +16,7 @@ import { WorkerCommands } from "./attempt/worker-commands.ts";
 import type { HandlerTable } from "./handler/handler-table.ts";
 import type { WorkerReporter } from "./reporting/worker-reporter.ts";
 import type { WorkerSettings } from "./settings/worker-settings.ts";
+import { EmptiedResults } from "./settlement/emptied-results.ts";
 
 /** What a worker gives to its parts. */
 export interface WorkerBaseOptions {
@@ -35,6 +38,10 @@ export interface WorkerBaseOptions {
 
 /** The shared objects of one worker. */
 export interface WorkerBase extends WorkerBaseOptions {
+  readonly ports: Ports;
+  readonly log: ThrottledLog;
+  /** Whether handlers run in a sandbox or a batch. */
+  readonly isHosted: boolean;
   readonly keys: QueueKeys;
   /** The status of the server that holds the queue. */
   readonly status: ConnectionStatus;
@@ -44,6 +51,7 @@ export interface WorkerBase extends WorkerBaseOptions {
   readonly actions: WorkerCommands;
   readonly stats: StatsRecorder;
   readonly mistakes: MistakeLog;
+  readonly emptied: EmptiedResults;
 }
 
 /** Builds them. */
@@ -54,6 +62,9 @@ export function createBase(options: WorkerBaseOptions): WorkerBase {
   const schemas = schemasForWrites(settings.schemas, codec, payloadBytesMax);
   return {
     ...options,
+    ports: engine.ports,
+    log: reporter.log,
+    isHosted: options.handlers.host !== undefined,
     keys,
     status: queueStatus(engine, queue),
     retention: new RetentionPolicy({ completed: settings.keepCompleted, dead: settings.keepDead }),
@@ -61,5 +72,6 @@ export function createBase(options: WorkerBaseOptions): WorkerBase {
     actions: new WorkerCommands(engine, queue, { codec, payloadBytesMax, schemas, logger }),
     stats: new StatsRecorder(engine, keys.base, logger),
     mistakes: new MistakeLog(logger, reporter.subject, settings.silencedWarnings),
+    emptied: new EmptiedResults(logger),
   };
 }

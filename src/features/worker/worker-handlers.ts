@@ -22,7 +22,6 @@ import { TimeLimits } from "./handler/time-limits.ts";
 import { keepCrashed } from "./reporting/poison-reporter.ts";
 import { blocksIfExhausted } from "./settings/blocks-if-exhausted.ts";
 import { AttemptEnder } from "./settlement/attempt-ender.ts";
-import { EmptiedResults } from "./settlement/emptied-results.ts";
 import { type SettlementSource, sendSettlement } from "./settlement/send-settlement.ts";
 import type { WorkerBase } from "./worker-base.ts";
 import type { ServiceLinks, WorkerServices } from "./worker-services.ts";
@@ -38,34 +37,81 @@ export interface HandlerParts {
   readonly adder: ChildAdder;
 }
 
+type Links = ServiceLinks & { readonly services: WorkerServices; readonly prefetchSizer: PrefetchSizer };
+
 /** Builds those parts, and attaches the sandbox or batch that runs the handlers, if there is one. */
-export function createHandlerParts(
-  base: WorkerBase,
-  services: WorkerServices,
-  { loop, prefetchSizer, isStopped, onErrorOf }: ServiceLinks & { readonly prefetchSizer: PrefetchSizer },
-): HandlerParts {
-  const { engine, queue, settings, reporter, stats, retention, schemas } = base;
-  const { ports } = engine;
-  const { log } = reporter;
-  const { host } = base.handlers;
-  const { codec, logger, queues, telemetry } = settings;
+export function createHandlerParts(base: WorkerBase, links: Links): HandlerParts {
+  const { engine, queue, settings, reporter, stats } = base;
+  const { loop, services } = links;
   const isShared = isSharedMode(engine);
-  const worker = bytesOf(base.workerId);
-  const tracker = new HandlerTracker(ports, base.workerId);
-  host?.attach({
-    queue,
-    definition: base.definition,
-    stopGraceMs: settings.stopGraceMs,
-    logger,
+  const tracker = new HandlerTracker(engine.ports, base.workerId);
+  attachHost(base, links, tracker);
+  const calls = createCalls(base, links, () => ender);
+  const shared = { ...base, ...calls };
+  const { ender, limits, send } = createEnding(shared, links, () => workflows);
+  const workflows: WorkflowRunner = new WorkflowRunner({
+    ...shared,
+    ender,
+    limits,
+    loop,
+    lines: services.lines,
+    poisonRetention: services.poison && new RetentionPolicy({ completed: undefined, dead: keepCrashed(settings) }),
+    onCancelled: (attempt, reason) => runner.cancel(attempt, reason),
+  });
+  const runner: HandlerRunner = new HandlerRunner({
+    ...shared,
+    ender,
+    limits,
+    workflows,
+    contextParts: {
+      childrenOf: (attempt) => new AttemptChildren(calls, attempt),
+      outputOf: calls.outputOf,
+      limiterHostOf: (attempt) => services.lines.hostOf(attempt),
+      stepsOf: (attempt, hooks) => workflows.stepsOf(attempt, hooks),
+      workflowNames: isShared || base.isHosted ? undefined : new Set(),
+      onListenerError: (id, error) =>
+        settings.logger.error(`job ${id}: an onSuspend listener or a middleware failed after its run`, { error }),
+    },
     track: tracker.track,
+    isStopped: links.isStopped,
+    isBatchDone: ({ id }) => isBatchDone(engine, queue, id),
+    onActive: (job) => {
+      stats.recordStart(job);
+      reporter.events.emit("active", job);
+    },
+    onUnknown: (attempt) => {
+      loop.expectOtherNames();
+      reporter.unknownName(attempt);
+      send(attempt);
+    },
+  });
+  return { start: attemptStarter(runner, services, { isShared }), runner, workflows, tracker, adder: calls.adder };
+}
+
+function attachHost(
+  { engine, queue, definition, settings, handlers }: WorkerBase,
+  { loop }: Links,
+  { track }: HandlerTracker,
+): void {
+  handlers.host?.attach({
+    queue,
+    definition,
+    track,
+    stopGraceMs: settings.stopGraceMs,
+    logger: settings.logger,
     concurrency: () => loop.concurrency,
     // Only JSON has default data.
-    writesJson: codec.defaultData() !== undefined,
-    isTraced: telemetry !== undefined,
-    allowsSteps: !isShared,
+    writesJson: settings.codec.defaultData() !== undefined,
+    isTraced: settings.telemetry !== undefined,
+    allowsSteps: !isSharedMode(engine),
   });
+}
 
-  // The calls that a handler makes.
+/** What a handler needs to write output and add jobs. */
+function createCalls(base: WorkerBase, { loop, services, onErrorOf }: Links, ender: () => AttemptEnder) {
+  const { engine, queue, settings, reporter, log, schemas, retention } = base;
+  const { codec, logger, queues, telemetry } = settings;
+  const worker = bytesOf(base.workerId);
   const calls = new HandlerCalls({
     engine,
     status: base.status,
@@ -102,86 +148,42 @@ export function createHandlerParts(
     resultBytesMax: settings.resultBytesMax,
     blocksIfExhausted: (attempt) => blocksIfExhausted(attempt, settings),
     codecOf: (name) => queues.forReading(name).codec,
-    onWaiting: (attempt, suspend) => ender.suspendAfterHandler(attempt, suspend),
-    onParked: (attempt) => ender.drop(attempt),
+    onWaiting: (attempt, suspend) => ender().suspendAfterHandler(attempt, suspend),
+    onParked: (attempt) => ender().drop(attempt),
     onFailedByChild: (attempt) => reporter.endedByChild(attempt, services.deaths),
   };
   const commands = new OutputCommands({ engine, queue, worker, keepMs: settings.keepOutputMs });
-  const output = { commands, calls, codec, log, random: () => ports.random() };
+  const output = { commands, calls, codec, log, random: () => engine.ports.random() };
+  return { ...children, onAdded, outputOf: (attempt: Attempt) => outputOf(output, attempt) };
+}
 
-  // How an attempt ends.
-  const shared = { ...base, ports, log, calls, emptied: new EmptiedResults(logger), isHosted: host !== undefined };
+function createEnding(
+  shared: WorkerBase & ReturnType<typeof createCalls>,
+  links: Links,
+  workflows: () => WorkflowRunner,
+) {
+  const { engine, queue, log, reporter } = shared;
+  const { loop, services, prefetchSizer } = links;
   const settlements: SettlementSource = {
     ...shared,
     loop,
-    history: settings.history,
-    generateId: () => adder.generateId(),
+    history: shared.settings.history,
+    generateId: () => shared.adder.generateId(),
     hasStopped: () => !services.leases.isRunning,
     warnOfUnread: (attempt) => warnOfUnread(engine, queue, attempt, log),
   };
-  const ender: AttemptEnder = new AttemptEnder({
+  const send = (attempt: Attempt): void => sendSettlement(settlements, attempt);
+  const ender = new AttemptEnder({
     ...shared,
     prefetchSizer,
-    outputOf: (attempt) => outputOf(output, attempt),
-    takeFailure: (attempt, failure) => workflows.takeFailure(attempt, failure),
-    onSettled: (attempt) => sendSettlement(settlements, attempt),
+    takeFailure: (attempt, failure) => workflows().takeFailure(attempt, failure),
+    onSettled: send,
     onDropped: (attempt) => {
-      reporter.dropped(attempt, stats);
+      reporter.dropped(attempt, shared.stats);
       loop.drop(attempt);
     },
   });
-  const limits = new TimeLimits({
-    ...shared,
-    ender,
-    onStuck: (attempt, reason) => reporter.stuck(attempt, reason, host?.stuckFate ?? "still runs"),
-  });
-
-  // How it runs.
-  const workflows: WorkflowRunner = new WorkflowRunner({
-    ...shared,
-    ...children,
-    ender,
-    limits,
-    lines: services.lines,
-    subject: reporter.subject,
-    poisonRetention: services.poison && new RetentionPolicy({ completed: undefined, dead: keepCrashed(settings) }),
-    slotOf: (attempt) => ({
-      leave: (journalBytes) => loop.leaveSlot(attempt, journalBytes),
-      retake: () => loop.retakeSlot(attempt),
-    }),
-    runAlone: (attempt) => loop.runAlone(attempt),
-    onCancelled: (attempt, reason) => runner.cancel(attempt, reason),
-    onFailure: (attempt, failure) => reporter.stepFailed(attempt, failure),
-    onBlocked: (attempt, error, blocked) => reporter.blocked(attempt, error, blocked),
-    onAdded,
-    onOpen: () => loop.expectSteps(),
-  });
-  const runner: HandlerRunner = new HandlerRunner({
-    ...shared,
-    ender,
-    limits,
-    workflows,
-    contextParts: {
-      childrenOf: (attempt) => new AttemptChildren(children, attempt),
-      outputOf: (attempt) => outputOf(output, attempt),
-      limiterHostOf: (attempt) => services.lines.hostOf(attempt),
-      stepsOf: (attempt, hooks) => workflows.stepsOf(attempt, hooks),
-      workflowNames: isShared || shared.isHosted ? undefined : new Set(),
-      onListenerError: (id, error) =>
-        logger.error(`job ${id}: an onSuspend listener or a middleware failed after its run`, { error }),
-    },
-    track: tracker.track,
-    isStopped,
-    isBatchDone: ({ id }) => isBatchDone(engine, queue, id),
-    onActive: (job) => {
-      stats.recordStart(job);
-      reporter.events.emit("active", job);
-    },
-    onUnknown: (attempt) => {
-      loop.expectOtherNames();
-      reporter.unknownName(attempt);
-      sendSettlement(settlements, attempt);
-    },
-  });
-  return { start: attemptStarter(runner, services, { isShared }), runner, workflows, tracker, adder };
+  const fate = shared.handlers.host?.stuckFate ?? "still runs";
+  const limits = new TimeLimits({ ...shared, ender, onStuck: (attempt, why) => reporter.stuck(attempt, why, fate) });
+  return { ender, limits, send };
 }

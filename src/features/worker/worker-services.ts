@@ -1,4 +1,4 @@
-/** Builds a worker's background services, and connects them to each other. Add a new one to the list at the end. */
+/** Builds a worker's background services, and connects them to each other. Add a new one to the list `all`. */
 
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import type { Service } from "../../core/support/service.ts";
@@ -38,6 +38,9 @@ export interface ServiceLinks {
   readonly onErrorOf: (task: string) => (error: unknown) => void;
 }
 
+/** The services that act on what a sweep, a control message or an acknowledgement has reported. */
+type Followers = ReturnType<typeof createFollowers>;
+
 /** A worker's background services. Only those that other parts call have a name. Disabled ones are `undefined`. */
 export interface WorkerServices {
   /** worker-lifecycle.ts starts them in this order, notifies them of a reconnect, and stops them. */
@@ -55,98 +58,32 @@ export interface WorkerServices {
 
 /** Builds the services. It starts none of them. */
 export function createServices(base: WorkerBase, links: ServiceLinks): WorkerServices {
-  const { engine, queue, keys, settings, reporter, stats, actions } = base;
-  const { loop, pace, workflows, onErrorOf } = links;
-  const { logger, keepDead, crashLimit, codec, onPoison: hook } = settings;
-  const shared = { engine, queue, keys, logger, clock: engine.ports.clock };
-  /** The options of a periodic service. `task` names it in the log. */
-  const upkeep = (task: string) => ({ ...shared, onError: onErrorOf(task) });
-
-  const flowRelay = settings.relaysChildResults ? new ChildResultRelay(upkeep("delivering child results")) : undefined;
-  const flowWatch = new FlowWatch(upkeep("checking waiting parents"));
-  const laneCleaner = new ImplicitLaneCleaner(upkeep("deleting unused lane limits"));
-  const schedulers = settings.runsSchedulers ? new SchedulerLoop(upkeep("firing schedulers")) : undefined;
-  const tagPruner = new TagPruner(upkeep("pruning the tag index"));
-  const deadlines = new DeadlineKeeper({ ...upkeep("checking deadlines"), keepDead, onDeaths: () => sweeper.kick() });
-  const memory = new MemoryWatch({
-    ...upkeep("watching the server's memory"),
-    hasDefaultHistory: base.hasDefaultHistory,
-    hasDefaultDeadCount: keepDead.isDefault === true,
-  });
-  const lines = new LineKeeper({
-    ...upkeep("checking the jobs that wait for a limiter"),
-    stopGraceMs: settings.stopGraceMs,
-    concurrency: () => loop.concurrency,
-    batchSize: base.handlers.host?.batchSize ?? 1,
-    isPaused: links.isStopped,
-  });
-  const deaths = new DeathReporter({
-    ...base,
-    onAttemptDied: () => pace.quietFor(0),
-    onDeath: () => memory.noteDeath(),
-  });
-  const reader = { actions, codec, payloadBytesMax: settings.resultBytesMax };
-  const poison =
-    hook &&
-    new PoisonReporter({ ...shared, hook, crashLimit, reader, jobs: new Jobs(engine), subject: reporter.subject });
+  const { engine, queue, keys, settings } = base;
+  const upkeep = (task: string) => upkeepOptions(base, links, task);
+  const followers = createFollowers(base, links, () => sweeper.kick());
+  const { deadlines, tagPruner, memory, flowRelay, lines, poison, deaths } = followers;
+  const sweeper: StalledJobSweeper = createSweeper(base, links, followers);
   const leases = new LeaseKeeper({
     ...upkeep("renewing leases"),
     isPoll: true,
+    loop: links.loop,
     leaseMs: settings.leaseMs,
-    leased: () => loop.leased(),
-    leasedUnder: (id) => loop.leasedUnder(id),
-    onLost: (attempt, why) => loop.loseLease(attempt, why),
-    onCancelled: (attempt, cancel) => workflows().noteCancelled(attempt, cancel),
-  });
-  const sweeper: StalledJobSweeper = new StalledJobSweeper({
-    ...shared,
-    isPoll: true,
-    heartbeatMs: settings.heartbeatMs,
-    pace,
-    crashLimit,
-    keepDead: keepCrashed(settings),
-    onSent: () => loop.poller.onSweepSent(),
-    onReplied: (sentAt, mayHaveWork) => loop.poller.onSweepReply(sentAt, mayHaveWork),
-    onSignals: () => flowRelay?.kick(),
-    onWaiting: () => flowWatch.noteWaiting(),
-    onImplicitLanes: () => laneCleaner.kick(),
-    onDeadlines: () => deadlines.sweep(),
-    onTags: (hasTags) => tagPruner.noteSweep(hasTags),
-    onLines: () => lines.noteLines(),
-    onRepeatIn: (ms) => schedulers?.expect(ms),
-    onRequeued: (ids) => void stats.recordStalls(ids, "requeued"),
-    onDeath: (report) => deaths.reportSwept(report),
-    onDead: (ids) => {
-      void stats.recordStalls(ids, "dead");
-      poison?.report(ids);
-    },
-    onError: (error) => {
-      loop.poller.onSweepFailure();
-      onErrorOf("sweeping")(error);
-    },
+    onCancelled: (attempt, cancel) => links.workflows().noteCancelled(attempt, cancel),
   });
   const control = new ControlChannel({
-    ...shared,
-    loop,
+    engine,
+    logger: settings.logger,
+    loop: links.loop,
     channel: keys.control,
     workerId: base.workerId,
     onCancel: (id) => void leases.checkCancelled(id),
-    onMessage: (attempt) => workflows().noteMessage(attempt),
+    onMessage: (attempt) => links.workflows().noteMessage(attempt),
     onSubscribed: () => leases.noteSubscribed(),
-    onOtherNames: () => pace.alert(),
+    onOtherNames: () => links.pace.alert(),
     onPause: base.onPause,
     onSignals: () => flowRelay?.kick(),
-    onRepeat: () => schedulers?.kick(),
+    onRepeat: () => followers.schedulers?.kick(),
   });
-
-  function noteEnd(attempt: Attempt, verdict: string | undefined): void {
-    lines.noteEnd(attempt, verdict);
-    poison?.noteEnd(attempt);
-    deadlines.noteEnd(attempt);
-    tagPruner.noteEnd();
-    noteMemoryUse(memory, attempt);
-  }
-
   const all = [
     leases,
     sweeper,
@@ -155,19 +92,89 @@ export function createServices(base: WorkerBase, links: ServiceLinks): WorkerSer
     memory,
     control,
     flowRelay,
-    flowWatch,
-    laneCleaner,
+    followers.flowWatch,
+    followers.laneCleaner,
     lines,
-    schedulers,
+    followers.schedulers,
     isSharedMode(engine)
       ? new SharedModeRepairer({ ...upkeep("repairing shared queue state"), base: keys.base })
       : undefined,
     // This makes the queue discoverable before it has any job.
     atStart(() => new NamedQueues(engine).note(queue)),
     // This worker may have the code that the queue's blocked jobs wait for.
-    atStart(() => void tryBlockedJobs(engine, queue, base.isClosing).catch(onErrorOf("resuming blocked jobs"))),
+    atStart(() => void tryBlockedJobs(engine, queue, base.isClosing).catch(links.onErrorOf("resuming blocked jobs"))),
   ];
+  function noteEnd(attempt: Attempt, verdict: string | undefined): void {
+    lines.noteEnd(attempt, verdict);
+    poison?.noteEnd(attempt);
+    deadlines.noteEnd(attempt);
+    tagPruner.noteEnd();
+    noteMemoryUse(memory, attempt);
+  }
   return { all, leases, sweeper, deadlines, lines, flowRelay, poison, deaths, noteEnd };
+}
+
+function createFollowers(base: WorkerBase, links: ServiceLinks, onDeaths: () => void) {
+  const { engine, queue, settings, actions } = base;
+  const { keepDead, crashLimit, codec, logger, onPoison: hook } = settings;
+  const upkeep = (task: string) => upkeepOptions(base, links, task);
+  const memory = new MemoryWatch({
+    ...upkeep("watching the server's memory"),
+    hasDefaultHistory: base.hasDefaultHistory,
+    hasDefaultDeadCount: keepDead.isDefault === true,
+  });
+  const reader = { actions, codec, payloadBytesMax: settings.resultBytesMax };
+  const { subject } = base.reporter;
+  const poisonOptions = { queue, logger, subject, crashLimit, reader, clock: engine.ports.clock };
+  return {
+    memory,
+    flowRelay: settings.relaysChildResults ? new ChildResultRelay(upkeep("delivering child results")) : undefined,
+    flowWatch: new FlowWatch(upkeep("checking waiting parents")),
+    laneCleaner: new ImplicitLaneCleaner(upkeep("deleting unused lane limits")),
+    schedulers: settings.runsSchedulers ? new SchedulerLoop(upkeep("firing schedulers")) : undefined,
+    tagPruner: new TagPruner(upkeep("pruning the tag index")),
+    deadlines: new DeadlineKeeper({ ...upkeep("checking deadlines"), keepDead, onDeaths }),
+    lines: new LineKeeper({
+      ...upkeep("checking the jobs that wait for a limiter"),
+      stopGraceMs: settings.stopGraceMs,
+      concurrency: () => links.loop.concurrency,
+      batchSize: base.handlers.host?.batchSize ?? 1,
+      isPaused: links.isStopped,
+    }),
+    deaths: new DeathReporter({
+      ...base,
+      onAttemptDied: () => links.pace.quietFor(0),
+      onDeath: () => memory.noteDeath(),
+    }),
+    poison: hook && new PoisonReporter({ ...poisonOptions, hook, jobs: new Jobs(engine) }),
+  };
+}
+
+function createSweeper(base: WorkerBase, links: ServiceLinks, followers: Followers): StalledJobSweeper {
+  return new StalledJobSweeper({
+    ...upkeepOptions(base, links, "sweeping"),
+    isPoll: true,
+    heartbeatMs: base.settings.heartbeatMs,
+    crashLimit: base.settings.crashLimit,
+    keepDead: keepCrashed(base.settings),
+    pace: links.pace,
+    poller: links.loop.poller,
+    stats: base.stats,
+    deaths: followers.deaths,
+    poison: followers.poison,
+    onSignals: () => followers.flowRelay?.kick(),
+    onWaiting: () => followers.flowWatch.noteWaiting(),
+    onImplicitLanes: () => followers.laneCleaner.kick(),
+    onDeadlines: () => followers.deadlines.sweep(),
+    onTags: (hasTags) => followers.tagPruner.noteSweep(hasTags),
+    onLines: () => followers.lines.noteLines(),
+    onRepeatIn: (ms) => followers.schedulers?.expect(ms),
+  });
+}
+
+/** The options of a periodic service. `task` names it in the log. */
+function upkeepOptions({ engine, queue, keys, settings }: WorkerBase, { onErrorOf }: ServiceLinks, task: string) {
+  return { engine, queue, keys, logger: settings.logger, clock: engine.ports.clock, onError: onErrorOf(task) };
 }
 
 /** A task that runs once, and that a closing worker does not wait for. */

@@ -15,6 +15,7 @@ import type { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeExtendmReply } from "../../command/reply/job/extendm.generated.ts";
 import { readMarks } from "../../recovery/job-marks.ts";
 import type { Attempt } from "../attempt/attempt.ts";
+import type { TurnLoop } from "../claim/turn-loop.ts";
 
 /** Maximum leases per command (docs/protocol/calls.md). */
 export const LEASES_PER_CALL_MAX = 1000;
@@ -30,12 +31,7 @@ export interface LeaseKeeperOptions extends PeriodicOptions {
   readonly engine: Engine;
   readonly keys: QueueKeys;
   readonly leaseMs: number;
-  /** Returns the worker's current attempts. */
-  readonly leased: () => Iterable<Attempt>;
-  /** The current attempt for a job ID, to detect stale replies. */
-  readonly leasedUnder: (id: string) => Attempt | undefined;
-  /** Called when a buffered or running attempt loses its lease. */
-  readonly onLost: (attempt: Attempt, why: string) => void;
+  readonly loop: Pick<TurnLoop, "leased" | "leasedUnder" | "loseLease">;
   /** A leased job was cancelled. May be called more than once. */
   readonly onCancelled: (attempt: Attempt, cancel: { readonly reason: string; readonly hasSteps: boolean }) => void;
 }
@@ -62,7 +58,7 @@ export class LeaseKeeper extends PeriodicService {
 
   /** Checks now whether a leased job was cancelled or removed. */
   async checkCancelled(id: string): Promise<void> {
-    const attempt = this.#options.leasedUnder(id);
+    const attempt = this.#options.loop.leasedUnder(id);
     if (attempt === undefined || !this.#isAtWork(attempt)) return this.#rememberCancel(id);
     if (!this.isRunning) return;
     try {
@@ -102,7 +98,7 @@ export class LeaseKeeper extends PeriodicService {
 
   protected override async round(): Promise<void> {
     const attempts: Attempt[] = [];
-    for (const attempt of this.#options.leased()) if (!attempt.lease.isLost) attempts.push(attempt);
+    for (const attempt of this.#options.loop.leased()) if (!attempt.lease.isLost) attempts.push(attempt);
     this.#hasFailed = true;
     if (attempts.length > 0) this.#watchExpiry();
     try {
@@ -124,7 +120,7 @@ export class LeaseKeeper extends PeriodicService {
     const { ports } = this.#options.engine;
     const check = (): void => {
       if (this.#watchdog !== timer || !this.isRunning) return;
-      this.#dropStalled([...this.#options.leased()]);
+      this.#dropStalled([...this.#options.loop.leased()]);
       this.#watchExpiry();
     };
     // After a blocked event loop the reply may be waiting in the socket, so input is read first.
@@ -143,7 +139,7 @@ export class LeaseKeeper extends PeriodicService {
     for (const attempt of attempts) {
       if (!failed.has(attempt.id)) attempt.lease.renew(until);
       // A settled attempt learns of a lost lease from its verdict.
-      else if (this.#isAtWork(attempt)) this.#options.onLost(attempt, "this worker no longer owns the job");
+      else if (this.#isAtWork(attempt)) this.#options.loop.loseLease(attempt, "this worker no longer owns the job");
     }
     const cancelled = new Set(reply.cancelled);
     await this.#cancel(attempts.filter((attempt) => cancelled.has(attempt.id)));
@@ -155,12 +151,13 @@ export class LeaseKeeper extends PeriodicService {
       if (!this.#isAtWork(attempt) || attempt.run.stopReason !== undefined) continue;
       const job = { id: attempt.id, queueName: keys.queue };
       const { attempts: token, stopReason: reason, hasSteps, state } = await readMarks(engine, job, "attempts");
-      if (token === undefined && this.#isAtWork(attempt)) this.#options.onLost(attempt, "the job no longer exists");
+      if (token === undefined && this.#isAtWork(attempt))
+        this.#options.loop.loseLease(attempt, "the job no longer exists");
       // Ignore flags for other claims and for finished attempts.
       if (token !== String(attempt.claimed.token) || reason === undefined) continue;
       if (!this.#isAtWork(attempt)) continue;
       if (state === "dead") {
-        this.#options.onLost(attempt, "the job was cancelled by force");
+        this.#options.loop.loseLease(attempt, "the job was cancelled by force");
         continue;
       }
       this.#options.onCancelled(attempt, { reason: textOf(reason), hasSteps });
@@ -172,12 +169,12 @@ export class LeaseKeeper extends PeriodicService {
     const now = this.#options.engine.ports.clock.now();
     for (const attempt of attempts) {
       if (attempt.lease.isLost || !this.#isAtWork(attempt) || now < attempt.lease.until) continue;
-      this.#options.onLost(attempt, "it could not be renewed in time");
+      this.#options.loop.loseLease(attempt, "it could not be renewed in time");
     }
   }
 
   #isAtWork(attempt: Attempt): boolean {
     const isOpen = attempt.phase === "buffered" || attempt.phase === "running";
-    return isOpen && this.#options.leasedUnder(attempt.id) === attempt;
+    return isOpen && this.#options.loop.leasedUnder(attempt.id) === attempt;
   }
 }

@@ -13,9 +13,13 @@ import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import { decodeSweepReply, type SweepDeath } from "../../command/reply/job/sweep.generated.ts";
+import { decodeSweepReply } from "../../command/reply/job/sweep.generated.ts";
 import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
+import type { StatsRecorder } from "../../stats/stats-recorder.ts";
+import type { IdlePoller } from "../claim/idle-poller.ts";
 import type { PollPace } from "../claim/poll-pace.ts";
+import type { DeathReporter } from "../reporting/death-reporter.ts";
+import type { PoisonReporter } from "../reporting/poison-reporter.ts";
 
 /** Jobs per command. Ending this many in as many lanes blocks the server for a few milliseconds. */
 const JOBS_PER_SWEEP = 25;
@@ -36,9 +40,12 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly crashLimit: number;
   /** Retention for dead jobs. */
   readonly keepDead: Keep;
-  readonly onSent: () => void;
-  /** Receives the client time of the request and whether there may be work. */
-  readonly onReplied: (sentAt: number, mayHaveWork: boolean) => void;
+  /** Learns from each sweep whether there may be work. */
+  readonly poller: IdlePoller;
+  readonly stats: StatsRecorder;
+  /** Reports each job that has died outside a handler. */
+  readonly deaths: DeathReporter;
+  readonly poison: PoisonReporter | undefined;
   /** The signal list is not empty. */
   readonly onSignals: () => void;
   /** Parents wait, or lanes are held. */
@@ -53,12 +60,6 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly onLines: () => void;
   /** Receives the ms until the next scheduler run: 0 if one is due, -1 if there is none. */
   readonly onRepeatIn: (ms: number) => void;
-  /** Stalled jobs that will run again. */
-  readonly onRequeued: (ids: readonly string[]) => void;
-  /** Jobs marked dead because they stalled too often or were cancelled. */
-  readonly onDead: (ids: readonly string[]) => void;
-  /** Receives the report of each job that has died outside a handler. */
-  readonly onDeath: (report: SweepDeath) => void;
 }
 
 /** Recovers the stalled jobs of one queue. */
@@ -122,6 +123,9 @@ export class StalledJobSweeper extends PeriodicService {
         if ((await this.#sweep()) < JOBS_PER_SWEEP || !mayContinue()) return;
       }
       this.#isBehind = this.#isServerUp();
+    } catch (error) {
+      this.#options.poller.onSweepFailure();
+      throw error;
     } finally {
       this.#isSweeping = false;
     }
@@ -133,19 +137,19 @@ export class StalledJobSweeper extends PeriodicService {
 
   /** Sends one sweep. Returns the number of leases and expired jobs processed. */
   async #sweep(): Promise<number> {
-    const { engine, keys, clock, crashLimit, keepDead, pace, onSent, onReplied } = this.#options;
+    const { engine, keys, clock, crashLimit, keepDead, pace, poller } = this.#options;
     const places = [keys.active, keys.pending, keys.dead, keys.base];
     const args = [String(crashLimit), String(JOBS_PER_SWEEP), ...keepDeadArguments(keepDead)];
     const { horizonMs } = pace;
     args.push("0", String(horizonMs), "upkeep", "deadlines", "deaths", "tags");
     const sentAt = clock.now();
-    onSent();
+    poller.onSweepSent();
     const reply = decodeSweepReply(await engine.act("SWEEP", places, args));
     // The defaults are for the items that only a call without retention arguments lacks.
     const { recovered, dead, droppedLeases = 0, retainedChecked = 0, ttlChecked = 0, expired = [] } = reply;
     const { quietMs, upkeep, deaths } = reply;
     if (quietMs !== undefined) pace.quietFor(quietMs);
-    onReplied(sentAt, reply.hasWakeSignal === true);
+    poller.onSweepReply(sentAt, reply.hasWakeSignal === true);
     if (reply.hasFlowSignals) this.#options.onSignals();
     if (upkeep === "waiting" || upkeep === "both") this.#options.onWaiting();
     if (upkeep === "implicit_lanes" || upkeep === "both") this.#options.onImplicitLanes();
@@ -154,7 +158,7 @@ export class StalledJobSweeper extends PeriodicService {
     if (reply.hasLines) this.#options.onLines();
     this.#options.onRepeatIn(reply.schedulerInMs ?? -1);
     if (deaths === undefined) this.#logUnreported(dead.length, expired.length);
-    else for (const death of deaths) this.#options.onDeath(death);
+    else for (const death of deaths) this.#options.deaths.reportSwept(death);
     this.#logRecovered(recovered, dead, droppedLeases);
     return recovered.length + dead.length + droppedLeases + retainedChecked + ttlChecked;
   }
@@ -167,14 +171,16 @@ export class StalledJobSweeper extends PeriodicService {
   }
 
   #logRecovered(recovered: string[], dead: string[], dropped: number): void {
-    const { keys, logger, onRequeued, onDead } = this.#options;
+    const { keys, logger, stats, poison } = this.#options;
     if (recovered.length > 0) {
       logger.info(`queue ${keys.queue}: requeued stalled jobs`, { jobs: recovered.length });
-      onRequeued(recovered);
+      void stats.recordStalls(recovered, "requeued");
     }
     if (dropped > 0) {
       logger.warn(`queue ${keys.queue}: deleted expired leases of missing jobs`, { leases: dropped });
     }
-    onDead(dead);
+    // These have stalled too often, or were cancelled.
+    void stats.recordStalls(dead, "dead");
+    poison?.report(dead);
   }
 }

@@ -192,7 +192,7 @@ export class AttemptBlocking {
     if (blocked === undefined) return;
     const { attempt } = this.#owner;
     const reported = thrown ?? restoredError(parseChildError(failing.error));
-    if (!this.#source.onBlocked(attempt, reported, blocked))
+    if (!this.#source.reporter.blocked(attempt, reported, blocked))
       this.#source.warnings.failing(attempt.claimed, reported, blocked);
   }
 
