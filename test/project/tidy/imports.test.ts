@@ -64,6 +64,31 @@ const STEP_ENGINE = [
   ["steps/methods/"],
 ];
 
+/** The parts of `src/features/worker`, lowest first (ARCHITECTURE.md, "The worker"). */
+const WORKER = [
+  "attempt/",
+  "settings/",
+  "shutdown/",
+  "reporting/",
+  "claim/",
+  "lease/",
+  "upkeep/",
+  "limits/",
+  "calls/",
+  "settlement/",
+  "handler/",
+  "workflow/",
+  "batch/",
+  "worker-base.ts",
+  "worker-services.ts",
+  "worker-handlers.ts",
+  "worker-parts.ts",
+  "worker-lifecycle.ts",
+  "worker-options.ts",
+  "worker.ts",
+  "batch-worker.ts",
+];
+
 /** Parts of `recovery` that lower folders need. Each counts as a part of that folder, and imports nothing above it. */
 const RANKED_AS: Readonly<Record<string, string>> = {
   "src/features/recovery/job-marks.ts": "job",
@@ -103,6 +128,7 @@ const STEP_PROVIDERS = ["handler/context-steps.ts", "handler/children-beside-ste
 /** All that the rest of this part may import from the code for workflows. */
 const WORKFLOW_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   "attempt/workflows.ts": ["../../steps/host/step-host.ts"],
+  "handler/handler-types.ts": ["../../steps/contract/workflow-step.ts", "../../steps/messages/workflow-types.ts"],
   "handler/context.ts": ["../../steps/replay/step-run.ts", "../../steps/contract/step.ts"],
 };
 
@@ -155,6 +181,16 @@ it("a part of the step engine imports only from earlier parts, types included", 
   expect(
     importsWhere(
       ({ from, path, text }) => from === "steps" && rank(posix.join(posix.dirname(path), text)) > rank(path),
+    ),
+  ).toEqual([]);
+});
+
+it("a part of the worker imports only from earlier parts, types included", () => {
+  const rank = (path: string) => WORKER.findIndex((part) => path.startsWith(`src/features/worker/${part}`));
+  expect(sources.filter((path) => folderOf(path) === "worker" && rank(path) < 0)).toEqual([]);
+  expect(
+    importsWhere(
+      ({ from, path, text }) => from === "worker" && rank(posix.join(posix.dirname(path), text)) > rank(path),
     ),
   ).toEqual([]);
 });
