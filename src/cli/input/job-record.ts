@@ -5,6 +5,7 @@
  */
 
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
+import { utf8Of } from "../../protocol/bytes.ts";
 import { CliError } from "../cli-error.ts";
 
 /** What positions count: the lines of JSON Lines, the items of a JSON array, or the rows of a spreadsheet. */
@@ -21,7 +22,7 @@ export interface JobRecord {
 
 /** Encodes a value. Throws CliError `bad_line` if it is too large once encoded: numbers such as `1e20` grow. */
 export function jobRecord(unit: RecordUnit, position: number, value: unknown): JobRecord {
-  const payload = Buffer.from(JSON.stringify(value));
+  const payload = utf8Of(JSON.stringify(value));
   if (payload.length > PAYLOAD_BYTES_MAX_DEFAULT) throw tooLong(`${unit} ${position}`);
   return { unit, position, payload };
 }

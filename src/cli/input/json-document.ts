@@ -2,6 +2,7 @@
 
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { exceededJsonLimit } from "../../core/support/json-limits.ts";
+import { utf8Of } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
@@ -29,7 +30,7 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
 
 /** Parses a command's JSON argument, or stdin if that is `-`. Throws CliError `bad_json`, naming `what`. */
 export async function readJsonArgument(text: string, what: string, host: Host): Promise<unknown> {
-  return text === "-" ? await readJsonDocument(textChunks("-", host)) : parseJson(Buffer.from(text), what, "bad_json");
+  return text === "-" ? await readJsonDocument(textChunks("-", host)) : parseJson(utf8Of(text), what, "bad_json");
 }
 
 /** One JSON document from a whole stream, such as a payload that is piped in. Throws CliError `bad_json`. */

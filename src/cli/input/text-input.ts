@@ -3,6 +3,7 @@
  */
 
 import { createReadStream, statSync } from "node:fs";
+import { utf8Of } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
@@ -49,7 +50,7 @@ async function* asUtf8(chunks: AsyncIterable<Uint8Array>, named: string | undefi
       chunk = head;
       head = undefined;
     }
-    yield decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
+    yield decoder === undefined ? chunk : utf8Of(decoder.decode(chunk, { stream: true }));
   }
   if (head !== undefined) yield head;
   // Throws if the input ends inside a character.

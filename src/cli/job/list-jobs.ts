@@ -12,6 +12,7 @@ import { durationText } from "../../core/support/duration-text.ts";
 import { Lanes } from "../../features/command/lane-commands.ts";
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
+import { utf8Of } from "../../protocol/bytes.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { addStateChoice, chosenState } from "../argument/state-choice.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -180,7 +181,7 @@ function listedJob(report: JobReport, { context, options }: PageCall): ListedJob
   const isFull = options.full === true;
   const text =
     options.json === true ? printable(JSON.stringify(report)) : jobLine(report, context.host.out, { isFull });
-  return { text: Buffer.from(text), waitKind: report.waitKind };
+  return { text: Buffer.from(utf8Of(text)), waitKind: report.waitKind };
 }
 
 /** Writes one document, a job at a time. */

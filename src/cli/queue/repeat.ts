@@ -20,7 +20,7 @@ import { readScheduler } from "../../features/scheduler/stored-schedulers.ts";
 import { activityText } from "../../features/search/activity-text.ts";
 import type { JobSummary } from "../../features/search/job-summary.ts";
 import { readLastJob, skipText } from "../../features/search/scheduler-activity.ts";
-import { bytesOf } from "../../protocol/bytes.ts";
+import { bytesOf, utf8Of } from "../../protocol/bytes.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";
@@ -226,7 +226,7 @@ function addCommand(context: CommandContext): Command {
     .addOption(definitionsOption())
     .action(async (queue: string, id: string, data: string | undefined, options: AddOptions) => {
       const { host } = context;
-      const payload = data === undefined ? {} : parseJson(Buffer.from(data), "the data", "bad_json");
+      const payload = data === undefined ? {} : parseJson(utf8Of(data), "the data", "bad_json");
       const repeat = repeatOf(options);
       const source = queueIn(await loadDefinitions(options, context), queue);
       const scheduler = await withQueue({ context, spec: ADD, options, queue, source }, async (core, engine) => {

@@ -5,6 +5,7 @@
  */
 
 import { isUtf8 } from "node:buffer";
+import { utf8Of } from "../../../protocol/bytes.ts";
 import { badRecord } from "../job-record.ts";
 
 /** Long runs are another script. The listed bytes are unused or rare in Windows-1252, and common on old Macs. */
@@ -28,7 +29,7 @@ export async function* withWesternFallback(
   yield converted(carried, warn);
 }
 
-function converted(bytes: Buffer, warn: (text: string) => void): Buffer {
+function converted(bytes: Buffer, warn: (text: string) => void): Uint8Array {
   if (isUtf8(bytes)) return bytes;
   const decoder = new TextDecoder("windows-1252");
   const text = bytes.toString("latin1").replace(/[\x80-\xff]+/g, (run) => {
@@ -43,5 +44,5 @@ function converted(bytes: Buffer, warn: (text: string) => void): Buffer {
     return decoder.decode(raw, { stream: true });
   });
   warn("the input is not UTF-8, so it is read as windows-1252. Pass --encoding to choose");
-  return Buffer.from(text);
+  return utf8Of(text);
 }

@@ -8,7 +8,7 @@
  */
 
 import type { Reply } from "../../../core/engine/engine.ts";
-import type { Bytes } from "../../../protocol/bytes.ts";
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { callBytes } from "./call-bytes.ts";
 
 /** Receives the outcome of a call. */
@@ -139,7 +139,7 @@ export class Call {
 /** Returns the server's error text, or `undefined` if the error came from the library. */
 export function rejectionText(error: unknown): Bytes | undefined {
   if (!(error instanceof Error) || !isReplyError(error)) return undefined;
-  return Buffer.from(error.message, "utf8").toString("latin1");
+  return bytesOf(error.message);
 }
 
 /**

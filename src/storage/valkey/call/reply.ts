@@ -6,7 +6,7 @@
  */
 
 import type { Reply } from "../../../core/engine/engine.ts";
-import type { Bytes } from "../../../protocol/bytes.ts";
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 
 /** Exposes the method behind `toString("latin1")`, whose encoding lookup doubles the cost. */
 interface Source extends Uint8Array {
@@ -39,20 +39,17 @@ export function normalReply(raw: unknown): Reply {
 
 /** Bulk strings arrive as buffers, so a string only comes from a client configured to return numbers as strings. */
 function numberOrText(raw: string): Reply {
-  return /^-?\d{1,16}$/.test(raw) ? Number(raw) : Buffer.from(raw, "utf8").toString("latin1");
+  return /^-?\d{1,16}$/.test(raw) ? Number(raw) : bytesOf(raw);
 }
 
 function flatReply(raw: object): Reply {
   // Nested errors, as in an EXEC reply, become their message.
-  if (raw instanceof Error) return Buffer.from(raw.message, "utf8").toString("latin1");
+  if (raw instanceof Error) return bytesOf(raw.message);
   if (raw instanceof Set) return normalReply([...raw]);
   const entries: Iterable<readonly [unknown, unknown]> = raw instanceof Map ? raw : Object.entries(raw);
   const flat: Reply[] = [];
   for (const [key, value] of entries) {
-    flat.push(
-      typeof key === "string" ? Buffer.from(key, "utf8").toString("latin1") : normalReply(key),
-      normalReply(value),
-    );
+    flat.push(typeof key === "string" ? bytesOf(key) : normalReply(key), normalReply(value));
   }
   return flat;
 }
