@@ -22,6 +22,8 @@ export function isServerTrouble(thrown: unknown): boolean {
   try {
     for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
       if (isOutage(error) || isServerFull(error) || isEchoMQError(error, "not_durable")) return true;
+      // The handler has given up because of this cause, so the job must not run again.
+      if (error.name === "UnrecoverableError") return false;
       error = error.cause;
     }
   } catch {

@@ -177,6 +177,8 @@ export function findError(thrown: unknown, codes: readonly string[]): EchoMQErro
   try {
     for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
       if (isEchoMQError(error) && codes.includes(error.code)) return error;
+      // Its cause only explains why the handler has given up.
+      if (error.name === "UnrecoverableError") return undefined;
       error = error instanceof AggregateError ? error.errors.at(0) : error.cause;
     }
   } catch {

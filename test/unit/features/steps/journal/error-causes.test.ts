@@ -1,7 +1,14 @@
 /** The error that really made a job fail is stored with it, once, and an error search finds it. */
 
 import { describe, expect, it } from "vitest";
-import type { Handler, JobError, StepInfo } from "../../../../../src/index.ts";
+import {
+  EchoMQError,
+  type Handler,
+  isFailure,
+  type JobError,
+  type StepInfo,
+  UnrecoverableError,
+} from "../../../../../src/index.ts";
 import { stepWorld } from "../step-world.ts";
 
 /** Fails as `fetch` does when a host with two addresses refuses the connection. */
@@ -150,5 +157,24 @@ describe("a repeated error", () => {
     const [step] = (await setup.queue.getSteps(id)) as StepInfo[];
     expect(step?.failures.map(({ error }) => error.message)).toEqual([B, A, A, A, A]);
     expect(await storedBytes(setup, `${id}:steps`)).toBeLessThan(5000);
+  });
+});
+
+describe.each([
+  new Error("insufficient_funds"),
+  new EchoMQError("out_of_memory", "insufficient_funds"),
+  new EchoMQError("cancelled", "insufficient_funds"),
+])("an UnrecoverableError caused by %s", (cause) => {
+  const decline = () => Promise.reject(new UnrecoverableError("Declined", { cause }));
+
+  it.each<[string, Handler]>([
+    ["a handler", decline],
+    ["a step", (_, { step }) => step.run("charge", decline)],
+    ["a workflow after a step", (_, { step }) => step.run("a", () => 1, { undo() {} }).then(decline)],
+  ])("from %s stores that cause, and the job is dead at once", async (_, handler) => {
+    const { queue, started } = stepWorld(handler);
+    const job = await queue.getJob((await started()).id);
+    expect([job?.state, isFailure(await decline().catch((error: unknown) => error))]).toEqual(["dead", true]);
+    expect(job?.lastError).toContain("insufficient_funds");
   });
 });
