@@ -1,11 +1,12 @@
 /**
- * Finds the objects whose data a codec has dropped, because it was in getters, private fields or internal slots.
+ * Finds the objects whose data a codec has dropped, because it was in getters, private fields, internal slots or
+ * the named properties of an array.
  *
  * It compares a value with its decoded copy, so a codec that preserves a class is not reported. It calls no getter.
  */
 
 /** The most objects that are examined, outermost first. */
-const OBJECTS_MAX = 10_000;
+export const OBJECTS_MAX = 10_000;
 
 /** The use of a private field, but not the call of a private method. Only a class's source shows that it has one. */
 const PRIVATE_FIELD = /\bthis\.#[\w$]+(?![\w$(])/;
@@ -17,7 +18,8 @@ export function emptiedClasses(value: unknown, decoded: unknown): Set<string> {
   for (const [original, copy] of pairs) {
     const isRevived = !Array.isArray(copy) && prototypesOf(copy).length > 0;
     if (isRevived || "toJSON" in original) continue;
-    if (!Array.isArray(original) && hasLostData(original, copy)) names.add(classNameOf(original));
+    if (Array.isArray(original) ? hasLostProperty(original, copy) : hasLostData(original, copy))
+      names.add(classNameOf(original));
     for (const [key, part] of Object.entries(copy)) {
       const own = isObject(part) ? ownValue(original, key) : undefined;
       if (isObject(own) && pairs.length < OBJECTS_MAX) pairs.push([own, part as object]);
@@ -26,22 +28,19 @@ export function emptiedClasses(value: unknown, decoded: unknown): Set<string> {
   return names;
 }
 
-/** Returns the class of the first instance near the top of `value`. It is cheap enough for every job's result. */
-export function firstClassIn(value: unknown, depth = 3): string | undefined {
-  if (!isObject(value) || depth < 0 || "toJSON" in value) return undefined;
-  if (Array.isArray(value)) return firstClassIn(value[0], depth - 1);
-  if (Reflect.getPrototypeOf(value) !== Object.prototype && prototypesOf(value).length > 0) return classNameOf(value);
-  for (const key in value) {
-    const found = firstClassIn(ownValue(value, key), depth - 1);
-    if (found !== undefined) return found;
-  }
-  return undefined;
+/**
+ * Database clients put the number of changed rows on their array of rows. A subclass may hide it from `Object.keys`.
+ */
+function hasLostProperty(array: readonly unknown[], copy: object): boolean {
+  const keys = prototypesOf(array).length > 1 ? Object.getOwnPropertyNames(array) : Object.keys(array);
+  // Indexes come first.
+  return keys.slice(array.length).some((key) => !Object.hasOwn(copy, key));
 }
 
 function hasLostData(original: object, copy: object): boolean {
   const prototypes = prototypesOf(original);
   if (original instanceof Error && !("message" in copy)) return true;
-  if (prototypes.length > 0 && (Object.keys(copy).length === 0 || prototypes.some(hasPrivateFields))) return true;
+  if (prototypes.some(hasPrivateFields) || (Object.keys(copy).length === 0 && prototypes.some(hasMethods))) return true;
   return [original, ...prototypes].some((owner) =>
     Object.getOwnPropertyNames(owner).some((key) => {
       const property = key in copy ? undefined : Object.getOwnPropertyDescriptor(owner, key);
@@ -49,6 +48,11 @@ function hasLostData(original: object, copy: object): boolean {
       return property?.get !== undefined && !(owner === original && property.enumerable);
     }),
   );
+}
+
+/** Without methods, nothing could read hidden data, so an instance without fields is simply empty. */
+function hasMethods(prototype: object): boolean {
+  return Reflect.ownKeys(prototype).some((key) => key !== "constructor");
 }
 
 function hasPrivateFields(prototype: object): boolean {
@@ -63,9 +67,10 @@ function prototypesOf(object: object): object[] {
   return chain.slice(0, -1);
 }
 
+/** Iterators have no constructor, but a tag such as `Generator`. */
 function classNameOf(object: object): string {
   const maker = ownValue(prototypesOf(object)[0] ?? {}, "constructor");
-  return (typeof maker === "function" && maker.name) || "Object";
+  return (typeof maker === "function" && maker.name) || Object.prototype.toString.call(object).slice(8, -1);
 }
 
 function ownValue(object: object, key: string): unknown {

@@ -3,7 +3,8 @@
  *
  * Functions, symbols, `Map`, `Set`, errors, regular expressions, promises, binary data, non-finite numbers and a
  * top-level `undefined` would otherwise surface only in the handler. Results may contain errors, regular expressions
- * and promises, because rerunning finished work would be worse. Nested `undefined` and `toJSON` behave as in JSON.
+ * and promises, because rerunning finished work would be worse. A message may contain the first two. Nested `undefined`
+ * and `toJSON` behave as in JSON.
  */
 
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
@@ -12,18 +13,20 @@ import { quote } from "../../protocol/quote.ts";
 import { bufferBytes } from "./buffer-bytes.ts";
 import { isInternalProperty } from "./internal-property.ts";
 
+/** A `result` is what a handler or step has produced. A `message` is any other value that a workflow receives. */
+export type ValueKind = "data" | "result" | "message";
+
 /**
  * Encodes `data` as a JSON byte string.
  *
  * @param bytesMax the maximum encoded size.
- * @param isResult whether this is a handler result, which may contain errors, regular expressions and promises.
- * It leaves out each {@link isInternalProperty internal property}.
+ * @param kind what `data` is. A result or message leaves out each {@link isInternalProperty internal property}.
  * @throws EchoMQError `invalid_payload` for BigInt, cycles, a top-level `undefined`, throwing getters, and (with their
  * path) values that JSON would lose: functions, symbols, `Map`, `Set`, errors, promises, bytes, `NaN` and `Infinity`.
  * `payload_too_large` with the size and the limit.
  */
-export function encodePayload(data: unknown, bytesMax: number, isResult = false): Bytes {
-  const text = jsonOf(data, isResult ? RESULT : PAYLOAD, bytesMax);
+export function encodePayload(data: unknown, bytesMax: number, kind: ValueKind = "data"): Bytes {
+  const text = jsonOf(data, kind === "data" ? PAYLOAD : kind === "result" ? RESULT : MESSAGE, bytesMax);
   // The string length is a lower bound on the byte count, so check it before encoding.
   assertPayloadSize(text.length, bytesMax);
   const payload = bytesOf(text);
@@ -73,7 +76,7 @@ function jsonOf(data: unknown, rules: Rules, bytesMax: number): string {
     assertPayloadSize(2 * (bufferBytes(data) || 0), bytesMax);
     text = JSON.stringify(data);
     // Serialization succeeded, so there are no cycles.
-    if (text !== undefined && firstChanged(data, rules.omitsInternals ? COPY : rules) !== undefined) {
+    if (text !== undefined && firstChanged(data, rules.firstPass ?? rules) !== undefined) {
       rejectChanged(data, "data", rules);
       // All that JSON would change is in internal properties. A replacer is slow, so only such a result gets one.
       text = JSON.stringify(data, omitInternal);
@@ -108,11 +111,9 @@ function rejectChanged(value: unknown, path: string, rules: Rules): void {
   const at = `${path}${changed.path}`;
   const bad = changed.value;
   const what = typeof bad === "object" ? Object.prototype.toString.call(bad).slice(8, -1) : quote(bad);
-  throw new EchoMQError(
-    "invalid_payload",
-    `${at} is ${what}, which JSON would drop or change: write it as plain data, or set a codec on the queue`,
-    { details: { path: at } },
-  );
+  const advice = bad instanceof Promise ? "await it" : "write it as plain data, or set a codec on the queue";
+  const message = `${at} is ${what}, which JSON would drop or change: ${advice}`;
+  throw new EchoMQError("invalid_payload", message, { details: { path: at } });
 }
 
 /** Builds the path while unwinding, because nearly all payloads are valid. */
@@ -155,12 +156,15 @@ const LOST: readonly ObjectType[] = [Map, Set, WeakMap, WeakSet, ArrayBuffer];
 interface Rules {
   readonly rejected: readonly ObjectType[];
   readonly omitsInternals: boolean;
+  /** Stricter rules that also find internal properties. A value that passes them needs no second look. */
+  readonly firstPass?: Rules;
 }
 
 /** A payload also must not hold the types that serialize to `{}`. */
 const PAYLOAD: Rules = { rejected: [...LOST, Promise, Error, RegExp], omitsInternals: false };
 const COPY: Rules = { rejected: LOST, omitsInternals: false };
-const RESULT: Rules = { rejected: LOST, omitsInternals: true };
+const RESULT: Rules = { rejected: LOST, omitsInternals: true, firstPass: COPY };
+const MESSAGE: Rules = { rejected: [...LOST, Promise], omitsInternals: true, firstPass: PAYLOAD };
 
 function isOneOf(value: object, types: readonly ObjectType[]): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);

@@ -5,12 +5,14 @@
  * (payload-header.ts), so plain and encoded payloads can share a queue.
  */
 
+import type { Logger } from "../../core/engine/ports.ts";
 import { PAYLOAD_BYTES_MAX, PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { isThenable } from "../../core/support/thenable.ts";
 import { arrayOf, type Bytes, bytesFrom, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { assertPayloadSize, decodePayload, encodePayload, throughJson } from "./json-codec.ts";
+import { EmptiedValues } from "./emptied-values.ts";
+import { assertPayloadSize, decodePayload, encodePayload, throughJson, type ValueKind } from "./json-codec.ts";
 import { HEADER_FIRST, HEADER_MARK, headerOf, readHeader } from "./payload-header.ts";
 
 /** Converts job data to and from bytes. */
@@ -106,9 +108,14 @@ export class PayloadCodec {
   readonly #plain: Codec;
   readonly #codecs: ReadonlyMap<string, Codec>;
   readonly #layers: ReadonlyMap<string, Layer>;
+  readonly #emptied: EmptiedValues | undefined;
 
-  /** @throws EchoMQError `invalid_option` for an invalid codec or a duplicate name. */
-  constructor(option?: CodecOption) {
+  /**
+   * @param logger is warned of class instances that lose their contents, except in results.
+   * @throws EchoMQError `invalid_option` for an invalid codec or a duplicate name.
+   */
+  constructor(option?: CodecOption, logger?: Logger) {
+    this.#emptied = logger && new EmptiedValues(logger);
     const list =
       option === undefined ? [json] : Array.isArray(option) ? (option as readonly Codec[]) : [option as Codec];
     for (const codec of list) assertCodec(codec);
@@ -128,7 +135,35 @@ export class PayloadCodec {
    * @throws EchoMQError `invalid_payload`, `payload_too_large`. Async codecs reject instead.
    */
   encode(data: unknown, bytesMax: number): Bytes | Promise<Bytes> {
-    return this.isPlain ? encodePayload(data, bytesMax) : this.#encodeBy(this.#writer, data, bytesMax);
+    const payload = this.isPlain ? encodePayload(data, bytesMax) : this.#encodeBy(this.#writer, data, bytesMax, "data");
+    if (this.#emptied?.needsCheck(data) === true) this.#check(data, payload, "A job's data");
+    return payload;
+  }
+
+  /** Encodes a job's progress, which is always JSON. Throws like {@link encode}. */
+  encodeProgress(progress: unknown, bytesMax: number): Bytes {
+    const payload = encodePayload(progress, bytesMax);
+    if (this.#emptied?.needsCheck(progress) === true)
+      this.#emptied.check(progress, () => decodePayload(payload), { subject: "A job's progress holds" });
+    return payload;
+  }
+
+  /**
+   * Encodes like {@link encodeResult}, but rejects a promise, because the caller can still await it.
+   *
+   * @param what names the value in a warning.
+   */
+  encodeMessage(value: unknown, bytesMax: number, what = "A message"): Bytes | Promise<Bytes> {
+    const payload = this.encodeResult(value, bytesMax, "message");
+    if (this.#emptied?.needsCheck(value) === true) this.#check(value, payload, what);
+    return payload;
+  }
+
+  /** Encodes a chunk of a job's output like {@link encodeResult}. */
+  encodeChunk(chunk: unknown, bytesMax: number): Bytes | Promise<Bytes> {
+    const payload = this.encodeResult(chunk, bytesMax);
+    if (this.#emptied?.needsCheck(chunk) === true) this.#check(chunk, payload, "A job's output");
+    return payload;
   }
 
   /** Whether it writes JSON, with or without layers. */
@@ -151,15 +186,15 @@ export class PayloadCodec {
   }
 
   /**
-   * Encodes a result or a message like a payload, except that the `bytes` codec falls back to JSON for other values.
+   * Encodes a result like a payload, except that the `bytes` codec falls back to JSON for other values.
    * The encoding is never one that {@link meansNothing}.
    */
-  encodeResult(result: unknown, bytesMax: number): Bytes | Promise<Bytes> {
-    if (this.isPlain) return encodePayload(result, bytesMax, true);
+  encodeResult(result: unknown, bytesMax: number, kind: ValueKind = "result"): Bytes | Promise<Bytes> {
+    if (this.isPlain) return encodePayload(result, bytesMax, kind);
     const isForeign = this.#writer.name === bytes.name && !(result instanceof Uint8Array);
     const codec = isForeign ? { ...json, layers: layersOf(this.#writer) } : this.#writer;
     const distinct = (encoded: Bytes) => (meansNothing(encoded) ? headerOf(codec.name) + encoded : encoded);
-    const encoded = this.#encodeBy(codec, result, bytesMax, true);
+    const encoded = this.#encodeBy(codec, result, bytesMax, kind);
     return typeof encoded === "string" ? distinct(encoded) : encoded.then(distinct);
   }
 
@@ -193,12 +228,16 @@ export class PayloadCodec {
     return result === "" && this.#plain !== bytes ? undefined : this.decode(result, bytesMax);
   }
 
-  #encodeBy(codec: Codec, data: unknown, bytesMax: number, isResult = false): Bytes | Promise<Bytes> {
+  #check(value: unknown, payload: Bytes | Promise<Bytes>, what: string): void {
+    const readBack = async () => await this.decode(await payload, PAYLOAD_BYTES_MAX);
+    this.#emptied?.check(value, readBack, { subject: `${what} holds` });
+  }
+
+  #encodeBy(codec: Codec, data: unknown, bytesMax: number, kind: ValueKind): Bytes | Promise<Bytes> {
     let encoded: unknown;
     try {
       // The JSON codec is given the limit, so that it can reject a large `Buffer` before expanding it.
-      encoded =
-        codec.name === json.name ? arrayOf(encodePayload(data, rawLimit(bytesMax), isResult)) : codec.encode(data);
+      encoded = codec.name === json.name ? arrayOf(encodePayload(data, rawLimit(bytesMax), kind)) : codec.encode(data);
     } catch (cause) {
       throw codecFault(codec, "encode", cause);
     }

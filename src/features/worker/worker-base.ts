@@ -10,13 +10,13 @@ import { RetentionPolicy } from "../command/retention-policy.ts";
 import type { AddedFlowJob } from "../flow/add/flow-writer.ts";
 import type { Definition } from "../job/definition.ts";
 import { schemasForWrites } from "../job/job-schema.ts";
+import { EmptiedValues } from "../payload/emptied-values.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
 import { StatsRecorder } from "../stats/stats-recorder.ts";
 import { WorkerCommands } from "./attempt/worker-commands.ts";
 import type { HandlerTable } from "./handler/handler-table.ts";
 import type { WorkerReporter } from "./reporting/worker-reporter.ts";
 import type { WorkerSettings } from "./settings/worker-settings.ts";
-import { EmptiedResults } from "./settlement/emptied-results.ts";
 
 /** What a worker gives to its parts. */
 export interface WorkerBaseOptions {
@@ -51,7 +51,7 @@ export interface WorkerBase extends WorkerBaseOptions {
   readonly actions: WorkerCommands;
   readonly stats: StatsRecorder;
   readonly mistakes: MistakeLog;
-  readonly emptied: EmptiedResults;
+  readonly emptied: EmptiedValues;
 }
 
 /** Builds them. */
@@ -72,6 +72,6 @@ export function createBase(options: WorkerBaseOptions): WorkerBase {
     actions: new WorkerCommands(engine, queue, { codec, payloadBytesMax, schemas, logger }),
     stats: new StatsRecorder(engine, keys.base, logger),
     mistakes: new MistakeLog(logger, reporter.subject, settings.silencedWarnings),
-    emptied: new EmptiedResults(logger),
+    emptied: new EmptiedValues(logger),
   };
 }

@@ -7,7 +7,6 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { errorBytes } from "../../../core/support/error-text.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
-import { within } from "../../../core/support/with-deadline.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { rereadChildren } from "../../flow/read/flow-children.ts";
@@ -15,16 +14,13 @@ import { readLinks } from "../../flow/read/flow-parents.ts";
 import { isStepChild } from "../../flow/read/step-child.ts";
 import { RESULT_PART } from "../../output/output-entry.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
-import { emptiedClasses } from "../../payload/emptied-classes.ts";
+import type { EmptiedValues } from "../../payload/emptied-values.ts";
 import { DROPPED_RESULT } from "../../payload/payload-codec.ts";
+import { unthrownProblem } from "../../retry/control-error.ts";
 import type { Attempt, PendingOutput } from "../attempt/attempt.ts";
 import type { HandlerCalls } from "../calls/handler-calls.ts";
 import type { WorkerSettings } from "../settings/worker-settings.ts";
-import type { EmptiedResults } from "./emptied-results.ts";
 import { withinTimeout } from "./within-timeout.ts";
-
-/** How long a completion waits for the check of its result. */
-const CHECK_MS_MAX = 1000;
 
 /** Dependencies of {@link encodeResult}. */
 export interface ResultSource {
@@ -32,7 +28,7 @@ export interface ResultSource {
   readonly queue: string;
   readonly settings: WorkerSettings;
   readonly calls: HandlerCalls;
-  readonly emptied: EmptiedResults;
+  readonly emptied: EmptiedValues;
   readonly log: ThrottledLog;
   readonly outputOf: (attempt: Attempt) => PendingOutput;
 }
@@ -45,38 +41,28 @@ export function encodeResult(
 ): Bytes | Promise<Bytes | undefined> {
   const { codec, resultBytesMax } = source.settings;
   let first: Bytes | Promise<Bytes>;
-  let needsCheck = false;
   try {
     first = codec.encodeResult(value, resultBytesMax);
-    needsCheck = source.emptied.needsCheck(attempt.claimed.name, value);
   } catch (error) {
     first = Promise.resolve().then(() => {
       throw error;
     });
   }
   const encoded = typeof first === "string" ? first : finishEncoding(source, attempt, value, first);
-  return needsCheck ? warnIfEmptied(source, attempt, value, encoded) : encoded;
+  if (source.emptied.needsCheck(value)) warnIfEmptied(source, attempt, value, encoded);
+  return encoded;
 }
 
-/** The result of a `step.call` is a step's result too, but only the child's worker can see what it has lost. */
-async function warnIfEmptied(
-  source: ResultSource,
-  attempt: Attempt,
+function warnIfEmptied(
+  { settings, emptied }: ResultSource,
+  { id }: Attempt,
   value: unknown,
   encoded: Bytes | Promise<Bytes | undefined>,
-): Promise<Bytes | undefined> {
-  const { engine, settings, emptied } = source;
-  const bytes = await encoded;
-  if (bytes === undefined) return bytes;
-  const check = async (): Promise<void> => {
-    const classes = emptiedClasses(value, await settings.codec.decodeResult(bytes, settings.resultBytesMax));
-    if (classes.size === 0 || !(await isCalledByStep(source, attempt))) return;
-    for (const className of classes) emptied.report({ id: attempt.id, className });
-  };
-  // A failed check must not cost the job its result.
-  const checking = check().catch(() => {});
-  await within(engine.ports.clock, checking, CHECK_MS_MAX);
-  return bytes;
+): void {
+  // That mistake has a warning of its own.
+  if (unthrownProblem(value) !== undefined) return;
+  const readBack = async () => await settings.codec.decodeResult((await encoded) ?? "", settings.resultBytesMax);
+  emptied.check(value, readBack, { subject: `Job ${id} returned`, fields: { id } });
 }
 
 async function finishEncoding(

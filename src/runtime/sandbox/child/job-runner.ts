@@ -3,6 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { isMainThread } from "node:worker_threads";
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
+import { EmptiedValues } from "../../../features/payload/emptied-values.ts";
 import { unthrownProblem } from "../../../features/retry/control-error.ts";
 import { hasUnfinishedWork } from "../../../features/retry/unfinished-work.ts";
 import type { Ending } from "../../../features/steps/state/step-call.ts";
@@ -22,6 +23,9 @@ import { applyToJson } from "./apply-to-json.ts";
 import { remoteJob } from "./remote-job.ts";
 import { WorkerCalls } from "./worker-calls.ts";
 
+/** The calls that store a handler's value. A step checks its own result. */
+const STORING_METHODS = new Set(["updateData", "updateProgress", "restart", "sendOut", "addChild", "add", "write"]);
+
 /** Handles the worker's messages once the module has loaded. */
 export class JobRunner {
   readonly #handlers: HandlerTable;
@@ -32,6 +36,8 @@ export class JobRunner {
   readonly #origin = new AsyncLocalStorage<number>();
   readonly #workflowNames = new Set<string>();
   readonly #mismatches = new KnownMismatches();
+  /** The worker gets clones, in which it cannot see what an instance has lost. */
+  readonly #emptied = new EmptiedValues(this.#ports.logger);
   #latestRun = 0;
   #context: JobContext | undefined;
   #attempt: Attempt | undefined;
@@ -113,6 +119,7 @@ export class JobRunner {
     try {
       const value = writesJson ? applyToJson(outcome.value, true) : outcome.value;
       this.#send({ emq: "done", isOversized, ...outcome, value });
+      this.#warnIfEmptied(outcome.value, value);
     } catch (cause) {
       const error = unsendable(cause);
       // Finished work must not run again because of its result.
@@ -125,10 +132,17 @@ export class JobRunner {
     const isJson = this.#settings.writesJson || call.method === "updateProgress";
     const isResult = call.method === "encode" || call.method === "write";
     try {
-      this.#send(isJson ? { ...call, args: call.args.map((arg) => applyToJson(arg, isResult)) } : call);
+      const args = isJson ? call.args.map((arg) => applyToJson(arg, isResult)) : call.args;
+      this.#send({ ...call, args });
+      if (STORING_METHODS.has(call.method)) this.#warnIfEmptied(call.args, args);
     } catch (cause) {
       throw unsendable(cause);
     }
+  }
+
+  #warnIfEmptied(value: unknown, sent: unknown): void {
+    if (!this.#emptied.needsCheck(value)) return;
+    this.#emptied.check(value, () => structuredClone(sent), { subject: "A value that leaves the sandbox holds" });
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { withCodecRetries } from "../../../../src/features/payload/codec-retries.ts";
-import { emptiedClasses, firstClassIn } from "../../../../src/features/payload/emptied-classes.ts";
+import { emptiedClasses } from "../../../../src/features/payload/emptied-classes.ts";
 import { bytes, json, type Layer, meansNothing, PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
@@ -94,17 +94,9 @@ it.each<[string, unknown, string[]]>([
   ["an error with a code", Object.assign(new TypeError("No"), { code: 5 }), ["TypeError"]],
   ["toJSON", Object.assign(new Secret(), { toJSON: () => ({}) }), []],
   ["an own getter without a value", Object.defineProperty({}, "a", { enumerable: true, get: () => undefined }), []],
+  ["a count on a plain array", Object.assign([], { count: 0 }), ["Array"]],
   ["a hidden getter", Object.defineProperty({}, "a", { get: () => 1 }), ["Object"]],
 ])("finds what JSON empties in a value with %s, unless a codec revives it", (_, value, names) => {
   expect([...emptiedClasses(value, JSON.parse(JSON.stringify(value)))]).toEqual(names);
   expect([...emptiedClasses(value, new Point())]).toEqual([]);
-});
-
-it("looks three levels into a result for an instance", () => {
-  const near = { at: new Date(0), rows: [{ point: new Point() }] };
-  expect([near, [near], Object.create(null)].map((value) => firstClassIn(value))).toEqual([
-    "Point",
-    undefined,
-    undefined,
-  ]);
 });

@@ -72,8 +72,8 @@ describe("encodePayload", () => {
 
   it("lets a result contain errors in their JSON form, but no other unsupported value", async () => {
     const settled = [{ status: "rejected", reason: new Error("no such card") }, { pattern: /x/ }];
-    expect(encodePayload(settled, 1000, true)).toBe('[{"status":"rejected","reason":{}},{"pattern":{}}]');
-    expect((await errorOf(() => encodePayload(new Map(), 1000, true))).code).toBe("invalid_payload");
+    expect(encodePayload(settled, 1000, "result")).toBe('[{"status":"rejected","reason":{}},{"pattern":{}}]');
+    expect((await errorOf(() => encodePayload(new Map(), 1000, "result"))).code).toBe("invalid_payload");
   });
 
   it("names the location of a value that JSON would drop", async () => {

@@ -28,6 +28,15 @@ it.each([0, 40_000])("the workflow goes on with the result, after %d bytes of ot
   expect([done, (await read(id)).blocked]).toEqual([["charge", "P7"], undefined]);
 });
 
+it("a result that was not awaited is refused, and the step stays blocked", async () => {
+  const { queue, place, read } = blockingWorld(order);
+  const id = await place();
+  for (const result of [Promise.resolve({ id: "p7" }), { id: Promise.resolve("p7") }]) {
+    await expect(queue.completeStep(id, "ship", result)).rejects.toMatchObject(refusal("invalid_payload", "await it"));
+  }
+  expect((await read(id)).blocked).toMatchObject({ expected: "ship" });
+});
+
 it("a watcher sees the step end", async () => {
   const { queue, place, after } = blockingWorld(chargeAndShip);
   const id = await place();

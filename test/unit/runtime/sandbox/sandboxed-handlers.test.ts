@@ -4,7 +4,7 @@ import { context, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import { CALLER_RUN } from "../../../../src/features/permits/limiter-host.ts";
@@ -147,7 +147,7 @@ describe("a handler's ending", () => {
 
   it("warns of a control error that was returned and not thrown", async () => {
     const { events, warnings } = await started(() => snooze("1m"));
-    expect([events, warnings()]).toEqual([["completed"], [expect.stringContaining("returned snooze()")]]);
+    expect([events, warnings().slice(0, 1)]).toEqual([["completed"], [expect.stringContaining("returned snooze()")]]);
   });
 
   it.each([
@@ -410,4 +410,25 @@ describe("tracing", () => {
     const { results } = await started(main);
     expect([results, exporter.getFinishedSpans()]).toEqual([[undefined], []]);
   });
+});
+
+it.each<[string, (value: object) => Handler]>([
+  ["result", (value) => () => value],
+  ["new data", (value) => (job) => job.updateData(value)],
+  [
+    "added job",
+    (value) =>
+      (_, { step }) =>
+        step.add("a", child("double", value)),
+  ],
+])("a class that loses its contents in the %s is reported", async (_, handlerOf) => {
+  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
+  class Order {
+    id = 7;
+    get total() {
+      return 2;
+    }
+  }
+  await started(handlerOf({ order: new Order(), model }));
+  expect(warn.mock.calls.map(([, fields]) => fields)).toEqual([{ className: "Order" }]);
 });

@@ -1,0 +1,140 @@
+/** Wherever a value is stored, a class that loses its contents is reported, and a forgotten `await` is refused. */
+
+import { describe, expect, it, onTestFinished } from "vitest";
+import { type Codec, defineQueue, FlowProducer, type Handler, type Queue } from "../../../../src/index.ts";
+import { json, withCompression } from "../../../../src/integrations/codec/index.ts";
+import { Outbox } from "../../../../src/integrations/outbox/index.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
+
+/** The shape of what postgres.js returns. */
+class Result extends Array<unknown> {
+  constructor(...rows: object[]) {
+    super();
+    this.push(...rows);
+    Object.defineProperty(this, "count", { value: rows.length });
+  }
+}
+class List extends Array {}
+class Filter {
+  declare name?: string;
+}
+
+const form = () => ({ request: [{}, { body: { parts: { form: new URLSearchParams("to=ada") } } }] });
+
+function setup(handler: Handler = () => {}, options: { codec?: Codec } = {}) {
+  const world = createTestWorld();
+  onTestFinished(() => world.close());
+  world.worker("q", { main: handler, other() {} }, options);
+  const reported = async () => {
+    await world.drain();
+    return world.logger.messages("warn").flatMap((text) => /an instance of "(.*)"/.exec(text)?.[1] ?? []);
+  };
+  return { world, queue: world.queue("q", options), reported };
+}
+
+describe.each<[string, unknown, string[]]>([
+  ["FormData", new FormData(), ["FormData"]],
+  ["URLSearchParams", new URLSearchParams("a=1"), ["URLSearchParams"]],
+  ["a Response and Headers", [new Response("a"), new Headers({ a: "1" })], ["Response", "Headers"]],
+  ["an iterator", new Map([[1, 2]]).keys(), ["Map Iterator"]],
+  ["a generator", (function* () {})(), ["Generator"]],
+  ["a count without rows", new Result(), ["Result"]],
+  ["a count beside rows", new Result({ id: 1 }), ["Result"]],
+  ["copied rows", [...new Result({ id: 1 })], []],
+  ["classes that lose nothing", [new List(), new Filter(), new Date(0), new URL("https://example.com")], []],
+])("%s", (_, value, classes) => {
+  it("in a job's data is reported once, if it loses anything", async () => {
+    const { queue, reported } = setup();
+    for (const data of [{ value }, [value]]) await queue.add("main", data);
+    expect(await reported()).toEqual(classes);
+  });
+
+  it.each<[string, Handler]>([
+    ["step", (_job, { step }) => step.run("a", () => value)],
+    ["job", () => value],
+  ])("in the result of a %s likewise", async (_, handler) => {
+    const { queue, reported } = setup(handler);
+    await queue.addBulk([{ name: "main" }, { name: "main" }]);
+    expect(await reported()).toEqual(classes);
+  });
+});
+
+const waits: Handler = (_job, { step }) => step.wait("paid");
+
+it.each<[string, (queue: Queue, id: string) => Promise<unknown>]>([
+  ["addBulk", (queue) => queue.addBulk([{ name: "other", data: form() }])],
+  ["a scheduler", (queue) => queue.upsertJobScheduler("s", { every: "1h" }, { name: "other", data: form() })],
+  ["updateData", (queue, id) => queue.updateData(id, form())],
+  ["updateProgress", (queue, id) => queue.updateProgress(id, form())],
+  ["send", (queue, id) => queue.send(id, "paid", form())],
+  ["sendToJobs", (queue) => queue.sendToJobs({ name: "main" }, "paid", form(), { key: "k" })],
+])("%s reports a nested instance", async (_, store) => {
+  const { queue, reported } = setup(waits);
+  const { id } = await queue.add("main", {});
+  expect(await reported()).toEqual([]);
+  await store(queue, id);
+  expect(await reported()).toEqual(["URLSearchParams"]);
+});
+
+const other = () => ({ queueName: "q", name: "other", data: form() });
+
+it.each<[string, Handler]>([
+  ["a job's result", form],
+  ["job.updateData", (job) => job.updateData(form())],
+  ["progress", (_job, { progress }) => progress(form())],
+  ["output", (_job, { output }) => output(form())],
+  ["step.add", (_job, { step }) => step.add("a", other())],
+  ["step.call", (_job, { step }) => step.call("a", other())],
+  ["step.restart", (job, { step }) => ("request" in (job.data as object) ? undefined : step.restart(form()))],
+  ["step.send", (job, { step }) => step.send("a", "q", job.id, "paid", form())],
+])("%s reports a nested instance", async (_, handler) => {
+  const { queue, reported } = setup(handler);
+  await queue.add("main", {});
+  expect(await reported()).toEqual(["URLSearchParams"]);
+});
+
+it("a flow and the outbox report it, also for a definition", async () => {
+  const { world, reported } = setup();
+  const mail = defineQueue("mail", { jobs: { send: {} } });
+  world.worker(mail, mail.handlers({ send() {} }));
+  await using flows = new FlowProducer({ connection: world.connection });
+  await flows.add(other());
+  await flows.add(mail.job("send", form()));
+  await new Outbox(mail, { logger: world.logger }).add({ query: async () => ({ rows: [] }) }, "send", form());
+  expect(await reported()).toEqual(["URLSearchParams", "URLSearchParams", "URLSearchParams"]);
+});
+
+const textCodec = (revive: (key: string, value: unknown) => unknown): Codec => ({
+  name: "own",
+  encode: async (data) => JSON.stringify(data),
+  decode: async (bytes) => JSON.parse(new TextDecoder().decode(bytes), revive) as unknown,
+});
+
+it.each([
+  ["compresses", withCompression(json), ["URLSearchParams"]],
+  ["drops it", textCodec((_, value) => value), ["URLSearchParams"]],
+  ["restores it", textCodec((key, value) => (key === "form" ? new URLSearchParams() : value)), []],
+])("what is reported follows a codec that %s", async (_, codec, classes) => {
+  const { queue, reported } = setup(undefined, { codec });
+  await queue.add("main", form());
+  expect(await reported()).toEqual(classes);
+});
+
+it("a codec may accept a cycle", async () => {
+  const { queue, reported } = setup(undefined, { codec: { name: "own", encode: () => "a", decode: () => ({}) } });
+  const cycle: object[] = [];
+  cycle.push(cycle, cycle, cycle);
+  expect((await queue.add("main", cycle)).outcome).toBe("added");
+  expect(await reported()).toEqual([]);
+});
+
+it.each([Promise.resolve(1), { invoice: Promise.resolve(1) }])(
+  "a message must not hold a promise: %o",
+  async (data) => {
+    const { queue } = setup(waits);
+    const { id } = await queue.add("main", {});
+    const refusal = { code: "invalid_payload", message: expect.stringContaining("await it") as unknown };
+    await expect(queue.send(id, "paid", data)).rejects.toMatchObject(refusal);
+    await expect(queue.sendToJobs({ name: "main" }, "paid", data, { key: "k" })).rejects.toMatchObject(refusal);
+  },
+);
