@@ -40,7 +40,7 @@ export const PAGE_CHECKS: readonly SampleCheck[] = [
     claim: "an approved order is charged and shipped once",
     async scenario(tools) {
       const { expectShipped, ...fakes } = orderProviders(tools);
-      await tools.run(before("const queue", codeOf(tools.path, "new Worker(")), fakes);
+      await tools.run(before("const queue", codeOf(tools.path, "step.run(")), fakes);
       await placeOrder(tools, "approve");
       expectShipped();
     },
@@ -50,7 +50,7 @@ export const PAGE_CHECKS: readonly SampleCheck[] = [
     claim: "an order without approval is refunded",
     async scenario(tools) {
       const { charges, parcels } = orderProviders(tools);
-      await tools.run(before("const queue", codeOf(tools.path, "new Worker(")), { charges, parcels });
+      await tools.run(before("const queue", codeOf(tools.path, "step.run(")), { charges, parcels });
       await tools.world.queue("shop").add("order", { tenant: "acme", item: "lamp" });
       await tools.world.drain();
       expect(charges.size).toBe(1);
