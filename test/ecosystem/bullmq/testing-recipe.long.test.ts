@@ -1,0 +1,122 @@
+/** docs/recipes/testing-bullmq.md, from its own text, in the real test runners and with the built package. */
+
+import { execFile } from "node:child_process";
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { build } from "rolldown";
+import { beforeAll, expect, it } from "vitest";
+import { readJson, readText, root } from "../../project/tidy/repository.ts";
+import { installPackages } from "../../support/install-packages.ts";
+import { suiteFolder } from "../../support/temp-folder.ts";
+
+const PACKAGES = join(import.meta.dirname, "../testing/packages");
+const JEST = [join(PACKAGES, "node_modules/jest/bin/jest.js"), "--no-watchman", "--transform={}"];
+const TIMEOUT = "--testTimeout=60000";
+
+/** What the page promises besides its own two tests. These follow them in their file, and share their worker. */
+const MORE_TESTS = `
+function sendTimes() {
+  const [start, seconds] = [Date.now(), []];
+  vi.spyOn(mailer, "send").mockImplementation(async () => void seconds.push(Math.floor((Date.now() - start) / 1000)));
+  return seconds;
+}
+
+test("a scheduler", async () => {
+  const seconds = sendTimes();
+  await queue.upsertJobScheduler("digest", { every: 60_000 });
+  await advance(150);
+  expect(seconds).toEqual([0, 60, 120]);
+});
+
+test("a rate limit", async () => {
+  const seconds = sendTimes();
+  await queue.setGlobalRateLimit(2, 10_000);
+  await queue.addBulk(Array(5).fill({ name: "now", data: {} }));
+  await advance(30);
+  expect(seconds).toEqual([0, 0, 10, 10, 20]);
+});
+
+test("many jobs at once", async () => {
+  const seconds = sendTimes();
+  await queue.addBulk(Array(50).fill({ name: "now", data: {} }));
+  await advance(0);
+  expect(seconds).toHaveLength(50);
+});
+
+test("a stalled job", async () => {
+  const seconds = sendTimes();
+  await worker.pause();
+  await queue.add("now", {});
+  const crashing = new worker.constructor("mail", null, { connection: {}, autorun: false });
+  expect(await crashing.getNextJob("token")).toBeDefined();
+  await crashing.close();
+  await worker.resume();
+  await advance(29);
+  expect(seconds).toEqual([]);
+  await advance(62);
+  expect(seconds).toHaveLength(1);
+});
+
+test("a delay of days", async () => {
+  const seconds = sendTimes();
+  const job = await queue.add("later", {}, { delay: 3 * 86_400_000 });
+  expect(job.delay).toBe(3 * 86_400_000);
+  await job.promote();
+  await advance(1);
+  expect(seconds).toEqual([0]);
+});`;
+
+const FILES = [...readText("docs/recipes/testing-bullmq.md").matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms)].map(
+  ([, name = "", code = ""]) => ({ name, code: name === "mail.test.js" ? code + MORE_TESTS : code }),
+);
+
+const parent = suiteFolder();
+
+beforeAll(() => {
+  installPackages(PACKAGES);
+  // Vitest would compile a linked package as if it were the project's own code.
+  for (const part of ["dist", "package.json"])
+    cpSync(join(root, part), join(parent, "node_modules/echomq", part), { recursive: true });
+  const { dependencies } = readJson("package.json") as { dependencies: object };
+  for (const name of ["bullmq", "vitest", ...Object.keys(dependencies)]) {
+    mkdirSync(dirname(join(parent, "node_modules", name)), { recursive: true });
+    symlinkSync(join(root, "node_modules", name), join(parent, "node_modules", name));
+  }
+}, 600_000);
+
+function project(name: string, type: string, edit = (code: string) => code): string {
+  const folder = join(parent, name);
+  mkdirSync(folder);
+  writeFileSync(join(folder, "package.json"), JSON.stringify({ type }));
+  for (const file of FILES) writeFileSync(join(folder, file.name), edit(file.code));
+  return folder;
+}
+
+const forJest = (code: string) => code.replaceAll('"vitest"', '"@jest/globals"').replaceAll(/\bvi\b/g, "jest");
+
+async function outputOf(cwd: string, args: readonly string[]): Promise<string> {
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd, env: { NO_COLOR: "1" } });
+  return stdout + stderr;
+}
+
+const ALL_PASS = /Tests:? +7 passed/;
+
+it("passes in Vitest", { timeout: 300_000 }, async () => {
+  const args = [join(root, "node_modules/vitest/vitest.mjs"), "run", TIMEOUT];
+  expect(await outputOf(project("vitest", "module"), args)).toMatch(ALL_PASS);
+});
+
+it("passes in Jest's ES module mode", { timeout: 300_000 }, async () => {
+  const args = ["--experimental-vm-modules", ...JEST, TIMEOUT];
+  expect(await outputOf(project("jest-modules", "module", forJest), args)).toMatch(ALL_PASS);
+});
+
+it("passes in Jest when its imports are compiled to require", { timeout: 300_000 }, async () => {
+  const folder = project("jest-commonjs", "commonjs", forJest);
+  for (const name of ["mail.js", "advance.js", "mail.test.js", "jest.setup.js"]) {
+    const file = join(folder, name);
+    await build({ input: file, external: (id) => id !== file, treeshake: false, output: { file, format: "cjs" } });
+  }
+  expect(await outputOf(folder, [...JEST, TIMEOUT])).toMatch(ALL_PASS);
+});
