@@ -9,6 +9,8 @@ import { controlOf } from "../../../src/features/retry/control-error.ts";
 import { RateLimitError, snooze } from "../../../src/index.ts";
 import { createBackend } from "../../../src/integrations/bullmq/index.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { runInScope } from "../../project/docs/load-recipe.ts";
+import { blocksOf } from "../../project/docs/page.ts";
 import { root } from "../../project/tidy/repository.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { Application } from "../bullmq/application.ts";
@@ -44,6 +46,19 @@ describe.each<[string, (port: number) => Promise<unknown>]>([
       expect(controlOf(snooze(source))).toEqual({ kind: "delay", ms, source: "header" });
     }
   });
+});
+
+it.each([
+  [429, { kind: "limit", ms: 120_000 }],
+  [503, undefined],
+])("the guide's function for Slack turns a %i into %j", async (status, control) => {
+  const name = "rethrowSlackError";
+  const { code } = blocksOf("docs/guide/calling-services.md").find((block) => block.code.includes(name))!;
+  const page = await runInScope<Record<typeof name, () => never>>(code, { RateLimitError }, [name]);
+  const port = await serve((_request, response) => response.writeHead(status, { "Retry-After": "120" }).end());
+  const options = { slackApiUrl: `${urlAt(port)}/`, rejectRateLimitedCalls: true, retryConfig: { retries: 0 } };
+  const call = new (load("@slack/web-api").WebClient)("mock", options).auth.test().catch(page[name]);
+  expect(await call.then(() => "no error", controlOf)).toEqual(control);
 });
 
 it("the recipe and the SDKs' errors compile, and a step that returns a Stripe object gets one line", () => {

@@ -13,6 +13,7 @@ export const INSTALL_MS_MAX = 300_000;
 
 /** What the tests use of each package. Their own types are not installed when the tests are compiled. */
 interface Sdks {
+  "@slack/web-api": { WebClient: new (token: string, options: object) => { auth: { test(): Promise<unknown> } } };
   axios: { get(url: string, options: object): Promise<unknown> };
   openai: { OpenAI: new (options: object) => { models: { list(): Promise<unknown> } } };
   redis: { createClient(options: object): { connect(): Promise<{ destroy(): void }> } };

@@ -19,9 +19,16 @@ interface Intent {
 type Answer = readonly [status: number, body: string];
 
 /** A stored 500 can come before or after the request's effect. A 429 is never stored. */
-export type Trouble = "500 before" | "500 after" | "429";
+export type Trouble = "500 before" | "500 after" | "429" | "card removed" | "invalid request";
 
 const failure = (status: number, code: string): Answer => [status, JSON.stringify({ error: { code, message: code } })];
+
+const DETACHED = {
+  type: "invalid_request_error",
+  message:
+    "This PaymentMethod was previously used without being attached to a Customer or was detached from a Customer, " +
+    "and may not be used again.",
+};
 
 export class StripeMock {
   readonly intents: Intent[] = [];
@@ -44,6 +51,8 @@ export class StripeMock {
     const trouble = this.troubles.get(path.at(-1)!);
     this.troubles.delete(path.at(-1)!);
     if (trouble === "429") return failure(429, "rate_limit");
+    if (trouble === "card removed") return [400, JSON.stringify({ error: DETACHED })];
+    if (trouble === "invalid request") return failure(400, "resource_missing");
     if (trouble === undefined) return this.#execute(path, form);
     if (trouble === "500 after") this.#execute(path, form);
     return failure(500, "api_error");

@@ -90,6 +90,20 @@ it("ends the order of a declined card, and cancels its intent", async () => {
   expect(mock.intents).toMatchObject([{ status: "canceled" }]);
 });
 
+it.each([
+  ["payment_intents", []],
+  ["confirm", [{ status: "canceled" }]],
+])("treats a removed card as a decline at %s", async (path, intents) => {
+  const { mock, outcome } = await rejectedOrder("pm_1", ({ troubles }) => troubles.set(path, "card removed"));
+  expect(await outcome()).toMatchObject({ error: expect.stringContaining("detached from a Customer"), ledger: "" });
+  expect(mock.intents).toMatchObject(intents);
+});
+
+it("retries another invalid request, which a wrong API key can cause", async () => {
+  const { outcome } = await rejectedOrder("pm_1", ({ troubles }) => troubles.set("payment_intents", "invalid request"));
+  expect(await outcome()).toEqual(undone("No such address", "charge,refund"));
+});
+
 it.each(["500 before", "500 after", "429"] as const)(
   "charges and refunds once with a %s each write",
   async (trouble) => {
