@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { hits, readText, trackedFiles } from "../tidy/repository.ts";
 
 const TEACHING = /^docs\/(?:(?:guide|concepts|recipes)\/.+|start\/getting-started)\.md$/;
-const ABOUT_NAMES = ["docs/guide/queues-by-name.md", "docs/guide/bullmq-backend.md"];
+const ABOUT_NAMES = ["docs/guide/queues-by-name.md", "docs/guide/bullmq-backend.md", "docs/recipes/testing-bullmq.md"];
 
 const OPENS = /new (?:Queue|Worker|BatchWorker|QueueEvents|Scheduler|FlowRelay)|world\.(?:queue|worker|batchWorker)/;
 /** A string literal as the queue of a class, of the test world or of a flow's job. */
