@@ -28,19 +28,24 @@ export function emptiedClasses(value: unknown, decoded: unknown): Set<string> {
   return names;
 }
 
-/**
- * Database clients put the number of changed rows on their array of rows. A subclass may hide it from `Object.keys`.
- */
+/** Database clients put the number of changed rows on their array of rows, as a property or a subclass's getter. */
 function hasLostProperty(array: readonly unknown[], copy: object): boolean {
-  const keys = prototypesOf(array).length > 1 ? Object.getOwnPropertyNames(array) : Object.keys(array);
+  const isSubclass = prototypesOf(array).length > 1;
+  const keys = isSubclass ? Object.getOwnPropertyNames(array) : Object.keys(array);
   // Indexes come first.
-  return keys.slice(array.length).some((key) => !Object.hasOwn(copy, key));
+  if (keys.slice(array.length).some((key) => !Object.hasOwn(copy, key))) return true;
+  return isSubclass && hasHiddenData(array, copy);
 }
 
 function hasLostData(original: object, copy: object): boolean {
-  const prototypes = prototypesOf(original);
   if (original instanceof Error && !("message" in copy)) return true;
-  if (prototypes.some(hasPrivateFields) || (Object.keys(copy).length === 0 && prototypes.some(hasMethods))) return true;
+  return (Object.keys(copy).length === 0 && prototypesOf(original).some(hasMethods)) || hasHiddenData(original, copy);
+}
+
+/** Whether the object has private fields, or getters whose values the copy lacks. */
+function hasHiddenData(original: object, copy: object): boolean {
+  const prototypes = prototypesOf(original);
+  if (prototypes.some(hasPrivateFields)) return true;
   return [original, ...prototypes].some((owner) =>
     Object.getOwnPropertyNames(owner).some((key) => {
       const property = key in copy ? undefined : Object.getOwnPropertyDescriptor(owner, key);

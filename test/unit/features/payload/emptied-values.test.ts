@@ -6,12 +6,17 @@ import { json, withCompression } from "../../../../src/integrations/codec/index.
 import { Outbox } from "../../../../src/integrations/outbox/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 
-/** The shape of what postgres.js returns. */
+/** postgres.js has kept its count in a hidden property, and in a getter. */
 class Result extends Array<unknown> {
   constructor(...rows: object[]) {
     super();
     this.push(...rows);
     Object.defineProperty(this, "count", { value: rows.length });
+  }
+}
+class Rows extends Array<unknown> {
+  get count() {
+    return this.length;
   }
 }
 class List extends Array {}
@@ -40,6 +45,8 @@ describe.each<[string, unknown, string[]]>([
   ["a generator", (function* () {})(), ["Generator"]],
   ["a count without rows", new Result(), ["Result"]],
   ["a count beside rows", new Result({ id: 1 }), ["Result"]],
+  ["a count in a getter", new Rows(), ["Rows"]],
+  ["a count in a getter beside rows", Rows.of({ id: 1 }), ["Rows"]],
   ["copied rows", [...new Result({ id: 1 })], []],
   ["classes that lose nothing", [new List(), new Filter(), new Date(0), new URL("https://example.com")], []],
 ])("%s", (_, value, classes) => {
