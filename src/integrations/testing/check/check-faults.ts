@@ -8,8 +8,9 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { printable } from "../../../protocol/printable.ts";
 import type { TestWorldOptions } from "../test-world.ts";
 import { withPatchedGlobals } from "./ambient-ports.ts";
+import { NO_BULLMQ } from "./bullmq-caller.ts";
 import { covers, FAULT_KINDS, faultsAfter, planOf, storyName } from "./fault-plan.ts";
-import { hintFor } from "./hint.ts";
+import { hintFor, permitHint } from "./hint.ts";
 import { SecondFaults } from "./second-faults.ts";
 import { type FaultScenario, Trial, type TrialOptions } from "./trial.ts";
 
@@ -20,6 +21,8 @@ const RUNS_MAX = 1000;
 const PLACES_SHOWN_MAX = 20;
 
 const RESET = "Create or reset its fakes and its database inside it, because beforeEach runs only once.";
+
+const NO_HANDLER = `No handler ran. Start a worker with world.worker or on world.connection, add a job, and wait for it. ${NO_BULLMQ}`;
 
 /** Options of {@link checkFaults}. */
 export interface CheckFaultsOptions extends Omit<TestWorldOptions, "inline"> {
@@ -59,7 +62,8 @@ export async function checkFaults(scenario: FaultScenario, options: CheckFaultsO
     if (baseline.failure !== undefined) throw cleanFailure(baseline);
     const check: Check = { baseline, run: (own) => new Trial({ ...own, world, baseline }).run(scenario) };
     await assertCheckable(check);
-    await (only === undefined ? tryAll(check, skipped) : tryOnly(check, only));
+    const named = (entry: string) => baseline.functions.withHookPlaces(entry);
+    await (only === undefined ? tryAll(check, skipped.map(named)) : tryOnly(check, named(only)));
   });
 }
 
@@ -78,13 +82,9 @@ async function assertCheckable({ baseline, run }: Check): Promise<void> {
       .map(({ id }) => id)
       .sort()
       .join();
-  if (baseline.injector.points.length === 0) {
-    throw uncheckable(
-      "No handler ran. Start a worker with world.worker or on world.connection, add a job, and wait for it.",
-    );
-  }
+  if (baseline.injector.points.length === 0) throw uncheckable(NO_HANDLER);
   const again = await run({ plan: [] });
-  if (again.failure !== undefined || pathOf(again) !== pathOf(baseline)) throw differentRuns(again);
+  if (again.failure !== undefined || pathOf(again) !== pathOf(baseline)) throw differentRuns(baseline, again);
   if ((await run({ plan: [], hasEmptyHandlers: true })).failure === undefined) {
     throw uncheckable(
       "The scenario also passes if the handlers do nothing. Assert their effects. If an undo reverses them all, " +
@@ -118,7 +118,7 @@ async function tryAll(check: Check, skip: readonly string[]): Promise<void> {
   assertRunCount(firsts.length);
   for (const first of firsts) {
     const trial = await tryPlan(check, [first.name]);
-    if (!trial.injector.points.some(({ id }) => id === first.point.id)) throw differentRuns(trial);
+    if (!trial.injector.points.some(({ id }) => id === first.point.id)) throw differentRuns(baseline, trial);
     seconds.collect(first, trial);
     verdicts.push(undoVerdict(trial));
   }
@@ -138,12 +138,11 @@ async function tryPlan({ baseline, run }: Check, plan: readonly string[]): Promi
   const cause = trial.failure.error;
   if (isEchoMQError(cause, "uncheckable")) throw cause;
   const fault = trial.injector.struck.at(-1);
-  if (fault === undefined) throw differentRuns(trial);
+  if (fault === undefined) throw differentRuns(baseline, trial);
   const only = storyName(plan);
   const paragraphs = [
     `The scenario fails after: ${printable(only)}`,
-    failureText(trial),
-    `Hint: ${printable(hintFor(fault, trial, baseline))}`,
+    failureText(trial, permitHint(trial) ?? hintFor(fault, trial, baseline)),
     `To run only this story, pass { only: ${printable(JSON.stringify(only))} }.`,
   ];
   throw new EchoMQError("fault_found", paragraphs.join("\n\n"), { cause, details: { only } });
@@ -152,27 +151,37 @@ async function tryPlan({ baseline, run }: Check, plan: readonly string[]): Promi
 /** An error of the set-up needs no story. A later one does, because an assertion does not show a handler's error. */
 function cleanFailure(trial: Trial): unknown {
   const error = trial.failure?.error;
-  if (trial.injector.points.length === 0 || isEchoMQError(error, "uncheckable")) return error;
-  return uncheckable(`The scenario fails without any fault.\n\n${failureText(trial)}`, error);
+  if (isEchoMQError(error, "uncheckable")) return error;
+  if (trial.injector.points.length > 0)
+    return uncheckable(`The scenario fails without any fault.\n\n${failureText(trial)}`, error);
+  // Jest's assertions throw plain errors with a `matcherResult`.
+  const { name, matcherResult } = Object(error) as { name?: unknown; matcherResult?: unknown };
+  const isAssertion = name === "AssertionError" || matcherResult !== undefined;
+  return isAssertion ? uncheckable(`${NO_HANDLER}\n\n${messageOf(error)}`, error) : error;
 }
 
-function failureText({ parts, failure }: Trial): string {
-  const message: unknown = (failure?.error as Error | undefined)?.message ?? failure?.error;
-  return `${parts.story.toString()}\n\n${String(message).trim()}`;
+/** The story, the error, and the hint if there is one. */
+function failureText(trial: Trial, hint = permitHint(trial)): string {
+  const text = `${trial.parts.story.toString()}\n\n${messageOf(trial.failure?.error)}`;
+  return hint === undefined ? text : `${text}\n\nHint: ${printable(hint)}`;
+}
+
+function messageOf(error: unknown): string {
+  return String((error as Error | undefined)?.message ?? error).trim();
 }
 
 type UndoVerdict = "none" | "judged" | "unjudged";
 
 function undoVerdict({ injector, functions, hasRunAtEnd }: Trial): UndoVerdict {
-  if (!injector.has("cancel") || !functions.hasUndone) return "none";
+  if (!injector.has("cancel") || !(functions.hasUndone || functions.hasRunHook)) return "none";
   return hasRunAtEnd ? "judged" : "unjudged";
 }
 
 function assertUndosJudged(verdicts: readonly UndoVerdict[]): void {
   if (!verdicts.includes("unjudged") || verdicts.includes("judged")) return;
   throw uncheckable(
-    "Cancellations ran undos, and nothing judged them. Say with atEnd what must hold after a cancellation, in a " +
-      'scenario that leaves no other job waiting, or pass { skip: ["cancel"] }.',
+    "Cancellations ran undos or failure hooks, and nothing judged them. Say with atEnd what must hold after a " +
+      'cancellation, in a scenario that leaves no other job waiting, or pass { skip: ["cancel"] }.',
   );
 }
 
@@ -190,11 +199,17 @@ function noMatch(option: string, value: string, { injector }: Trial): EchoMQErro
   return new EchoMQError("invalid_option", printable(message), { details: { option, value } });
 }
 
-function differentRuns({ failure }: Trial): EchoMQError {
-  return uncheckable(
-    `Two runs of the scenario differ without any fault. ${RESET} Give steps stable names.`,
-    failure?.error,
-  );
+function differentRuns(baseline: Trial, trial: Trial): EchoMQError {
+  const { failure, parts } = trial;
+  const paragraphs = [
+    "Two runs of the scenario differ without any fault. The cause can be a race in your code, such as a job that is " +
+      `added before its transaction commits, or a step whose name changes. It can also be the scenario: ${RESET}`,
+    `The first run passed:\n\n${baseline.parts.story.toString()}`,
+    failure === undefined
+      ? `A later run took another path:\n\n${parts.story.toString()}`
+      : `A later run failed:\n\n${failureText(trial)}`,
+  ];
+  return uncheckable(paragraphs.join("\n\n"), failure?.error);
 }
 
 function uncheckable(message: string, cause?: unknown): EchoMQError {

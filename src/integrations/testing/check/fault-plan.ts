@@ -22,6 +22,9 @@ export interface Point {
   hasResponse?: boolean;
   /** A call's first argument, without IDs. It tells apart the queries or URLs that go through one method. */
   subject?: string;
+  /** For a query that a chain of calls has built: its methods and field names, and then all of it, without IDs. */
+  shape?: string;
+  detail?: string;
 }
 
 export interface Fault {
@@ -34,7 +37,7 @@ export interface Fault {
 /** A loop with more turns than this is tried only at its first two and its last. */
 const VISITS_MAX = 5;
 
-/** A place with more subjects than this is one loop, say over names. */
+/** A place with more subjects than this is one loop, say over names. The same goes for shapes and details. */
 const SUBJECTS_MAX = 20;
 
 const VARYING = /[\da-f]{8}-[\da-f-]{27}|(?=[a-z]*\d)[\da-z]{12,}|\d+/gi;
@@ -60,13 +63,19 @@ export function faultsAfter(struckCount: number, points: readonly Point[]): Faul
 
 /** The visits of one place that are tried, in their order. */
 function sampleOf(visits: readonly Point[]): Point[] {
-  const bySubject = groupsOf(visits, "subject");
-  const loops = bySubject.length > SUBJECTS_MAX ? [visits] : bySubject;
+  const loops = loopsOf(visits, ["subject", "shape", "detail"]);
   const leftOut = new Set(loops.flatMap((turns) => (turns.length > VISITS_MAX ? turns.slice(2, -1) : [])));
   return visits.filter((point) => !leftOut.has(point));
 }
 
-function groupsOf(points: readonly Point[], field: "place" | "subject"): Point[][] {
+/** Splits by one field at a time, so that a long loop of one query does not swallow the other queries. */
+function loopsOf(visits: readonly Point[], [field, ...finer]: readonly (keyof Point)[]): (readonly Point[])[] {
+  if (field === undefined) return [visits];
+  const groups = groupsOf(visits, field);
+  return groups.length > SUBJECTS_MAX ? [visits] : groups.flatMap((group) => loopsOf(group, finer));
+}
+
+function groupsOf(points: readonly Point[], field: keyof Point): Point[][] {
   return [...groupBy(points, (point) => point[field]).values()];
 }
 

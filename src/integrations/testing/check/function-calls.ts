@@ -5,12 +5,22 @@ import { controlOf } from "../../../features/retry/control-error.ts";
 import { createRandom } from "../test-ports.ts";
 import { type Frame, ownerOf, type SeenJob } from "./activity.ts";
 import { type Ambient, withAmbient } from "./ambient-ports.ts";
-import { withoutIds } from "./fault-plan.ts";
+import { planOf, storyName, withoutIds } from "./fault-plan.ts";
 import type { Injector, TrialParts } from "./injector.ts";
 import { never, type WorkerProcess } from "./worker-process.ts";
 
+/** What comes before a step's name in a fault's place, and in the story. */
+const ROLES = {
+  step: { place: "", label: "step" },
+  undo: { place: "undo ", label: "the undo of" },
+  hook: { place: "onFailure ", label: "the failure hook" },
+};
+
 export class FunctionCalls {
   hasUndone = false;
+  hasRunHook = false;
+  /** The place of each step of the library's own, such as `step.add` and `step.onFailure`, by its owner. */
+  readonly #builtIns = new Map<string, string>();
   readonly #parts: TrialParts;
   readonly #injector: Injector;
   readonly #ambient: Ambient;
@@ -21,12 +31,25 @@ export class FunctionCalls {
     this.#ambient = { now: () => parts.engine.ports.clock.now(), random: createRandom(seed + 1) };
   }
 
+  /** `only` and `skip` may also name a failure hook as an undo. Returns the entry with the hook's own place. */
+  withHookPlaces(entry: string): string {
+    const places = [...this.#builtIns.values()];
+    const renamed = (fault: string) => {
+      const [, job, step] = / at (.+?)\/undo ([^#]+)/.exec(fault) ?? [];
+      const isHook = places.some((place) => `${job}/${step}/`.startsWith(`${place}/`));
+      return isHook ? fault.replace(`/${ROLES.undo.place}`, `/${ROLES.hook.place}`) : fault;
+    };
+    return storyName(planOf(entry).map(renamed));
+  }
+
   async run(host: WorkerProcess, call: ProbedCall, action: () => unknown): Promise<unknown> {
     if (host.isDead) return await never();
     const { activity, story } = this.#parts;
     const frame = this.#frameOf(host, call);
     frame.job.isWorkflow ||= call.kind !== "job";
-    this.hasUndone ||= call.kind === "undo";
+    this.hasUndone ||= call.kind === "undo" && !this.#isHook(call);
+    this.hasRunHook ||= this.#isHook(call);
+    if (call.kind === "built-in") this.#builtIns.set(frame.owner, frame.place);
     const again = frame.step === undefined && frame.job.isWorkflow ? "is replayed" : "runs again";
     story.add(`${frame.label} ${activity.latest.has(frame.owner) ? again : "runs"}`);
     try {
@@ -69,10 +92,16 @@ export class FunctionCalls {
     const job = this.#parts.activity.jobs.get(id) ?? this.#addJob(host, call);
     const step = kind === "job" || kind === "workflow" ? undefined : name;
     const isUndo = kind === "undo";
-    const place = step === undefined ? job.name : `${job.name}/${isUndo ? "undo " : ""}${withoutIds(step)}`;
-    const label = step === undefined ? job.label : `${job.label}: ${isUndo ? "the undo of" : "step"} "${step}"`;
+    const role = ROLES[this.#isHook(call) ? "hook" : isUndo ? "undo" : "step"];
+    const place = step === undefined ? job.name : `${job.name}/${role.place}${withoutIds(step)}`;
+    const label = step === undefined ? job.label : `${job.label}: ${role.label} "${step}"`;
     const counts = { callCount: 0, pendingCalls: 0, pendingTimers: 0 };
     return { job, host, kind, step, place, label, owner: ownerOf(id, { step, isUndo }), isHit: false, ...counts };
+  }
+
+  /** A failure hook runs as the undo of a step of the library's own. No other such step has an undo. */
+  #isHook({ id, name, kind }: ProbedCall): boolean {
+    return kind === "undo" && this.#builtIns.has(ownerOf(id, { step: name, isUndo: false }));
   }
 
   #addJob({ queue }: WorkerProcess, { id, name }: ProbedCall): SeenJob {

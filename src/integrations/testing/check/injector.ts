@@ -155,6 +155,10 @@ export class Injector {
     return ["completed", "dead", "absent"].includes(await this.#parts.engine.book.stateOf(queue, id));
   }
 
+  async waitsForPermit({ queue, id }: Pick<SeenJob, "queue" | "id">): Promise<boolean> {
+    return (await this.#inspector(queue).explain(id)).reasons.some(({ kind }) => kind === "limiter");
+  }
+
   async parentOf({ queue, id }: Pick<SeenJob, "queue" | "id">): Promise<Pick<SeenJob, "queue" | "id"> | undefined> {
     const parent = (await this.#inspector(queue).getJob(id))?.parent;
     return parent === undefined ? undefined : { id: parent.id, queue: parent.queueName ?? queue };

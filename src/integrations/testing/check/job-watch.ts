@@ -74,7 +74,7 @@ export class JobWatch {
       if (this.hasGivenUp && hasOutage) this.#noteOutageDeath(queue, job);
       // A parent waits only an hour for a child's undos, and no code of the user can change that.
       if (hasFailedCleanUp && !hasOutage && this.#isUnintended(`clean-up ${job.name}`)) {
-        const why = "an undo gave up, or a commit step without an undo may have gone through";
+        const why = "an undo or a failure hook gave up, or a commit step without an undo may have gone through";
         fail(new Error(`The clean-up of ${labelOf(job)} failed: ${why}.`));
       } else if (this.#isUnintended(`dead ${job.name}`) && reason === "failed" && this.failingJobs.has(job.id)) {
         fail(new Error(`${labelOf(job)} died, although the fault was over: ${causeText(cause)}`, { cause }));

@@ -11,13 +11,20 @@ interface Connection {
   release(isBroken: boolean): unknown;
 }
 
+/** As Knex and Kysely have it. Kysely's `rollback` only builds the command. */
+interface Transaction {
+  readonly isTransaction: boolean;
+  rollback(): { execute?(): unknown } | undefined;
+}
+
 export class PoolConnections {
   readonly #holders = new Map<unknown, Frame>();
 
   /** Ignores anything but a connection. Locks have a `release` too. */
   note(value: unknown, frame: Frame): void {
     const { query, release } = Object(value) as Record<string, unknown>;
-    if (typeof query === "function" && typeof release === "function") this.#holders.set(value, frame);
+    // A reserved connection of postgres.js is itself the function that runs a query.
+    if (typeof (query ?? value) === "function" && typeof release === "function") this.#holders.set(value, frame);
   }
 
   isRelease({ self, path }: WrappedCall): boolean {
@@ -34,6 +41,13 @@ export class PoolConnections {
     return this.#holders.delete(value) ? (value as Connection).release(true) : undefined;
   }
 
+  /** Frees a connection or an open transaction that its caller never gets, because the reply was lost. */
+  async abandon(value: unknown): Promise<void> {
+    this.destroy(value);
+    const transaction = Object(value) as Partial<Transaction>;
+    if (transaction.isTransaction === true) await transaction.rollback?.()?.execute?.();
+  }
+
   /** Destroys the connections that a fault has kept their functions from releasing. */
   close(): void {
     for (const [connection, { isHit }] of this.#holders) if (isHit) this.destroy(connection);
@@ -46,6 +60,8 @@ export class PoolConnections {
  */
 export function isBeginOrRollback({ path, isOnResult, args: [query] }: WrappedCall): boolean {
   if (isOnResult && /\.(?:rollback|rollbackTransaction|abortTransaction)$/.test(path)) return true;
-  const text: unknown = typeof query === "object" && query !== null ? Reflect.get(query, "text") : query;
-  return typeof text === "string" && /^(?:rollback|begin(?: (?:isolation|read) [a-z ]+)?);?$/i.test(text);
+  const { text = query, raw } = Object(query) as { text?: unknown; raw?: unknown };
+  // A tagged template gets its text as `raw`.
+  const sql: unknown = Array.isArray(raw) ? raw.join("?") : text;
+  return typeof sql === "string" && /^(?:rollback|begin(?: (?:isolation|read) [a-z ]+)?);?$/i.test(sql);
 }

@@ -5,10 +5,18 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { printable } from "../../../protocol/printable.ts";
 import { realNow } from "../host-clock.ts";
 import type { Frame } from "./activity.ts";
-import { withoutIds } from "./fault-plan.ts";
+import { isCalledByBullMQ, NO_BULLMQ } from "./bullmq-caller.ts";
+import { type CallText, callText, queryOf, subjectOf } from "./call-text.ts";
 import type { Injector, TrialParts, Visit } from "./injector.ts";
 import { isBeginOrRollback, PoolConnections } from "./pool-connections.ts";
-import { failedBuilder, type ResultKind, resultKindOf, whenAwaited } from "./query-builder.ts";
+import {
+  delayedBuilder,
+  failedBuilder,
+  type Query,
+  type ResultKind,
+  resultKindOf,
+  wrapBuilder,
+} from "./query-builder.ts";
 import { never } from "./worker-process.ts";
 import { hasTag, type WrappedCall, wrapService } from "./wrap-service.ts";
 
@@ -18,13 +26,20 @@ const DEAD_CALLS_MAX = 1000;
 /** A function whose calls have failed for longer than `patience` is left hanging after this many. */
 const SLOW_RETRIES_MAX = 10;
 
-/** How much of a call's first argument tells it from other calls. */
-const SUBJECT_CHARS_MAX = 500;
-
 /** A call that has reached its fake. */
 export interface ServiceCall extends Visit {
-  readonly argumentText: string;
+  /** The call with its arguments, as the story shows it. */
+  readonly text: string;
   outcome?: "value" | "nothing";
+}
+
+/** A call before it reaches its fake. */
+interface Request extends WrappedCall {
+  readonly service: string;
+  /** The method's key in `resultKinds`. */
+  readonly key: string;
+  /** The calls that have built its query, if it belongs to a builder. */
+  readonly chain: CallText | undefined;
 }
 
 export class ServiceCalls {
@@ -33,6 +48,10 @@ export class ServiceCalls {
   readonly connections: PoolConnections = new PoolConnections();
   /** What each method returns, and so how it must fail. All trials of a check share it. */
   readonly resultKinds: Map<string, ResultKind>;
+  /** For each method that returns a builder, the builder's methods that send it. All trials share this too. */
+  readonly #sendingMethods: Map<string, Set<PropertyKey>>;
+  /** The synchronous calls that have led to each result, which may be a builder that has no `then`. */
+  readonly #chains = new WeakMap<object, CallText>();
   readonly #failures = new Map<Frame, { readonly count: number; readonly since: number }>();
   readonly #parts: TrialParts;
   readonly #injector: Injector;
@@ -42,6 +61,7 @@ export class ServiceCalls {
     this.#parts = parts;
     this.#injector = injector;
     this.resultKinds = baseline?.resultKinds ?? new Map<string, ResultKind>();
+    this.#sendingMethods = baseline === undefined ? new Map<string, Set<PropertyKey>>() : baseline.#sendingMethods;
   }
 
   wrap<Fake extends object>(name: string, fake: Fake): Fake {
@@ -57,40 +77,45 @@ export class ServiceCalls {
     const frame = this.#parts.activity.caller;
     if (this.connections.isRelease(call)) return this.connections.release(call);
     if (isBeginOrRollback(call)) return call.invoke();
-    if (frame === undefined) return this.#callFromScenario(call);
-    if (!call.isOnResult || this.#expectedKind(call) !== "value") return this.#callWithFaults(frame, service, call);
+    // A result that is a function, such as a transaction of Knex, has the path of the call that returned it.
+    const key = call.isOnResult ? `${call.path} of a result` : call.path;
+    const chain = call.isOnResult && call.self !== undefined ? this.#chains.get(call.self) : undefined;
+    const request = { ...call, service, key, chain };
+    if (frame === undefined) return this.#callFromScenario(request);
+    if (!call.isOnResult || this.#expectedKind(request) !== "value") return this.#callWithFaults(frame, request);
     // A result's synchronous methods, such as `row.toJSON()`, do no I/O. Only calling a method shows which kind it is.
     const result = call.invoke();
-    if (resultKindOf(result) === "value") return call.wrapResult(result);
-    this.resultKinds.set(call.path, resultKindOf(result));
-    return this.#callWithFaults(frame, service, { ...call, invoke: () => result });
+    if (resultKindOf(result) === "value") return this.#wrapLink(request, result);
+    this.resultKinds.set(key, resultKindOf(result));
+    return this.#callWithFaults(frame, { ...request, invoke: () => result });
   }
 
-  #expectedKind({ path, method }: WrappedCall): ResultKind {
-    return this.resultKinds.get(path) ?? (hasTag(method, "AsyncFunction") ? "promise" : "value");
+  #expectedKind({ key, method }: Request): ResultKind {
+    return this.resultKinds.get(key) ?? (hasTag(method, "AsyncFunction") ? "promise" : "value");
   }
 
-  /** The scenario may open a collection or a channel, and give it to its handlers. */
-  #callFromScenario({ invoke, wrapResult }: WrappedCall): unknown {
-    const result = invoke();
+  /** The scenario may open a collection or a channel, or begin a query, and give it to its handlers. */
+  #callFromScenario(request: Request): unknown {
+    if (this.#parts.plan.length === 0 && isCalledByBullMQ())
+      this.#parts.fail(new EchoMQError("uncheckable", NO_BULLMQ));
+    const result = request.invoke();
     const kind = resultKindOf(result);
-    if (kind === "builder") return result;
-    return kind === "value" ? wrapResult(result) : Promise.resolve(result).then(wrapResult);
+    if (kind === "builder") return wrapBuilder(result as object, this.#queryOf(request), textOf(request));
+    return kind === "value" ? this.#wrapLink(request, result) : Promise.resolve(result).then(request.wrapResult);
   }
 
-  #callWithFaults(frame: Frame, service: string, call: WrappedCall): unknown {
+  #callWithFaults(frame: Frame, request: Request, text = textOf(request)): unknown {
     if (frame.host.isDead && ++this.#deadCalls > DEAD_CALLS_MAX) return never();
     const injector = this.#injector;
-    const { path } = call;
-    const kind = this.#expectedKind(call);
-    this.resultKinds.set(path, kind);
+    const { path, args, chain } = request;
+    const kind = this.#expectedKind(request);
+    this.resultKinds.set(request.key, kind);
     const visit = injector.visit(frame, { place: `${frame.place}/${path}`, label: path });
-    visit.point.canFail = true;
-    visit.point.subject = withoutIds(argumentText(call.args[0]).slice(0, SUBJECT_CHARS_MAX));
+    Object.assign(visit.point, { canFail: true, subject: subjectOf(args[0]) }, chain && queryOf(chain));
     frame.callCount += 1;
     try {
       injector.assertAlive(frame);
-      injector.beforeEffect(visit, service);
+      injector.beforeEffect(visit, request.service);
     } catch (error) {
       if (this.#stopsEndlessRetries(visit)) return never();
       if (kind === "value") throw error;
@@ -104,29 +129,95 @@ export class ServiceCalls {
       return kind === "value" ? response : Promise.resolve(response);
     }
     const delay = injector.slow(visit);
-    return delay === undefined
-      ? this.#invoke(visit, call)
-      : this.#follow(
-          frame,
-          delay.then(() => this.#invoke(visit, call)),
-        );
+    let result: unknown;
+    const invoke = () => (result ??= this.#invoke(visit, request, { text, delay }));
+    if (delay === undefined) return invoke();
+    if (kind !== "builder") return this.#follow(frame, delay.then(invoke));
+    const ready = delay.then(() => void invoke());
+    return delayedBuilder(this.#follow(frame, ready), invoke as () => object);
   }
 
-  #invoke(visit: Visit, { path, args, invoke, wrapResult }: WrappedCall): unknown {
+  #invoke(
+    visit: Visit,
+    request: Request,
+    { text, delay }: { text: CallText; delay?: Promise<void> | undefined },
+  ): unknown {
     const { frame, point } = visit;
     this.#injector.assertAlive(frame);
-    const call: ServiceCall = { ...visit, argumentText: args.map(argumentText).join(", ") };
-    this.calls.push(call);
-    this.#parts.story.add(`  ${path}(${call.argumentText})`);
-    const result = invoke();
+    const call = this.#record(visit, text);
+    const result = request.invoke();
     const kind = resultKindOf(result);
-    this.resultKinds.set(path, kind);
-    // A delayed call can return only a plain promise.
-    if (kind !== "promise") point.chances.delete("slow");
-    const reply = (value: unknown) => wrapResult(this.#reply(call, value));
-    if (kind === "value") return reply(result);
-    const start = (promise: unknown) => this.#follow(frame, Promise.resolve(promise).then(reply));
-    return kind === "promise" ? start(result) : whenAwaited(result as object, start);
+    this.resultKinds.set(request.key, kind);
+    if (kind === "promise") return this.#follow(frame, this.#await(call, request, result));
+    if (kind === "value") {
+      point.chances.delete("slow");
+      return this.#wrapLink(request, this.#reply(call, result), text);
+    }
+    // A builder is recorded anew if it is sent, and then with its whole chain.
+    call.forget();
+    return wrapBuilder(result as object, this.#firstQueryOf(visit, request, delay), text);
+  }
+
+  #record(visit: Visit, { shown }: CallText): ServiceCall & { forget(): void } {
+    const removeLine = this.#parts.story.add(`  ${shown}`);
+    const forget = () => {
+      removeLine();
+      this.calls.splice(this.calls.lastIndexOf(call), 1);
+    };
+    const call = { ...visit, text: shown, forget };
+    this.calls.push(call);
+    return call;
+  }
+
+  /** The first query that a function sends from its own builder belongs to the call that has created the builder. */
+  #firstQueryOf(visit: Visit, request: Request, delay: Promise<void> | undefined): Query {
+    const { frame, point } = visit;
+    const later = this.#queryOf(request);
+    let isSent = false;
+    // A builder that becomes part of another query fails with that query.
+    const onTaken = () => {
+      point.canFail = isSent;
+    };
+    const send: Query["send"] = (start, text) => {
+      if (isSent || (this.#parts.activity.caller ?? frame) !== frame) {
+        onTaken();
+        return later.send(start, text);
+      }
+      isSent = true;
+      Object.assign(point, { canFail: true }, queryOf(text));
+      const run = async () => {
+        this.#injector.assertAlive(frame);
+        return await this.#await(this.#record(visit, text), request, start());
+      };
+      return this.#follow(frame, delay === undefined ? run() : delay.then(run));
+    };
+    return { ...later, send, onTaken };
+  }
+
+  /** Each query that a handler sends from this builder is a call of its own. */
+  #queryOf(request: Request): Query {
+    const sendingMethods = this.#sendingMethods.get(request.key) ?? new Set();
+    this.#sendingMethods.set(request.key, sendingMethods);
+    const send: Query["send"] = (start, chain) => {
+      const frame = this.#parts.activity.caller;
+      const invoke = async () => await start();
+      if (frame === undefined) return invoke().then(request.wrapResult);
+      const sending = { ...request, key: `${request.key} sent`, invoke, chain };
+      this.resultKinds.set(sending.key, "promise");
+      return this.#callWithFaults(frame, sending, chain) as Promise<unknown>;
+    };
+    return { sendingMethods, send, onTaken() {}, wrapResult: (value, text) => this.#wrapLink(request, value, text) };
+  }
+
+  /** Wraps the result of a synchronous call, and remembers the calls that have led to it. */
+  #wrapLink(request: Request, result: unknown, text?: CallText): unknown {
+    const wrapper = request.wrapResult(result);
+    if (wrapper !== result) this.#chains.set(result as object, text ?? textOf(request));
+    return wrapper;
+  }
+
+  #await(call: ServiceCall, { wrapResult }: Request, promise: unknown): Promise<unknown> {
+    return Promise.resolve(promise).then((value) => wrapResult(this.#reply(call, value)));
   }
 
   #reply(call: ServiceCall, value: unknown): unknown {
@@ -138,7 +229,7 @@ export class ServiceCalls {
       return value;
     } catch (error) {
       // If this is a connection, the caller never gets it, and a real pool would not lose it.
-      this.connections.destroy(value);
+      this.connections.abandon(value).catch(this.#parts.fail);
       throw error;
     }
   }
@@ -167,10 +258,6 @@ export class ServiceCalls {
   }
 }
 
-function argumentText(argument: unknown): string {
-  try {
-    return JSON.stringify(argument) ?? typeof argument;
-  } catch {
-    return "…";
-  }
+function textOf({ path, args, chain }: Request): CallText {
+  return callText(chain === undefined ? path : path.slice(path.lastIndexOf(".") + 1), args, chain);
 }

@@ -21,10 +21,12 @@ export class Story {
     this.#clock = clock;
   }
 
-  /** `!` marks a fault. */
-  add(text: string, mark: " " | "!" = " "): void {
+  /** `!` marks a fault. Returns a function that removes the line. */
+  add(text: string, mark: " " | "!" = " "): () => void {
     const shown = text.length > LINE_CHARS_MAX ? `${text.slice(0, LINE_CHARS_MAX)}…` : text;
-    this.#lines.push({ at: this.#clock.now(), text: shown, mark });
+    const line = { at: this.#clock.now(), text: shown, mark };
+    this.#lines.push(line);
+    return () => void this.#lines.splice(this.#lines.lastIndexOf(line), 1);
   }
 
   toString(): string {

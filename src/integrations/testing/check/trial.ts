@@ -52,11 +52,15 @@ export class Trial {
   readonly watch: JobWatch;
   failure: { readonly error: unknown } | undefined;
   hasRunAtEnd = false;
+  /** A job that was waiting for a limiter's permit when an assertion failed, although `drain` had returned. */
+  permitWaiter: string | undefined;
   readonly #options: TrialOptions;
   readonly #world: TestWorld;
   readonly #assertions: (() => unknown)[] = [];
   #unfinishedCount = 0;
   #endedAt = 0;
+  /** Whether the scenario's latest `drain` has returned, and was one that leaves scheduled jobs waiting. */
+  #hasDrainedDueJobs = false;
 
   constructor(options: TrialOptions) {
     const { plan, baseline } = options;
@@ -81,6 +85,13 @@ export class Trial {
     this.#options = options;
     PREPARED_PARTS.set(world, { engine, time: recovery, clock: recovery.scenarioClock() });
     this.#world = new TestWorld(world);
+    const drain = this.#world.drain.bind(this.#world);
+    this.#world.drain = async (own) => {
+      this.#hasDrainedDueJobs = false;
+      const report = await drain(own);
+      this.#hasDrainedDueJobs = own?.scheduled !== true;
+      return report;
+    };
   }
 
   /** Runs the scenario, and closes the world. An error goes to `failure`. */
@@ -89,7 +100,11 @@ export class Trial {
     const ambient = { now: () => engine.ports.clock.now() };
     const ownFetch = globalThis.fetch;
     const body = withAmbient(ambient, async () => await scenario(this.#world, this.#createTools()));
-    await withAmbient(ambient, () => this.#judge(body)).catch(fail);
+    await withAmbient(ambient, () => this.#judge(body)).catch(async (error: unknown) => {
+      const isFirstFailure = this.failure === undefined;
+      fail(error);
+      if (isFirstFailure && this.#hasDrainedDueJobs) this.permitWaiter = await this.#findPermitWaiter();
+    });
     recovery.stop();
     await this.#world.close();
     for (const host of activity.hosts) host.kill();
@@ -142,6 +157,11 @@ export class Trial {
       if (idleLooks > (isExpected ? 1 : IDLE_LOOKS_MAX)) throw new Error(STUCK);
     }
     await body;
+  }
+
+  async #findPermitWaiter(): Promise<string | undefined> {
+    for (const job of this.parts.activity.jobs.values()) if (await this.injector.waitsForPermit(job)) return job.label;
+    return undefined;
   }
 
   async #countUnfinished(): Promise<number> {

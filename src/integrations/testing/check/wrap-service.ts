@@ -30,8 +30,16 @@ interface Wrapping {
 /** How deep plain objects are searched for a method. */
 const DEPTH_MAX = 8;
 
-/** What a fake receives in place of each wrapper: its own result unwrapped, and a service as it is. */
-const AS_ARGUMENT = new WeakMap<object, object>();
+/** The tags of the built-in types that hold data. A client may have a tag of its own, as Prisma's does. */
+const DATA_TAGS = [
+  /^\[object (?:\w*Array|\w*ArrayBuffer|DataView|(?:Weak)?(?:Map|Set)|WeakRef|Date|RegExp|Error|Promise|Arguments)]$/,
+  /^\[object (?:String|Number|Boolean|BigInt|Symbol|.*Iterator.*|\w*Generator|(?:Intl|Temporal)\.\w+)]$/,
+  /^\[object (?:Request|Response|Headers|URL|URLSearchParams|FormData|Blob|File|(?:Readable|Writable|Transform)Stream)]$/,
+  /^\[object (?:AbortController|AbortSignal|DOMException|Text(?:En|De)coder|CryptoKey|KeyObject)]$/,
+];
+
+/** What a fake receives in place of each wrapper: its own result or builder unwrapped, and a service as it is. */
+export const AS_ARGUMENT: WeakMap<object, () => unknown> = new WeakMap();
 
 export function wrapService<Fake extends object>(fake: Fake, wrapping: Wrapping): Fake {
   const { path, onCall, self, origin } = wrapping;
@@ -60,7 +68,7 @@ export function wrapService<Fake extends object>(fake: Fake, wrapping: Wrapping)
     },
     set: (_, key, value) => Reflect.set(fake, key, value),
   });
-  AS_ARGUMENT.set(wrapper, origin === undefined ? wrapper : fake);
+  AS_ARGUMENT.set(wrapper, () => (origin === undefined ? wrapper : fake));
   return wrapper;
 }
 
@@ -69,12 +77,15 @@ export function hasTag(value: unknown, tag: string): boolean {
   return Object.prototype.toString.call(value) === `[object ${tag}]`;
 }
 
-function asArgument(value: unknown): unknown {
-  return AS_ARGUMENT.get(value as object) ?? value;
+/** Also unwraps the items of an array, such as the writes of a transaction. Any other array stays the same object. */
+export function asArgument(value: unknown): unknown {
+  const unwrapped = (each: unknown) => AS_ARGUMENT.get(each as object)?.() ?? each;
+  const hasWrappers = Array.isArray(value) && value.some((each: object) => AS_ARGUMENT.has(each));
+  return hasWrappers ? value.map(unwrapped) : unwrapped(value);
 }
 
 function wrapResult(value: unknown, wrapping: Wrapping): unknown {
-  if (!hasMethods(value, 1) || AS_ARGUMENT.has(value)) return value;
+  if (AS_ARGUMENT.has(value as object) || !hasMethods(value, 1)) return value;
   const { results, path, origin = path } = wrapping;
   const wrapper = results.get(value) ?? wrapService(value, { ...wrapping, origin, self: undefined });
   results.set(value, wrapper);
@@ -84,8 +95,10 @@ function wrapResult(value: unknown, wrapping: Wrapping): unknown {
 /** False for data, which includes arrays, maps and dates. */
 function hasMethods(value: unknown, depth: number): value is object {
   if (typeof value === "function") return true;
-  if (depth === 0 || !(hasTag(value, "Object") || hasTag(value, "Module"))) return false;
-  const parent = Reflect.getPrototypeOf(value as object);
+  if (depth === 0 || typeof value !== "object" || value === null) return false;
+  const tag = Object.prototype.toString.call(value);
+  if (DATA_TAGS.some((pattern) => pattern.test(tag))) return false;
+  const parent = Reflect.getPrototypeOf(value);
   if (parent !== null && Reflect.getPrototypeOf(parent) !== null) return true;
-  return Object.values(value as object).some((each) => hasMethods(each, depth - 1));
+  return Object.values(value).some((each) => hasMethods(each, depth - 1));
 }

@@ -11,7 +11,7 @@ import {
   withoutIds,
 } from "../../../../../src/integrations/testing/check/fault-plan.ts";
 import { isBeginOrRollback, PoolConnections } from "../../../../../src/integrations/testing/check/pool-connections.ts";
-import { resultKindOf, whenAwaited } from "../../../../../src/integrations/testing/check/query-builder.ts";
+import { resultKindOf } from "../../../../../src/integrations/testing/check/query-builder.ts";
 import { SecondFaults } from "../../../../../src/integrations/testing/check/second-faults.ts";
 import { Story } from "../../../../../src/integrations/testing/check/story.ts";
 import { type WrappedCall, wrapService } from "../../../../../src/integrations/testing/check/wrap-service.ts";
@@ -195,16 +195,23 @@ describe("a wrapped service", () => {
     expect(paths).toEqual(["sdk.list", "sdk.list.next", "sdk.list.next", "sdk.pass"]);
   });
 
-  it("tells a query builder from a promise, and starts its chain once, when it is awaited", async () => {
-    const builder = Object.assign(Promise.resolve(), { table: "users", toSql: () => "select", where: () => last });
-    const last = Promise.resolve();
+  it("tells a query builder from a promise", () => {
+    const builder = Object.assign(Promise.resolve(), { table: "users" });
     const subclass = new (class Query extends Promise<void> {})(() => {});
-    expect([1, last, builder, subclass].map(resultKindOf)).toEqual(["value", "promise", "builder", "builder"]);
-    const started: unknown[] = [];
-    const query = whenAwaited(builder, async (link) => started.push(link === last)) as typeof builder;
-    const chain = query.where();
-    expect([query.table, query.toSql(), query.constructor, started]).toEqual(["users", "select", Promise, []]);
-    expect([await chain.catch(() => {}), await chain.finally(() => {}), started]).toEqual([1, 1, [true]]);
+    const kinds = [1, Promise.resolve(), builder, subclass].map(resultKindOf);
+    expect(kinds).toEqual(["value", "promise", "builder", "builder"]);
+  });
+
+  it("wraps a nested client that has a tag of its own, but no built-in data type", () => {
+    const data = [
+      [new Set(), new WeakMap(), new Date(), /a/, new TypeError("a"), Buffer.from("a"), new ArrayBuffer(1)],
+      [new Response(), new Headers(), new URL("memory:"), new FormData(), new Blob([]), new ReadableStream()],
+      [Promise.resolve(), [].values(), (async function* () {})(), new Intl.NumberFormat(), AbortSignal.abort()],
+    ];
+    for (const value of data.flat()) expect(wrapped({ value }).service.value).toBe(value);
+    const { service, paths } = wrapped({ client: { [Symbol.toStringTag]: "Client", ping() {} } });
+    service.client.ping();
+    expect(paths).toEqual(["sdk.client.ping"]);
   });
 });
 
@@ -213,6 +220,7 @@ describe("a database connection", () => {
     ["db.query", false, "BEGIN", true],
     ["db.query", false, { text: "begin isolation level read committed;" }, true],
     ["db.query", false, "rollback", true],
+    ["db.reserve", true, Object.assign(["rollback"], { raw: ["rollback"] }), true],
     ["db.query", false, "COMMIT", false],
     ["db.query", false, "BEGIN; DELETE FROM rows", false],
     ["db.query", false, "SELECT begin", false],

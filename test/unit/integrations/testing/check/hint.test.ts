@@ -2,7 +2,14 @@
 
 import assert from "node:assert/strict";
 import { describe, expect, it } from "vitest";
-import { defineQueue, type JobOptions, type Step, snooze, UnrecoverableError } from "../../../../../src/index.ts";
+import {
+  defineQueue,
+  type JobOptions,
+  Limiter,
+  type Step,
+  snooze,
+  UnrecoverableError,
+} from "../../../../../src/index.ts";
 import { checkFaults, type FaultScenario, VIRTUAL_EPOCH_MS } from "../../../../../src/integrations/testing/index.ts";
 import { billing, createFakes, failureOf, jobs } from "./scenarios.ts";
 
@@ -241,4 +248,83 @@ it("does not count a slow call towards the scenario's own clock, and repeats ran
 it("rejects a scenario or a final assertion that is no function", async () => {
   const errors = [await failureOf({} as never), await failureOf((_, { atEnd }) => atEnd(true as never))];
   expect(errors).toMatchObject([{ code: "invalid_option" }, { code: "invalid_option" }]);
+});
+
+describe("the hint for a loop of mails", () => {
+  const mailing =
+    (work: (send: (...args: unknown[]) => Promise<void>, sent: readonly unknown[]) => Promise<void>): FaultScenario =>
+    async (world, { service }) => {
+      const sent: unknown[] = [];
+      const send = service("send", async (to: unknown) => void sent.push(to));
+      world.worker(jobs, () => work(send, sent));
+      await world.queue(jobs).addAndWait("bill", {});
+      assert.deepEqual(sent, ["ada", "bob"]);
+    };
+  const hintOf = async (scenario: FaultScenario, only: string) =>
+    /^Hint: (.*)/m.exec((await failureOf(scenario, { only })).message)?.[1];
+
+  it("pairs equal calls although their order changes, and advises a key for each", async () => {
+    const scenario = mailing(async (send, sent) => {
+      for (const to of sent.length === 0 ? ["ada", "bob"] : ["bob", "ada"]) await send(to);
+    });
+    expect(await hintOf(scenario, "lost-reply at bill/send")).toMatch(/^send was repeated\. Pass each call its own/);
+  });
+
+  it("does not take another mail for a repeat with other arguments, and advises no shared key", async () => {
+    const scenario = mailing(async (send) => {
+      for (const to of ["ada", "bob"]) await send(to, Math.random());
+    });
+    expect(await hintOf(scenario, "lost-reply at bill/send")).toMatch(
+      /^A call that throws may have gone through\. Make/,
+    );
+  });
+});
+
+describe("a failure hook", () => {
+  const scenario = (isJudged: boolean): FaultScenario => {
+    return async (world, tools) => {
+      const { pay, db, rows, paid } = createFakes(tools);
+      if (isJudged) tools.atEnd(() => assert.ok(!rows.has("apology")));
+      const order = async (_job: unknown, { step }: { step: Step }) => {
+        await step.onFailure("notify", () => db.set("apology", true));
+        await step.run("pay", ({ key }) => pay.charge(30, key));
+        await step.run("ship", () => {});
+      };
+      world.worker(flows, flows.handlers({ order, part() {} }));
+      await world.queue(flows).addAndWait("order", {});
+      assert.equal(paid(), 30);
+    };
+  };
+
+  it("is not called an undo", async () => {
+    const { message } = await failureOf(scenario(true), { only: "cancel at order/pay" });
+    expect(message).toMatch(/the failure hook "notify" runs.*Hint: The cancellation ran a failure hook, and no undo/s);
+  });
+
+  it.each(["onFailure", "undo"])("is found in only as %s, and needs atEnd", async (word) => {
+    const only = `cancel at order/pay, then error at order/${word} notify/db.set`;
+    expect((await failureOf(scenario(false), { only })).message).toContain("failure hooks, and nothing judged them");
+  });
+});
+
+it.each([
+  [{}, true],
+  [{ scheduled: true }, false],
+])("after drain(%j), a job that waits for a permit is named: %s", async (options, isNamed) => {
+  const { message } = await failureOf(async (world) => {
+    const limiter = new Limiter("pay", { connection: world.connection, rate: { max: 1, duration: "1m" } });
+    world.worker(jobs, (_job, context) => limiter.run(context, () => {}));
+    for (const part of [1, 2]) await world.queue(jobs).add("bill", part);
+    await world.drain(options);
+    assert.fail("not paid");
+  });
+  expect(message.includes("not paid\n\nHint: bill #2 was still waiting for a limiter's permit"), message).toBe(isNamed);
+});
+
+it("shows both stories when two runs without faults differ, and says that it can be a race", async () => {
+  let runs = 0;
+  const { message } = await failureOf(billing(({ pay }) => pay.charge(30 + runs++)));
+  expect(message).toMatch(
+    /race in your code.*first run passed.*charge\(30\).*later run failed.*charge\(31\).*31 !== 30/s,
+  );
 });

@@ -1,0 +1,18 @@
+/**
+ * Recognises a call from a BullMQ worker, whose processor would get no faults. Such a worker may use any backend and
+ * be created anywhere, so only the call stack shows it.
+ */
+
+export const NO_BULLMQ =
+  "checkFaults cannot check BullMQ's workers, even on EchoMQ's backend. Run the handler with world.worker instead.";
+
+/** Deep enough to see past the wrapper, the application and its libraries. */
+const STACK_FRAMES_MAX = 100;
+
+export function isCalledByBullMQ(): boolean {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = STACK_FRAMES_MAX;
+  const { stack = "" } = new Error("Shows the callers");
+  Error.stackTraceLimit = stackTraceLimit;
+  return /[\\/]bullmq[\\/].*classes[\\/]worker\.[jt]s/.test(stack);
+}
