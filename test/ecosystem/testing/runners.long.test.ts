@@ -1,28 +1,14 @@
 /** `checkFaults` from the built package, in real test runners and with real database clients. */
 
-import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { startPostgres } from "../../../scripts/server/start-postgres.mjs";
-import { root } from "../../project/tidy/repository.ts";
-import { installPackages } from "../../support/install-packages.ts";
 import { condaProgram } from "../../support/server/conda-server.ts";
+import { installTestingPackages, JEST, outputOf, PACKAGES, VITEST } from "./run-node.ts";
 
-const PACKAGES = join(import.meta.dirname, "packages");
-const JEST = join(PACKAGES, "node_modules/jest/bin/jest.js");
-const VITEST = join(root, "node_modules/vitest/vitest.mjs");
 const TIMEOUT = "--testTimeout=120000";
 
-beforeAll(() => installPackages(PACKAGES), 600_000);
-
-function outputOf(node: string, args: readonly string[], env: object = {}): Promise<string> {
-  const options = { cwd: join(import.meta.dirname, "runners"), env: { NO_COLOR: "1", ...env }, timeout: 240_000 };
-  return new Promise((resolve, reject) => {
-    execFile(node, args, options, (error, stdout, stderr) =>
-      error === null ? resolve(stdout + stderr) : reject(new Error(stdout + stderr)),
-    );
-  });
-}
+beforeAll(installTestingPackages, 600_000);
 
 const NODES = [
   ["this Node.js", async () => process.execPath],
