@@ -78,6 +78,12 @@ export class Activity {
     return frame !== undefined && this.hosts.includes(frame.host) ? frame : undefined;
   }
 
+  /** Whether a plain handler or a step of this job waits for a timer, as it does for a permit in its worker slot. */
+  isSleeping(job: SeenJob): boolean {
+    const frames = [...this.#running].filter((frame) => frame.job === job && frame.kind !== "workflow");
+    return frames.some(({ pendingTimers }) => pendingTimers > 0);
+  }
+
   noteChange(): void {
     this.#changes += 1;
     this.#onChange();

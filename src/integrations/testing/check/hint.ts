@@ -33,9 +33,9 @@ const BY_KIND: Readonly<Record<FaultKind, string>> = {
 };
 
 /** A scenario that fails while a job still waits has asserted too early, whatever the fault was. */
-export function permitHint({ permitWaiter }: Trial): string | undefined {
-  if (permitWaiter === undefined) return undefined;
-  return `${permitWaiter} was still waiting for a limiter's permit, and world.drain() does not wait for that. Use world.drain({ scheduled: true }).`;
+export function permitHint({ permitWait }: Trial): string | undefined {
+  if (permitWait === undefined) return undefined;
+  return `${permitWait}, and world.drain() does not wait for that. Move the clock with world.advance before you assert.`;
 }
 
 export function hintFor({ kind, point }: Fault, trial: Trial, baseline: Trial): string {

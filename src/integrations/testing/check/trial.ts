@@ -52,8 +52,8 @@ export class Trial {
   readonly watch: JobWatch;
   failure: { readonly error: unknown } | undefined;
   hasRunAtEnd = false;
-  /** A job that was waiting for a limiter's permit when an assertion failed, although `drain` had returned. */
-  permitWaiter: string | undefined;
+  /** Which job was waiting, and for what, when an assertion failed after `drain` had returned. */
+  permitWait: string | undefined;
   readonly #options: TrialOptions;
   readonly #world: TestWorld;
   readonly #assertions: (() => unknown)[] = [];
@@ -103,7 +103,7 @@ export class Trial {
     await withAmbient(ambient, () => this.#judge(body)).catch(async (error: unknown) => {
       const isFirstFailure = this.failure === undefined;
       fail(error);
-      if (isFirstFailure && this.#hasDrainedDueJobs) this.permitWaiter = await this.#findPermitWaiter();
+      if (isFirstFailure && this.#hasDrainedDueJobs) this.permitWait = await this.#findPermitWait();
     });
     recovery.stop();
     await this.#world.close();
@@ -159,8 +159,13 @@ export class Trial {
     await body;
   }
 
-  async #findPermitWaiter(): Promise<string | undefined> {
-    for (const job of this.parts.activity.jobs.values()) if (await this.injector.waitsForPermit(job)) return job.label;
+  async #findPermitWait(): Promise<string | undefined> {
+    const { activity } = this.parts;
+    for (const job of activity.jobs.values()) {
+      const text = `${job.label} was still waiting for a limiter's permit`;
+      if (await this.injector.waitsForPermit(job)) return text;
+      if (activity.isSleeping(job)) return `${text} or another timer`;
+    }
     return undefined;
   }
 

@@ -308,12 +308,13 @@ describe("a failure hook", () => {
 });
 
 it.each([
-  [{}, true],
-  [{ scheduled: true }, false],
-])("after drain(%j), a job that waits for a permit is named: %s", async (options, isNamed) => {
+  [{}, {}, true],
+  [{}, { maxWait: "1m" }, true],
+  [{ scheduled: true }, {}, false],
+])("after drain(%j), a job that waits for a limiter with %j is named: %s", async (options, wait, isNamed) => {
   const { message } = await failureOf(async (world) => {
-    const limiter = new Limiter("pay", { connection: world.connection, rate: { max: 1, duration: "1m" } });
-    world.worker(jobs, (_job, context) => limiter.run(context, () => {}));
+    const limiter = new Limiter("pay", { connection: world.connection, rate: { max: 1, duration: "9s" }, ...wait });
+    world.worker(jobs, (_job, context) => limiter.run(context, () => {}), { concurrency: 3 });
     for (const part of [1, 2]) await world.queue(jobs).add("bill", part);
     await world.drain(options);
     assert.fail("not paid");

@@ -5,6 +5,8 @@ import { describe, expect, it } from "vitest";
 import { type CheckFaultsOptions, checkFaults } from "../../../../../src/integrations/testing/index.ts";
 import { failureOf, jobs } from "./scenarios.ts";
 
+// oxlint-disable unicorn/no-thenable -- it imitates a query builder
+
 /** Like a builder of Knex: its methods change it, and each `then` sends it. */
 class Query {
   readonly #rows: string[];
@@ -22,7 +24,7 @@ class Query {
   execute() {
     return Promise.resolve(this.#rows.push(...this.#parts));
   }
-  // oxlint-disable-next-line unicorn/no-thenable -- it imitates a query builder
+  // biome-ignore lint/suspicious/noThenProperty: it imitates a query builder
   then<Result>(onValue: (count: number) => Result, onError?: (error: unknown) => Result) {
     return this.execute().then(onValue, onError);
   }
