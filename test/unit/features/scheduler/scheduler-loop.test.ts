@@ -229,6 +229,18 @@ describe("when the server fails", () => {
     expect(timesOf("DUE")).toEqual([]);
     expect(world.errors).toEqual([]);
   });
+
+  it("a worker fires an occurrence that it has missed as soon as it reconnects", async () => {
+    const { world, queue, timesOf } = setup();
+    await queue.upsertJobScheduler("report", { every: "1m" });
+    world.worker();
+    await world.advance(50 * SECOND);
+    world.engine.goDown();
+    await world.advance(20 * SECOND);
+    world.engine.comeBack();
+    await world.advance(0);
+    expect(timesOf("FIRE")).toEqual([70 * SECOND]);
+  });
 });
 
 describe("a scheduler that this process cannot fire", () => {
