@@ -2,7 +2,7 @@
 
 import { describe, expect, it, vi } from "vitest";
 import { EchoMQError, Limiter, UnrecoverableError } from "../../../../../src/index.ts";
-import { failing } from "../step-world.ts";
+import { always, failing } from "../step-world.ts";
 import { awaitPayment, type Code, startOrder, type Tools, versioned } from "./order-world.ts";
 
 const ONCE = { attempts: 1 };
@@ -174,6 +174,22 @@ describe("a retry of a job that threw its own error after a fallback (rule C14)"
             .then(() => step.run("mail", failing("down")))
             .catch(() => step.run("text", () => {})),
         ]),
+      ONCE,
+    );
+    expect((await order.after("10s")).state).toBe("dead");
+    await order.queue.retry(order.id);
+    expect((await order.after("10s")).state).toBe("completed");
+  });
+
+  it("also reopens an earlier failure that another branch rethrows before the reopened step has run", async () => {
+    const [courier, stock] = [vi.fn(), vi.fn()];
+    for (const work of [courier, stock]) work.mockRejectedValueOnce(new Error("down"));
+    const order = await startOrder(
+      ({ step }) =>
+        Promise.all([
+          always(step.run("stock", stock), () => step.sleep("cool down", "2s")),
+          step.sleep("later", "1s").then(() => step.run("courier", courier)),
+        ]).catch(() => step.sleep("grace", "5s").then(failing("too late"))),
       ONCE,
     );
     expect((await order.after("10s")).state).toBe("dead");
