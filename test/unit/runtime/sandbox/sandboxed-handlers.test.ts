@@ -271,6 +271,23 @@ describe("a workflow", () => {
     expect([await queue.getLogs(id), first.connected]).toEqual([["refund 7"], true]);
   });
 
+  it("cleans up after a cancellation that arrives in slow code before its first step", async () => {
+    const { world, queue, id, stored, first } = await started(
+      async (job, { step, token }) => {
+        if (token > 1) await pause(20_000);
+        await step.version(1);
+        await step.run("charge", () => 7, { undo: () => job.log("refund") });
+        await step.sleep("rest", "1m");
+      },
+      { stopGrace: 100 },
+    );
+    await world.advance(61_000);
+    await queue.cancel(id);
+    await world.advance(20_000);
+    expect(await stored()).toMatchObject({ deathReason: "cancelled", cleanUp: "done" });
+    expect({ logs: await queue.getLogs(id), isAlive: first.connected }).toEqual({ logs: ["refund"], isAlive: true });
+  });
+
   it("runs its other undos in a new sandbox after one has ended the first", async () => {
     let tries = 0;
     const { world, queue, id, stored, first } = await workflow(async (job, { step }) => {
