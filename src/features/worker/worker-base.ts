@@ -3,6 +3,7 @@
 import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Ports } from "../../core/engine/ports.ts";
+import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { MistakeLog } from "../../core/support/mistake-log.ts";
 import type { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -29,7 +30,8 @@ export interface WorkerBaseOptions {
   readonly handlers: HandlerTable;
   readonly reporter: WorkerReporter;
   readonly isClosing: () => boolean;
-  readonly isPaused: () => boolean;
+  /** Whether the worker is paused or closing. */
+  readonly isStopped: () => boolean;
   /** The queue or this worker may have been paused by another client. */
   readonly onPause: () => void;
   /** Called with the jobs of each child that a handler adds. */
@@ -42,6 +44,7 @@ export interface WorkerBase extends WorkerBaseOptions {
   readonly log: ThrottledLog;
   /** Whether handlers run in a sandbox or a batch. */
   readonly isHosted: boolean;
+  readonly allowsSteps: boolean;
   readonly keys: QueueKeys;
   /** The status of the server that holds the queue. */
   readonly status: ConnectionStatus;
@@ -65,6 +68,7 @@ export function createBase(options: WorkerBaseOptions): WorkerBase {
     ports: engine.ports,
     log: reporter.log,
     isHosted: options.handlers.host !== undefined,
+    allowsSteps: !isSharedMode(engine),
     keys,
     status: queueStatus(engine, queue),
     retention: new RetentionPolicy({ completed: settings.keepCompleted, dead: settings.keepDead }),

@@ -43,7 +43,6 @@ type Links = ServiceLinks & { readonly services: WorkerServices; readonly prefet
 export function createHandlerParts(base: WorkerBase, links: Links): HandlerParts {
   const { engine, queue, settings, reporter, stats } = base;
   const { loop, services } = links;
-  const isShared = isSharedMode(engine);
   const tracker = new HandlerTracker(engine.ports, base.workerId);
   attachHost(base, links, tracker);
   const calls = createCalls(base, links, () => ender);
@@ -68,12 +67,11 @@ export function createHandlerParts(base: WorkerBase, links: Links): HandlerParts
       outputOf: calls.outputOf,
       limiterHostOf: (attempt) => services.lines.hostOf(attempt),
       stepsOf: (attempt, hooks) => workflows.stepsOf(attempt, hooks),
-      workflowNames: isShared || base.isHosted ? undefined : new Set(),
+      workflowNames: base.allowsSteps && !base.isHosted ? new Set() : undefined,
       onListenerError: (id, error) =>
         settings.logger.error(`job ${id}: an onSuspend listener or a middleware failed after its run`, { error }),
     },
     track: tracker.track,
-    isStopped: links.isStopped,
     isBatchDone: ({ id }) => isBatchDone(engine, queue, id),
     onActive: (job) => {
       stats.recordStart(job);
@@ -85,11 +83,12 @@ export function createHandlerParts(base: WorkerBase, links: Links): HandlerParts
       send(attempt);
     },
   });
-  return { start: attemptStarter(runner, services, { isShared }), runner, workflows, tracker, adder: calls.adder };
+  const start = attemptStarter(runner, services, { isShared: isSharedMode(engine) });
+  return { start, runner, workflows, tracker, adder: calls.adder };
 }
 
 function attachHost(
-  { engine, queue, definition, settings, handlers }: WorkerBase,
+  { queue, definition, settings, handlers, allowsSteps }: WorkerBase,
   { loop }: Links,
   { track }: HandlerTracker,
 ): void {
@@ -103,7 +102,7 @@ function attachHost(
     // Only JSON has default data.
     writesJson: settings.codec.defaultData() !== undefined,
     isTraced: settings.telemetry !== undefined,
-    allowsSteps: !isSharedMode(engine),
+    allowsSteps,
   });
 }
 
@@ -126,11 +125,7 @@ function createCalls(base: WorkerBase, { loop, services, onErrorOf }: Links, end
   };
   const adder = new ChildAdder({
     engine,
-    // The worker's schemas apply to children in its own queue, unless `queues` has others.
-    queueOf: (name, job) => {
-      const known = queues.forJob(name, job);
-      return name === queue ? { ...known, schemas: known.schemas ?? schemas } : known;
-    },
+    queueOf: (name, job) => queues.forChild(name, job, { queue, schemas }),
     logger,
     maxDepth: FLOW_DEPTH_DEFAULT,
     telemetry,

@@ -69,6 +69,11 @@ export class WorkerLifecycle {
     return this.#closing !== undefined;
   }
 
+  /** Whether no further job may start: the worker is closing, or was paused here or by another client. */
+  get isStopped(): boolean {
+    return this.isClosing || this.#isPaused || this.#parts.loop.isPausedRemotely;
+  }
+
   /** Client time at which `run` was called; 0 before that. */
   get begunAt(): number {
     return this.#begunAt;

@@ -32,8 +32,6 @@ export interface ServiceLinks {
   readonly pace: PollPace;
   /** The workflows are built later, because they need some of the services. */
   readonly workflows: () => WorkflowRunner;
-  /** Whether the worker is paused or closing. */
-  readonly isStopped: () => boolean;
   /** Returns the error handler for a task, such as "sweeping". */
   readonly onErrorOf: (task: string) => (error: unknown) => void;
 }
@@ -139,7 +137,7 @@ function createFollowers(base: WorkerBase, links: ServiceLinks, onDeaths: () => 
       stopGraceMs: settings.stopGraceMs,
       concurrency: () => links.loop.concurrency,
       batchSize: base.handlers.host?.batchSize ?? 1,
-      isPaused: links.isStopped,
+      isPaused: base.isStopped,
     }),
     deaths: new DeathReporter({
       ...base,
@@ -177,7 +175,7 @@ function upkeepOptions({ engine, queue, keys, settings }: WorkerBase, { onErrorO
   return { engine, queue, keys, logger: settings.logger, clock: engine.ports.clock, onError: onErrorOf(task) };
 }
 
-/** A task that runs once, and that a closing worker does not wait for. */
+/** A task for the one start of a worker. Unlike a real service, it cannot be stopped or waited for. */
 function atStart(start: () => void): Service {
   return { start, stop: () => Promise.resolve() };
 }

@@ -87,6 +87,16 @@ export class FlowQueues {
     return this.#meet(definition);
   }
 
+  /** Like {@link forJob}, for a handler's child. In the worker's own queue, its schemas apply unless others do. */
+  forChild(
+    name: string,
+    job: unknown,
+    worker: { readonly queue: string } & Pick<ConfiguredQueue, "schemas">,
+  ): ConfiguredQueue {
+    const known = this.forJob(name, job);
+    return name === worker.queue ? { ...known, schemas: known.schemas ?? worker.schemas } : known;
+  }
+
   /**
    * Remembers a job's definition, if it has one, so that its result can be decoded although an earlier run added it.
    */

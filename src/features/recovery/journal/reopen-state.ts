@@ -1,7 +1,7 @@
 /**
- * Which failures a manual retry may reopen, and which steps that makes stale. Only this module reads and writes those
- * journal fields, and {@link reopenMarks} decides every change (docs/internals/recovery.md, "Reopening a caught
- * failure").
+ * Which failures a manual retry may reopen, and which steps that makes stale. Only this module names those journal
+ * fields. A retry first deletes {@link REOPEN_MARKS}, and {@link reopenMarks} makes every other change
+ * (docs/internals/recovery.md, "Reopening a caught failure").
  *
  * Suppose that "card" fails, the handler falls back to "invoice", and then throws its own error. A retry first keeps
  * that fallback, because the cause of the error may be fixed. If the job gets no further that way, the same retry
