@@ -2,7 +2,7 @@
  * Warns once per class that a stored value has lost its contents, as `FormData` does in JSON.
  *
  * Finding out takes a decoded copy, so only the first value that holds an instance of a class is compared with one.
- * Plain data costs one walk without allocations.
+ * Looking for such an instance takes one walk, without allocations.
  */
 
 import type { Logger } from "../../core/engine/ports.ts";

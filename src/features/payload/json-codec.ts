@@ -21,12 +21,18 @@ export type ValueKind = "data" | "result" | "message";
  *
  * @param bytesMax the maximum encoded size.
  * @param kind what `data` is. A result or message leaves out each {@link isInternalProperty internal property}.
+ * @param onInstance is called for each class instance without `toJSON`, which saves the caller a search of its own.
  * @throws EchoMQError `invalid_payload` for BigInt, cycles, a top-level `undefined`, throwing getters, and (with their
  * path) values that JSON would lose: functions, symbols, `Map`, `Set`, errors, promises, bytes, `NaN` and `Infinity`.
  * `payload_too_large` with the size and the limit.
  */
-export function encodePayload(data: unknown, bytesMax: number, kind: ValueKind = "data"): Bytes {
-  const text = jsonOf(data, kind === "data" ? PAYLOAD : kind === "result" ? RESULT : MESSAGE, bytesMax);
+export function encodePayload(
+  data: unknown,
+  bytesMax: number,
+  kind: ValueKind = "data",
+  onInstance?: () => void,
+): Bytes {
+  const text = jsonOf(data, kind === "data" ? PAYLOAD : kind === "result" ? RESULT : MESSAGE, bytesMax, onInstance);
   // The string length is a lower bound on the byte count, so check it before encoding.
   assertPayloadSize(text.length, bytesMax);
   const payload = bytesOf(text);
@@ -69,14 +75,14 @@ export function throughJson(data: unknown, bytesMax: number = Number.POSITIVE_IN
   return JSON.parse(jsonOf(data, COPY, bytesMax));
 }
 
-function jsonOf(data: unknown, rules: Rules, bytesMax: number): string {
+function jsonOf(data: unknown, rules: Rules, bytesMax: number, onInstance?: () => void): string {
   let text: string | undefined;
   try {
     // Each byte becomes at least a digit and a comma.
     assertPayloadSize(2 * (bufferBytes(data) || 0), bytesMax);
     text = JSON.stringify(data);
     // Serialization succeeded, so there are no cycles.
-    if (text !== undefined && firstChanged(data, rules.firstPass ?? rules) !== undefined) {
+    if (text !== undefined && firstChanged(data, rules.firstPass ?? rules, onInstance) !== undefined) {
       rejectChanged(data, "data", rules);
       // All that JSON would change is in internal properties. A replacer is slow, so only such a result gets one.
       text = JSON.stringify(data, omitInternal);
@@ -117,16 +123,20 @@ function rejectChanged(value: unknown, path: string, rules: Rules): void {
 }
 
 /** Builds the path while unwinding, because nearly all payloads are valid. */
-function firstChanged(value: unknown, rules: Rules): Changed | undefined {
+function firstChanged(value: unknown, rules: Rules, onInstance?: () => void): Changed | undefined {
   if (typeof value === "object" && value !== null) {
     if (typeof (value as { toJSON?: unknown }).toJSON === "function") return undefined;
-    if (isOneOf(value, rules.rejected)) return { value, path: "" };
-    if (Array.isArray(value)) return firstChangedItem(value, rules);
+    const prototype: unknown = Object.getPrototypeOf(value);
+    if (prototype !== Object.prototype && prototype !== Array.prototype) {
+      if (isOneOf(value, rules.rejected)) return { value, path: "" };
+      onInstance?.();
+    }
+    if (Array.isArray(value)) return firstChangedItem(value, rules, onInstance);
     // Avoids the array that `Object.keys` would allocate.
     for (const key in value) {
       if (!Object.hasOwn(value, key)) continue;
       const member = (value as Record<string, unknown>)[key];
-      const changed = firstChanged(member, rules);
+      const changed = firstChanged(member, rules, onInstance);
       if (changed === undefined || (rules.omitsInternals && isInternalProperty(value, key, member))) continue;
       changed.path = `.${key}${changed.path}`;
       return changed;
@@ -138,9 +148,9 @@ function firstChanged(value: unknown, rules: Rules): Changed | undefined {
 }
 
 /** Uses indexes, because `for...in` allocates a string per item and a long array would exhaust a small heap. */
-function firstChangedItem(items: readonly unknown[], rules: Rules): Changed | undefined {
+function firstChangedItem(items: readonly unknown[], rules: Rules, onInstance?: () => void): Changed | undefined {
   for (let at = 0; at < items.length; at++) {
-    const changed = firstChanged(items[at], rules);
+    const changed = firstChanged(items[at], rules, onInstance);
     if (changed !== undefined) return { value: changed.value, path: `.${at}${changed.path}` };
   }
   return undefined;
@@ -167,9 +177,6 @@ const RESULT: Rules = { rejected: LOST, omitsInternals: true, firstPass: COPY };
 const MESSAGE: Rules = { rejected: [...LOST, Promise], omitsInternals: true, firstPass: PAYLOAD };
 
 function isOneOf(value: object, types: readonly ObjectType[]): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  // Fast path for plain objects and arrays.
-  if (prototype === Object.prototype || prototype === Array.prototype) return false;
   return ArrayBuffer.isView(value) || types.some((type) => value instanceof type);
 }
 

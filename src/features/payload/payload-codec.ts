@@ -109,6 +109,11 @@ export class PayloadCodec {
   readonly #codecs: ReadonlyMap<string, Codec>;
   readonly #layers: ReadonlyMap<string, Layer>;
   readonly #emptied: EmptiedValues | undefined;
+  /** Set by the JSON encoder during {@link encode}, so that adding plain data costs no further walk. */
+  #mayHoldInstance = false;
+  readonly #onInstance = (): void => {
+    this.#mayHoldInstance = true;
+  };
 
   /**
    * @param logger is warned of class instances that lose their contents, except in results.
@@ -135,8 +140,11 @@ export class PayloadCodec {
    * @throws EchoMQError `invalid_payload`, `payload_too_large`. Async codecs reject instead.
    */
   encode(data: unknown, bytesMax: number): Bytes | Promise<Bytes> {
-    const payload = this.isPlain ? encodePayload(data, bytesMax) : this.#encodeBy(this.#writer, data, bytesMax, "data");
-    if (this.#emptied?.needsCheck(data) === true) this.#check(data, payload, "A job's data");
+    this.#mayHoldInstance = !this.isPlain;
+    const payload = this.isPlain
+      ? encodePayload(data, bytesMax, "data", this.#onInstance)
+      : this.#encodeBy(this.#writer, data, bytesMax, "data");
+    if (this.#mayHoldInstance && this.#emptied?.needsCheck(data) === true) this.#check(data, payload, "A job's data");
     return payload;
   }
 
