@@ -78,8 +78,10 @@ export const PAGE_CHECKS: readonly SampleCheck[] = [
       const { charges, parcels, expectShipped } = orderProviders(tools);
       const mails = tools.provider("mails");
       function provider(action: string, key: string) {
-        if (action.includes(" if ")) (action.startsWith("refund") ? charges : parcels).delete(key);
-        else ({ charge: charges, ship: parcels, mail: mails })[action]!.add(key);
+        const stepKey = /^\w+ \w+ (.+), if any$/.exec(action)?.[1];
+        if (stepKey === undefined) ({ charge: charges, ship: parcels, mail: mails })[action]!.add(key);
+        // A provider ignores a request that reuses a key, so an undo must send its own.
+        else if (key !== stepKey) (action.startsWith("refund") ? charges : parcels).delete(stepKey);
         return action;
       }
       await tools.run(before("const queue", codeOf(tools.path)), { api: provider });
