@@ -1,6 +1,7 @@
 /** `echomq/bullmq`: runs BullMQ's own classes on EchoMQ (docs/guide/bullmq-backend.md). */
 
 import type { BackendFactory } from "bullmq";
+import { probeOf } from "../../core/engine/probe.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import type { ConnectionInput } from "../../runtime/connection/connection-input.ts";
 import { connectWithRealClock } from "../../runtime/connection/real-clock.ts";
@@ -44,6 +45,7 @@ export function createBackend(options: BackendOptions = {}): BackendFactory {
       mayReconnect: () => !blocking && isClientOpen(opts.connection),
     });
     const { ports } = backend.store.session.engine;
+    if (isWorker) probeOf(ports)?.refuse("BullMQ's workers");
     if (options.connection === undefined && !hasWarnedOfDatabase)
       hasWarnedOfDatabase = warnOfSelect(opts.connection, ports) || warnOfDatabase(opts.connection, ports);
     if (!hasCheckedCopies) warnOfOtherCopies(ports);

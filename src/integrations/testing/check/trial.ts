@@ -193,7 +193,7 @@ export class Trial {
     };
     const probe: WorkerProbe = {
       extraWaitMs: () => (this.parts.activity.caller === undefined ? 2 * RECOVERY_MS_MAX : 0),
-      refuse: (consumer) => this.#refuse(`checkFaults cannot check ${consumer}. Run the handler in a plain Worker.`),
+      refuse: (consumer) => this.#refuse(`checkFaults cannot check ${consumer}. Run the handler with world.worker.`),
       supervise: (worker) => {
         this.watch.follow(worker);
         return new WorkerProcess({ engine: this.parts.engine, worker, onStart }).connection;

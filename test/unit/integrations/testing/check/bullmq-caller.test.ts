@@ -9,7 +9,7 @@ import { setImmediate } from "node:timers/promises";
 import { Queue, Worker } from "bullmq";
 import { expect, it } from "vitest";
 import { createBackend } from "../../../../../src/integrations/bullmq/index.ts";
-import type { FaultScenario } from "../../../../../src/integrations/testing/index.ts";
+import { checkFaults, type FaultScenario } from "../../../../../src/integrations/testing/index.ts";
 import { billing, failureOf } from "./scenarios.ts";
 
 const REFUSAL = { code: "uncheckable", message: expect.stringContaining("cannot check BullMQ's workers") };
@@ -43,4 +43,20 @@ it("refuses a BullMQ worker that calls a service, beside a handler that passes",
     });
   };
   expect(await failureOf(scenario)).toMatchObject(REFUSAL);
+});
+
+it("refuses a BullMQ worker on the world's connection that calls no service, but not a BullMQ queue", async () => {
+  const beside =
+    (open: (backend: ReturnType<typeof createBackend>) => Queue | Worker): FaultScenario =>
+    async (world, tools) => {
+      await open(createBackend({ connection: world.connection })).close();
+      await billing(({ pay }, id) => pay.charge(30, id))(world, tools);
+    };
+  const only = "error at bill/pay.charge";
+  const worker = beside((backend) => new Worker("mail", async () => {}, { connection: {} }, backend));
+  expect(await failureOf(worker, { only })).toMatchObject(REFUSAL);
+  await checkFaults(
+    beside((backend) => new Queue("mail", { connection: {} }, backend)),
+    { only },
+  );
 });
