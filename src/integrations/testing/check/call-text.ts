@@ -3,7 +3,7 @@
  * only a bounded part of each is read.
  */
 
-import { withoutIds } from "./fault-plan.ts";
+import { type Point, withoutIds } from "./fault-plan.ts";
 
 /** A call, or a chain of calls that builds a query. */
 export interface CallText {
@@ -11,6 +11,12 @@ export interface CallText {
   readonly shown: string;
   /** Also has the contents of circular arguments and the source of callbacks. It only tells queries apart. */
   readonly detail: string;
+  /** The first argument in the chain, such as a table, without IDs. */
+  readonly target: string | undefined;
+  /** The name of the last call. */
+  readonly name: string;
+  /** The name of the first call, if another call follows it. */
+  readonly start: string | undefined;
 }
 
 /** How many values of an argument are read, and how much of each string. */
@@ -30,6 +36,9 @@ export const BUILDER_TEXTS: WeakMap<object, CallText> = new WeakMap();
 export function callText(name: string, args: readonly unknown[], chain?: CallText): CallText {
   if (chain !== undefined && chain.detail.length > CHAIN_CHARS_MAX) return chain;
   return {
+    name,
+    start: chain?.start ?? chain?.name,
+    target: chain?.target ?? (args.length === 0 ? undefined : subjectOf(args[0])),
     shown: `${chain === undefined ? "" : `${chain.shown}.`}${name}(${args.map(shownText).join(", ")})`,
     detail: `${chain?.detail ?? ""}.${name}(${args.map(detailText).join()})`,
   };
@@ -40,10 +49,10 @@ export function subjectOf(argument: unknown): string {
   return withoutIds(detailText(argument).slice(0, SUBJECT_CHARS_MAX));
 }
 
-/** The `shape` and `detail` of a query that this chain has built. */
-export function queryOf({ shown, detail }: CallText): { shape: string; detail: string } {
+/** What tells the query that this chain has built from other queries. */
+export function queryOf({ shown, target, detail }: CallText): Pick<Point, "shape" | "target" | "detail"> {
   const shape = shown.replaceAll(/"(?:[^"\\]|\\.)*"(:?)/g, (text, colon) => (colon === "" ? "" : text));
-  return { shape: withoutIds(shape), detail: withoutIds(detail) };
+  return { shape: withoutIds(shape), target, detail: withoutIds(detail) };
 }
 
 function shownText(argument: unknown): string {
@@ -83,7 +92,7 @@ function detailText(argument: unknown): string {
   return text;
 }
 
-function simplified(value: unknown, form: keyof CallText): unknown {
+function simplified(value: unknown, form: "shown" | "detail"): unknown {
   if (typeof value === "bigint") return `${value}`;
   if (typeof value === "string" && value.length > STRING_CHARS_MAX)
     return `${value.slice(0, STRING_CHARS_MAX)}… (${value.length} characters)`;

@@ -9,7 +9,7 @@ import { printable } from "../../../protocol/printable.ts";
 import type { TestWorldOptions } from "../test-world.ts";
 import { withPatchedGlobals } from "./ambient-ports.ts";
 import { NO_BULLMQ } from "./bullmq-caller.ts";
-import { covers, FAULT_KINDS, faultsAfter, planOf, storyName } from "./fault-plan.ts";
+import { covers, FAULT_KINDS, faultsAfter, faultsNamed, nameableFaults, planOf, storyName } from "./fault-plan.ts";
 import { hintFor, permitHint } from "./hint.ts";
 import { SecondFaults } from "./second-faults.ts";
 import { type FaultScenario, Trial, type TrialOptions } from "./trial.ts";
@@ -94,14 +94,17 @@ async function assertCheckable({ baseline, run }: Check): Promise<void> {
 }
 
 async function tryOnly(check: Check, only: string): Promise<void> {
-  const plan = planOf(only);
-  let trial = check.baseline;
-  for (const [index, name] of plan.entries()) {
-    if (!faultsAfter(index, trial.injector.points).some((fault) => fault.name === name))
-      throw noMatch("only", only, trial);
-    trial = await tryPlan(check, plan.slice(0, index + 1));
+  let trials = [check.baseline];
+  for (const [index, name] of planOf(only).entries()) {
+    const plans = trials.flatMap(({ parts, injector }) =>
+      faultsNamed(name, index, injector.points).map((fault) => [...parts.plan, fault.name]),
+    );
+    if (plans.length === 0) throw noMatch("only", only, trials[0] ?? check.baseline);
+    assertRunCount(plans.length);
+    trials = [];
+    for (const plan of plans) trials.push(await tryPlan(check, plan));
   }
-  assertUndosJudged([undoVerdict(trial)]);
+  assertUndosJudged(trials.map(undoVerdict));
 }
 
 async function tryAll(check: Check, skip: readonly string[]): Promise<void> {
@@ -112,14 +115,19 @@ async function tryAll(check: Check, skip: readonly string[]): Promise<void> {
     for (const entry of entries) unmatched.delete(entry);
     return entries.length > 0;
   };
+  const acceptPlacesOf = ({ parts, injector }: Trial) => {
+    if (unmatched.size > 0) for (const { name } of nameableFaults(injector.points)) isSkipped([...parts.plan, name]);
+  };
   const firsts = faultsAfter(0, baseline.injector.points).filter(({ name }) => !isSkipped([name]));
   const seconds = new SecondFaults(baseline, isSkipped);
   const verdicts: UndoVerdict[] = [];
   assertRunCount(firsts.length);
+  acceptPlacesOf(baseline);
   for (const first of firsts) {
     const trial = await tryPlan(check, [first.name]);
     if (!trial.injector.points.some(({ id }) => id === first.point.id)) throw differentRuns(baseline, trial);
     seconds.collect(first, trial);
+    acceptPlacesOf(trial);
     verdicts.push(undoVerdict(trial));
   }
   for (const entry of unmatched) throw noMatch("skip", entry, baseline);

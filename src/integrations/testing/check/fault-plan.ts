@@ -22,8 +22,9 @@ export interface Point {
   hasResponse?: boolean;
   /** A call's first argument, without IDs. It tells apart the queries or URLs that go through one method. */
   subject?: string;
-  /** For a query that a chain of calls has built: its methods and field names, and then all of it, without IDs. */
+  /** For a query that a chain has built: its methods and field names, its table, and all of it, without IDs. */
   shape?: string;
+  target?: string | undefined;
   detail?: string;
 }
 
@@ -37,7 +38,7 @@ export interface Fault {
 /** A loop with more turns than this is tried only at its first two and its last. */
 const VISITS_MAX = 5;
 
-/** A place with more subjects than this is one loop, say over names. The same goes for shapes and details. */
+/** More subjects than this are the items of one loop, say over names. The same goes for the fields of a query. */
 const SUBJECTS_MAX = 20;
 
 const VARYING = /[\da-f]{8}-[\da-f-]{27}|(?=[a-z]*\d)[\da-z]{12,}|\d+/gi;
@@ -61,9 +62,28 @@ export function faultsAfter(struckCount: number, points: readonly Point[]): Faul
   });
 }
 
+/**
+ * The faults that `only` and `skip` may name although they are not tried. Which call of a chain or a function fails
+ * depends on the release and the library, and a test must not break when that changes.
+ */
+export function nameableFaults(points: readonly Point[]): Fault[] {
+  const kinds = ["error", "lost-reply", "crash", "slow", "outage"] as const;
+  return points.flatMap((point) => kinds.map((kind) => faultAt(kind, point)));
+}
+
+/** The fault with this name. If it cannot strike, those of its kind in the same function stand for it. */
+export function faultsNamed(name: string, struckCount: number, points: readonly Point[]): Fault[] {
+  const named = points.filter(({ id }) => name.endsWith(` at ${id}`));
+  const exact = faultsAfter(struckCount, named).filter((fault) => fault.name === name);
+  const fault = nameableFaults(named).find((each) => each.name === name);
+  if (exact.length > 0 || fault === undefined) return exact;
+  const own = points.filter(({ owner }) => owner === fault.point.owner);
+  return faultsAfter(struckCount, own).filter(({ kind }) => kind === fault.kind);
+}
+
 /** The visits of one place that are tried, in their order. */
 function sampleOf(visits: readonly Point[]): Point[] {
-  const loops = loopsOf(visits, ["subject", "shape", "detail"]);
+  const loops = loopsOf(visits, ["subject", "shape", "target", "detail"]);
   const leftOut = new Set(loops.flatMap((turns) => (turns.length > VISITS_MAX ? turns.slice(2, -1) : [])));
   return visits.filter((point) => !leftOut.has(point));
 }
@@ -72,7 +92,7 @@ function sampleOf(visits: readonly Point[]): Point[] {
 function loopsOf(visits: readonly Point[], [field, ...finer]: readonly (keyof Point)[]): (readonly Point[])[] {
   if (field === undefined) return [visits];
   const groups = groupsOf(visits, field);
-  return groups.length > SUBJECTS_MAX ? [visits] : groups.flatMap((group) => loopsOf(group, finer));
+  return (groups.length > SUBJECTS_MAX ? [visits] : groups).flatMap((group) => loopsOf(group, finer));
 }
 
 function groupsOf(points: readonly Point[], field: keyof Point): Point[][] {
@@ -92,8 +112,10 @@ export function planOf(story: string): string[] {
   return story.split(/, then (?=[\w-]+ at )/);
 }
 
-/** Whether an entry of `skip` names this story, or the kind, job, step or service of its last fault. */
+/** Whether an entry of `skip` names the last faults of this story, or the kind, job, step or service of each. */
 export function covers(entry: string, plan: readonly string[]): boolean {
-  const last = plan.at(-1) ?? "";
-  return entry === storyName(plan) || (last.startsWith(entry) && /^(?:$| at |[/.#])/.test(last.slice(entry.length)));
+  return planOf(entry).every((start, index, starts) => {
+    const name = plan.at(index - starts.length) ?? "";
+    return name.startsWith(start) && /^(?:$| at |[/.#])/.test(name.slice(start.length));
+  });
 }

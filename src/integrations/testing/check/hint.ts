@@ -120,7 +120,7 @@ function retryHint(trial: Trial, baseline: Trial, repeats: readonly Repeat[]): s
   if (call.frame.place === point?.place) return undefined;
   if (call.text.includes(call.frame.job.id))
     return `${call.label} was repeated with the same key. If the service accepts that key, ${COUNT_KEYS}.`;
-  return `${call.label} was repeated. Pass ${keyAdvice(call.point, baseline)}. If it has one, ${COUNT_KEYS}. If the service takes none, nothing can prevent the repeat: assert "at least once".`;
+  return `${call.label} was repeated. Pass ${keyAdvice(call.point, baseline)}. In a database, store the key in a unique column along with the write. If the call has a key, ${COUNT_KEYS}. If the service takes none, nothing can prevent the repeat: assert "at least once".`;
 }
 
 /** Where every query uses one method, the retry's reads hide a missing write from a count of calls. */

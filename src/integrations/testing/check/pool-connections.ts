@@ -9,6 +9,8 @@ import type { WrappedCall } from "./wrap-service.ts";
 interface Connection {
   /** With `true`, pg closes the connection instead of reusing it. */
   release(isBroken: boolean): unknown;
+  /** Runs a query in postgres.js, which cannot close a single connection. */
+  unsafe?(query: string): unknown;
 }
 
 /** As Knex and Kysely have it. Kysely's `rollback` only builds the command. */
@@ -38,7 +40,11 @@ export class PoolConnections {
   }
 
   destroy(value: unknown): unknown {
-    return this.#holders.delete(value) ? (value as Connection).release(true) : undefined;
+    if (!this.#holders.delete(value)) return undefined;
+    const connection = value as Connection;
+    const release = () => connection.release(true);
+    if (connection.unsafe === undefined) return release();
+    return void Promise.resolve(connection.unsafe("select pg_advisory_unlock_all()")).then(release, release);
   }
 
   /** Frees a connection or an open transaction that its caller never gets, because the reply was lost. */

@@ -50,6 +50,8 @@ export class ServiceCalls {
   readonly resultKinds: Map<string, ResultKind>;
   /** For each method that returns a builder, the builder's methods that send it. All trials share this too. */
   readonly #sendingMethods: Map<string, Set<PropertyKey>>;
+  /** The synchronous methods that only begin a query, such as Kysely's `insertInto`. All trials share this too. */
+  readonly #queryStarts: Set<string>;
   /** The synchronous calls that have led to each result, which may be a builder that has no `then`. */
   readonly #chains = new WeakMap<object, CallText>();
   readonly #failures = new Map<Frame, { readonly count: number; readonly since: number }>();
@@ -62,6 +64,7 @@ export class ServiceCalls {
     this.#injector = injector;
     this.resultKinds = baseline?.resultKinds ?? new Map<string, ResultKind>();
     this.#sendingMethods = baseline === undefined ? new Map<string, Set<PropertyKey>>() : baseline.#sendingMethods;
+    this.#queryStarts = baseline === undefined ? new Set<string>() : baseline.#queryStarts;
   }
 
   wrap<Fake extends object>(name: string, fake: Fake): Fake {
@@ -76,7 +79,11 @@ export class ServiceCalls {
   #call(service: string, call: WrappedCall): unknown {
     const frame = this.#parts.activity.caller;
     if (this.connections.isRelease(call)) return this.connections.release(call);
-    if (isBeginOrRollback(call)) return call.invoke();
+    if (isBeginOrRollback(call)) {
+      // As a tagged template, it counts as a visit, so that the `#2` in a user's `skip` goes on naming the same query.
+      if (frame !== undefined && Array.isArray(call.args[0])) this.#visit(frame, call);
+      return call.invoke();
+    }
     // A result that is a function, such as a transaction of Knex, has the path of the call that returned it.
     const key = call.isOnResult ? `${call.path} of a result` : call.path;
     const chain = call.isOnResult && call.self !== undefined ? this.#chains.get(call.self) : undefined;
@@ -88,6 +95,10 @@ export class ServiceCalls {
     if (resultKindOf(result) === "value") return this.#wrapLink(request, result);
     this.resultKinds.set(key, resultKindOf(result));
     return this.#callWithFaults(frame, { ...request, invoke: () => result });
+  }
+
+  #visit(frame: Frame, { path }: WrappedCall): Visit {
+    return this.#injector.visit(frame, { place: `${frame.place}/${path}`, label: path });
   }
 
   #expectedKind({ key, method }: Request): ResultKind {
@@ -110,12 +121,14 @@ export class ServiceCalls {
     const { path, args, chain } = request;
     const kind = this.#expectedKind(request);
     this.resultKinds.set(request.key, kind);
-    const visit = injector.visit(frame, { place: `${frame.place}/${path}`, label: path });
-    Object.assign(visit.point, { canFail: true, subject: subjectOf(args[0]) }, chain && queryOf(chain));
+    const visit = this.#visit(frame, request);
+    const canFail = kind !== "value" || !this.#queryStarts.has(path);
+    Object.assign(visit.point, { canFail, subject: subjectOf(args[0]) }, chain && queryOf(chain));
+    if (chain !== undefined) this.#noteQueryStart(kind === "builder" ? text : chain);
     frame.callCount += 1;
     try {
       injector.assertAlive(frame);
-      injector.beforeEffect(visit, request.service);
+      if (canFail) injector.beforeEffect(visit, request.service);
     } catch (error) {
       if (this.#stopsEndlessRetries(visit)) return never();
       if (kind === "value") throw error;
@@ -135,6 +148,16 @@ export class ServiceCalls {
     if (kind !== "builder") return this.#follow(frame, delay.then(invoke));
     const ready = delay.then(() => void invoke());
     return delayedBuilder(this.#follow(frame, ready), invoke as () => object);
+  }
+
+  /**
+   * A client throws no network error while a query is being built, and a `catch` on the query would miss one. A single
+   * call before the asynchronous one, as in `upload(file).promise()`, may have an effect, so its chain has no `start`.
+   */
+  #noteQueryStart({ start }: CallText): void {
+    if (start === undefined || this.resultKinds.get(start) !== "value" || this.#queryStarts.has(start)) return;
+    this.#queryStarts.add(start);
+    for (const { label, point } of this.calls) if (label === start) point.canFail = false;
   }
 
   #invoke(

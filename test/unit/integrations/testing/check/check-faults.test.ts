@@ -133,7 +133,7 @@ describe("it refuses", () => {
 
   it.each([
     { only: "crash at bil" },
-    { only: "error at bill" },
+    { only: "cancel at bill" },
     { only: 1 },
     { skip: ["outage", "crash at bil"] },
     { skip: ["crush"] },
@@ -148,6 +148,19 @@ it("skip covers everything inside a place", { tags: "slow" }, async () => {
   await checkFaults(unkeyed, { skip: ["lost-reply", "crash at bill"] });
 });
 
+it("only tries the calls of a function that does not fail as a whole", async () => {
+  const { details } = await failureOf(unkeyed, { only: "lost-reply at bill" });
+  expect(details["only"]).toBe("lost-reply at bill/pay.charge");
+});
+
+it("only tries a turn of a loop that a full check leaves out", async () => {
+  const scenario = billing(async ({ pay }) => {
+    for (let turn = 0; turn < 6; turn++) await pay.charge(5);
+  });
+  const only = "error at bill/pay.charge#4";
+  expect((await failureOf(scenario, { only })).details["only"]).toBe(only);
+});
+
 it("skip also covers a place that only another fault leads to", async () => {
   const scenario = billing(({ pay, db }, id) =>
     pay.charge(30, id).catch(() =>
@@ -160,6 +173,7 @@ it("skip also covers a place that only another fault leads to", async () => {
   const skip = ["lost-reply", "crash", "slow", "outage"];
   expect((await failureOf(scenario, { skip })).details["only"]).toMatch(/pay.charge.*error at bill\/db.get$/);
   await checkFaults(scenario, { skip: [...skip, "error at bill/db"] });
+  await checkFaults(scenario, { skip: [...skip, "error at bill, then error at bill/db"] });
 });
 
 it("follows a lost reply with an outage of the same step, although another step runs in between", {

@@ -322,6 +322,24 @@ it.each([
   expect(message.includes("not paid\n\nHint: bill #2 was still waiting for a limiter's permit"), message).toBe(isNamed);
 });
 
+it("does not blame drain for a permit if it has run the scheduled jobs", async () => {
+  const { message } = await failureOf(async (world) => {
+    const limiter = new Limiter("pay", { connection: world.connection, rate: { max: 1, duration: "9s" } });
+    world.worker(jobs, (_job, context) => limiter.run(context, () => {}));
+    await world.queue(jobs).add("bill", 1);
+    await world.drain({ scheduled: true });
+    await world.queue(jobs).add("bill", 2);
+    await world.advance("1s");
+    assert.fail("not paid");
+  });
+  expect(message).toMatch(/not paid$/);
+});
+
+it("says how a database can prevent a repeat, before it says that nothing can", async () => {
+  const { message } = await failureOf(billing(({ pay }) => pay.charge(30)));
+  expect(message).toMatch(/In a database, store the key in a unique column.*nothing can prevent/);
+});
+
 it("shows both stories when two runs without faults differ, and says that it can be a race", async () => {
   let runs = 0;
   const { message } = await failureOf(billing(({ pay }) => pay.charge(30 + runs++)));

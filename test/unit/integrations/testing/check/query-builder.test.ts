@@ -40,7 +40,12 @@ function immutable(rows: string[], parts: readonly string[] = []) {
 
 const openDatabase = (rows: string[]) => ({
   query: (_table = "rows") => new Query(rows),
-  build: () => immutable(rows),
+  build: (_table = "rows") => immutable(rows),
+  /** Has its effect at once, like a simple fake of an SDK. */
+  upload(row: string) {
+    rows.push(row);
+    return { promise: async () => {} };
+  },
   batch: (queries: readonly Query[]) => Query.sendAll(queries),
   /** Starts at once, like a transaction of postgres.js. */
   begin: (row: string) => Object.assign(Promise.resolve(rows.push(row)), { cancel() {} }),
@@ -61,6 +66,10 @@ function writing(work: Work, judge: (rows: string[]) => void, delays = [0]): Par
   };
 }
 
+function swallowing(work: Work): Work {
+  return (db, rows) => (async () => await work(db, rows))().catch(() => {});
+}
+
 const exactly = (expected: readonly string[]) => (rows: string[]) => assert.deepEqual(rows, expected);
 
 describe("a builder that is part of another query", () => {
@@ -69,10 +78,74 @@ describe("a builder that is part of another query", () => {
     ["a subquery", (db) => db.query().insert(db.query().insert("a")), "db.query#2", "db.query"],
     ["a prepared statement", (db) => db.query().insert("a").prepare().run(), "db.query", "db.query.run"],
   ])("such as %s is sent once, and fails only with that query", async (_, work, part, whole) => {
-    const scenario = writing(work, exactly(["a"]));
-    expect((await failureOf(scenario, { only: `error at bill/${part}` })).code).toBe("invalid_option");
-    await checkFaults(scenario, { only: `error at bill/${whole}` });
+    await checkFaults(writing(work, exactly(["a"])), { only: `error at bill/${whole}` });
+    const { details } = await failureOf(writing(swallowing(work), exactly(["a"])), { only: `error at bill/${part}` });
+    expect(details["only"]).toBe(`error at bill/${whole}`);
   });
+
+  it("can still be named in skip", async () => {
+    const scenario = writing((db) => db.batch([db.query().insert("a")]), exactly(["a"]));
+    const skip = ["error at bill/db.query", "crash at bill/db.query", "lost-reply", "crash", "slow", "outage"];
+    await expect(checkFaults(scenario, { skip })).resolves.toBeUndefined();
+  });
+});
+
+describe("a synchronous call that begins a chain", () => {
+  const stories = ["error at bill/db.build", "outage at bill/db.build.execute"];
+  it.each(stories)("leaves the fault to the query, whose catch sees it: %s", async (only) => {
+    const caught: unknown[] = [];
+    const work: Work = async (db) => {
+      for (const row of ["a", "b"])
+        await db
+          .build()
+          .insert(row)
+          .execute()
+          .catch(() => caught.push(row));
+    };
+    await checkFaults(
+      writing(work, (rows) => assert.ok(rows.length + caught.length > 0)),
+      { only },
+    );
+    expect(caught).toEqual(["a", "b"]);
+  });
+
+  it("can fail if only one call follows, because it may have the effect itself", async () => {
+    const scenario = writing(
+      swallowing((db) => db.upload("a").promise()),
+      exactly(["a"]),
+    );
+    expect((await failureOf(scenario, { only: "error at bill/db.upload" })).code).toBe("fault_found");
+  });
+});
+
+it("does not send a builder after its worker has crashed", async () => {
+  const work: Work = async (db) => {
+    const query = db.query().insert("b");
+    try {
+      await db.begin("a");
+    } finally {
+      await query;
+    }
+  };
+  const { cause } = await failureOf(writing(work, exactly(["a", "b"])), { only: "crash at bill/db.begin" });
+  expect(cause).toMatchObject({ actual: ["a", "a", "b"] });
+});
+
+it("tries a query of another table in the middle of a long loop", { tags: "slow" }, async () => {
+  const work: Work = async (db) => {
+    for (const row of "abcdefghijklmnopqrstu") {
+      await db.build("items").insert(row).execute();
+      if (row === "j")
+        await db
+          .build("audit")
+          .insert("x")
+          .execute()
+          .catch(() => {});
+    }
+  };
+  const scenario = writing(work, (rows) => assert.ok(rows.includes("x")));
+  const { details } = await failureOf(scenario, { skip: ["lost-reply", "crash", "slow", "outage"] });
+  expect(details["only"]).toBe("error at bill/db.build.execute#11");
 });
 
 it("sends a builder each time that it is awaited, as a call of its own, and not when then is only read", async () => {

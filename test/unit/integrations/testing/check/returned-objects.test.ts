@@ -105,3 +105,34 @@ it.each(["finally", "then"] as const)("destroys a crashed connection that is rel
   await checkFaults(scenario, { only: "crash at bill/db.connect.query" });
   expect(releases).toEqual(method === "then" ? [false, true] : [true, false]);
 });
+
+/** Runs two writes in a transaction, on a connection like one that postgres.js reserves. `log` gets the last run. */
+function reserving(log: string[]) {
+  return writing(async (table, service) => {
+    log.length = 0;
+    const query = async ([text = ""]: TemplateStringsArray) => text === "begin" || table.add(text);
+    const unsafe = async (text: string) => void log.push(text);
+    const db = service("db", {
+      reserve: async () => Object.assign(query, { unsafe, release: () => void log.push("release") }),
+    });
+    return async () => {
+      const sql = await db.reserve();
+      try {
+        await sql`begin`;
+        await sql`a`;
+        await sql`b`;
+      } catch (error) {
+        log.push(`failed with ${table.size()} rows`);
+        throw error;
+      } finally {
+        sql.release();
+      }
+    };
+  });
+}
+
+it("counts a tagged BEGIN as a visit, and frees the locks of a reserved connection after a fault", async () => {
+  const log: string[] = [];
+  await checkFaults(reserving(log), { only: "error at bill/db.reserve#4" });
+  expect(log).toEqual(["failed with 1 rows", "select pg_advisory_unlock_all()", "release", "release"]);
+});
