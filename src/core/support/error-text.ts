@@ -33,9 +33,10 @@ const ERRORS_MAX = 20;
 /**
  * A repeated error is stored once only if its text is the same, so frames that differ between attempts are left out.
  * A stack ends where the worker calls or awaits the handler, because the rest names the worker (handler-tracker.ts) or
- * depends on how it claimed the job. The frames of Node's event loop depend on what else was running.
+ * depends on how it claimed the job. Source map libraries print that frame without `async`, and with its receiver. The
+ * frames of Node's event loop depend on what else was running.
  */
-const WORKER_FRAME = /^\s+at (?:HandlerTable\.run |async handler of ")/;
+const WORKER_FRAME = /^\s+at (?:HandlerTable\.run |(?:async )?(?:\w+\.)?handler of ")/;
 const EVENT_LOOP_FRAME = /^\s+at .*\(node:internal\/(?:process\/task_queues|timers):/;
 
 const ENDS_LIKE_A_FRAME = /\n[^\S\n]+at [^\n]*$/;

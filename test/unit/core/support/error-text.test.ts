@@ -16,6 +16,14 @@ describe("the text of a thrown value", () => {
     expect(errorText({ message, stack })).toBe(stack);
   });
 
+  test.each([
+    ["V8", 'async handler of "host:1:a"'],
+    ["a source map library", 'Object.handler of "host:1:a" [as track]'],
+  ])("cuts off the frame that names the worker, as %s formats it", (_, name) => {
+    const own = "Error: down\n    at send (/app/mail.js:1:2)";
+    expect(errorText({ message: "down", stack: `${own}\n    at ${name} (/app/echomq.js:3:4)` })).toBe(own);
+  });
+
   test.each(["send", "\n", "changed\nlater"])("keeps the frames of a stack that lacks the message %j", (message) => {
     const frames = "\n    at send (/app/mail.js:1:2)\n    at run (/app/mail.js:3:4)";
     expect(errorText({ message, stack: `Error${frames}` })).toBe(`Error: ${message}${frames}`);
