@@ -253,11 +253,11 @@ test("a job without data makes the members that lane and tags read optional", ()
   defineQueue("b", { jobs: { send }, workflows: { nightly: {} }, lane: (data) => data.tenant });
   defineQueue("c", { jobs: { send }, tags: (data) => [data.tenant] });
   // @ts-expect-error: the member is misspelt.
-  defineQueue("d", { jobs: { send, nightly: {} }, lane: (data) => data.tennant });
+  defineQueue("d", { jobs: { send, nightly: {} }, lane: (data) => String(data.tennant) });
   // @ts-expect-error: the nightly job has no tenant.
   defineQueue("e", { jobs: { send, nightly: {} }, tags: (data) => [data.tenant] });
   // @ts-expect-error: no job declares its data.
-  defineQueue("f", { jobs: { nightly: {} }, lane: (data) => data.tenant });
+  defineQueue("f", { jobs: { nightly: {} }, lane: (data) => String(data.tenant) });
   defineQueue("g", { jobs: { send, nightly: {} }, lane: (data) => (data as { tenant?: string }).tenant });
 });
 
