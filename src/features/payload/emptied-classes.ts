@@ -2,30 +2,53 @@
  * Finds the objects whose data a codec has dropped, because it was in getters, private fields, internal slots or
  * the named properties of an array.
  *
- * It compares a value with its decoded copy, so a codec that preserves a class is not reported. It calls no getter.
+ * It compares a value with its decoded copy, so a codec that preserves a class is not reported. It calls no getter,
+ * except through `toJSON`.
  */
 
 /** The most objects that are examined, outermost first. */
-export const OBJECTS_MAX = 10_000;
+export const OBJECTS_MAX = 100_000;
 
 /** The use of a private field, but not the call of a private method. Only a class's source shows that it has one. */
 const PRIVATE_FIELD = /\bthis\.#[\w$]+(?![\w$(])/;
 
-/** Returns the class names of such objects in `value`. One with `toJSON` has chosen what is stored. */
+/** Returns the class names of such objects in `value`. */
 export function emptiedClasses(value: unknown, decoded: unknown): Set<string> {
   const names = new Set<string>();
-  const pairs: [object, object][] = isObject(value) && isObject(decoded) ? [[value, decoded]] : [];
+  // The loop also visits the pairs that it adds, but each object only once, because a codec may keep cycles.
+  const pairs = new Map<object, object>();
+  const visit = (original: unknown, copy: unknown): void => {
+    if (isObject(original) && isObject(copy) && pairs.size < OBJECTS_MAX) pairs.set(original, copy);
+  };
+  visit(value, decoded);
   for (const [original, copy] of pairs) {
+    if (isCollection(original) && isCollection(copy)) {
+      const copies = [...copy.values()];
+      for (const [at, item] of [...original.values()].entries()) visit(item, copies[at]);
+    }
     const isRevived = !Array.isArray(copy) && prototypesOf(copy).length > 0;
-    if (isRevived || "toJSON" in original) continue;
+    if (isRevived || followsToJson(original, copy)) continue;
     if (Array.isArray(original) ? hasLostProperty(original, copy) : hasLostData(original, copy))
       names.add(classNameOf(original));
-    for (const [key, part] of Object.entries(copy)) {
-      const own = isObject(part) ? ownValue(original, key) : undefined;
-      if (isObject(own) && pairs.length < OBJECTS_MAX) pairs.push([own, part as object]);
-    }
+    for (const [key, part] of Object.entries(copy)) if (isObject(part)) visit(ownValue(original, key), part);
   }
   return names;
+}
+
+/** Whether this is a `Map` or a `Set`, which only a custom codec can store. */
+export function isCollection(object: object): object is Map<unknown, unknown> | Set<unknown> {
+  return object instanceof Map || object instanceof Set;
+}
+
+/** An object with `toJSON` has chosen what is stored, unless the codec ignores that method, as `node:v8` does. */
+function followsToJson(original: object, copy: object): boolean {
+  if (!("toJSON" in original) || typeof original.toJSON !== "function") return false;
+  try {
+    const chosen: unknown = JSON.parse(JSON.stringify(original));
+    return isObject(chosen) && Object.keys(chosen).every((key) => key in copy);
+  } catch {
+    return true;
+  }
 }
 
 /** Database clients put the number of changed rows on their array of rows, as a property or a subclass's getter. */

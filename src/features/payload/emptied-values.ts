@@ -2,18 +2,36 @@
  * Warns once per class that a stored value has lost its contents, as `FormData` does in JSON.
  *
  * Finding out takes a decoded copy, so only the first value that holds an instance of a class is compared with one.
- * Looking for such an instance takes one walk, without allocations.
+ * Looking for such an instance takes one walk.
  */
 
 import type { Logger } from "../../core/engine/ports.ts";
 import { quote } from "../../protocol/quote.ts";
-import { emptiedClasses, OBJECTS_MAX } from "./emptied-classes.ts";
+import { emptiedClasses, isCollection, OBJECTS_MAX } from "./emptied-classes.ts";
 
 /** The most classes that are reported. */
 const CLASSES_MAX = 1000;
 
 /** How deep instances are looked for. A custom codec may accept cycles. */
 const DEPTH_MAX = 32;
+
+/** How many more objects a walk visits once it has reached that depth, and so is probably going round a cycle. */
+const CYCLE_OBJECTS_MAX = 1000;
+
+/** How many arrays of a value are examined for named properties. That costs as much as encoding a short array. */
+export const ARRAYS_MAX = 10;
+
+/** The most job names for which one class is checked. */
+const JOB_NAMES_MAX = 1000;
+
+const INSTANCE_PROBLEM =
+  "whose getters and internal data are not stored. Copy the values that you need into a plain object or array.";
+
+/** The classes for which that advice does not fit. */
+const PROBLEMS: ReadonlyMap<string, string> = new Map([
+  ["Promise", "whose value is not stored. Await it, or leave it out."],
+  ["Array", "whose named properties are not stored. Put them in an object, or store a copy of the items alone."],
+]);
 
 /** What a warning says about the place of the value. */
 export interface ValuePlace {
@@ -25,20 +43,34 @@ export interface ValuePlace {
 /** The classes that one queue, worker or other producer has checked. */
 export class EmptiedValues {
   readonly #logger: Logger;
-  readonly #checked = new WeakSet<object>();
+  readonly #writesJson: boolean;
+  /** The prototypes that were checked, each with the `jobName` arguments of those checks. */
+  readonly #checked = new WeakMap<object, Set<string | undefined>>();
   readonly #reported = new Set<string>();
-  /** How many more objects the current walk may visit. */
-  #objectsLeft = 0;
 
-  constructor(logger: Logger) {
+  // The state of the current walk.
+  #objectsLeft = 0;
+  #arraysLeft = 0;
+  #jobName: string | undefined;
+
+  /** @param writesJson whether the codec is known to call `toJSON`. */
+  constructor(logger: Logger, { writesJson }: { readonly writesJson: boolean }) {
     this.#logger = logger;
+    this.#writesJson = writesJson;
   }
 
-  /** Whether `value` holds an instance of a class that no earlier value held. Never throws. */
-  needsCheck(value: unknown): boolean {
+  /**
+   * Whether `value` holds an instance of a class that no earlier value held. Call it only for a value that was encoded,
+   * because its classes then count as checked. Never throws.
+   *
+   * @param jobName counts only the earlier values for which this name was given.
+   */
+  needsCheck(value: unknown, jobName?: string): boolean {
     this.#objectsLeft = OBJECTS_MAX;
+    this.#arraysLeft = ARRAYS_MAX;
+    this.#jobName = jobName;
     try {
-      return typeof value === "object" && value !== null && this.#noteClasses(value, 0);
+      return this.#noteClasses(value, 0);
     } catch {
       return false;
     }
@@ -57,34 +89,51 @@ export class EmptiedValues {
   report(className: string, { subject, fields }: ValuePlace): void {
     if (this.#reported.has(className) || this.#reported.size >= CLASSES_MAX) return;
     this.#reported.add(className);
-    this.#logger.warn(
-      `${subject} an instance of ${quote(className)}, whose getters and internal data are not stored. ` +
-        "Copy the values that you need into a plain object or array.",
-      { ...fields, className },
-    );
+    const problem = PROBLEMS.get(className) ?? INSTANCE_PROBLEM;
+    this.#logger.warn(`${subject} an instance of ${quote(className)}, ${problem}`, { ...fields, className });
   }
 
   /** Marks the classes in `object` as checked, and returns whether any was new. */
-  #noteClasses(object: object, depth: number): boolean {
-    if (depth > DEPTH_MAX || this.#objectsLeft-- <= 0 || "toJSON" in object) return false;
+  #noteClasses(object: unknown, depth: number): boolean {
+    if (typeof object !== "object" || object === null || this.#objectsLeft-- <= 0) return false;
+    if (depth > DEPTH_MAX) {
+      this.#objectsLeft = Math.min(this.#objectsLeft, CYCLE_OBJECTS_MAX);
+      return false;
+    }
+    if (this.#writesJson && "toJSON" in object) return false;
     const prototype = Reflect.getPrototypeOf(object);
     let hasNew = false;
     if (prototype !== Object.prototype && prototype !== Array.prototype && prototype !== null) {
       if (ArrayBuffer.isView(object)) return false;
-      hasNew = !this.#checked.has(prototype);
-      this.#checked.add(prototype);
+      hasNew = this.#note(prototype);
+      if (isCollection(object)) return this.#noteItems(object.values(), depth) || hasNew;
     }
     if (Array.isArray(object)) {
-      for (const item of object as unknown[]) {
-        if (typeof item === "object" && item !== null && this.#noteClasses(item, depth + 1)) hasNew = true;
-      }
-      return hasNew;
+      // Whether an array loses anything depends on the instance, so such arrays count as a class of their own.
+      if (this.#arraysLeft-- > 0 && hasNamedProperty(object) && this.#note(Array.prototype)) hasNew = true;
+      return this.#noteItems(object, depth) || hasNew;
     }
     for (const key in object) {
-      if (!Object.hasOwn(object, key)) continue;
-      const member = (object as Record<string, unknown>)[key];
-      if (typeof member === "object" && member !== null && this.#noteClasses(member, depth + 1)) hasNew = true;
+      if (Object.hasOwn(object, key) && this.#noteClasses(Reflect.get(object, key), depth + 1)) hasNew = true;
     }
     return hasNew;
   }
+
+  #noteItems(items: Iterable<unknown>, depth: number): boolean {
+    let hasNew = false;
+    for (const item of items) if (this.#noteClasses(item, depth + 1)) hasNew = true;
+    return hasNew;
+  }
+
+  #note(prototype: object): boolean {
+    const jobNames = this.#checked.get(prototype) ?? new Set();
+    if (jobNames.has(this.#jobName) || jobNames.size >= JOB_NAMES_MAX) return false;
+    this.#checked.set(prototype, jobNames.add(this.#jobName));
+    return true;
+  }
+}
+
+/** Whether an array has more than its items. This copies the array, so a long one is not examined. */
+export function hasNamedProperty(array: readonly unknown[]): boolean {
+  return array.length <= OBJECTS_MAX && Object.values(array).length > array.length;
 }

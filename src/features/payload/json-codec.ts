@@ -3,25 +3,29 @@
  *
  * Functions, symbols, `Map`, `Set`, errors, regular expressions, promises, binary data, non-finite numbers and a
  * top-level `undefined` would otherwise surface only in the handler. Results may contain errors, regular expressions
- * and promises, because rerunning finished work would be worse. A message may contain the first two. Nested `undefined`
- * and `toJSON` behave as in JSON.
+ * and promises, because rerunning finished work would be worse. A result that an operator gives by hand may contain the
+ * first two. Nested `undefined` and `toJSON` behave as in JSON.
  */
 
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { printable } from "../../protocol/printable.ts";
 import { quote } from "../../protocol/quote.ts";
 import { bufferBytes } from "./buffer-bytes.ts";
 import { isInternalProperty } from "./internal-property.ts";
 
-/** A `result` is what a handler or step has produced. A `message` is any other value that a workflow receives. */
-export type ValueKind = "data" | "result" | "message";
+/** A `result` is what a handler or step has produced, or a message. A `manual` result is given to `completeStep`. */
+export type ValueKind = "data" | "result" | "manual";
+
+/** Is called for each array and class instance without `toJSON`. */
+type OnInstance = (instance: object) => void;
 
 /**
  * Encodes `data` as a JSON byte string.
  *
  * @param bytesMax the maximum encoded size.
- * @param kind what `data` is. A result or message leaves out each {@link isInternalProperty internal property}.
- * @param onInstance is called for each class instance without `toJSON`, which saves the caller a search of its own.
+ * @param kind what `data` is. Both kinds of result leave out each {@link isInternalProperty internal property}.
+ * @param onInstance saves the caller a search of its own.
  * @throws EchoMQError `invalid_payload` for BigInt, cycles, a top-level `undefined`, throwing getters, and (with their
  * path) values that JSON would lose: functions, symbols, `Map`, `Set`, errors, promises, bytes, `NaN` and `Infinity`.
  * `payload_too_large` with the size and the limit.
@@ -30,9 +34,14 @@ export function encodePayload(
   data: unknown,
   bytesMax: number,
   kind: ValueKind = "data",
-  onInstance?: () => void,
+  onInstance?: OnInstance,
 ): Bytes {
-  const text = jsonOf(data, kind === "data" ? PAYLOAD : kind === "result" ? RESULT : MESSAGE, bytesMax, onInstance);
+  const text = jsonOf(
+    data,
+    kind === "data" ? PAYLOAD : kind === "result" ? RESULT : MANUAL_RESULT,
+    bytesMax,
+    onInstance,
+  );
   // The string length is a lower bound on the byte count, so check it before encoding.
   assertPayloadSize(text.length, bytesMax);
   const payload = bytesOf(text);
@@ -75,7 +84,7 @@ export function throughJson(data: unknown, bytesMax: number = Number.POSITIVE_IN
   return JSON.parse(jsonOf(data, COPY, bytesMax));
 }
 
-function jsonOf(data: unknown, rules: Rules, bytesMax: number, onInstance?: () => void): string {
+function jsonOf(data: unknown, rules: Rules, bytesMax: number, onInstance?: OnInstance): string {
   let text: string | undefined;
   try {
     // Each byte becomes at least a digit and a comma.
@@ -118,18 +127,18 @@ function rejectChanged(value: unknown, path: string, rules: Rules): void {
   const bad = changed.value;
   const what = typeof bad === "object" ? Object.prototype.toString.call(bad).slice(8, -1) : quote(bad);
   const advice = bad instanceof Promise ? "await it" : "write it as plain data, or set a codec on the queue";
-  const message = `${at} is ${what}, which JSON would drop or change: ${advice}`;
+  const message = `${printable(at)} is ${what}, which JSON would drop or change: ${advice}`;
   throw new EchoMQError("invalid_payload", message, { details: { path: at } });
 }
 
 /** Builds the path while unwinding, because nearly all payloads are valid. */
-function firstChanged(value: unknown, rules: Rules, onInstance?: () => void): Changed | undefined {
+function firstChanged(value: unknown, rules: Rules, onInstance?: OnInstance): Changed | undefined {
   if (typeof value === "object" && value !== null) {
     if (typeof (value as { toJSON?: unknown }).toJSON === "function") return undefined;
     const prototype: unknown = Object.getPrototypeOf(value);
-    if (prototype !== Object.prototype && prototype !== Array.prototype) {
-      if (isOneOf(value, rules.rejected)) return { value, path: "" };
-      onInstance?.();
+    if (prototype !== Object.prototype) {
+      if (prototype !== Array.prototype && isOneOf(value, rules.rejected)) return { value, path: "" };
+      onInstance?.(value);
     }
     if (Array.isArray(value)) return firstChangedItem(value, rules, onInstance);
     // Avoids the array that `Object.keys` would allocate.
@@ -148,7 +157,7 @@ function firstChanged(value: unknown, rules: Rules, onInstance?: () => void): Ch
 }
 
 /** Uses indexes, because `for...in` allocates a string per item and a long array would exhaust a small heap. */
-function firstChangedItem(items: readonly unknown[], rules: Rules, onInstance?: () => void): Changed | undefined {
+function firstChangedItem(items: readonly unknown[], rules: Rules, onInstance?: OnInstance): Changed | undefined {
   for (let at = 0; at < items.length; at++) {
     const changed = firstChanged(items[at], rules, onInstance);
     if (changed !== undefined) return { value: changed.value, path: `.${at}${changed.path}` };
@@ -174,7 +183,7 @@ interface Rules {
 const PAYLOAD: Rules = { rejected: [...LOST, Promise, Error, RegExp], omitsInternals: false };
 const COPY: Rules = { rejected: LOST, omitsInternals: false };
 const RESULT: Rules = { rejected: LOST, omitsInternals: true, firstPass: COPY };
-const MESSAGE: Rules = { rejected: [...LOST, Promise], omitsInternals: true, firstPass: PAYLOAD };
+const MANUAL_RESULT: Rules = { rejected: [...LOST, Promise], omitsInternals: true, firstPass: PAYLOAD };
 
 function isOneOf(value: object, types: readonly ObjectType[]): boolean {
   return ArrayBuffer.isView(value) || types.some((type) => value instanceof type);

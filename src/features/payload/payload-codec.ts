@@ -11,7 +11,7 @@ import { isThenable } from "../../core/support/thenable.ts";
 import { arrayOf, type Bytes, bytesFrom, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { EmptiedValues } from "./emptied-values.ts";
+import { ARRAYS_MAX, EmptiedValues, hasNamedProperty } from "./emptied-values.ts";
 import { assertPayloadSize, decodePayload, encodePayload, throughJson, type ValueKind } from "./json-codec.ts";
 import { HEADER_FIRST, HEADER_MARK, headerOf, readHeader } from "./payload-header.ts";
 
@@ -111,8 +111,10 @@ export class PayloadCodec {
   readonly #emptied: EmptiedValues | undefined;
   /** Set by the JSON encoder during {@link encode}, so that adding plain data costs no further walk. */
   #mayHoldInstance = false;
-  readonly #onInstance = (): void => {
-    this.#mayHoldInstance = true;
+  #arraysLeft = 0;
+  readonly #onInstance = (instance: object): void => {
+    const isPlainArray = Reflect.getPrototypeOf(instance) === Array.prototype;
+    this.#mayHoldInstance ||= !isPlainArray || (this.#arraysLeft-- > 0 && hasNamedProperty(instance as unknown[]));
   };
 
   /**
@@ -120,7 +122,6 @@ export class PayloadCodec {
    * @throws EchoMQError `invalid_option` for an invalid codec or a duplicate name.
    */
   constructor(option?: CodecOption, logger?: Logger) {
-    this.#emptied = logger && new EmptiedValues(logger);
     const list =
       option === undefined ? [json] : Array.isArray(option) ? (option as readonly Codec[]) : [option as Codec];
     for (const codec of list) assertCodec(codec);
@@ -131,6 +132,7 @@ export class PayloadCodec {
       list.flatMap((codec) => layersOf(codec).flatMap((layer) => layer.words.map((w) => [w, layer]))),
     );
     this.isPlain = this.#writer === json && list.every((codec) => codec === json || codec === (bytes as Codec));
+    this.#emptied = logger && new EmptiedValues(logger, { writesJson: this.isJson });
   }
 
   /**
@@ -141,10 +143,11 @@ export class PayloadCodec {
    */
   encode(data: unknown, bytesMax: number): Bytes | Promise<Bytes> {
     this.#mayHoldInstance = !this.isPlain;
+    this.#arraysLeft = ARRAYS_MAX;
     const payload = this.isPlain
       ? encodePayload(data, bytesMax, "data", this.#onInstance)
       : this.#encodeBy(this.#writer, data, bytesMax, "data");
-    if (this.#mayHoldInstance && this.#emptied?.needsCheck(data) === true) this.#check(data, payload, "A job's data");
+    if (this.#mayHoldInstance) this.#check(data, payload, "A job's data");
     return payload;
   }
 
@@ -156,21 +159,24 @@ export class PayloadCodec {
     return payload;
   }
 
-  /**
-   * Encodes like {@link encodeResult}, but rejects a promise, because the caller can still await it.
-   *
-   * @param what names the value in a warning.
-   */
-  encodeMessage(value: unknown, bytesMax: number, what = "A message"): Bytes | Promise<Bytes> {
-    const payload = this.encodeResult(value, bytesMax, "message");
-    if (this.#emptied?.needsCheck(value) === true) this.#check(value, payload, what);
+  /** Encodes a message like {@link encodeResult}. */
+  encodeMessage(value: unknown, bytesMax: number): Bytes | Promise<Bytes> {
+    const payload = this.encodeResult(value, bytesMax);
+    this.#check(value, payload, "A message");
+    return payload;
+  }
+
+  /** Encodes the result for `completeStep` like {@link encodeResult}, but rejects a promise. */
+  encodeManualResult(value: unknown, bytesMax: number): Bytes | Promise<Bytes> {
+    const payload = this.encodeResult(value, bytesMax, "manual");
+    this.#check(value, payload, "The result for completeStep");
     return payload;
   }
 
   /** Encodes a chunk of a job's output like {@link encodeResult}. */
   encodeChunk(chunk: unknown, bytesMax: number): Bytes | Promise<Bytes> {
     const payload = this.encodeResult(chunk, bytesMax);
-    if (this.#emptied?.needsCheck(chunk) === true) this.#check(chunk, payload, "A job's output");
+    this.#check(chunk, payload, "A job's output");
     return payload;
   }
 
@@ -237,8 +243,12 @@ export class PayloadCodec {
   }
 
   #check(value: unknown, payload: Bytes | Promise<Bytes>, what: string): void {
-    const readBack = async () => await this.decode(await payload, PAYLOAD_BYTES_MAX);
-    this.#emptied?.check(value, readBack, { subject: `${what} holds` });
+    if (typeof payload !== "string") {
+      // The caller gets the rejection.
+      payload.then((encoded) => this.#check(value, encoded, what)).catch(() => {});
+    } else if (this.#emptied?.needsCheck(value) === true) {
+      this.#emptied.check(value, () => this.decode(payload, PAYLOAD_BYTES_MAX), { subject: `${what} holds` });
+    }
   }
 
   #encodeBy(codec: Codec, data: unknown, bytesMax: number, kind: ValueKind): Bytes | Promise<Bytes> {

@@ -76,6 +76,6 @@ export function createBase(options: WorkerBaseOptions): WorkerBase {
     actions: new WorkerCommands(engine, queue, { codec, payloadBytesMax, schemas, logger }),
     stats: new StatsRecorder(engine, keys.base, logger),
     mistakes: new MistakeLog(logger, reporter.subject, settings.silencedWarnings),
-    emptied: new EmptiedValues(logger),
+    emptied: new EmptiedValues(logger, { writesJson: codec.isJson }),
   };
 }

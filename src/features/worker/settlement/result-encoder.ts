@@ -7,6 +7,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { errorBytes } from "../../../core/support/error-text.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import { within } from "../../../core/support/with-deadline.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { rereadChildren } from "../../flow/read/flow-children.ts";
@@ -14,6 +15,7 @@ import { readLinks } from "../../flow/read/flow-parents.ts";
 import { isStepChild } from "../../flow/read/step-child.ts";
 import { RESULT_PART } from "../../output/output-entry.ts";
 import { withCodecRetries } from "../../payload/codec-retries.ts";
+import { emptiedClasses } from "../../payload/emptied-classes.ts";
 import type { EmptiedValues } from "../../payload/emptied-values.ts";
 import { DROPPED_RESULT } from "../../payload/payload-codec.ts";
 import { unthrownProblem } from "../../retry/control-error.ts";
@@ -21,6 +23,9 @@ import type { Attempt, PendingOutput } from "../attempt/attempt.ts";
 import type { HandlerCalls } from "../calls/handler-calls.ts";
 import type { WorkerSettings } from "../settings/worker-settings.ts";
 import { withinTimeout } from "./within-timeout.ts";
+
+/** How long a completion waits for the check of its result. */
+const CHECK_MS_MAX = 1000;
 
 /** Dependencies of {@link encodeResult}. */
 export interface ResultSource {
@@ -48,21 +53,38 @@ export function encodeResult(
       throw error;
     });
   }
-  const encoded = typeof first === "string" ? first : finishEncoding(source, attempt, value, first);
-  if (source.emptied.needsCheck(value)) warnIfEmptied(source, attempt, value, encoded);
-  return encoded;
+  if (typeof first === "string") return checked(source, attempt, value, first);
+  return finishEncoding(source, attempt, value, first);
 }
 
-function warnIfEmptied(
-  { settings, emptied }: ResultSource,
-  { id }: Attempt,
-  value: unknown,
-  encoded: Bytes | Promise<Bytes | undefined>,
-): void {
-  // That mistake has a warning of its own.
-  if (unthrownProblem(value) !== undefined) return;
-  const readBack = async () => await settings.codec.decodeResult((await encoded) ?? "", settings.resultBytesMax);
-  emptied.check(value, readBack, { subject: `Job ${id} returned`, fields: { id } });
+/**
+ * Returns `bytes`, after a warning if the result has a reader and has lost its contents. Many handlers return a value
+ * by accident, as `() => fetch(url)` does, and that is no mistake.
+ */
+function checked(source: ResultSource, attempt: Attempt, value: unknown, bytes: Bytes): Bytes | Promise<Bytes> {
+  // Looking for a parent takes a request, so each job name gets one per class.
+  const needsCheck = source.emptied.needsCheck(value, isKept(attempt) ? undefined : attempt.claimed.name);
+  // A returned control error has a warning of its own.
+  return needsCheck && unthrownProblem(value) === undefined ? warnIfEmptied(source, attempt, value, bytes) : bytes;
+}
+
+function isKept({ run }: Attempt): boolean {
+  return run.overrides.keepResultMs !== undefined;
+}
+
+async function warnIfEmptied(source: ResultSource, attempt: Attempt, value: unknown, bytes: Bytes): Promise<Bytes> {
+  const { engine, queue, settings, emptied } = source;
+  const { id } = attempt;
+  const check = async (): Promise<void> => {
+    const classes = emptiedClasses(value, await settings.codec.decodeResult(bytes, settings.resultBytesMax));
+    if (classes.size === 0 || (!isKept(attempt) && (await readLinks(engine, { id, queueName: queue })).length === 0))
+      return;
+    for (const className of classes) emptied.report(className, { subject: `Job ${id} returned`, fields: { id } });
+  };
+  // The completion waits, because it deletes the links. A failed check must not cost the job its result.
+  const checking = check().catch(() => {});
+  await within(engine.ports.clock, checking, CHECK_MS_MAX);
+  return bytes;
 }
 
 async function finishEncoding(
@@ -78,7 +100,8 @@ async function finishEncoding(
     tries++ === 0 ? first : settings.codec.encodeResult(value, settings.resultBytesMax),
   );
   try {
-    return await withinTimeout(clock, encoding, attempt.run.timeoutMs, "Encoding the result");
+    const bytes = await withinTimeout(clock, encoding, attempt.run.timeoutMs, "Encoding the result");
+    return await checked(source, attempt, value, bytes);
   } catch (error) {
     const advice = "Return plain data within sizeLimit, or nothing.";
     const message = `job ${attempt.id} completes without a result, because its return value cannot be stored.`;

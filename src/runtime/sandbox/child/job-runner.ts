@@ -37,7 +37,7 @@ export class JobRunner {
   readonly #workflowNames = new Set<string>();
   readonly #mismatches = new KnownMismatches();
   /** The worker gets clones, in which it cannot see what an instance has lost. */
-  readonly #emptied = new EmptiedValues(this.#ports.logger);
+  readonly #emptied: EmptiedValues;
   #latestRun = 0;
   #context: JobContext | undefined;
   #attempt: Attempt | undefined;
@@ -46,6 +46,7 @@ export class JobRunner {
     this.#handlers = handlers;
     this.#settings = settings;
     this.#send = send;
+    this.#emptied = new EmptiedValues(this.#ports.logger, settings);
   }
 
   /** The run that started the current callback or promise, or else the latest run. */
@@ -113,13 +114,14 @@ export class JobRunner {
   #finish(outcome: Outcome): void {
     const { recycleAboveMb, writesJson } = this.#settings;
     const isOversized = recycleAboveMb !== undefined && usedBytes() > recycleAboveMb * 2 ** 20;
+    const isKept = this.#attempt?.run.overrides.keepResultMs !== undefined;
     this.#context = undefined;
     this.#attempt = undefined;
     this.#calls.release();
     try {
       const value = writesJson ? applyToJson(outcome.value, true) : outcome.value;
       this.#send({ emq: "done", isOversized, ...outcome, value });
-      this.#warnIfEmptied(outcome.value, value);
+      if (isKept && unthrownProblem(outcome.value) === undefined) this.#warnIfEmptied(outcome.value, value);
     } catch (cause) {
       const error = unsendable(cause);
       // Finished work must not run again because of its result.

@@ -1,5 +1,6 @@
-/** Wherever a value is stored, a class that loses its contents is reported, and a forgotten `await` is refused. */
+/** Wherever a value is stored, a class that loses its contents is reported. */
 
+import { deserialize, serialize } from "node:v8";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Codec, defineQueue, FlowProducer, type Handler, type Queue } from "../../../../src/index.ts";
 import { json, withCompression } from "../../../../src/integrations/codec/index.ts";
@@ -24,6 +25,8 @@ class Filter {
   declare name?: string;
 }
 
+const KEPT = { keepResult: "1m" } as const;
+
 const form = () => ({ request: [{}, { body: { parts: { form: new URLSearchParams("to=ada") } } }] });
 
 function setup(handler: Handler = () => {}, options: { codec?: Codec } = {}) {
@@ -47,6 +50,7 @@ describe.each<[string, unknown, string[]]>([
   ["a count beside rows", new Result({ id: 1 }), ["Result"]],
   ["a count in a getter", new Rows(), ["Rows"]],
   ["a count in a getter beside rows", Rows.of({ id: 1 }), ["Rows"]],
+  ["a count on a plain array", Object.assign([1], { count: 1 }), ["Array"]],
   ["copied rows", [...new Result({ id: 1 })], []],
   ["classes that lose nothing", [new List(), new Filter(), new Date(0), new URL("https://example.com")], []],
 ])("%s", (_, value, classes) => {
@@ -61,7 +65,10 @@ describe.each<[string, unknown, string[]]>([
     ["job", () => value],
   ])("in the result of a %s likewise", async (_, handler) => {
     const { queue, reported } = setup(handler);
-    await queue.addBulk([{ name: "main" }, { name: "main" }]);
+    await queue.addBulk([
+      { name: "main", opts: KEPT },
+      { name: "main", opts: KEPT },
+    ]);
     expect(await reported()).toEqual(classes);
   });
 });
@@ -96,7 +103,7 @@ it.each<[string, Handler]>([
   ["step.send", (job, { step }) => step.send("a", "q", job.id, "paid", form())],
 ])("%s reports a nested instance", async (_, handler) => {
   const { queue, reported } = setup(handler);
-  await queue.add("main", {});
+  await queue.add("main", {}, KEPT);
   expect(await reported()).toEqual(["URLSearchParams"]);
 });
 
@@ -135,13 +142,114 @@ it("a codec may accept a cycle", async () => {
   expect(await reported()).toEqual([]);
 });
 
-it.each([Promise.resolve(1), { invoice: Promise.resolve(1) }])(
-  "a message must not hold a promise: %o",
-  async (data) => {
-    const { queue } = setup(waits);
-    const { id } = await queue.add("main", {});
-    const refusal = { code: "invalid_payload", message: expect.stringContaining("await it") as unknown };
-    await expect(queue.send(id, "paid", data)).rejects.toMatchObject(refusal);
-    await expect(queue.sendToJobs({ name: "main" }, "paid", data, { key: "k" })).rejects.toMatchObject(refusal);
-  },
-);
+it.each<[string, (queue: Queue, id: string, data: unknown) => Promise<unknown>]>([
+  ["send", (queue, id, data) => queue.send(id, "paid", data)],
+  ["sendToJobs", (queue, _, data) => queue.sendToJobs({ name: "main" }, "paid", data, { key: "k" })],
+  ["step.send", (queue, id) => queue.add("main", { to: id })],
+])("%s delivers a message that holds a promise, and warns", async (_, send) => {
+  const data = { cents: 5, audit: Promise.resolve(1) };
+  const received: unknown[] = [];
+  const { world, queue, reported } = setup(async (job, { step }) => {
+    const { to } = job.data as { to?: string };
+    if (to === undefined) received.push((await step.wait("paid")).data);
+    else await step.send("a", "q", to, "paid", data);
+  });
+  const { id } = await queue.add("main", {});
+  await world.drain();
+  await send(queue, id, data);
+  expect(await reported()).toEqual(["Promise"]);
+  expect(world.logger.messages("warn").join()).toContain("Await it");
+  expect(received).toEqual([{ cents: 5, audit: {} }]);
+});
+
+describe("a job's result", () => {
+  it("is not reported until a job keeps it", async () => {
+    const { queue, reported } = setup(() => new Response("ok"));
+    await queue.add("main", {});
+    expect(await reported()).toEqual([]);
+    await queue.add("main", {}, KEPT);
+    expect(await reported()).toEqual(["Response"]);
+  });
+
+  it("is reported for a flow's child, although a job of another name has returned the class", async () => {
+    const { world, queue, reported } = setup();
+    world.worker("children", form);
+    await world.queue("children").add("alone", {});
+    expect(await reported()).toEqual([]);
+    await using flows = new FlowProducer({ connection: world.connection });
+    await flows.add({ queueName: queue.name, name: "main", children: [{ queueName: "children", name: "child" }] });
+    expect(await reported()).toEqual(["URLSearchParams"]);
+  });
+
+  it("is reported although the first one could not be stored", async () => {
+    const { queue, reported } = setup((job) => ({ ...form(), total: job.data === 1 ? Number.NaN : 1 }));
+    await queue.add("main", 1, KEPT);
+    expect(await reported()).toEqual([]);
+    await queue.add("main", 2, KEPT);
+    expect(await reported()).toEqual(["URLSearchParams"]);
+  });
+});
+
+it("an array's class is reported although its first instance lost nothing", async () => {
+  const { queue, reported } = setup();
+  await queue.add("main", List.of(1));
+  expect(await reported()).toEqual([]);
+  await queue.add("main", Object.assign(List.of(1), { count: 1 }));
+  expect(await reported()).toEqual(["List"]);
+});
+
+it("a class is reported although the codec rejected its first instance", async () => {
+  const own = textCodec((_, value) => value);
+  const { queue, reported } = setup(undefined, { codec: own });
+  await expect(queue.add("main", { ...form(), total: 1n })).rejects.toMatchObject({ code: "invalid_payload" });
+  await queue.add("main", form());
+  expect(await reported()).toEqual(["URLSearchParams"]);
+});
+
+it("an instance is found behind 20,000 rows", { tags: "slow" }, async () => {
+  const { queue, reported } = setup();
+  await queue.add("main", { rows: Array.from({ length: 20_000 }, (_, id) => ({ id })), ...form() });
+  expect(await reported()).toEqual(["URLSearchParams"]);
+});
+
+class Money {
+  readonly #cents = 5;
+  toJSON() {
+    return { cents: this.#cents };
+  }
+}
+
+describe("a codec that ignores toJSON and keeps collections", () => {
+  const codec: Codec = { name: "v8", encode: serialize, decode: deserialize };
+  const cycle: Record<string, unknown> = {
+    due: new Date(0),
+    rows: Object.assign([], { count: 0 }),
+    list: new Filter(),
+  };
+  cycle.self = cycle;
+
+  it.each<[string, unknown, string[]]>([
+    ["an instance that relies on toJSON", { total: new Money() }, ["Money"]],
+    ["an instance in a Map", new Map([["a", new Money()]]), ["Money"]],
+    ["an instance in a Set", { totals: new Set([new Money()]) }, ["Money"]],
+    ["nothing that it keeps", cycle, []],
+  ])("gets a warning for %s", async (_, data, classes) => {
+    const { queue, reported } = setup(undefined, { codec });
+    await queue.add("main", data);
+    expect(await reported()).toEqual(classes);
+  });
+});
+
+it("a custom codec that calls toJSON gets no warning", async () => {
+  const { queue, reported } = setup(undefined, { codec: textCodec((_, value) => value) });
+  await queue.add("main", { total: new Money() });
+  expect(await reported()).toEqual([]);
+});
+
+it("control characters in a class's name and a property's name are escaped", async () => {
+  const name = "a\n\u001b[31m";
+  const { queue, reported } = setup();
+  await queue.add("main", new (Object.defineProperty(class extends Rows {}, "name", { value: name }))());
+  expect(await reported()).toEqual(["a\\n\\u001b[31m"]);
+  await expect(queue.add("main", { [name]: Promise.resolve() })).rejects.toThrow("data.a\\u000a\\u001b[31m is Promise");
+});

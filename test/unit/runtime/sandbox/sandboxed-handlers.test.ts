@@ -147,7 +147,7 @@ describe("a handler's ending", () => {
 
   it("warns of a control error that was returned and not thrown", async () => {
     const { events, warnings } = await started(() => snooze("1m"));
-    expect([events, warnings().slice(0, 1)]).toEqual([["completed"], [expect.stringContaining("returned snooze()")]]);
+    expect([events, warnings()]).toEqual([["completed"], [expect.stringContaining("returned snooze()")]]);
   });
 
   it.each([
@@ -446,6 +446,19 @@ it.each<[string, (value: object) => Handler]>([
       return 2;
     }
   }
-  await started(handlerOf({ order: new Order(), model }));
+  await started(handlerOf({ order: new Order(), model }), {}, { keepResult: "1m" });
   expect(warn.mock.calls.map(([, fields]) => fields)).toEqual([{ className: "Order" }]);
+});
+
+it("a result that is not kept is not reported", async () => {
+  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
+  const { events } = await started(
+    () =>
+      new (class {
+        get total() {
+          return 2;
+        }
+      })(),
+  );
+  expect([events, warn.mock.calls]).toEqual([["completed"], []]);
 });

@@ -53,7 +53,7 @@ it("warns once per class, and names the step", async () => {
   ]);
 });
 
-it("warns of the result of a called job, and of the workflow", async () => {
+it("warns of the result of a called job, but not of another job's", async () => {
   const warn = vi.fn<(message: string, fields?: object) => void>();
   const { started, finished } = stepWorld(
     {
@@ -63,10 +63,7 @@ it("warns of the result of a called job, and of the workflow", async () => {
     { worker: { logger: { debug() {}, info() {}, warn, error() {} }, silenceWarnings: ["unversioned_workflow"] } },
   );
   await finished(await started());
-  expect(warn.mock.calls.map(([, fields]) => fields)).toMatchObject([
-    { className: "Answer" },
-    { className: "Response" },
-  ]);
+  expect(warn.mock.calls.map(([, fields]) => fields)).toMatchObject([{ className: "Answer" }]);
 });
 
 it("sleeps until a Date that a step has returned", async () => {
