@@ -56,7 +56,10 @@ it("steps of different jobs that end in one turn of the event loop are stored in
     step.run("work", () => new Promise<void>((resolve) => waiting.push(resolve))),
   );
   await queue.addBulk([1, 2, 3].map((number) => ({ name: "flow", data: { number } })));
-  await until(() => waiting.length === 3);
+  await until(() => waiting.length === 3 && calls.filter((command) => command === "SSAVE").length === 3);
+  // A result would wait for the write that opens its journal. Replies come in order, so those have arrived after this.
+  await queue.getJobCounts();
+  calls.length = 0;
   for (const resolve of waiting) setImmediate(resolve);
   await until(() => results.length === 3);
   expect(calls.join(" ")).toContain("SSAVE SSAVE SSAVE");
