@@ -2,6 +2,9 @@
 
 const INTERVAL_MS = 10_000;
 
+/** A test that blocks its thread escapes Vitest's timeout, and is not named if the thread then dies. */
+const NAMED_AFTER_MS = 120_000;
+
 /* oxlint-disable import/no-default-export -- Vitest loads the default export */
 // biome-ignore lint/style/noDefaultExport: Vitest loads the default export
 export default class ProgressReporter {
@@ -9,10 +12,15 @@ export default class ProgressReporter {
   #passed = 0;
   #failed = 0;
   #timer;
+  /** When each running file started. */
+  #running = new Map();
 
   onTestRunStart({ length }) {
-    const print = () =>
-      console.log(`     ${this.#files} of ${length} files done (${this.#passed} tests passed, ${this.#failed} failed)`);
+    const print = () => {
+      const counts = `${this.#files} of ${length} files done (${this.#passed} tests passed, ${this.#failed} failed)`;
+      const overdue = [...this.#running].filter(([, at]) => Date.now() - at > NAMED_AFTER_MS).map(([file]) => file);
+      console.log(`     ${counts}${overdue.length > 0 ? `; still running: ${overdue.join(", ")}` : ""}`);
+    };
     this.#timer = setInterval(print, INTERVAL_MS).unref();
   }
 
@@ -22,7 +30,12 @@ export default class ProgressReporter {
     if (state === "failed") this.#failed += 1;
   }
 
-  onTestModuleEnd() {
+  onTestModuleQueued({ relativeModuleId }) {
+    this.#running.set(relativeModuleId, Date.now());
+  }
+
+  onTestModuleEnd({ relativeModuleId }) {
+    this.#running.delete(relativeModuleId);
     this.#files += 1;
   }
 

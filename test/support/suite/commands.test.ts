@@ -119,14 +119,16 @@ it.each([
   expect(setup().run("scripts/test.mjs", `--suite=${suite}`, "--only=vitest")).toMatchObject({ status: 0, lastLine });
 });
 
-it("npm test prints its progress into a pipe while a test is still running", async () => {
+it("npm test prints its progress into a pipe, and names a file that runs for long", async () => {
   const { cwd, env, edit } = setup();
   edit("scripts/test/progress-reporter.mjs", "10_000", "50");
+  edit("scripts/test/progress-reporter.mjs", "120_000", "0");
   const waiting = 'it("waits", () => expect.poll(() => existsSync("seen")).toBe(true))';
   edit("test/servers/far.test.ts", 'it.skip("is skipped")', `import { existsSync } from "node:fs";\n${waiting}`);
   const child = spawn(process.execPath, ["scripts/test.mjs", "--only=vitest"], { cwd, env });
   createInterface(child.stdout).on("line", (line) => {
-    if (line.includes("2 of 3 files done (2 tests passed, 0 failed)")) writeFileSync(join(cwd, "seen"), "");
+    if (line.includes("2 of 3 files done (2 tests passed, 0 failed); still running: test/servers/far.test.ts"))
+      writeFileSync(join(cwd, "seen"), "");
   });
   await once(child, "close");
   expect(child.exitCode).toBe(0);
