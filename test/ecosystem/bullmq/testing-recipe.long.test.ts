@@ -7,10 +7,9 @@ import { promisify } from "node:util";
 import { build } from "rolldown";
 import { beforeAll, expect, it } from "vitest";
 import { readJson, readText, root } from "../../project/tidy/repository.ts";
-import { installPackages } from "../../support/install-packages.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
+import { installTestingPackages, PACKAGES } from "../testing/run-node.ts";
 
-const PACKAGES = join(import.meta.dirname, "../testing/packages");
 const JEST = [join(PACKAGES, "node_modules/jest/bin/jest.js"), "--no-watchman", "--transform={}"];
 const TIMEOUT = "--testTimeout=60000";
 
@@ -74,7 +73,7 @@ const FILES = [...readText("docs/recipes/testing-bullmq.md").matchAll(/^```js\n\
 const parent = suiteFolder();
 
 beforeAll(() => {
-  installPackages(PACKAGES);
+  installTestingPackages();
   // Vitest would compile a linked package as if it were the project's own code.
   for (const part of ["dist", "package.json"])
     cpSync(join(root, part), join(parent, "node_modules/echomq", part), { recursive: true });
