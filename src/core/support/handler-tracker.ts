@@ -48,9 +48,10 @@ function frameNameOf(owner: string): string {
   return `handler of ${JSON.stringify(owner)}`;
 }
 
-function currentStack(): string {
+/** The call stack, with the functions that await the caller, however low `Error.stackTraceLimit` is set. */
+export function currentStack(framesMax: number = FRAMES_MAX): string {
   const limit: unknown = Reflect.get(Error, "stackTraceLimit");
-  Reflect.set(Error, "stackTraceLimit", FRAMES_MAX);
+  Reflect.set(Error, "stackTraceLimit", framesMax);
   const { stack } = new Error("Who awaits this call?");
   Reflect.set(Error, "stackTraceLimit", limit);
   return String(stack);

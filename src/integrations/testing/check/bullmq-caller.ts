@@ -3,6 +3,8 @@
  * be created anywhere, so only the call stack shows it.
  */
 
+import { currentStack } from "../../../core/support/handler-tracker.ts";
+
 export const NO_BULLMQ =
   "checkFaults cannot check BullMQ's workers, even on EchoMQ's backend. Run the handler with world.worker instead.";
 
@@ -10,9 +12,5 @@ export const NO_BULLMQ =
 const STACK_FRAMES_MAX = 100;
 
 export function isCalledByBullMQ(): boolean {
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = STACK_FRAMES_MAX;
-  const { stack = "" } = new Error("Shows the callers");
-  Error.stackTraceLimit = stackTraceLimit;
-  return /[\\/]bullmq[\\/].*classes[\\/]worker\.[jt]s/.test(stack);
+  return /[\\/]bullmq[\\/].*classes[\\/]worker\.[jt]s/.test(currentStack(STACK_FRAMES_MAX));
 }
