@@ -133,11 +133,16 @@ async function perform(current: Run): Promise<Ending> {
   if (checkpoints) await job.updateData({ ...job.data });
   if (job.data.permit !== undefined && host.limiter !== undefined) await underPermit(current, host.limiter, ms);
   else if (ms > 0) await sleep(current, ms);
+  if (isSlowReplay(current)) await sleep(current, job.data.workflow!.slowReplay!.ms);
   context.signal.throwIfAborted();
   if (spawns.length > 0) await spawn(current, spawns);
   if (misstep !== undefined && context.token <= misstep.times) return await stumble(current, misstep);
   if (job.data.workflow !== undefined && !current.isBatch) await followSteps(current, job.data.workflow);
   return { outcome: "returned" };
+}
+
+function isSlowReplay({ job, context: { token } }: Run): boolean {
+  return token > 1 && token <= 1 + (job.data.workflow?.slowReplay?.runs ?? 0);
 }
 
 function underPermit(current: Run, limiter: Api.Limiter, ms: number): Promise<void> {

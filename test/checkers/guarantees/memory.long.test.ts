@@ -5,6 +5,8 @@ import { currentBuild } from "../../servers/upgrade/release.ts";
 import { checkAll, featuresOf, programFor, type Result } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
 import { Facts } from "./facts.ts";
+import { generateProgram } from "./generator.ts";
+import { jobsOf } from "./program.ts";
 import { memoryTarget } from "./target.ts";
 
 /** Programs aimed at the pairs that random ones missed, and the pairs that each aims at. */
@@ -50,6 +52,29 @@ it("a job expires while it waits for its first permit, and never after it", { ti
     ).length;
   });
   expect(expired).toBeGreaterThan(0);
+});
+
+it("workflows keep the guarantees when their replays time out, also in a clean-up", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  // A cancellation restarts a workflow's timeout, at a moment that the history does not show.
+  const available = featuresOf(target).filter((name) => !/cancel|deadline/i.test(name));
+  const choices = { unitMs: target.unitMs, available, required: ["commits and hooks", "timeout"] };
+  const programs = Array.from({ length: 40 }, (_, seed) => generateProgram(seed, choices));
+  for (const [at, { workflow, opts }] of programs.flatMap(({ steps }) => steps.flatMap(jobsOf)).entries()) {
+    // A job that blocks once its attempts are used up would wait for minutes. Only those have a long timeout.
+    const ms = Number(opts?.["timeout"]) + target.unitMs;
+    if (workflow?.hasHook && ms < 20 * target.unitMs)
+      Object.assign(workflow, { slowReplay: { runs: 3 + (at % 3), ms } });
+  }
+  let timeoutsInCleanUp = 0;
+  await checkAll(programs, target, ({ program, history }) => {
+    const facts = new Facts(program, history);
+    timeoutsInCleanUp += facts.runs.filter(
+      ({ label, failures, abort }) =>
+        abort?.code === "job_timeout" && failures >= Number(facts.jobs.get(label)?.opts?.["attempts"] ?? 3),
+    ).length;
+  });
+  expect(timeoutsInCleanUp).toBeGreaterThan(0);
 });
 
 it("lifting rate limits keeps the guarantees of paused, ordered and limited lanes", { timeout: 600_000 }, async () => {

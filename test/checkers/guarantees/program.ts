@@ -50,6 +50,8 @@ export interface JobSpec {
     readonly paddingBytes?: number;
     /** It begins with `step.onFailure`. */
     readonly hasHook?: boolean;
+    /** The `runs` that follow its first one wait for `ms` before their steps. */
+    readonly slowReplay?: { readonly runs: number; readonly ms: number };
     readonly sleepMs: number;
     readonly wait: Options;
   };

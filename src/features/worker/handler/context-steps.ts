@@ -20,7 +20,7 @@ import type { WorkerJob } from "../attempt/worker-job.ts";
 const NAMES_MAX = 1000;
 
 /** How a context hears from its steps. */
-export type StepHooks = Pick<StepRunSource, "onCancel" | "onAttempt" | "suspendListeners" | "isHandingOver">;
+export type StepHooks = Pick<StepRunSource, "abortSignal" | "onAttempt" | "suspendListeners" | "isHandingOver">;
 
 /** Creates the steps of contexts. */
 export interface StepParts {
@@ -128,7 +128,7 @@ export class ContextSteps {
     runInCleanContext(() => {
       if (this.#run !== undefined) this.#run.cancel(reasonOf(reason));
       else if (parts.workflowNames !== undefined) this.start();
-      else hooks.onCancel(reason);
+      else hooks.abortSignal(reason);
     });
   }
 

@@ -227,7 +227,7 @@ export class JobContext implements Context, AttemptContext, StartsWorkflow, Deci
       attempt: this.#attempt,
       parts: this.#parts,
       hooks: {
-        onCancel: (reason) => this.#abortSignal(reason),
+        abortSignal: (reason) => this.#abortSignal(reason),
         onAttempt: (name) => this.#output?.parts.noteAttempt(name),
         isHandingOver: () => this.#isHandingOver,
         suspendListeners: this.#openSuspendListeners(),

@@ -75,8 +75,10 @@ function afterError(
   // its clean-up gets another chance.
   const abort = workflow?.cancellationIn(error) ?? stopReason;
   if (abort?.code === "cancelled") return cancelled(abort);
-  if (hasTimedOut)
-    return run.hasWaitedForServer ? serverTrouble(attempt, stopReason) : { reason: "failed", error: stopReason };
+  // The step engine has time limits of its own, such as for a replay that collects undos.
+  const timeout = hasTimedOut || workflow?.usesSteps !== true ? stopReason : error;
+  if (isEchoMQError(timeout, "job_timeout") && run.hasWaitedForServer) return serverTrouble(attempt, timeout);
+  if (hasTimedOut) return { reason: "failed", error: stopReason };
   if (isInvalid === true) return { reason: "invalid", error };
   if (workflow?.isFinal(error) === true) return afterControl(attempt, { error, now }, UNRECOVERABLE);
   const control = controlOfThrown(error) ?? swallowedRefusal(attempt);

@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { EchoMQError, type Handler, snooze, UnrecoverableError } from "../../../../../src/index.ts";
 import { WorkerWorld } from "../../worker/worker-world.ts";
-import { failing } from "../step-world.ts";
+import { failing, untilAborted } from "../step-world.ts";
 import { awaitPayment, type Code, startOrder, versioned } from "./order-world.ts";
 
 /** An order that was charged by `first`, and whose undos `next` has to declare. */
@@ -70,6 +70,50 @@ describe("a replay that pauses before an undo", () => {
     expect(order.errors[0]).toMatchObject({ code: "job_timeout", details: { timeoutMs: 5000 } });
     expect(order.errors[0]?.message).toContain("did not reach the steps that it must undo");
   });
+
+  it("has its signal aborted at the timeout, also in the run that blocks the job", async () => {
+    const signals: AbortSignal[] = [];
+    const hanging = versioned(({ context }) => {
+      signals.push(context.signal);
+      return untilAborted(context);
+    });
+    const order = await collecting(pausing(0), hanging, 5000);
+    await order.after(4900);
+    expect(signals).toMatchObject([{ aborted: false }]);
+    await order.after(200);
+    expect(signals[0]?.reason).toMatchObject({ code: "job_timeout", details: { timeoutMs: 5000 } });
+    // Three more attempts, each after a second of backoff.
+    expect((await order.after("18s")).blocked).toBeDefined();
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, true, true, true]);
+    order.deploy(pausing(0));
+    expect([(await order.after("2m")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+  });
+
+  it("uses no attempt if it has waited for the server", async () => {
+    const saving = versioned(async (tools) => {
+      await tools.pause(100);
+      await tools.context.children.results();
+      await awaitPayment(tools);
+    });
+    const order = await collecting(saving, saving, 5000);
+    await order.after(50);
+    order.world.faults.outage("7s");
+    expect([(await order.after("1m")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
+    expect(order.errors).toMatchObject([{ code: "cancelled" }]);
+  });
+});
+
+it("an undo can use the handler's signal although the replay times out after declaring it", async () => {
+  const pausing =
+    (ms: number): Code =>
+    async ({ step, pause, effect, context: { signal } }) => {
+      await step.run("charge", () => {}, { undo: () => effect(signal.aborted ? "aborted" : "refund")() });
+      await pause(ms);
+      await step.run("invoice", () => {});
+      await step.wait("paid");
+    };
+  const order = await collecting(versioned(pausing(0)), versioned(pausing(8000)), 5000);
+  expect([(await order.after("10s")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
 });
 
 it("a versioned replay that waits at an unknown step is blocked after a second", async () => {
