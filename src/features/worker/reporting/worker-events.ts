@@ -1,4 +1,4 @@
-/** The events of a worker. worker-reporter.ts emits them. */
+/** The events of a worker. worker-reporter.ts emits most of them. */
 
 import type { BlockedState } from "../../job/blocked-state.ts";
 import type { AttemptFailure } from "../../retry/attempt-failure.ts";
