@@ -38,9 +38,12 @@ test("a rate limit", async () => {
 
 test("many jobs at once", async () => {
   const seconds = sendTimes();
-  await queue.addBulk(Array(50).fill({ name: "now", data: {} }));
+  await queue.addBulk(Array(1000).fill({ name: "now", data: {} }));
   await advance(0);
-  expect(seconds).toHaveLength(50);
+  expect(seconds).toHaveLength(1000);
+  await queue.addBulk(Array(1000).fill({ name: "later", data: {}, opts: { delay: 1000 } }));
+  await advance(1);
+  expect(seconds).toHaveLength(2000);
 });
 
 test("a stalled job", async () => {
