@@ -92,7 +92,7 @@ function jsonOf(data: unknown, rules: Rules, bytesMax: number, onInstance?: OnIn
     text = JSON.stringify(data);
     // Serialization succeeded, so there are no cycles.
     if (text !== undefined && firstChanged(data, rules.firstPass ?? rules, onInstance) !== undefined) {
-      rejectChanged(data, "data", rules);
+      rejectChanged(data, rules);
       // All that JSON would change is in internal properties. A replacer is slow, so only such a result gets one.
       text = JSON.stringify(data, omitInternal);
     }
@@ -120,15 +120,15 @@ interface Changed {
 }
 
 /** Throws `invalid_payload` for the first value, at any depth, that would not survive a JSON round trip. */
-function rejectChanged(value: unknown, path: string, rules: Rules): void {
+function rejectChanged(value: unknown, rules: Rules): void {
   const changed = firstChanged(value, rules);
   if (changed === undefined) return;
-  const at = `${path}${changed.path}`;
+  const at = `${rules === MANUAL_RESULT ? "result" : "data"}${changed.path}`;
   const bad = changed.value;
   const what = typeof bad === "object" ? Object.prototype.toString.call(bad).slice(8, -1) : quote(bad);
   const advice = bad instanceof Promise ? "await it" : "write it as plain data, or set a codec on the queue";
   const message = `${printable(at)} is ${what}, which JSON would drop or change: ${advice}`;
-  throw new EchoMQError("invalid_payload", message, { details: { path: at } });
+  throw new EchoMQError("invalid_payload", message, { details: { path: `data${changed.path}` } });
 }
 
 /** Builds the path while unwinding, because nearly all payloads are valid. */

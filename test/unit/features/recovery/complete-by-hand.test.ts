@@ -37,6 +37,12 @@ it("a result that was not awaited is refused, and the step stays blocked", async
   expect((await read(id)).blocked).toMatchObject({ expected: "ship" });
 });
 
+it("the error for a result that cannot be stored calls it the result", async () => {
+  const { queue, place } = blockingWorld(order);
+  const completing = queue.completeStep(await place(), "ship", { id: Promise.resolve("p7") });
+  await expect(completing).rejects.toThrow(/^result\.id is Promise/);
+});
+
 it("a watcher sees the step end", async () => {
   const { queue, place, after } = blockingWorld(chargeAndShip);
   const id = await place();
