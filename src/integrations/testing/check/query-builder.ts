@@ -91,7 +91,11 @@ export function delayedBuilder(ready: Promise<unknown>, create: () => object): o
 /** Accepts any chain of methods, and rejects when it is awaited or iterated. */
 export function failedBuilder(rejected: Promise<unknown>): object {
   const builder: object = new Proxy(rejected, {
-    get: (_, key): unknown => (isPromiseMethod(key) ? rejected[key].bind(rejected) : () => builder),
+    get(_, key): unknown {
+      // A handler may log its query before it sends it.
+      if (key === "toString" || key === Symbol.toPrimitive) return () => "[a failing query]";
+      return isPromiseMethod(key) ? rejected[key].bind(rejected) : () => builder;
+    },
   });
   return builder;
 }

@@ -124,7 +124,7 @@ export class ServiceCalls {
     const visit = this.#visit(frame, request);
     const canFail = kind !== "value" || !this.#queryStarts.has(path);
     Object.assign(visit.point, { canFail, subject: subjectOf(args[0]) }, chain && queryOf(chain));
-    if (chain !== undefined) this.#noteQueryStart(kind === "builder" ? text : chain);
+    if (chain !== undefined) this.#noteQueryStart(kind === "builder" || typeof args[0] === "function" ? text : chain);
     frame.callCount += 1;
     try {
       injector.assertAlive(frame);
@@ -153,6 +153,7 @@ export class ServiceCalls {
   /**
    * A client throws no network error while a query is being built, and a `catch` on the query would miss one. A single
    * call before the asynchronous one, as in `upload(file).promise()`, may have an effect, so its chain has no `start`.
+   * But if the asynchronous call takes a callback, as in `transaction().execute(work)`, the effect is in that callback.
    */
   #noteQueryStart({ start }: CallText): void {
     if (start === undefined || this.resultKinds.get(start) !== "value" || this.#queryStarts.has(start)) return;

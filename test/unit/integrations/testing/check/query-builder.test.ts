@@ -18,6 +18,9 @@ class Query {
     this.#parts.push(typeof part === "string" ? part : part.#parts.join());
     return this;
   }
+  toString() {
+    return this.#parts.join();
+  }
   prepare() {
     return { run: () => this.execute() };
   }
@@ -46,6 +49,8 @@ const openDatabase = (rows: string[]) => ({
     rows.push(row);
     return { promise: async () => {} };
   },
+  /** Like a transaction of Kysely. */
+  transaction: () => ({ execute: async (work: (query: Query) => unknown) => await work(new Query(rows)) }),
   batch: (queries: readonly Query[]) => Query.sendAll(queries),
   /** Starts at once, like a transaction of postgres.js. */
   begin: (row: string) => Object.assign(Promise.resolve(rows.push(row)), { cancel() {} }),
@@ -109,6 +114,18 @@ describe("a synchronous call that begins a chain", () => {
     expect(caught).toEqual(["a", "b"]);
   });
 
+  it.each(["error", "lost-reply", "outage"])("leaves %s to a call that runs a callback", async (kind) => {
+    const caught: unknown[] = [];
+    const work: Work = (db) =>
+      db
+        .transaction()
+        .execute((query) => query.insert("a"))
+        .catch((error) => caught.push(error));
+    const scenario = writing(work, (rows) => assert.ok(rows.length + caught.length > 0));
+    await checkFaults(scenario, { only: `${kind} at bill/db.transaction` });
+    expect(caught).toMatchObject([{ code: "ECONNRESET" }]);
+  });
+
   it("can fail if only one call follows, because it may have the effect itself", async () => {
     const scenario = writing(
       swallowing((db) => db.upload("a").promise()),
@@ -116,6 +133,20 @@ describe("a synchronous call that begins a chain", () => {
     );
     expect((await failureOf(scenario, { only: "error at bill/db.upload" })).code).toBe("fault_found");
   });
+});
+
+it("lets a handler log the text of a query that is going to fail", async () => {
+  const log: unknown[] = [];
+  const work: Work = async (db) => {
+    const query = db.query().insert("a");
+    log.push(`Running ${query.toString()}`);
+    await query.execute().catch((error) => log.push(error));
+  };
+  await checkFaults(
+    writing(work, (rows) => assert.ok(rows.length > 0 || log.at(-1) instanceof Error)),
+    { only: "error at bill/db.query" },
+  );
+  expect(log.at(-1)).toMatchObject({ code: "ECONNRESET" });
 });
 
 it("does not send a builder after its worker has crashed", async () => {
