@@ -26,8 +26,7 @@ export function emptiedClasses(value: unknown, decoded: unknown): Set<string> {
       const copies = [...copy.values()];
       for (const [at, item] of [...original.values()].entries()) visit(item, copies[at]);
     }
-    const isRevived = !Array.isArray(copy) && prototypesOf(copy).length > 0;
-    if (isRevived || followsToJson(original, copy)) continue;
+    if (isRevived(copy) || followsToJson(original, copy)) continue;
     if (Array.isArray(original) ? hasLostProperty(original, copy) : hasLostData(original, copy))
       names.add(classNameOf(original));
     for (const [key, part] of Object.entries(copy)) if (isObject(part)) visit(ownValue(original, key), part);
@@ -44,11 +43,22 @@ export function isCollection(object: object): object is Map<unknown, unknown> | 
 function followsToJson(original: object, copy: object): boolean {
   if (!("toJSON" in original) || typeof original.toJSON !== "function") return false;
   try {
-    const chosen: unknown = JSON.parse(JSON.stringify(original));
-    return isObject(chosen) && Object.keys(chosen).every((key) => key in copy);
+    return hasKeysOf(copy, JSON.parse(JSON.stringify(original)));
   } catch {
     return true;
   }
+}
+
+/** Whether the copy has the keys of this JSON value, at every depth. */
+function hasKeysOf(copy: unknown, json: unknown): boolean {
+  if (!isObject(copy) || isRevived(copy)) return true;
+  const has = (key: PropertyKey, part: unknown) => key in copy && hasKeysOf(Reflect.get(copy, key), part);
+  if (Array.isArray(json)) return json.every((item, at) => has(at, item));
+  return isObject(json) && Object.entries(json).every(([key, part]) => has(key, part));
+}
+
+function isRevived(copy: object): boolean {
+  return !Array.isArray(copy) && prototypesOf(copy).length > 0;
 }
 
 /** Database clients put the number of changed rows on their array of rows, as a property or a subclass's getter. */

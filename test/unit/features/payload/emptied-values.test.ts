@@ -219,6 +219,14 @@ class Money {
   }
 }
 
+class Invoice {
+  readonly due = new Date(0);
+  readonly amounts = [new Money()];
+  toJSON() {
+    return { due: this.due, amounts: this.amounts.map((amount) => amount.toJSON()) };
+  }
+}
+
 describe("a codec that ignores toJSON and keeps collections", () => {
   const codec: Codec = { name: "v8", encode: serialize, decode: deserialize };
   const cycle: Record<string, unknown> = {
@@ -230,6 +238,7 @@ describe("a codec that ignores toJSON and keeps collections", () => {
 
   it.each<[string, unknown, string[]]>([
     ["an instance that relies on toJSON", { total: new Money() }, ["Money"]],
+    ["an instance inside another that has toJSON", new Invoice(), ["Money"]],
     ["an instance in a Map", new Map([["a", new Money()]]), ["Money"]],
     ["an instance in a Set", { totals: new Set([new Money()]) }, ["Money"]],
     ["nothing that it keeps", cycle, []],
@@ -242,7 +251,7 @@ describe("a codec that ignores toJSON and keeps collections", () => {
 
 it("a custom codec that calls toJSON gets no warning", async () => {
   const { queue, reported } = setup(undefined, { codec: textCodec((_, value) => value) });
-  await queue.add("main", { total: new Money() });
+  await queue.add("main", { total: new Money(), invoice: new Invoice() });
   expect(await reported()).toEqual([]);
 });
 
