@@ -2,7 +2,7 @@
  * Warns once per class that a stored value has lost its contents, as `FormData` does in JSON.
  *
  * Finding out takes a decoded copy, so only the first value that holds an instance of a class is compared with one.
- * Looking for such an instance takes one walk.
+ * Looking for such an instance takes one walk, or two if the value has a cycle.
  */
 
 import type { Logger } from "../../core/engine/ports.ts";
@@ -14,9 +14,6 @@ const CLASSES_MAX = 1000;
 
 /** How deep instances are looked for. A custom codec may accept cycles. */
 const DEPTH_MAX = 32;
-
-/** How many more objects a walk visits once it has reached that depth, and so is probably going round a cycle. */
-const CYCLE_OBJECTS_MAX = 1000;
 
 /** How many arrays of a value are examined for named properties. That costs as much as encoding a short array. */
 export const ARRAYS_MAX = 10;
@@ -52,6 +49,7 @@ export class EmptiedValues {
   #objectsLeft = 0;
   #arraysLeft = 0;
   #jobName: string | undefined;
+  #visited: Set<object> | undefined;
 
   /** @param writesJson whether the codec is known to call `toJSON`. */
   constructor(logger: Logger, { writesJson }: { readonly writesJson: boolean }) {
@@ -66,13 +64,17 @@ export class EmptiedValues {
    * @param jobName counts only the earlier values for which this name was given.
    */
   needsCheck(value: unknown, jobName?: string): boolean {
-    this.#objectsLeft = OBJECTS_MAX;
-    this.#arraysLeft = ARRAYS_MAX;
     this.#jobName = jobName;
     try {
-      return this.#noteClasses(value, 0);
+      const hasNew = this.#walk(value);
+      if (this.#objectsLeft > 0) return hasNew;
+      // The walk has probably gone round a cycle. Only such a value pays for a set of the visited objects.
+      this.#visited = new Set();
+      return this.#walk(value) || hasNew;
     } catch {
       return false;
+    } finally {
+      this.#visited = undefined;
     }
   }
 
@@ -93,13 +95,18 @@ export class EmptiedValues {
     this.#logger.warn(`${subject} an instance of ${quote(className)}, ${problem}`, { ...fields, className });
   }
 
+  #walk(value: unknown): boolean {
+    this.#objectsLeft = OBJECTS_MAX;
+    this.#arraysLeft = ARRAYS_MAX;
+    return this.#noteClasses(value, 0);
+  }
+
   /** Marks the classes in `object` as checked, and returns whether any was new. */
   #noteClasses(object: unknown, depth: number): boolean {
-    if (typeof object !== "object" || object === null || this.#objectsLeft-- <= 0) return false;
-    if (depth > DEPTH_MAX) {
-      this.#objectsLeft = Math.min(this.#objectsLeft, CYCLE_OBJECTS_MAX);
-      return false;
-    }
+    if (typeof object !== "object" || object === null || this.#visited?.has(object) === true) return false;
+    if (depth > DEPTH_MAX && this.#visited === undefined) this.#objectsLeft = 0;
+    if (depth > DEPTH_MAX || this.#objectsLeft-- <= 0) return false;
+    this.#visited?.add(object);
     if (this.#writesJson && "toJSON" in object) return false;
     const prototype = Reflect.getPrototypeOf(object);
     let hasNew = false;

@@ -235,12 +235,15 @@ describe("a codec that ignores toJSON and keeps collections", () => {
     list: new Filter(),
   };
   cycle.self = cycle;
+  const order = { items: [] as object[], total: new Money() };
+  for (let id = 0; id < 2000; id++) order.items.push({ id, order });
 
   it.each<[string, unknown, string[]]>([
     ["an instance that relies on toJSON", { total: new Money() }, ["Money"]],
     ["an instance inside another that has toJSON", new Invoice(), ["Money"]],
     ["an instance in a Map", new Map([["a", new Money()]]), ["Money"]],
     ["an instance in a Set", { totals: new Set([new Money()]) }, ["Money"]],
+    ["an instance behind many items that refer to their parent", order, ["Money"]],
     ["nothing that it keeps", cycle, []],
   ])("gets a warning for %s", async (_, data, classes) => {
     const { queue, reported } = setup(undefined, { codec });
