@@ -38,3 +38,10 @@ test("a plain job completes without workflow or permit state", () => {
   expect(decideSettlement(attempt, { value: 1 }, 0)).toMatchObject({ reason: "completed", value: 1 });
   expect([attempt.workflow, attempt.permit, attempt.settlement]).toEqual([undefined, undefined, undefined]);
 });
+
+test("a plain handler that throws a job_timeout of its own has failed, although it had waited for the server", () => {
+  const attempt = setup();
+  attempt.run.noteServerWait();
+  const error = new EchoMQError("job_timeout", "Another job ran out of time");
+  expect(decideSettlement(attempt, { error }, 0)).toEqual({ reason: "failed", error });
+});
