@@ -5,7 +5,12 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { isNodeFailure } from "../../core/engine/node-status.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { assertQueueExists, readQueueNames } from "../../features/command/queue-names.ts";
-import { PROBLEM_CODES, type ProblemOptions, type QueueProblem } from "../../features/health/problem.ts";
+import {
+  PROBLEM_CODES,
+  type ProblemOptions,
+  type QueueProblem,
+  withoutRepeats,
+} from "../../features/health/problem.ts";
 import { counted } from "../../features/health/queue-check.ts";
 import { readProblems } from "../../features/health/read-problems.ts";
 import { causeText } from "../../protocol/cause-text.ts";
@@ -76,9 +81,7 @@ async function readStatus(
   if (names.length === 0)
     throw new EchoMQError("queue_absent", "This server has no queues. Check the URL and its database number");
   const rows = (await readEach(names, (queue) => readRows(engine, queue, options))).flat();
-  // Memory concerns every queue of a server.
-  const memory = rows.find(({ code }) => code === "low_memory");
-  return { queueCount: names.length, problems: rows.filter((row) => row.code !== "low_memory" || row === memory) };
+  return { queueCount: names.length, problems: withoutRepeats(rows) };
 }
 
 /** A queue that is damaged, forbidden or on a failed cluster node must not hide the others. */

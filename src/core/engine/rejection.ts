@@ -23,6 +23,12 @@ const BUSY_PREFIXES: ReadonlySet<string> = new Set([
   "MISCONF",
 ]);
 
+/**
+ * A `PING` with this argument gets `MISCONF` from any store whose disk fails. Unlike Valkey, a folder accepts other
+ * pings: only a write shows that it has recovered, and a client that pings first would never send one.
+ */
+export const WRITE_CHECK = "echomq:writable";
+
 /** Error codes by prefix. Other prefixes map to `refused`. */
 const CODES: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
   ...Object.entries(WIRE_ERRORS),

@@ -4,6 +4,7 @@ import type { Duration } from "../../core/support/duration.ts";
 
 /** Most urgent first. A released code keeps its meaning, but its thresholds may be tuned. */
 export const PROBLEM_CODES = [
+  "not_writable",
   "no_worker",
   "no_handler",
   "blocked",
@@ -16,6 +17,9 @@ export const PROBLEM_CODES = [
   "long_wait",
   "low_memory",
 ] as const;
+
+/** These concern every queue of a server, so a list for several queues has only the first of each. */
+const SERVER_CODES = new Set(["not_writable", "low_memory"]);
 
 /** Something in a queue that needs a person. */
 export interface QueueProblem {
@@ -33,4 +37,9 @@ export interface ProblemOptions {
   readonly maxWait?: Duration | undefined;
   /** Codes to leave out. `maxWait` still reports the waits that they cause. */
   readonly ignore?: readonly QueueProblem["code"][] | undefined;
+}
+
+/** Takes the problems of several queues, and leaves out the repeats of those that concern the whole server. */
+export function withoutRepeats<Row extends { readonly code: string }>(rows: readonly Row[]): Row[] {
+  return rows.filter((row) => !SERVER_CODES.has(row.code) || row === rows.find(({ code }) => code === row.code));
 }

@@ -113,7 +113,8 @@ async function causeText(check: QueueCheck, id: string): Promise<string> {
     return `The lane is paused. To end the pause, run ${commandText(check, "resume", "--lane", pause.lane)}.`;
   if (reasons.some(({ kind }) => kind === "workers-paused"))
     return `Every worker is paused. Restart one, or find its ID with ${commandText(check, "workers")} and pass it to that command's --resume.`;
-  if (reasons.some(({ kind }) => kind === "no-worker")) return "No worker is running. Start one.";
+  if (reasons.some(({ kind }) => kind === "no-worker"))
+    return "No worker is running. Start one. If one is running, read its log: the server may be read-only.";
   if (Number(await check.engine.command(["ZSCORE", backoffKey(check.keys.base), ""])) > check.now) return backoff("");
   for (const reason of reasons) {
     if (reason.kind === "unknown-name") return `No worker handles ${quote(reason.name)}. Deploy the handler.`;

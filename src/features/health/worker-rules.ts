@@ -58,7 +58,8 @@ export async function findNoWorker(check: QueueCheck): Promise<Finding[]> {
   // The count that autoscalers use, which leaves out paused and limited lanes.
   if ((await countRunnable(engine, keys.queue)) === 0) return [];
   const action = "Start one, or ignore no_worker if your workers start on a schedule.";
-  const message = `No worker is running, and work has been due for ${spanText(waitMs)}. ${action}`;
+  const hint = "If one is running, read its log: the server may be read-only.";
+  const message = `No worker is running, and work has been due for ${spanText(waitMs)}. ${action} ${hint}`;
   return [{ message, explains: ({ state }) => state !== "dead" }];
 }
 

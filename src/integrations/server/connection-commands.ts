@@ -112,7 +112,8 @@ function ping(session: Session, args: readonly Bytes[]): Bytes {
   if (args.length > 1) throw new CommandError("ERR wrong number of arguments for 'ping' command");
   const [text] = args;
   if (session.resp === 2 && session.isSubscribed) return array([bulk("pong"), bulk(text ?? "")]);
-  return text === undefined ? status("PONG") : bulk(text);
+  // The engine refuses one text, `WRITE_CHECK`, while its disk fails.
+  return text === undefined ? status("PONG") : bulk(session.hub.adapter.run("PING", args) as Bytes);
 }
 
 function quit(session: Session): Bytes {

@@ -72,6 +72,7 @@ const CONCERNS = {
 };
 
 const PROBLEMS: Record<Problem["code"], string> = {
+  not_writable: "Cannot write",
   no_worker: "No workers",
   no_handler: "No handler",
   blocked: "Blocked jobs",

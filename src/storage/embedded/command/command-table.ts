@@ -57,11 +57,14 @@ export class CommandTable {
   readonly #containers: ReadonlySet<string>;
   readonly #keyspace: Keyspace;
   /** If set, runs and records write commands. */
-  journal: { run(command: Command, args: readonly Argument[]): CommandReply } | undefined = undefined;
+  journal:
+    | { readonly hasLastWriteFailed: boolean; run(command: Command, args: readonly Argument[]): CommandReply }
+    | undefined = undefined;
 
   constructor(keyspace: Keyspace, publish: Publish) {
     this.#keyspace = keyspace;
-    this.#commands = new Map([...DATA_COMMANDS, ...describeAll(serverCommands(publish))]);
+    const isDiskFailing = () => this.journal?.hasLastWriteFailed === true;
+    this.#commands = new Map([...DATA_COMMANDS, ...describeAll(serverCommands(publish, isDiskFailing))]);
     this.#containers = new Set([...this.#commands.keys()].filter((name) => name.includes("|")).map(containerOf));
   }
 

@@ -2,8 +2,10 @@
  * Server commands that take no key.
  */
 
+import { WRITE_CHECK } from "../../../core/engine/rejection.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument } from "../../../transition/server.ts";
+import { CommandError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { bytesAt, integerAt, rejectExtra } from "./argument.ts";
 import { type CommandReply, type CommandShapes, shape } from "./command.ts";
@@ -15,9 +17,9 @@ const MS_A_SECOND = 1000;
 /** Publishes a message and returns the recipient count. */
 export type Publish = (channel: Bytes, payload: Bytes) => number;
 
-export function serverCommands(publish: Publish): CommandShapes {
+export function serverCommands(publish: Publish, isDiskFailing: () => boolean): CommandShapes {
   return {
-    PING: shape(pingReply, ping),
+    PING: shape(pingReply, (_, args) => ping(args, isDiskFailing)),
     ECHO: shape("bulk", (_, args) => bytesAt(args, 0)),
     TIME: shape(BULKS, time),
     WAIT: shape("integer", wait),
@@ -29,8 +31,9 @@ function pingReply(args: readonly Argument[]): ReplyForm {
   return args.length === 0 ? "status" : "bulk";
 }
 
-function ping(_: Keyspace, args: readonly Argument[]): CommandReply {
+function ping(args: readonly Argument[], isDiskFailing: () => boolean): CommandReply {
   rejectExtra(args, 1, "ping");
+  if (args[0] === WRITE_CHECK && isDiskFailing()) throw new CommandError("MISCONF The last write to disk failed");
   return args.length === 0 ? "PONG" : bytesAt(args, 0);
 }
 
