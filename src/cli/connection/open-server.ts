@@ -15,9 +15,16 @@ import { splitConnection } from "../../runtime/connection/shared-engines.ts";
 import { truePath } from "../../runtime/platform/canonical-path.ts";
 import { nodeFileLayer } from "../../runtime/platform/node-file-layer.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
-import { hasStore } from "../../storage/embedded/journal/folder-name.ts";
+import type { FileLayer } from "../../storage/embedded/journal/file-layer.ts";
+import { hasStore, sortNames, storeFileName } from "../../storage/embedded/journal/folder-name.ts";
 import { ValkeyEngine } from "../../storage/valkey/valkey-engine.ts";
 import { connectionOf, type TlsFlags, type TlsPrefix } from "./tls-options.ts";
+
+/**
+ * How a command uses a folder. An `application` must own it. A `live` tool shows changes until it is stopped, so it
+ * cannot use a copy. A `reader` can use one, although it needs write permissions on a server.
+ */
+export type FolderRole = "application" | "live" | "reader";
 
 /** Options for opening an engine. */
 export interface EngineRequest {
@@ -32,6 +39,9 @@ export interface EngineRequest {
   readonly isCopy?: boolean;
   /** Rejects a folder without a store, even for writing. Default false. */
   readonly needsStore?: boolean;
+  /** The command's name, which the lock of a folder records. */
+  readonly command?: string;
+  readonly role?: FolderRole | undefined;
   /** The expected value of `{emq}:version`. Defaults to this package's protocol version. */
   readonly wireVersion: string | undefined;
   /** Receives connection logs. */
@@ -58,31 +68,41 @@ export const openServer: OpenEngine = (request) => {
 
 /** Reads require an existing store. Otherwise a mistyped path would be created and appear empty. */
 function openFolder(request: EngineRequest): Engine {
-  const { url, isReadonly, isCopy = false, needsStore = false, wireVersion, logger } = request;
+  const { url, isCopy = false, needsStore = false, command, role, wireVersion, logger } = request;
+  const isReadonly = request.isReadonly || role === "reader";
   const { path, fsync } = parseFileConnection(url);
   const folder = truePath(path);
   if (wireVersion !== undefined && wireVersion !== WIRE_VERSION) {
     throw new EchoMQError("unsupported", `File storage supports only ${WIRE_VERSION}: omit --wire-version`);
   }
-  if ((isReadonly || needsStore) && !hasStore(nodeFileLayer(), folder)) {
+  const layer = nodeFileLayer();
+  if (role !== "application") assertReadable(layer, folder);
+  if ((isReadonly || needsStore) && !hasStore(layer, folder)) {
     throw new EchoMQError("invalid_folder", `There is no store in ${folder}: check the path`, {
       details: { folder },
     });
   }
   const ports = { ...nodePorts(), logger };
   const place = { kind: "embedded", ports, wireVersion: WIRE_VERSION } as const;
-  if (isCopy)
-    return new DeferredEngine(
-      place,
-      async () => await (await import("../../runtime/platform/node-folder-copy.ts")).openFolderCopy({ ports, folder }),
-    );
-  return new DeferredEngine(
-    place,
-    async () =>
-      await (await import("../../runtime/platform/node-file-engine.ts")).openFileEngine({
-        ports,
-        folder,
-        fsync: fsync ?? "everysec",
-      }),
-  );
+  return new DeferredEngine(place, async () => {
+    if (role === "application") {
+      const { openFileEngine } = await import("../../runtime/platform/node-file-engine.ts");
+      return await openFileEngine({ ports, folder, fsync: fsync ?? "everysec" });
+    }
+    const { openAsTool, openCopy } = await import("./open-as-tool.ts");
+    const tool = { layer, ports, folder, fsync, command, isReadonly, isLive: role === "live" };
+    return await (isCopy ? openCopy(tool) : openAsTool(tool));
+  });
+}
+
+/** To another user, a private folder would look empty, and its paused owner dead. */
+function assertReadable(layer: FileLayer, folder: string): void {
+  try {
+    const journal = sortNames(layer.list(folder)).journals.at(-1);
+    if (journal !== undefined) layer.open(`${folder}/${storeFileName("journal", journal)}`, "read").close();
+  } catch (cause) {
+    if ((cause as { code?: unknown }).code !== "EACCES") return;
+    const text = `This user may not read the store in ${folder}: run the command as the application's user, or as root`;
+    throw new EchoMQError("invalid_folder", text, { cause, details: { folder } });
+  }
 }

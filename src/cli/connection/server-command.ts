@@ -22,6 +22,7 @@ import type { Host } from "../host.ts";
 import { consequenceLogger, printWarning } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
 import { warnOfSimilarQueues } from "./mistyped-names.ts";
+import type { FolderRole } from "./open-server.ts";
 import { type TlsFlags, withTlsFlags } from "./tls-options.ts";
 
 /** The definition of a server command. */
@@ -43,6 +44,8 @@ export interface ServerCommandSpec {
   readonly isCopy?: boolean;
   /** Rejects a folder without a store, although the command writes. Default false. */
   readonly needsStore?: boolean;
+  /** Default: a tool that ends by itself, and may use a copy if `isReadonly`. */
+  readonly role?: FolderRole | undefined;
 }
 
 /** Options shared by all server commands. */
@@ -176,6 +179,9 @@ export function openCallEngine(call: ServerCall): Engine {
     isReadonly,
     isCopy,
     needsStore,
+    // The name of a subcommand, such as `tail`, would not identify it.
+    command: spec.example.replace(/ .*/, ""),
+    role: spec.role,
     wireVersion: options.wireVersion,
     logger,
   });

@@ -35,6 +35,7 @@ const SPEC: ServerCommandSpec = {
   memory: "blind",
   // It keeps the lane index if it may, and reads without it otherwise.
   isReadonly: false,
+  role: "live",
   needsStore: true,
 };
 

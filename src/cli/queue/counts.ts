@@ -35,6 +35,7 @@ const COUNTS: ServerCommandSpec = {
   example: "counts mail --oldest --minutes 10",
   memory: "blind",
   isReadonly: true,
+  role: "reader",
 };
 
 interface CountsOptions extends ServerOptions {

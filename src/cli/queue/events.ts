@@ -32,6 +32,7 @@ const EVENTS: ServerCommandSpec = {
   example: "events mail failed dead",
   memory: "blind",
   isReadonly: true,
+  role: "live",
   mayBeAbsent: true,
 };
 

@@ -84,7 +84,7 @@ export function limitsCommand(context: CommandContext): Command {
       const { lane, rate, maxWaiting } = options;
       const change = changeOf(options);
       const isChange = lane !== undefined || Object.keys(change).length > 0;
-      const spec = { ...LIMITS, mayBeAbsent: isChange };
+      const spec: ServerCommandSpec = { ...LIMITS, mayBeAbsent: isChange, role: isChange ? undefined : "reader" };
       const [limits, limiters] = await withQueue({ context, spec, options, queue }, async (core) => {
         if (lane !== undefined) await warnOfUnusedLane(context.host, core.lane(lane));
         const replaced = await ratesLosingSettings(core, options);

@@ -40,6 +40,7 @@ const TAIL: ServerCommandSpec = {
   example: "stream tail orders paid --from 10m",
   memory: "blind",
   isReadonly: true,
+  role: "live",
   mayBeAbsent: true,
 };
 

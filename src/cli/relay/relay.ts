@@ -34,6 +34,7 @@ const RELAY: ServerCommandSpec = {
   example: "relay --database postgres://localhost/app",
   memory: "loses",
   isReadonly: false,
+  role: "application",
 };
 
 interface Flags extends ServerOptions, Pick<RelayOptions, "pollInterval"> {

@@ -35,6 +35,7 @@ const SPEC: ServerCommandSpec = {
   example: "http --queue mail",
   memory: "loses",
   isReadonly: false,
+  role: "application",
 };
 
 interface Options extends ServerOptions, DefinitionsFlag, TraceFlag {

@@ -10,16 +10,18 @@ import { printable } from "./printable.ts";
 export const SILENT_LOGGER: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 /**
- * Prints only what a change repeats or loses, and that the server is not supported. A line that the command has
- * previewed is printed once.
+ * Prints only what a change repeats or loses, that the server is not supported, and what is wrong with a folder. A line
+ * that the command has previewed is printed once.
  */
-export function consequenceLogger({ error }: Host): Logger {
+export function consequenceLogger(host: Host): Logger {
   const printed = new Set<string>();
   const warn: Logger["warn"] = (message, fields) => {
-    const isPrinted = fields?.["consequence"] !== undefined || fields?.["code"] === "UNSUPPORTED_SERVER";
+    const code = fields?.["code"];
+    if (code === "journal_cut" || code === "owner_silent") printWarning(host, `${message} [${code}]`);
+    const isPrinted = fields?.["consequence"] !== undefined || code === "UNSUPPORTED_SERVER";
     if (!isPrinted || printed.has(message)) return;
     printed.add(message);
-    error.write(`${printable(message.replace("the messages option", "--messages"))}\n`);
+    host.error.write(`${printable(message.replace("the messages option", "--messages"))}\n`);
   };
   return { ...SILENT_LOGGER, warn };
 }

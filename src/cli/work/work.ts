@@ -44,6 +44,7 @@ const WORK: ServerCommandSpec = {
   example: "work mail ./send.mjs --concurrency 20 --health 8080",
   memory: "loses",
   isReadonly: false,
+  role: "application",
 };
 
 const WORK_HELP = `

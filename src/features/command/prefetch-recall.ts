@@ -47,6 +47,6 @@ async function isLaneBusy(engine: Engine, keys: QueueKeys, lane: Bytes): Promise
 /** Call it after a recall. Resolves when the jobs that were prefetched before it have started, or never will. */
 export async function waitForWindow(engine: Engine): Promise<void> {
   // In-process workers receive the message at once, and their clock may be a virtual one that is standing still.
-  if (engine.kind === "embedded") return;
+  if (engine.kind === "embedded" && engine.isAttached !== true) return;
   await new Promise<void>((resolve) => void engine.ports.clock.after(PREFETCH_WINDOW_MS, resolve));
 }

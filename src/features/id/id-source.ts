@@ -2,7 +2,8 @@
  * Provides ID generators for an engine's queues.
  *
  * The queues of an engine share one source. On a server it reserves blocks of IDs (reserved-id-generator.ts). The
- * embedded engine belongs to one process, so it uses a random node number. The `node` option sets a fixed one.
+ * embedded engine uses a random node number, and leaves a rare clash with an attached tool to collision handling. The
+ * `node` option sets a fixed one.
  */
 
 import { isOutage } from "../../core/engine/connection-errors.ts";

@@ -3,8 +3,12 @@
  */
 
 import type { Ports } from "../../core/engine/ports.ts";
+import { PACKAGE_VERSION } from "../../protocol/version.generated.ts";
 import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import type { FsyncMode } from "../../storage/embedded/journal/journal-start.ts";
+import { acceptTools } from "./attach/accept-tools.ts";
+import { randomId } from "./attach/socket-file.ts";
+import { truePath } from "./canonical-path.ts";
 import { nodeFileLayer } from "./node-file-layer.ts";
 
 /** Options of {@link openFileEngine}. */
@@ -12,13 +16,23 @@ export interface FileEngineOptions {
   readonly ports: Ports;
   readonly folder: string;
   readonly fsync: FsyncMode;
+  /** The operator's command that opens the folder, for the error of an application that finds it locked. */
+  readonly command?: string | undefined;
+  /** Accepts no tools, because it would end in the middle of their work. Default false. */
+  readonly isBrief?: boolean;
 }
 
 /**
- * Opens the store in a folder, creating the folder if needed.
+ * Opens the store in a folder, creating the folder if needed, and lets tools attach to it.
  *
  * @throws EchoMQError `invalid_folder`, `folder_in_use`, `folder_format` or `folder_damaged`.
  */
-export async function openFileEngine({ ports, folder, fsync }: FileEngineOptions): Promise<EmbeddedEngine> {
-  return await EmbeddedEngine.open({ ports, store: { layer: nodeFileLayer(), folder, fsync } });
+export async function openFileEngine(options: FileEngineOptions): Promise<EmbeddedEngine> {
+  const { ports, folder, fsync, command, isBrief = false } = options;
+  const files = nodeFileLayer();
+  const attach = { release: PACKAGE_VERSION, fsync, id: isBrief ? undefined : randomId(ports), command };
+  const layer = { ...files, process: { ...files.process, attach } };
+  const engine = await EmbeddedEngine.open({ ports, store: { layer, folder, fsync } });
+  acceptTools(engine, layer, truePath(folder));
+  return engine;
 }

@@ -69,6 +69,11 @@ interface SeenOwner extends Owner {
   readonly uptimeMs?: string;
 }
 
+/** The process that a folder's lock names. */
+export interface FolderOwner extends SeenOwner {
+  readonly lockPath: string;
+}
+
 export interface LockOptions {
   readonly layer: FileLayer;
   readonly folder: string;
@@ -179,6 +184,31 @@ export class FolderLock {
   }
 }
 
+/** Reads the lock without taking it. Returns `undefined` if it is released, missing or unreadable. */
+export function readOwner(layer: FileLayer, folder: string): FolderOwner | undefined {
+  try {
+    const lockPath = `${folder}/${lockName(sortNames(layer.list(folder)).locks.at(-1) ?? 0)}`;
+    const owner = ownerOf(layer.readText(lockPath));
+    return owner && { ...owner, lockPath };
+  } catch {
+    // Opening the folder reports what is wrong with it.
+    return undefined;
+  }
+}
+
+/** Whether the owner of the lock at `path` is running or paused; `undefined` if only its heartbeats can show that. */
+export function isOwnerAlive({ layer, folder }: LockOptions, owner: SeenOwner, path: string): boolean | undefined {
+  const { fileId } = owner;
+  const isRunning =
+    layer.isRunning(owner) ?? (fileId === undefined ? undefined : layer.holdsKernelLock?.(owner, path, fileId));
+  return isRunning ?? (layer.isOfEarlierStart(owner, { folder, uptimeMs: Number(owner.uptimeMs) }) ? false : undefined);
+}
+
+/** Names an owner in messages. */
+export function ownerName({ pid, host, attach }: ProcessInfo): string {
+  return `process ${pid} on ${host}${attach?.command === undefined ? "" : ` (echomq ${attach.command})`}`;
+}
+
 /**
  * Checks that the lock is released or its owner is dead. Returns `undefined` if it is changing.
  *
@@ -189,12 +219,9 @@ async function judge({ layer, folder, ports }: LockOptions, path: string): Promi
   if (text === undefined) return undefined;
   if (text === RELEASED) return { text, isSilent: false };
   const owner = ownerOf(text);
-  const isRunning = owner === undefined ? undefined : isOwnerRunning(layer, owner, path);
+  const isRunning = owner === undefined ? undefined : isOwnerAlive({ layer, folder, ports }, owner, path);
   if (isRunning === false) return { text, isSilent: false };
   if (isRunning === true) throw inUse(folder, owner);
-  if (owner !== undefined && layer.isOfEarlierStart(owner, { folder, uptimeMs: Number(owner.uptimeMs) })) {
-    return { text, isSilent: false };
-  }
   return await watch({ layer, folder, ports }, path, text);
 }
 
@@ -212,11 +239,6 @@ async function watch({ layer, folder, ports }: LockOptions, path: string, text: 
     return undefined;
   }
   return { text, isSilent: isNamed };
-}
-
-function isOwnerRunning(layer: FileLayer, owner: Owner, path: string): boolean | undefined {
-  const { fileId } = owner;
-  return layer.isRunning(owner) ?? (fileId === undefined ? undefined : layer.holdsKernelLock?.(owner, path, fileId));
 }
 
 /** Version 0.1.0 left root-only locks. Their size still shows a release, and their modification time a heartbeat. */
@@ -263,10 +285,11 @@ function ownerOf(text: string | undefined): SeenOwner | undefined {
 }
 
 function inUse(folder: string, owner: Owner | undefined): EchoMQError {
-  const who = owner === undefined ? "another process" : `process ${owner.pid} on ${owner.host}`;
+  const who = owner === undefined ? "another process" : ownerName(owner);
+  const advice = owner?.attach?.command === undefined ? "Close it there" : "Start the application before that command";
   return new EchoMQError(
     "folder_in_use",
-    `${folder} is open in ${who}. Only one process can open a folder at a time. Close it there, or ` +
+    `${folder} is open in ${who}. Only one process can open a folder at a time. ${advice}, or ` +
       `run echomq serve --file ${folder} and connect every process to that server`,
     { details: { folder, ...(owner === undefined ? {} : { host: owner.host, pid: owner.pid }) } },
   );

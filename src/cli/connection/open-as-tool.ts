@@ -1,0 +1,98 @@
+/**
+ * Chooses how an operator's command uses a folder: through its owner, as a copy, or as the owner of a free folder.
+ *
+ * An application must keep its folder, and find it free after a restart. So a command that only reads never takes the
+ * lock, and no command replaces an owner that may only be paused (docs/reference/processes/folder-tool-rules.md).
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { COMMAND_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { LOOK_MS } from "../../runtime/platform/attach/socket-file.ts";
+import type { FolderOwner } from "../../storage/embedded/journal/folder-lock.ts";
+import { AttachedEngine } from "./attached-engine.ts";
+import { findOwner, isElsewhere, mayBeDead, reachOwner, silenceText, type ToolFolder } from "./owner-search.ts";
+
+/** A command and its folder. */
+export interface Tool extends ToolFolder {
+  readonly command: string | undefined;
+  /** Whether it shows changes until it is stopped, so that a copy is of no use. */
+  readonly isLive: boolean;
+}
+
+/** @throws EchoMQError `timeout` if the owner does not answer, and the errors of opening a folder. */
+export async function openAsTool(tool: Tool): Promise<Engine> {
+  // Counting looks instead of reading the clock means that a stall of this process uses up no time.
+  let looksLeft = COMMAND_TIMEOUT_MS_DEFAULT / LOOK_MS;
+  let hasSeenApplication = false;
+  do {
+    const owner = findOwner(tool);
+    try {
+      if (owner !== undefined) {
+        hasSeenApplication ||= !isBriefCommand(owner);
+        // A live tool goes on waiting in its engine, as it would for a server.
+        const link = await reachOwner(tool, owner, () => !tool.isLive && --looksLeft > 0);
+        if (link !== undefined || tool.isLive) return new AttachedEngine(tool, link);
+      } else if (!hasSeenApplication || mayCopy(tool)) return await openAlone(tool);
+    } catch (error) {
+      if (!isEchoMQError(error, "folder_in_use")) throw error;
+      if (mayCopy(tool)) return await openCopy(tool);
+      if (isElsewhere(tool, owner)) return await openAfterHeartbeats(tool, error);
+      if (!mayPass(error, owner) || looksLeft <= 1) throw error;
+    }
+    await new Promise<void>((resolve) => tool.ports.clock.after(LOOK_MS, resolve));
+  } while (--looksLeft > 0);
+  return await afterSilence(tool);
+}
+
+/** Loads a copy. It changes no file, so it reports a torn record in its own words. */
+export async function openCopy(place: ToolFolder): Promise<Engine> {
+  const { ports, folder } = place;
+  const warn = (message: string, fields?: Record<string, unknown>): void => {
+    if (fields?.["code"] !== "journal_cut") ports.logger.warn(message, fields);
+    // A running owner may be writing that record.
+    else if (findOwner(place) === undefined)
+      ports.logger.warn(message.replace("was truncated at", "was read up to"), fields);
+  };
+  const { openFolderCopy } = await import("../../runtime/platform/node-folder-copy.ts");
+  return await openFolderCopy({ ports: { ...ports, logger: { ...ports.logger, warn } }, folder });
+}
+
+async function openAlone(tool: Tool): Promise<Engine> {
+  if (mayCopy(tool)) return await openCopy(tool);
+  const { ports, folder, fsync = "everysec", command, isLive } = tool;
+  const { openFileEngine } = await import("../../runtime/platform/node-file-engine.ts");
+  return await openFileEngine({ ports, folder, fsync, command, isBrief: !isLive });
+}
+
+/** A folder that was restored or moved still has the lock of its old machine, whose heartbeats have stopped. */
+async function openAfterHeartbeats(tool: Tool, refusal: EchoMQError): Promise<Engine> {
+  return await openAlone(tool).catch((error: unknown) => {
+    throw isEchoMQError(error, "folder_in_use") ? refusal : error;
+  });
+}
+
+async function afterSilence(tool: Tool): Promise<Engine> {
+  const owner = findOwner(tool);
+  if (owner === undefined) return await openAlone(tool);
+  const text = silenceText(tool, owner);
+  if (mayCopy(tool) && mayBeDead(tool, owner)) {
+    tool.ports.logger.warn(`${text}. Reading a copy instead`, { code: "owner_silent" });
+    return await openCopy(tool);
+  }
+  const details = { folder: tool.folder, sent: false };
+  throw new EchoMQError("timeout", `${text}. Nothing was sent, so this command changes nothing`, { details });
+}
+
+function mayCopy({ isReadonly, isLive }: Tool): boolean {
+  return isReadonly && !isLive;
+}
+
+/** Whether another process has just taken the free folder, or another command is about to release it. */
+function mayPass(refusal: EchoMQError, owner: FolderOwner | undefined): boolean {
+  return owner === undefined ? refusal.details["pid"] !== undefined : isBriefCommand(owner);
+}
+
+function isBriefCommand(owner: FolderOwner): boolean {
+  return owner.attach !== undefined && owner.attach.id === undefined;
+}

@@ -1,0 +1,49 @@
+/** Lets the CLI and the dashboard work through the process that owns a folder. Never keeps that process alive. */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Timer } from "../../../core/engine/ports.ts";
+import type { FileLayer } from "../../../storage/embedded/journal/file-layer.ts";
+import { readOwner } from "../../../storage/embedded/journal/folder-lock.ts";
+import { connectToTool, LOOK_MS, SOCKET_PREFIX } from "./socket-file.ts";
+import { ToolSession } from "./tool-session.ts";
+
+/** Further tools wait until one of these ends. */
+const TOOLS_MAX = 32;
+
+/** Serves tools until the engine closes, and only while the folder's lock is the one that `layer` wrote. */
+export function acceptTools(engine: Engine, layer: FileLayer, folder: string): void {
+  const { clock, logger } = engine.ports;
+  const sessions = new Set<ToolSession>();
+  let timer: Timer | undefined;
+  const endSessions = (): void => {
+    for (const session of sessions) session.end();
+  };
+  const accept = (): void => {
+    const names = layer.list(folder).filter((name) => name.startsWith(SOCKET_PREFIX));
+    if (names.length + sessions.size === 0) return;
+    const owner = readOwner(layer, folder);
+    if (owner === undefined || owner.attach?.id !== layer.process.attach?.id) return endSessions();
+    for (const name of names) {
+      const socket = sessions.size < TOOLS_MAX ? connectToTool(`${folder}/${name}`, owner) : undefined;
+      if (socket === undefined) continue;
+      const session = new ToolSession(engine, layer, socket);
+      sessions.add(session);
+      socket.on("close", () => sessions.delete(session));
+    }
+  };
+  const look = (): void => {
+    timer = clock.after(LOOK_MS, look, { background: true, isPoll: true });
+    for (const session of sessions) session.checkProgress(LOOK_MS);
+    try {
+      accept();
+    } catch (error) {
+      // The journal reports a missing folder, and a tool reports that it got no answer.
+      logger.debug(`Could not look for tools in ${folder}`, { error });
+    }
+  };
+  engine.onState(() => {
+    timer?.cancel();
+    endSessions();
+  });
+  look();
+}
