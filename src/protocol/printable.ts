@@ -1,5 +1,7 @@
 /** Makes untrusted text safe for terminals and logs. */
 
+import { bytesOf } from "./bytes.ts";
+
 /**
  * Replaces control characters, including those that reverse the text direction, with `\uXXXX` escapes. Compact JSON
  * stays valid and keeps its value.
@@ -11,8 +13,11 @@ export function printable(text: string): string {
   );
 }
 
-/** Quotes text as one shell word, for suggested commands. */
+/** Quotes text as one shell word, for suggested commands. Control characters need the `$'…'` of bash and zsh. */
 export function shellWord(text: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(text)) return text;
-  return `'${printable(text).replaceAll("'", `'\\''`)}'`;
+  if (/^(?!=)[\w@%+=:,./-]+$/.test(text)) return text;
+  if (printable(text) === text) return `'${text.replaceAll("'", `'\\''`)}'`;
+  // What `\u` means depends on the shell's locale, so this escapes bytes.
+  const escaped = bytesOf(text).replace(/[^\w .-]/g, (byte) => `\\${byte.charCodeAt(0).toString(8).padStart(3, "0")}`);
+  return `$'${escaped}'`;
 }
