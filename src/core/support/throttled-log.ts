@@ -17,6 +17,7 @@ type WorkerTopic =
   | "missing-tags"
   | "options"
   | "output"
+  | "refused"
   | "skipped-call"
   | "unread-messages"
   | "wrong-lane";

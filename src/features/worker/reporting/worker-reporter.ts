@@ -21,6 +21,7 @@ import { RunningListeners } from "../shutdown/running-listeners.ts";
 import type { DeathCause } from "./dead-job.ts";
 import { FailureLog } from "./failure-log.ts";
 import { LostLeaseLog } from "./lost-lease-log.ts";
+import { RefusalLog } from "./refusal-log.ts";
 import { WORKER_EVENT_NAMES, type WorkerEvents } from "./worker-events.ts";
 
 /** Minimum interval between log lines for one service. */
@@ -62,6 +63,7 @@ export class WorkerReporter {
   readonly #ports: Ports;
   readonly #lostLog: LostLeaseLog;
   readonly #failureLog: FailureLog;
+  readonly #refusalLog: RefusalLog;
   #serviceLineAt = Number.NEGATIVE_INFINITY;
   /** Names already reported; at most {@link UNKNOWN_NAMES_MAX}. */
   readonly #unknownNames = new Set<string>();
@@ -82,6 +84,7 @@ export class WorkerReporter {
     this.logger = logger;
     this.log = new ThrottledLog(ports.clock, logger, subject);
     this.#ports = ports;
+    this.#refusalLog = new RefusalLog(this.log, queue);
     this.#lostLog = new LostLeaseLog({ clock: ports.clock, logger, subject });
     this.#failureLog = new FailureLog(ports.clock, logger, subject);
   }
@@ -99,6 +102,7 @@ export class WorkerReporter {
     const judgement = judgeSettlement(attempt, verdict, now);
     const { settlement } = attempt;
     const { job, runMs } = attempt.run;
+    this.#refusalLog.note(attempt);
     switch (judgement.kind) {
       case "completed":
         stats.record(attempt.run, "completed");
@@ -124,7 +128,9 @@ export class WorkerReporter {
   }
 
   /** Reports an attempt that needs no settlement. A run that has lost its lease is counted as a stall instead. */
-  dropped({ run }: Attempt, stats: StatsRecorder): void {
+  dropped(attempt: Attempt, stats: StatsRecorder): void {
+    const { run } = attempt;
+    this.#refusalLog.note(attempt);
     if (run.stopReason?.code !== "lease_lost") stats.recordUnfinished(run);
   }
 
