@@ -50,8 +50,7 @@ const SKIPS = {
   cancelled: "The job was cancelled.",
   clean_up_failed: "The workflow's clean-up failed.",
   mailbox_full: "The messages to redeliver do not fit into the mailbox.",
-  rejected:
-    "The workflow was ended on purpose and undone. One that blocks on errors is over, unless you rerun it from a step.",
+  rejected: "The workflow has given up, and has run its undos.",
   out_of_order: "The workflow's messages could be handled out of order.",
   rolled_back: "The workflow may have rolled back its work.",
 };
@@ -67,7 +66,7 @@ function SkipNotice({ skipped, verb }: { skipped: Skipped; verb: string }) {
           {plural(count, "job")}: {SKIPS[reason as keyof typeof SKIPS]}
         </p>
       ))}
-      <p>This includes the parents and children of such jobs. A retry from a job's own page overrides it.</p>
+      <p>This includes the parents and children of such jobs. Each job's own page says what you can do.</p>
     </Notice>
   );
 }
@@ -251,7 +250,7 @@ export function BulkDialog(props: Props) {
         </Notice>
       )}
       {resumesStopped && bulk.stopped > 0 && (
-        <Notice tone="warn" title={`The tries of ${plural(bulk.stopped, "workflow")} have stopped`}>
+        <Notice tone="warn" title={`The automatic retries of ${plural(bulk.stopped, "workflow")} have stopped`}>
           {LATE_RETRY}
         </Notice>
       )}

@@ -10,7 +10,7 @@ export type Consequence = Output<"retryPreview">[number];
 export type Messages = Input<"changeJob">["messages"];
 
 export const LATE_RETRY =
-  "A retry now may outlive the provider's idempotency key. Check with the provider that no earlier try has succeeded.";
+  "A retry now may outlive the provider's idempotency key. Check with the provider that no earlier call has succeeded.";
 
 /** In the order in which they are shown. The question comes last, next to the button. */
 const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
@@ -23,7 +23,7 @@ const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
     "The retry skips these jobs. Check their messages: one could be a late payment.",
   ],
   parent_gave_up: ["A parent has given up on", "It may have refunded or replaced the work that this retry does."],
-  outlives_key: ["Tries have stopped for", LATE_RETRY],
+  outlives_key: ["Automatic retries have stopped for", LATE_RETRY],
   repeats_undone: ["Undone steps run again in", "For example, a charge that was refunded is made again."],
   keeps_reversed: [
     "Earlier results are kept in",

@@ -45,7 +45,7 @@ function parseLine(bytes: Uint8Array, line: number): JobRecord {
   const value = parseJson(bytes, `line ${line}`, "bad_line");
   // An export is JSON Lines too, but its lines are not payloads.
   if (line === 1 && (value as { readonly format?: unknown } | null)?.format === EXPORT_FORMAT) {
-    throw badRecord("the input is an export: load it with echomq import");
+    throw badRecord("the input is an export: load it with echomq import <file>");
   }
   return jobRecord("line", line, value);
 }

@@ -37,7 +37,7 @@ export function cancelCommand(context: CommandContext): Command {
           meanings: {
             marked: { isGood: true, text: "has started; its handler was asked to stop" },
             dead: { isGood: true, text: "was stopped without its clean-up" },
-            removed: { isGood: true, text: "was removed before it started" },
+            removed: { isGood: true, text: "was removed while it waited" },
             gone,
           },
         },

@@ -7,12 +7,14 @@ import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } fro
 import { readJsonArgument } from "../input/json-document.ts";
 import { reportOutcome } from "./outcome.ts";
 
+const PAUSE_FIRST = "Pause the queue before you do the work by hand, or an automatic retry may do it too.";
+
 const STEP: ServerCommandSpec = {
   name: "complete-step",
   summary: "finish a blocked step by hand",
   description:
-    "Finish the step.run that blocks a workflow, as if it had returned the result. A queue with a codec needs " +
-    "--definitions.",
+    `${PAUSE_FIRST} This finishes the step.run that blocks a workflow, as if it had returned the result. ` +
+    "A queue with a codec needs --definitions.",
   example: `complete-step orders order-4711 ship '{"parcel":"P7"}'`,
   memory: "blind",
   isReadonly: false,
@@ -22,7 +24,7 @@ const UNDO: ServerCommandSpec = {
   ...STEP,
   name: "complete-undo",
   summary: "finish a blocked undo by hand",
-  description: "Finish the undo that blocks a workflow, as if it had returned.",
+  description: `${PAUSE_FIRST} This finishes the undo that blocks a workflow, as if it had returned.`,
   example: "complete-undo orders order-4711 charge",
 };
 

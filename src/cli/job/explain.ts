@@ -1,7 +1,7 @@
 /** `echomq explain`: explains why a job is not running. */
 
 import type { Command } from "commander";
-import { wordsOf } from "../../features/admin/explain-text.ts";
+import { parentWords, wordsOf } from "../../features/admin/explain-text.ts";
 import { assertIdOrJobId, NO_JOB_ID } from "../../features/command/id-lookup.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -39,7 +39,8 @@ export function explainCommand(context: CommandContext): Command {
       if (options.json === true) {
         writeJson(host, { queue, ...explanation });
       } else {
-        const lines = explanation.reasons.map((reason) => `  ${printable(wordsOf(reason))}`);
+        const sentences = [...explanation.reasons.map(wordsOf), ...parentWords(explanation.parents.slice(0, 1))];
+        const lines = sentences.map((text) => `  ${printable(text)}`);
         host.out.write(
           `${paint(host.out, "strong", headOf(id, explanation.id))}  ${explanation.state}\n${lines.join("\n")}\n`,
         );

@@ -208,7 +208,7 @@ function footerText(report: JobsReport, call: PageCall, { out }: Host): string {
   if (jobs.some(({ waitKind = "delay" }) => waitKind !== "delay")) {
     const name = shellWord(queue);
     lines.push(
-      paint(out, "faint", `by kind of wait: echomq counts ${name} --waits, echomq search ${name} --wait-kind KIND`),
+      paint(out, "faint", `by kind of wait: echomq counts ${name} --waits, echomq search ${name} --wait-kind <kind>`),
     );
   }
   if (next !== null) lines.push(paint(out, "faint", `next: ${nextLine(call, next)}`));

@@ -141,7 +141,8 @@ async function previewFromStep(call: QueueCall, id: string, fromStep: string): P
 /** The library's advice names its options. */
 function withFlagNames(error: unknown): never {
   if (isEchoMQError(error, "invalid_option") && error.details["reason"] === "over") {
-    const message = "the job was undone, so it is over: add a new job, or repeat its work with --from-step";
+    const message =
+      "the job has run an undo, so it cannot continue: add a new job, or repeat its work with --from-step";
     throw new CliError("failed", message, { cause: error });
   }
   if (!isEchoMQError(error, "clean_up_failed")) throw error;
@@ -159,8 +160,8 @@ function withFlowFlags(error: unknown): never {
   if (typeof id !== "string") throw error;
   const message =
     reason === "over"
-      ? `job ${id} was undone, so it is over: add a new job, or retry that one with --from-step`
-      : `the parent of job ${id} has given up on it, and is over, gone or not dead: to run the job alone, retry it without --flow`;
+      ? `job ${id} has run an undo, so it cannot continue: add a new job, or retry that one with --from-step`
+      : `the parent of job ${id} has given up on it, and cannot be retried: check whether that parent has undone or replaced its work`;
   throw new CliError("failed", message, { cause: error });
 }
 

@@ -6,16 +6,16 @@ import { jobCount, shellWord } from "../terminal/printable.ts";
 /** Jobs that are named for each reason. */
 const LISTED_MAX = 5;
 
-const REASONS: Readonly<Record<RetrySkipReason, readonly [text: string, flag: string]>> = {
-  cancelled: ["the job was cancelled", ""],
-  clean_up_failed: ["the workflow's clean-up failed", " --clean-up"],
-  mailbox_full: ["the messages to redeliver do not fit", " --messages discard"],
-  out_of_order: ["the workflow's messages could be handled out of order", ""],
-  rejected: [
-    "the workflow was ended on purpose and undone; one that blocks on errors is over, and needs --from-step",
-    "",
-  ],
-  rolled_back: ["the workflow may have rolled back its work", ""],
+const explain = (job: string) => `echomq explain ${job}`;
+
+/** Where a single retry could do harm or would be refused, `explain` says what to do instead. */
+const REASONS: Readonly<Record<RetrySkipReason, readonly [text: string, command: (job: string) => string]>> = {
+  cancelled: ["the job was cancelled", explain],
+  clean_up_failed: ["the workflow's clean-up failed", (job) => `echomq retry ${job} --clean-up`],
+  mailbox_full: ["the messages to redeliver do not fit", (job) => `echomq retry ${job} --messages discard`],
+  out_of_order: ["the workflow's messages could be handled out of order", explain],
+  rejected: ["the workflow has given up, and has run its undos", explain],
+  rolled_back: ["the workflow may have rolled back its work", explain],
 };
 
 /** The skips of one command. */
@@ -36,9 +36,9 @@ export class SkipReport {
   /** Whole lines, or nothing. */
   text(queue: string): string {
     const lines = [...this.#byReason].flatMap(([reason, { count, examples }]) => [
-      `skipped ${jobCount(count)}, because ${REASONS[reason][0]}; check, then retry singly:`,
+      `skipped ${jobCount(count)}, because ${REASONS[reason][0]}; decide for each:`,
       ...examples.map(({ id, cause = { id, queueName: queue } }) => {
-        const command = `  echomq retry ${shellWord(cause.queueName)} ${cause.id}${REASONS[reason][1]}`;
+        const command = `  ${REASONS[reason][1](`${shellWord(cause.queueName)} ${cause.id}`)}`;
         return cause.id === id ? command : `${command}  # related to ${id}`;
       }),
       ...(count > examples.length ? [`  and ${count - examples.length} more`] : []),

@@ -42,7 +42,7 @@ function adviceFor(largest: StateSize | undefined, maxBytes: number): string {
     if (largest.state === "completed") return `delete completed jobs: ${command}`;
     if (largest.state === "dead") return `delete dead jobs if you will not retry them: ${command}`;
   }
-  return "let workers drain the queues, or delete jobs with echomq clean";
+  return "let workers drain the queues, or delete jobs with echomq clean <queue> <state>";
 }
 
 export function memoryLines(report: MemoryReport, out: Output): string[] {

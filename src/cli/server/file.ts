@@ -20,7 +20,7 @@ import { EXIT } from "../exit-codes.ts";
 import { type Host, paint } from "../host.ts";
 import { isConfirmed, YES_OPTION } from "../terminal/confirm.ts";
 import { hostLogger } from "../terminal/host-logger.ts";
-import { printable } from "../terminal/printable.ts";
+import { printable, shellWord } from "../terminal/printable.ts";
 
 interface FileOptions {
   readonly yes?: boolean;
@@ -82,7 +82,7 @@ async function repairAt(store: ClosedStore, options: FileOptions, host: Host): P
   }
   if (options.yes !== true) {
     if (isJson || !host.input.isTerminal) {
-      const advice = "use --yes, or preview with echomq file check";
+      const advice = `use --yes, or preview with echomq file check ${shellWord(store.folder)}`;
       throw new CliError("usage", `confirmation is required, but prompting is not possible: ${advice}`, {
         code: "needs_yes",
       });

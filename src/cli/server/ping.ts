@@ -58,7 +58,8 @@ export function pingCommand(context: CommandContext): Command {
         const info = await infoOf(engine);
         const warnings = warningsOf(info);
         const memory = memoryOf(await inform(engine, "memory"));
-        if (memory !== undefined && isMemoryLow(memory)) warnings.push(`${usageText(memory)}: see echomq doctor`);
+        if (memory !== undefined && isMemoryLow(memory))
+          warnings.push(`${usageText(memory)}: see echomq doctor <queue>`);
         return { url, ...info, fence, latencyMs: await latencyOf(engine, host), warnings };
       });
       if (options.json === true) writeJson(host, found);

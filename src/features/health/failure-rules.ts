@@ -5,13 +5,14 @@ import { quote } from "../../protocol/quote.ts";
 import { metricsMinutesKey, retryIndexKey } from "../../transition/store/keys.ts";
 import { pairsOf } from "../command/command-reply.ts";
 import { readEach } from "../command/job-place.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
 import type { BlockedState } from "../job/blocked-state.ts";
 import { DEADLINE_REASON } from "../job/job-deadline.ts";
 import { sampleBlockedIds } from "../recovery/retry/blocked-jobs.ts";
 import { type Candidate, type JobSummary, readCandidate } from "../search/job-summary.ts";
 import { withStepFailures } from "../search/workflow-steps.ts";
 import type { JobStats } from "../stats/job-counters.ts";
+import { failingPartOf } from "../steps/blocking/exhausted-steps.ts";
+import { retryDeadText, unblockText } from "./failure-advice.ts";
 import {
   ageMsOf,
   commandText,
@@ -52,52 +53,37 @@ type Death = JobSummary & { readonly isRejection: boolean };
 /** Errors and mismatches have different remedies, so each is a problem of its own. */
 export async function findBlocked(check: QueueCheck): Promise<Finding[]> {
   const { ids, size } = await sampleBlockedIds(check.engine, check.keys.queue, SAMPLE_MAX);
-  // Stopped tries need a person even after the fix, so they come first.
+  // Jobs whose automatic retries have stopped need a person even after the fix, so they come first.
   const all = (await readJobs(check, ids))
-    .flatMap(({ job: { id, name, blocked } }) => (blocked === undefined ? [] : { id, name, ...blocked }))
+    .flatMap(({ job }) => (job.blocked === undefined ? [] : { ...job, ...job.blocked }))
     .sort((a, b) => Number(!a.stopped) - Number(!b.stopped) || a.since - b.since);
   // An error has already outlasted the job's attempts, but a mismatch may end with the deploy.
   const failing = all.filter(({ reason }) => reason === "failing");
   const mismatched = all.filter(({ reason, since }) => reason !== "failing" && check.now - since >= GRACE_MS);
-  return [failing, mismatched].flatMap((jobs) => {
+  const findings = await readEach([failing, mismatched], async (jobs) => {
     const [first] = jobs;
     if (first === undefined) return [];
     const count =
       (size > ids.length ? "about " : "") + counted(Math.ceil((jobs.length * size) / ids.length), "workflow");
     const cause = jobs === failing ? `An error blocks ${count}.` : `The deployed code does not match ${count}.`;
-    const step = first.expected === undefined ? "" : ` at step ${quote(first.expected)}`;
-    const which = `Job ${first.id} (${quote(first.name)}) has been blocked${step} for ${spanText(check.now - first.since)}.`;
+    // An outage keeps blocking new jobs. Yesterday's bad order says nothing about the jobs that fail today.
+    const recent = jobs.filter(({ since }) => check.now - since < HOUR_MS);
+    const other = recent.findLast(({ name, expected }) => name !== first.name || expected !== first.expected);
+    const also = other === undefined ? "" : ` ${blockText(check, other)} That may have another cause.`;
     const explains = (job: JobSummary) =>
       job.blocked !== undefined ||
-      jobs.some(({ name, child }) => job.id === child?.id || (job.isRetrying && job.name === name));
-    return { message: `${cause} ${which} ${unblockText(check, first, jobs.length)}`, jobId: first.id, explains };
+      jobs.some(({ child }) => job.id === child?.id) ||
+      (job.isRetrying && recent.some(({ name }) => job.name === name));
+    const message = `${cause} ${blockText(check, first)} ${await unblockText(check, first, jobs.length)}${also}`;
+    return { message, jobId: first.id, explains };
   });
+  return findings.flat();
 }
 
-function unblockText(
-  check: QueueCheck,
-  { id, reason, expected, stopped, child }: BlockedState & { id: string },
-  count: number,
-): string {
-  const explain =
-    child === undefined
-      ? commandText(check, "explain", id)
-      : commandText({ ...check, keys: new QueueKeys(child.queueName) }, "explain", child.id);
-  if (reason !== "failing") return `See the difference with ${explain}, and deploy code that matches its steps.`;
-  const resume =
-    stopped === undefined
-      ? "The next try follows within ten minutes, or at once with"
-      : "Its tries have stopped, so check whether the step has taken effect before you run";
-  const byHand =
-    expected === undefined
-      ? ""
-      : " If you do the step by hand, record that with echomq complete-step or complete-undo.";
-  // A stopped job may have outlived its idempotency key, so those are checked before they are resumed in bulk.
-  const all = commandText(check, "search", "--blocked", "--promote");
-  const retry = count > 1 && stopped === undefined ? all : commandText(check, "retry", id);
-  const others = count > 1 && stopped !== undefined ? ` Once you have checked them all, run ${all}.` : "";
-  const cancel = `To give it up, run ${commandText(check, "cancel", id)}.${byHand}`;
-  return `Fix the error that ${explain} shows. ${resume} ${retry}.${others} ${cancel}`;
+function blockText({ now }: QueueCheck, job: BlockedState & Pick<JobSummary, "id" | "name">): string {
+  const part = failingPartOf(job) === "undo" ? "the undo of step" : "step";
+  const place = job.expected === undefined ? "" : ` at ${part} ${quote(job.expected)}`;
+  return `Job ${job.id} (${quote(job.name)}) has been blocked${place} for ${spanText(now - job.since)}.`;
 }
 
 /** The server counts failed clean-ups by the minute, which says where to look among the dead jobs. */
@@ -120,7 +106,7 @@ export async function findFailedCleanUps(check: QueueCheck): Promise<Finding[]> 
   const list = `List such jobs with ${commandText(check, "search", "dead", "--clean-up", "failed")}.`;
   if (job === undefined)
     return ids.length < DEAD_MAX ? [] : [{ message: `A clean-up failed in the last day. ${list}` }];
-  const cause = `The clean-up of job ${job.id} (${quote(job.name)}) failed, so some of its work is not undone.`;
+  const cause = `The clean-up of job ${job.id} (${quote(job.name)}) failed, so some of its work may not be undone.`;
   const retry = `Fix the error that ${commandText(check, "steps", job.id)} shows, and run ${commandText(check, "retry", job.id, "--clean-up")}.`;
   const others = failed.length > 1 ? ` ${counted(failed.length - 1, "other clean-up")} failed too. ${list}` : "";
   return [{ message: `${cause} ${retry} If you undo it by hand, remove the job.${others}`, jobId: job.id }];
@@ -151,7 +137,7 @@ export async function findDying(check: QueueCheck): Promise<Finding[]> {
   const fix = job.isRejection
     ? `${explain} shows an UnrecoverableError. If that is intended, do not retry, and have the handler return a result instead. Otherwise fix the error.`
     : `Fix the error that ${explain} shows.`;
-  return [{ message: `${cause} ${fix} ${retryDeadText(check, job, jobs.length)}`, jobId: job.id }];
+  return [{ message: `${cause} ${fix} ${await retryDeadText(check, jobs, dead)}`, jobId: job.id }];
 }
 
 /** In a quiet queue, one declined card may be the only job of its hour. */
@@ -179,12 +165,6 @@ async function readDeaths(check: QueueCheck): Promise<{ dead: Death[]; periodMs:
     if (page.length < DEAD_MAX) break;
   }
   return { dead: [...dead.values()], periodMs };
-}
-
-function retryDeadText(check: QueueCheck, { id, name }: JobSummary, count: number): string {
-  if (count === 1) return `Then run ${commandText(check, "retry", id)}, or remove the job if it should not run again.`;
-  const retry = commandText(check, "search", "dead", "--name", name, "--newer-than", "1h", "--retry");
-  return `Remove any that should not run again, and run ${retry}, with a longer time if the deaths began earlier.`;
 }
 
 /** An outage, including the jobs whose attempts it has used up. */
@@ -223,7 +203,7 @@ export async function findRetrying(check: QueueCheck): Promise<Finding[]> {
   const { dead, periodMs } = await readDeaths(check);
   const lost = dead.filter(({ name, isRejection }) => names.has(name) && !isRejection);
   const died = `${periodMs < HOUR_MS ? "At least " : ""}${lost.length} more died in the last hour.`;
-  const deaths = lost[0] === undefined ? "" : ` ${died} ${retryDeadText(check, lost[0], lost.length)}`;
+  const deaths = lost.length === 0 ? "" : ` ${died} ${await retryDeadText(check, lost, dead)}`;
   return [{ message: message + deaths, jobId: job.id, explains: ({ name }) => names.has(name) }];
 }
 

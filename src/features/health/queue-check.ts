@@ -41,7 +41,7 @@ export const HOUR_MS = 60 * MINUTE_MS;
 /** Deploys, cold starts and short outages end by themselves within this time. */
 export const GRACE_MS = 10 * MINUTE_MS;
 
-const QUOTED_NAMES_MAX = 3;
+export const QUOTED_NAMES_MAX = 3;
 
 /** Returns the first `count` entries of a sorted set in a range of scores. */
 export async function readEntries(

@@ -3,13 +3,14 @@
 import { durationText, spanText } from "../../core/support/duration-text.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
-import { backoffKey, restKey } from "../../transition/store/keys.ts";
+import { backoffKey, laneKey, restKey } from "../../transition/store/keys.ts";
 import { explainJob } from "../admin/explain.ts";
 import { laneHolderSearch } from "../admin/lane-holder.ts";
 import { readEach } from "../command/job-place.ts";
 import { type LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { readHolders } from "../flow/lanes/held-lanes.ts";
 import type { AwaitedLimiter } from "../permits/queue-limiters.ts";
+import { refusalText } from "../rate-limit/refusal-text.ts";
 import { type JobSummary, readCandidate } from "../search/job-summary.ts";
 import { overdueJobs } from "./overdue-jobs.ts";
 import {
@@ -46,7 +47,7 @@ export async function findLongRateLimit(check: QueueCheck): Promise<Finding[]> {
   const lanes = limits.map(({ lane }) => lane);
   const what = first.lane === "" ? "the queue" : `the lane${lanes.length > 1 ? "s" : ""} ${namesText(lanes)}`;
   const cause = `A RateLimitError stops ${what} for another ${spanText(first.until - now)}.`;
-  const message = `${cause} If that is a mistake, fix the handler's delay and run ${liftText(check, first.lane)}.`;
+  const message = `${cause} If that is a mistake, fix the handler's delay and run ${liftText(check, first.lane)}, which also ends a pause.`;
   return [
     { message, explains: ({ state, lane = "" }) => state !== "dead" && (first.lane === "" || lanes.includes(lane)) },
   ];
@@ -95,19 +96,19 @@ async function describeWait(
   const wait = `Job ${id} has been ready${where} for ${spanText(now - readyAt)}, over the limit of ${durationText(maxWaitMs)}.`;
   // A lane whose jobs run is only slow.
   if (holder === undefined || holder.state === "active" || holder.id === id)
-    return { message: `${wait} ${await causeText(check, id)}`, jobId: id };
+    return { message: `${wait} ${await causeText(check, id, lane)}`, jobId: id };
   const cause = `Job ${holder.id} (${quote(holder.name)}) holds the lane.`;
   const action = `End the wait that ${commandText(check, "explain", holder.id)} shows, or run ${commandText(check, "cancel", holder.id)}.`;
   return { message: `${wait} ${cause} ${action}`, jobId: holder.id };
 }
 
 /** The text of `explain` can quote an error, and names no action. */
-async function causeText(check: QueueCheck, id: string): Promise<string> {
+async function causeText(check: QueueCheck, id: string, lane: string | undefined): Promise<string> {
   if (check.isPaused) return `The queue is paused. To end the pause, run ${commandText(check, "resume")}.`;
   const { reasons } = await explainJob(check, id, () => Promise.resolve(undefined));
   const limits = `Raise the limit that ${commandText(check, "limits")} shows, or add fewer jobs.`;
-  const backoff = (lane: string) =>
-    `A handler has thrown a RateLimitError. Check your quota with the provider. Once there is room, ${liftText(check, lane)} ends the wait.`;
+  const backoff = async (limited: string) =>
+    `A handler has thrown a RateLimitError. ${await refusedText(check, lane)} Once the quota has room, ${liftText(check, limited)} ends the wait.`;
   const pause = reasons.find((reason) => reason.kind === "lane-paused");
   if (pause !== undefined)
     return `The lane is paused. To end the pause, run ${commandText(check, "resume", "--lane", pause.lane)}.`;
@@ -115,10 +116,11 @@ async function causeText(check: QueueCheck, id: string): Promise<string> {
     return `Every worker is paused. Restart one, or find its ID with ${commandText(check, "workers")} and pass it to that command's --resume.`;
   if (reasons.some(({ kind }) => kind === "no-worker"))
     return "No worker is running. Start one. If one is running, read its log: the server may be read-only.";
-  if (Number(await check.engine.command(["ZSCORE", backoffKey(check.keys.base), ""])) > check.now) return backoff("");
+  if (Number(await check.engine.command(["ZSCORE", backoffKey(check.keys.base), ""])) > check.now)
+    return await backoff("");
   for (const reason of reasons) {
     if (reason.kind === "unknown-name") return `No worker handles ${quote(reason.name)}. Deploy the handler.`;
-    if (reason.kind === "lane-backoff") return backoff(reason.lane);
+    if (reason.kind === "lane-backoff") return await backoff(reason.lane);
     if (reason.kind === "limiter") return limiterText(reason, limits);
     if (reason.kind === "rate") return `The queue is at its rate limit. ${limits}`;
     if (reason.kind === "queue-full") return `The queue is at its concurrency limit. ${limits}`;
@@ -128,6 +130,18 @@ async function causeText(check: QueueCheck, id: string): Promise<string> {
       return `The lane is at its ${reason.kind === "lane-rate" ? "rate" : "concurrency"} limit. Raise the limit that ${commandText(check, "lanes")} shows.`;
   }
   return `The workers do not keep up. Add workers or concurrency, unless ${commandText(check, "jobs", "active")} shows jobs that hang.`;
+}
+
+/** The job that has waited longest need not be the refused one, which has run most often among those at the front. */
+async function refusedText(check: QueueCheck, lane: string | undefined): Promise<string> {
+  const { engine, keys } = check;
+  const key = lane === undefined ? keys.pending : laneKey(keys.base, bytesOf(lane));
+  const front = await readEntries(check, { key, count: EXAMINED_MAX });
+  const [job] = (await readEach(front, ({ member }) => readCandidate(engine, keys, member)))
+    .flatMap((found) => (found === undefined || found.isAtStep || found.job.isRetrying ? [] : found.job))
+    .sort((a, b) => b.attempts - a.attempts);
+  if (job !== undefined && job.attempts > 0) return refusalText(keys.queue, job.id);
+  return "Either your quota is used up, or the provider refuses one job alone. Its worker then logs how to cancel it.";
 }
 
 /** A short pause is routine. Nothing shortens a long one, but it belongs to the limiter's name. */

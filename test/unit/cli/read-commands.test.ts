@@ -213,7 +213,7 @@ describe("jobs", () => {
   });
 
   it.each([
-    ["waiting", "use pending, or echomq search --state pending to include lanes"],
+    ["waiting", "use pending, or echomq search <queue> --state pending to include lanes"],
     ["delayed", "use scheduled"],
     ["failed", "use dead"],
     ["toString", "use pending, active, scheduled, awaiting_children, dead, completed"],

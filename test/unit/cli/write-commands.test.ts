@@ -82,7 +82,7 @@ describe("one job", () => {
   it("is removed by cancel while waiting, and marked with the reason while running", async () => {
     const { run, runJson, queue, jobs } = setupStore();
     const first = await queue.add("welcome", {});
-    expect((await run(["cancel", "mail", first.id])).out).toBe(`removed  ${first.id} was removed before it started\n`);
+    expect((await run(["cancel", "mail", first.id])).out).toBe(`removed  ${first.id} was removed while it waited\n`);
     const second = await queue.add("welcome", {});
     await jobs.claim("mail", 30_000);
     const { code, json } = await runJson(["cancel", "mail", second.id, "--reason", "wrong address"]);

@@ -16,7 +16,7 @@ export function BlockedNotice(props: Blocked & { queue: string }) {
     </a>
   );
   if (reason === "failing") {
-    const title = `This workflow is blocked: ${stopped === undefined ? "it keeps failing" : "it has failed, and its tries have stopped"}`;
+    const title = `This workflow is blocked: ${stopped === undefined ? "it keeps failing" : "it has failed, and its automatic retries have stopped"}`;
     return (
       <Notice tone="bad" title={title} tools={link}>
         <p>
@@ -31,7 +31,8 @@ export function BlockedNotice(props: Blocked & { queue: string }) {
           Blocked <Time at={since} />
           {stopped === undefined ? (
             <>
-              , next try <Time at={retryAt} />. It goes on by itself once a try succeeds. Tries stop within a day.
+              , next retry <Time at={retryAt} />. It goes on by itself once a retry succeeds. Automatic retries stop
+              after about 22 hours.
             </>
           ) : (
             `. It waits for a retry, a cancellation or its deadline. ${LATE_RETRY}`
@@ -64,7 +65,7 @@ export function BlockedNotice(props: Blocked & { queue: string }) {
       )}
       <p>
         It goes on by itself once you deploy matching code. A rollback can free it too, but may block the jobs that have
-        run on the new code. Blocked <Time at={since} />, next try <Time at={retryAt} />.
+        run on the new code. Blocked <Time at={since} />, next retry <Time at={retryAt} />.
       </p>
     </Notice>
   );

@@ -29,7 +29,7 @@ function When({ group: { nextAttemptAt, stoppedCount, latest }, kind }: { group:
         last seen <Time at={latest.finishedAt} />
       </>
     );
-  if (stoppedCount > 0) return <b>tries have stopped for {number(stoppedCount)}</b>;
+  if (stoppedCount > 0) return <b>retries have stopped for {number(stoppedCount)}</b>;
   const isDue = (nextAttemptAt ?? 0) < Date.now() + skewMs.value + 1000;
   return <>next attempt {isDue ? "is due" : <Time at={nextAttemptAt} />}</>;
 }

@@ -56,7 +56,7 @@ const isBlocked = ({ reasons }: Job): boolean => reasons.some(({ kind }) => kind
 
 function headlineOf(job: Job): string {
   if (job.cleanUp === "failed") return "This workflow may have left work behind";
-  if (job.isOver) return "This workflow has ended, and was undone";
+  if (job.isOver) return "This workflow has given up, and has run its undos";
   if (job.cleanUp === "running") return "This workflow is cleaning up";
   if (job.isRetrying) return job.stepError ? "A step has failed and waits for a retry" : "This job waits for a retry";
   if (job.hasFailingChildren) return "This job waits for children that are failing";

@@ -44,11 +44,11 @@ const MEANINGS: Record<ShownState, string> = {
 
 /** Only a delayed job has to wait until its due time. */
 function Due({ dueAt, waitKind, blocked }: Job) {
-  if (blocked?.stopped !== undefined) return <small class="clip">tries have stopped</small>;
+  if (blocked?.stopped !== undefined) return <small class="clip">retries have stopped</small>;
   return (
     <>
       {dueAt !== undefined && waitKind !== "delay" && (
-        <small class="clip">{blocked ? "next try" : "at the latest"}</small>
+        <small class="clip">{blocked ? "next retry" : "at the latest"}</small>
       )}
       <Time at={dueAt} />
     </>

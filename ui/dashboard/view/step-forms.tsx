@@ -114,6 +114,9 @@ export function CompleteForm({ label, isUndo, ...input }: Input<"completeUndo"> 
           : perform("completeStep", { ...input, payload: payload?.trim() || undefined })
       }
     >
+      <p class="full">
+        First pause the queue or the job's lane, or an automatic retry can succeed while you do the work by hand.
+      </p>
       <p class="full">The workflow goes on as if the function had returned, and never calls it again.</p>
       {!isUndo && (
         <label class="field full">
@@ -121,9 +124,6 @@ export function CompleteForm({ label, isUndo, ...input }: Input<"completeUndo"> 
           <textarea name="payload" rows={4} placeholder="Optional" spellcheck={false} />
         </label>
       )}
-      <p class="full muted">
-        A try can succeed while you do the work by hand, so pause the queue or the job's lane first.
-      </p>
     </FormDialog>
   );
 }

@@ -5,10 +5,13 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import { isValidId } from "../../../protocol/id.ts";
 import { jobPartKey, parentsKey } from "../../../transition/store/keys.ts";
 import { bytesReply, numberReply, pairsOf } from "../../command/command-reply.ts";
 import { isUnfinished, type JobPlace, keyOf, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
+import { isOfWorkflow } from "../../job/stored-options.ts";
 import { readMarks } from "../../recovery/job-marks.ts";
 
 /** Identifies a parent job. */
@@ -26,6 +29,19 @@ export interface LinkedParent extends ParentName {
 export async function readParents(engine: Engine, queue: string, id: string): Promise<ParentName[]> {
   const links = await readLinks(engine, { id, queueName: queue });
   return [...new Map(links.map((link) => [keyOf(link), { id: link.id, queueName: link.queueName }])).values()];
+}
+
+/** Returns the parent of a job that works for a workflow. That parent may have been deleted. */
+export async function readCaller(engine: Engine, job: JobPlace): Promise<ParentName | undefined> {
+  const [id = "", queue, opts = ""] = await readFields(engine, job, "parent", "parent_queue", "opts");
+  if (!isValidId(id)) return undefined;
+  const parent = { id, queueName: nameOf(queue, job) };
+  try {
+    return isOfWorkflow(opts) || (await readMarks(engine, parent)).hasSteps ? parent : undefined;
+  } catch (error) {
+    if (isEchoMQError(error, "permission")) return undefined;
+    throw error;
+  }
 }
 
 /** A job's stored state; `undefined` if it does not exist. */

@@ -18,7 +18,8 @@ import { refusalError } from "./single-retry.ts";
 /**
  * Retries a job's dead ancestors, the job itself, and all their dead required descendants.
  *
- * @throws EchoMQError `invalid_option` as {@link flowRoots} does, or if a descendant is over. Nothing is changed then.
+ * @throws EchoMQError `invalid_option` as {@link flowRoots} does, or if a descendant was undone. Nothing is changed
+ *   then.
  */
 export async function retryWholeFlow(
   { engine, queue, logger }: RetriedQueue,
@@ -41,7 +42,8 @@ export async function retryWholeFlow(
 /**
  * Returns the jobs from which a flow's retry starts: `job` and its ancestors, except those left to their parents.
  *
- * @throws EchoMQError `invalid_option` if one of them is over, or if a job is left to a parent that cannot be retried.
+ * @throws EchoMQError `invalid_option` if one of them was undone, or if a job is left to a parent that cannot be
+ *   retried.
  */
 export async function flowRoots(engine: Engine, job: JobPlace): Promise<JobPlace[] | "gone"> {
   const family = await withAncestors(engine, job);
@@ -54,7 +56,7 @@ export async function flowRoots(engine: Engine, job: JobPlace): Promise<JobPlace
     !roots.some(({ marks, decision }) => marks.state === "dead" && decision.action !== "refuse")
   ) {
     const { id } = left.job;
-    const message = `The parent of job ${id} has given up on it, and is over, gone or not dead. To run the job alone, use retry.`;
+    const message = `The parent of job ${id} has given up on it, and cannot be retried. Check whether that parent has undone or replaced its work.`;
     throw new EchoMQError("invalid_option", message, { details: { id, reason: "parent_gave_up" } });
   }
   for (const root of roots) if (root.decision.action === "refuse") throw refusalError(root.job.id, root.decision);

@@ -16,7 +16,7 @@ const REASONS: Readonly<Record<string, string>> = {
   finished: "the job is completed or dead",
   unread: "no unfinished job can take it",
   unanswered: "the job that took it has ended without calling step.reply",
-  expired: "its keyTtl is over, or a failover has lost it",
+  expired: "its keyTtl has passed, or a failover has lost it",
 };
 
 /**

@@ -100,9 +100,11 @@ const CONFLICTS: Readonly<Record<string, string>> = {
   no_step: "The job has no step of that name.",
   has_results: "This workflow has step results from its old payload. Choose a step to rerun from, or keep the results.",
   clean_up_failed: "This workflow's clean-up failed. Retry the clean-up first, or choose a step to rerun from.",
-  over: "This workflow was undone, so it is over. Add a new job, or rerun it from a step to repeat its work.",
-  flow_over: "A workflow of this flow was undone, so it is over. Add a new job, or rerun that workflow from a step.",
-  parent_gave_up: "Its parent has given up on this job, and is over, gone or not dead. Use Retry to run the job alone.",
+  over: "This workflow has run an undo, so it cannot continue. Add a new job, or rerun it from a step to repeat its work.",
+  flow_over:
+    "A workflow of this flow has run an undo, so it cannot continue. Add a new job, or rerun that workflow from a step.",
+  parent_gave_up:
+    "Its parent has given up on this job, and cannot be retried. Check whether it has undone or replaced this work.",
   not_waiting: "The step is no longer waiting.",
   overlapping: "The previous run has not finished, and this scheduler does not allow overlap.",
   held: "Another job holds this scheduler's deduplication ID.",

@@ -85,7 +85,7 @@ describe.skipIf(whyNoChromium())(withReason("the demo's runs", whyNoChromium()),
 
   it("opens a refunded run on the step that ended it", async () => {
     const { page, row, selected, check } = await open("board-meeting");
-    await check("UnrecoverableError: The audio is corrupt", "It is over");
+    await check("UnrecoverableError: The audio is corrupt", "It has run an undo, so it cannot continue");
     expect(await page.getByRole("button", { name: /^Retry/ }).allTextContents()).toEqual(["Retry from here"]);
     expect(await selected()).toBe("chunk-7");
     await row("charge").getByRole("img", { name: "Undone" }).waitFor();

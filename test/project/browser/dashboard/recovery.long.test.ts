@@ -141,7 +141,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     const pressIn = (cause: string, name: string) => page.locator(".entry", { hasText: cause }).getByText(name).click();
     const stage = stagesOf(page);
     await page.goto(`${await serve(dashboard.node)}/#/failures`);
-    await stage("blocked", "Blocked workflows by cause", "tries have stopped for 1");
+    await stage("blocked", "Blocked workflows by cause", "retries have stopped for 1");
 
     await pressIn("BigInt", "Resume group");
     await stage("late", "may outlive the provider's idempotency key");
@@ -154,7 +154,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await expect.poll(() => queue.getJobCounts(), { timeout: 30_000 }).toMatchObject({ completed: 2, dead: 1 });
 
     await pressIn("BigInt", "Open a job");
-    await stage("stopped", "its tries have stopped", "may outlive the provider's idempotency key");
+    await stage("stopped", "its automatic retries have stopped", "may outlive the provider's idempotency key");
     expect(await page.getByText("Not called by this code").count()).toBe(0);
   });
 

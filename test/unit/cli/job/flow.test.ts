@@ -101,6 +101,6 @@ describe("flow", () => {
     expect((await run(["explain", "mail", id])).out).toContain("It waits for 3 children: ");
     const { json } = await runJson(["explain", "files", fetch ?? ""]);
     expect(json).toMatchObject({ state: "pending", parents: [{ id, queueName: "mail" }] });
-    expect((json as { text: string }).text).toContain(`Job ${id} of the queue "mail" waits for it.`);
+    expect((json as { text: string }).text).toContain(`Its parent is job ${id} of the queue "mail".`);
   });
 });

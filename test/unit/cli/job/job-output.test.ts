@@ -172,23 +172,23 @@ describe("the jobs that a bulk retry skips", () => {
     const report = new SkipReport();
     for (let at = 0; at < count; at++) report.onSkip({ id: `J${at}`, reason: "cancelled", cause: undefined });
     expect(report.text("my mail").trimEnd().split("\n")).toEqual([
-      `skipped ${count} jobs, because the job was cancelled; check, then retry singly:`,
-      ...[0, 1, 2, 3, 4].map((at) => `  echomq retry 'my mail' J${at}`),
+      `skipped ${count} jobs, because the job was cancelled; decide for each:`,
+      ...[0, 1, 2, 3, 4].map((at) => `  echomq explain 'my mail' J${at}`),
       ...rest,
     ]);
   });
 
   it.each([
-    ["mailbox_full", "do not fit", " --messages discard"],
-    ["out_of_order", "out of order", ""],
-    ["rejected", "ended on purpose", ""],
-    ["rolled_back", "rolled back", ""],
-  ] as const)("for the reason %s, come with the command for the job that is in the way", (reason, words, flag) => {
+    ["mailbox_full", "do not fit", "retry sms C --messages discard"],
+    ["out_of_order", "out of order", "explain sms C"],
+    ["rejected", "has given up", "explain sms C"],
+    ["rolled_back", "rolled back", "explain sms C"],
+  ] as const)("for the reason %s, come with the command for the job that is in the way", (reason, words, command) => {
     const report = new SkipReport();
     report.onSkip({ id: "J", reason, cause: { id: "C", queueName: "sms" } });
     expect(report.text("mail").trimEnd().split("\n")).toEqual([
       expect.stringContaining(words),
-      `  echomq retry sms C${flag}  # related to J`,
+      `  echomq ${command}  # related to J`,
     ]);
   });
 });

@@ -139,7 +139,6 @@ describe("the reasons", () => {
 
 describe("the text", () => {
   const AT = "2030-03-01T00:00:00.000Z";
-  const RETRY = "Retry it manually to run it again.";
   const PERMIT = 'It waits for a permit of the limiter "api"';
   const dead = { kind: "dead", cause: "failed", error: "Error: boom.\n    at run (a.js:1:1)" } as const;
   const active = { kind: "active", worker: undefined, token: 2, isCancelled: false } as const;
@@ -193,10 +192,13 @@ describe("the text", () => {
         'That job\'s undo of "pay" keeps failing: v1.2.',
       { ...follows, failingUndo: { step: "pay", error: "v1.2" } },
     ],
-    [`It is dead: Error: boom. Its work was undone. ${RETRY}`, { ...dead, cleanUp: "done" }],
+    [
+      "It is dead: Error: boom. Its clean-up has finished. A retry repeats any steps that were undone.",
+      { ...dead, cleanUp: "done" },
+    ],
     ["It is dead: Error: boom. It has also been cancelled, so bulk retries skip it.", { ...dead, isCancelled: true }],
     [
-      "It is dead: Error: boom. It is over: add a new job, or retry it from a step to repeat its work.",
+      "It is dead: Error: boom. It has run an undo, so it cannot continue: add a new job, or retry it from a step to repeat its work.",
       { ...dead, isCancelled: true, isOver: true },
     ],
     [
@@ -208,12 +210,12 @@ describe("the text", () => {
       { ...dead, cleanUp: "failed", error: "Clean-up failed: no refund" },
     ],
     [
-      "It is dead, and its clean-up failed: some of its work was not undone. Retry the clean-up to repeat what failed.",
+      "It is dead, and its clean-up failed: some of its work may not be undone. Retry the clean-up to repeat what failed.",
       { ...dead, cleanUp: "failed", error: "Error: Clean-up failed: elsewhere" },
     ],
-    [`It is dead: it did not finish by its deadline. ${RETRY}`, { ...dead, cause: "deadline" }],
+    ["It is dead: it did not finish by its deadline. A retry would run it late.", { ...dead, cause: "deadline" }],
     [
-      `It is dead: it did not finish by its deadline, and its last error was Error: 503. ${RETRY}`,
+      "It is dead: it did not finish by its deadline, and its last error was Error: 503. A retry would run it late.",
       { ...dead, cause: "deadline", error: "deadline exceeded\ncaused by Error: 503" },
     ],
     [
@@ -231,7 +233,7 @@ describe("the text", () => {
       { ...blocked, reason: "step" },
     ],
     [
-      `It has been blocked since ${AT}, and is tried again every five to ten minutes. It broke.`,
+      `It has been blocked since ${AT}, and is retried every five to ten minutes. It broke.`,
       { ...blocked, reason: "failing" },
     ],
     [
@@ -310,8 +312,8 @@ describe("the text", () => {
     const parents = ["A", "B", "C"].map((id) => ({ id, queueName: "q" }));
     expect([0, 1, 3].map((count) => parentWords(parents.slice(0, count)))).toEqual([
       [],
-      ['Job A of the queue "q" waits for it.'],
-      ['Job A of the queue "q" and 2 more wait for it.'],
+      ['Its parent is job A of the queue "q".'],
+      ['Its parents are job A of the queue "q" and 2 more.'],
     ]);
   });
 });

@@ -252,7 +252,7 @@ describe("explain", () => {
     const { id } = await queue.add("welcome", {});
     await engine.command(["ZREM", "emq:{mail}:pending", id]);
     expect(await kinds(id)).toEqual(["stray"]);
-    expect((await queue.explain(id)).text).toContain("use echomq doctor --repair");
+    expect((await queue.explain(id)).text).toContain("use echomq doctor <queue> --repair");
   });
 
   it("ignores malformed entries in the worker registry", async () => {

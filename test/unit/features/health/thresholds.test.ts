@@ -141,7 +141,7 @@ describe("blocked", () => {
     expect((await scene.problems()).map(({ message }) => message)).toEqual([
       `An error blocks 1 workflow. Job ${id} ("send") has been blocked for 0s. ` +
         `Fix the error that \`echomq explain q ${id}\` shows. ` +
-        `The next try follows within ten minutes, or at once with \`echomq retry q ${id}\`. ` +
+        `The next retry follows within ten minutes, or at once with \`echomq retry q ${id}\`. ` +
         `To give it up, run \`echomq cancel q ${id}\`.`,
       "The deployed code does not match 1 workflow. " +
         `Job ${old} ("send") has been blocked at step "pay" for 10m 0s. ` +
@@ -152,8 +152,8 @@ describe("blocked", () => {
   it("points to the oldest job, or to one whose tries have stopped", async () => {
     const scene = setup();
     await block(scene, { reason: "failing", since: NOW - 1 });
-    const oldest = await block(scene, { reason: "failing", since: NOW - 2, expected: "pay" });
-    const byHand = expect.stringMatching(/at once with `[^`]*--promote`\. To give it up.* If you do the step by hand/);
+    const oldest = await block(scene, { reason: "failing", since: NOW - 2, expected: "pay", message: 'Step "pay"' });
+    const byHand = expect.stringMatching(/at once with `[^`]*--promote`\. To give it up.* To do the step by hand/);
     expect(await scene.problems()).toMatchObject([{ jobId: oldest, message: byHand }]);
     const stopped = await block(scene, { reason: "failing", stopped: "expired" });
     expect(await scene.problems()).toMatchObject([{ jobId: stopped, message: expect.stringContaining("3 workflows") }]);
@@ -233,7 +233,7 @@ describe("long_rate_limit", () => {
   const UNTIL = NOW + 25 * HOUR;
   const text = (what: string, flags: string) =>
     `A RateLimitError stops ${what} for another 1d 1h. ` +
-    `If that is a mistake, fix the handler's delay and run \`echomq resume q ${flags}--lift-rate-limit\`.`;
+    `If that is a mistake, fix the handler's delay and run \`echomq resume q ${flags}--lift-rate-limit\`, which also ends a pause.`;
 
   it.each([
     [["a"], UNTIL - 1, []],
@@ -348,7 +348,7 @@ describe("dying", () => {
     await job("dead", NOW, { last_error: REJECTED });
     const message =
       `2 jobs named "send" died in the last hour. Fix the error that \`echomq explain q ${jobId}\` shows. ` +
-      "Remove any that should not run again, and run `echomq search q dead --name send --newer-than 1h " +
+      'Remove any "send" that should not run again, and run `echomq search q dead --name send --newer-than 1h ' +
       "--retry`, with a longer time if the deaths began earlier.";
     expect(await problems()).toEqual([{ code: "dying", jobId, message }]);
   });

@@ -238,8 +238,11 @@ it("the dashboard and the command line say that an undone workflow is over", asy
   const { queue, place, read, after, get, post, cli } = setup();
   const id = await place();
   await after(queue.cancel(id));
-  expect(await cli("retry", "shop", id)).toMatchObject({ code: 1, err: expect.stringMatching(/is over.*--from-step/) });
-  const isOver = expect.stringMatching(/is over.*step/);
+  expect(await cli("retry", "shop", id)).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/cannot continue.*--from-step/),
+  });
+  const isOver = expect.stringMatching(/cannot continue.*step/);
   expect(await get("retryPreview", { id })).toMatchObject({ message: isOver });
   expect(await get("retryPreview", { id, fromStep: "charge" })).toMatchObject([{ kind: "repeats_undone" }]);
   const edit = { id, payload: '{"new":1}', retry: true, keepResults: true };
@@ -370,10 +373,10 @@ it("the dashboard and the command line say that a parent has given up on a job",
   await place();
   const { id } = (await queue.searchJobs({ name: "pack" })).jobs[0]!;
   expect(await get("retryPreview", { id })).toMatchObject([{ kind: "parent_gave_up" }]);
-  expect((await get("retryPreview", { id, isFlow: true })).message).toContain("Use Retry");
+  expect((await get("retryPreview", { id, isFlow: true })).message).toContain("undone or replaced");
   expect(await cli("retry", "shop", id, "--flow")).toMatchObject({
     code: 1,
-    err: expect.stringContaining("without --flow"),
+    err: expect.stringContaining("undone or replaced"),
   });
 });
 

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
 
 const SHIP = child("ship", { attempts: 1 });
-const REFUSAL = { code: "invalid_option", message: expect.stringContaining("use retry") };
+const REFUSAL = { code: "invalid_option", message: expect.stringContaining("undone or replaced") };
 
 const calls: Code = (step) => step.call("ship", SHIP);
 const requires: Code = (_step, _work, { children }) => children.run({ ship: SHIP });

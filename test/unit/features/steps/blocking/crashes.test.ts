@@ -151,5 +151,5 @@ it("the undo of a race's loser does not let later crashes undo the job", async (
   });
   await clock.advance("3m");
   expect(state).toMatchObject({ done: ["charge", "release"], stops: ["crashed"] });
-  expect((await queue.getJob(id))?.blocked?.message).toMatch(/its tries have stopped: stalled$/);
+  expect((await queue.getJob(id))?.blocked?.message).toMatch(/its automatic retries have stopped: stalled$/);
 });

@@ -5,7 +5,11 @@ import { UnrecoverableError } from "../../../../../src/index.ts";
 import { blockingWorld } from "./blocking-world.ts";
 
 it.each([
-  [true, true, "Its work was undone. It is over: add a new job, or retry it from a step to repeat its work."],
+  [
+    true,
+    true,
+    "Its clean-up has finished. It has run an undo, so it cannot continue: add a new job, or retry it from a step to repeat its work.",
+  ],
   [false, undefined, "Retry it manually to run it again."],
 ])("says whether a dead workflow is over (it has charged: %s)", async (hasCharged, isOver, advice) => {
   const { queue, place } = blockingWorld(async (step, { charge }) => {

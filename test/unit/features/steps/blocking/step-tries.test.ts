@@ -105,8 +105,8 @@ describe("the cause of a block", () => {
 
   it.each([
     [undefined, "keeps failing"],
-    ["expired", "kept failing until its tries stopped"],
-    ["crashed", "has crashed repeatedly, so its tries have stopped"],
+    ["expired", "kept failing until its automatic retries stopped"],
+    ["crashed", "has crashed repeatedly, so its automatic retries have stopped"],
     ["unstorable", "has done its work, but its result cannot be stored"],
   ] as const)("with tries stopped as %s reads: %s", (stopped, text) => {
     expect(messageOf({ subject: "It", error: "Error: down\n    at a", stopped })).toBe(`It ${text}: Error: down`);

@@ -17,7 +17,7 @@ const order =
   };
 
 it.each([
-  ["done", () => {}, false, "Its work was undone."],
+  ["done", () => {}, false, "Its clean-up has finished."],
   ["failed", failing("bank down"), false, "its clean-up failed: "],
   ["failed", () => {}, true, "its clean-up failed: "],
 ] as const)("reports a clean-up that is %s (%#)", async (cleanUp, undo, force, words) => {
@@ -37,7 +37,7 @@ it.each([
   const { reasons, text } = await queue.explain(id);
   expect(reasons).toMatchObject([{ kind: "dead", cause: "cancelled", cleanUp }]);
   expect(text).toContain(words);
-  expect(text).not.toContain("It is over");
+  expect(text).not.toContain("cannot continue");
   expect((await queue.searchJobs({ cleanUp })).jobs).toMatchObject([{ id, cleanUp, isCancelled: true }]);
   expect((await queue.searchJobs({ cleanUp: "running" })).jobs).toEqual([]);
 });
