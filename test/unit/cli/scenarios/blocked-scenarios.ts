@@ -1,0 +1,176 @@
+/** Advice on blocked workflows. */
+
+import { expect } from "vitest";
+import { QUEUE, type Scenario, SHIP } from "./desk.ts";
+
+export const BLOCKED: Scenario[] = [
+  {
+    name: "a blocked order goes on by itself, at once, or is given up",
+    covers: ["The next retry follows", "is retried every", "To give it up", "List them:", "all steps:"],
+    async run({ ledger, down, start, add, advance, cli, status, follow }) {
+      down.add("ship");
+      start();
+      const id = await add("order");
+      expect(await follow(await cli("doctor"), "--blocked")).toContain(id);
+      expect(await follow(await cli("job", id), "steps")).toContain("ship is down");
+      await follow(await status(), "explain");
+      down.clear();
+      await advance("10m");
+      expect(ledger).toEqual(["charge", "ship"]);
+      for (const command of ["retry", "cancel"]) {
+        down.add("ship");
+        await add("order");
+        down.clear();
+        await follow(await status(), command);
+      }
+      expect(ledger).toEqual(["charge", "ship", "charge", "ship", "charge", "refund"]);
+    },
+  },
+  {
+    name: "a step that is done by hand is done once",
+    covers: [
+      "first run `echomq pause",
+      "by hand, …. Afterwards",
+      "complete-step",
+      "goes on without calling",
+      "No retry runs while",
+    ],
+    async run({ queue, ledger, down, start, add, advance, status, follow }) {
+      down.add("ship");
+      start();
+      const id = await add("order");
+      const alert = await status();
+      await follow(alert, "pause");
+      down.clear();
+      await advance("11m");
+      await status();
+      ledger.push("by-hand");
+      await follow(alert, "complete-step");
+      await follow(alert, "resume");
+      expect(ledger).toEqual(["charge", "by-hand"]);
+      expect(await queue.getState(id)).toBe("absent");
+    },
+  },
+  {
+    name: "a blocked refund is announced as an undo, and can be done by hand",
+    covers: ["complete-undo"],
+    async run({ queue, ledger, down, start, add, advance, cli, status, follow }) {
+      down.add("ship").add("refund");
+      start();
+      const id = await add("order");
+      await cli("cancel", id);
+      await advance("6h");
+      const alert = await status();
+      expect(alert).toContain('blocked at the undo of step "charge"');
+      expect(alert).not.toMatch(/echomq cancel|complete-step/);
+      await follow(alert, "pause");
+      down.clear();
+      await advance("11m");
+      ledger.push("by-hand");
+      await follow(alert, "complete-undo");
+      await follow(alert, "resume");
+      expect(ledger).toEqual(["charge", "by-hand"]);
+      expect(await queue.getJob(id)).toMatchObject({ state: "dead", cleanUp: "done" });
+    },
+  },
+  {
+    name: "a handler that throws between steps has no step to do by hand",
+    covers: [],
+    async run({ down, work, start, add, status }) {
+      down.add("ship").add("bug");
+      start({ order: (_, { step }) => step.run(SHIP, work("ship"), { attempts: 1 }).catch(work("bug")) });
+      await add("order");
+      const alert = await status();
+      expect(alert).toContain("An error blocks 1");
+      expect(alert).not.toContain("by hand");
+    },
+  },
+  {
+    name: "orders whose automatic retries have stopped wait for the operator",
+    covers: [
+      "Its automatic retries have stopped",
+      "Once you have checked",
+      "--blocked --promote",
+      "waits for a retry, a cancellation",
+    ],
+    async run({ world, ledger, down, start, add, advance, status, follow }) {
+      down.add("ship");
+      start();
+      await add("order");
+      await add("order");
+      world.clock.shift(23 * 3_600_000);
+      await advance("11m");
+      down.clear();
+      await advance("11m");
+      const alert = await status();
+      await follow(alert, "explain");
+      expect(ledger).toEqual(["charge", "charge"]);
+      await follow(alert, "retry");
+      expect(ledger).toEqual(["charge", "charge", "ship"]);
+      await follow(alert, "--promote");
+      expect(ledger).toEqual(["charge", "charge", "ship", "ship"]);
+    },
+  },
+  {
+    name: "the command for a blocked child resumes it, but not once its order is refunded",
+    covers: ["`echomq promote"],
+    async run({ ledger, down, work, charge, start, add, cli, status, follow }) {
+      start({
+        sale: (_, { step }) => charge(step).then(() => step.call("parcel", { queueName: QUEUE, name: "order" })),
+        order: (_, { step }) => step.run(SHIP, work("ship")),
+      });
+      down.add("ship");
+      await add("sale");
+      down.clear();
+      await follow(await status(), "echomq promote");
+      expect(ledger).toEqual(["charge", "ship"]);
+      down.add("ship");
+      const id = await add("sale");
+      down.clear();
+      const alert = await status();
+      expect(alert).not.toContain("echomq retry");
+      await follow(alert, id);
+      await cli("cancel", id);
+      await follow(alert, "echomq promote", { code: 1 });
+      expect(ledger).toEqual(["charge", "ship", "charge", "refund"]);
+    },
+  },
+  {
+    name: "matching code frees a workflow",
+    covers: ["goes on once matching code"],
+    async run({ ledger, work, start, add, advance, status, follow }) {
+      let version = 2;
+      start({
+        async order(_, { step }) {
+          await step.version(version);
+          await step.sleep("nap", "1m");
+          await step.run(SHIP, work("ship"));
+        },
+      });
+      await add("order");
+      version = 1;
+      await advance("12m");
+      await follow(await status(), "explain");
+      expect(ledger).toEqual([]);
+      version = 2;
+      await advance("1h");
+      expect(ledger).toEqual(["ship"]);
+    },
+  },
+  {
+    name: "an old block does not hide an outage of another step",
+    covers: [],
+    async run({ down, start, add, advance, status }) {
+      down.add("ship");
+      start();
+      await add("order");
+      await advance("1h");
+      down.add("charge");
+      for (let at = 0; at < 5; at++) await add("order", { attempts: 3, backoff: { type: "fixed", delay: "9m" } });
+      await advance("15m");
+      expect(await status()).toContain('5 jobs named "order" are retrying');
+      await advance("10m");
+      expect(await status()).toContain('blocked at step "charge"');
+    },
+  },
+];

@@ -1,0 +1,328 @@
+/** Advice on jobs that are dead or keep failing. */
+
+import { expect } from "vitest";
+import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
+import { FlowProducer, UnrecoverableError } from "../../../../src/index.ts";
+import { MAIL, QUEUE, type Scenario, SHIP } from "./desk.ts";
+
+export const DEAD: Scenario[] = [
+  {
+    name: "a plain job is retried once",
+    covers: [
+      "Retry it manually",
+      "Then run …, or remove",
+      "`echomq retry … …`",
+      "`echomq explain … …`",
+      "was requeued",
+      "was not found",
+    ],
+    async run({ ledger, down, start, add, status, follow }) {
+      down.add("mail");
+      start();
+      await add(MAIL);
+      const alert = await status();
+      expect(await follow(alert, "explain")).toContain("mail is down");
+      down.clear();
+      await follow(alert, "retry");
+      await follow(alert, "retry", { code: 1 });
+      expect(ledger).toEqual(["mail"]);
+    },
+  },
+  {
+    name: "each name that dies gets a command",
+    covers: ["Remove any", "For the other names"],
+    async run({ ledger, down, work, start, add, status, follow }) {
+      const names = [MAIL, "b", "c", "z"];
+      start({ b: work("b"), c: work("c"), z: work("z") });
+      for (const name of ["mail", ...names]) down.add(name);
+      for (const name of [...names, ...names]) await add(name);
+      const alert = await status();
+      down.clear();
+      for (const part of ["--name b", "--name c", "--name $'mail"]) await follow(alert, part);
+      expect(ledger).toEqual(["b", "b", "c", "c", "mail", "mail"]);
+      expect(await follow(alert.slice(alert.indexOf("other names")), "search")).toContain("z is down");
+    },
+  },
+  {
+    name: "no retry is suggested for an expired job, which would run late",
+    covers: ["expired before they started", "A retry would run it late"],
+    async run({ ledger, start, add, advance, cli, status, follow }) {
+      const id = await add(MAIL, { ttl: "1m" });
+      await advance("2m");
+      start();
+      await advance("1s");
+      const alert = await status();
+      expect(alert).not.toMatch(/echomq retry|--retry/);
+      await follow(alert, "explain");
+      expect(ledger).toEqual([]);
+      await cli("retry", id);
+      expect(ledger).toEqual(["mail"]);
+    },
+  },
+  {
+    name: "a job that missed its deadline runs late",
+    covers: ["A retry would run it late"],
+    async run({ ledger, work, start, add, advance, cli }) {
+      start({ sale: (_, { step }) => step.sleep("nap", "2m").then(() => step.run(SHIP, work("ship"))) });
+      const id = await add("sale", { deadline: "1m" });
+      await advance("3m");
+      await cli("explain", id);
+      expect(ledger).toEqual([]);
+      await cli("retry", id);
+      await cli("promote", id);
+      expect(ledger).toEqual(["ship"]);
+    },
+  },
+  {
+    name: "the dead shipment of a refunded order leads to that order",
+    covers: [
+      "Start from each job's parent",
+      "so start from its parent",
+      "It has run an undo",
+      "the job has run an undo",
+      "retry that one with",
+      "echomq explain …",
+    ],
+    async run({ queue, ledger, down, charge, start, add, cli, status, follow }) {
+      down.add("mail");
+      start({
+        order: (_, { step }) =>
+          charge(step).then(() => step.call(SHIP, { queueName: QUEUE, name: MAIL, opts: { attempts: 1 } })),
+      });
+      const id = await add("order");
+      down.clear();
+      const child = (await queue.searchJobs({ name: MAIL })).jobs[0]!.id;
+      const alert = await status();
+      expect(alert).not.toMatch(/echomq retry|--name/);
+      expect(await follow(alert.slice(alert.indexOf("Start from")), "explain")).toContain(`${id}  dead`);
+      expect(await cli("explain", child)).toContain(`start from its parent.\n  Its parent is job ${id}`);
+      await follow(await follow(alert, "--retry"), "explain");
+      expect(await cli("retry", child, "--flow")).toContain("undone or replaced");
+      await cli("retry", id);
+      await cli("retry", id, "--flow");
+      expect(ledger).toEqual(["charge", "refund"]);
+      await cli("retry", id, "--from-step", "charge");
+      expect(ledger).toEqual(["charge", "refund", "charge", "mail"]);
+    },
+  },
+  {
+    name: "no retry is suggested for a called job whose workflow has replaced it and is gone",
+    covers: ["Start from each job's parent"],
+    async run({ ledger, down, work, start, add, status }) {
+      down.add("mail");
+      start({
+        sale: (_, { step }) =>
+          step.call("mail", { queueName: QUEUE, name: MAIL }).catch(() => step.run("sms", work("sms"))),
+      });
+      await add("sale");
+      await add(MAIL);
+      expect(ledger).toEqual(["sms"]);
+      expect(await status()).not.toMatch(/echomq retry|--retry/);
+    },
+  },
+  {
+    name: "an undone workflow without blocking is charged again",
+    covers: ["A retry repeats any steps", "dead --id … --retry"],
+    async run({ ledger, down, start, add, cli, status, follow }) {
+      down.add("ship");
+      start();
+      await cli("explain", await add("sale"));
+      down.clear();
+      await follow(await status(), "--retry");
+      expect(ledger).toEqual(["charge", "refund", "charge", "ship"]);
+    },
+  },
+  {
+    name: "a workflow that has refunded in a catch block is not shipped unpaid",
+    covers: ["It ran further steps"],
+    async run({ ledger, down, work, start, add, cli, status, follow }) {
+      down.add("ship");
+      start({
+        async sale(_, { step }) {
+          await step.run("charge", work("charge"));
+          try {
+            await step.run(SHIP, work("ship"));
+          } catch (error) {
+            await step.run("refund", work("refund"));
+            throw error;
+          }
+        },
+      });
+      const id = await add("sale");
+      down.clear();
+      await follow(await follow(await status(), "--retry"), "explain");
+      expect(ledger).toEqual(["charge", "refund"]);
+      await cli("retry", id, "--from-step", "charge");
+      expect(ledger).toEqual(["charge", "refund", "charge", "ship"]);
+    },
+  },
+  {
+    name: "an order that is cancelled after its commit is not said to be undone",
+    covers: ["Its clean-up has finished", "would override the cancellation", "its handler was asked to stop"],
+    async run({ ledger, work, charge, start, add, advance, cli }) {
+      start({
+        async order(_, { step }) {
+          await charge(step);
+          await step.run(SHIP, work("ship"), { commit: true });
+          await step.sleep("nap", "1m");
+          await step.run("mail", work("mail"));
+        },
+      });
+      const id = await add("order");
+      await cli("cancel", id);
+      await advance("2m");
+      expect(await cli("explain", id)).not.toContain("undo");
+      expect(ledger).toEqual(["charge", "ship"]);
+      await cli("retry", id);
+      await advance("2m");
+      expect(ledger).toEqual(["charge", "ship", "mail"]);
+    },
+  },
+  {
+    name: "bulk retries skip a rejected job once it is cancelled",
+    covers: ["shows an UnrecoverableError", "so bulk retries skip it"],
+    async run({ ledger, work, start, add, cli, status, follow }) {
+      start({
+        card() {
+          work("card")();
+          throw new UnrecoverableError("declined");
+        },
+      });
+      const id = await add("card");
+      expect(await follow(await status(), "explain")).toContain("UnrecoverableError");
+      expect(await cli("cancel", id)).toContain("bulk retries now skip it");
+      await follow(await cli("retry", "--all"), "explain");
+      expect(ledger).toEqual(["card"]);
+    },
+  },
+  {
+    name: "a failed clean-up is repeated without the job's work",
+    covers: [
+      "The clean-up of job",
+      "echomq steps … …` shows",
+      "List such jobs",
+      "Retry the clean-up to",
+      "was requeued to repeat",
+      "the job's clean-up failed",
+      "echomq retry … --clean-up",
+    ],
+    async run({ ledger, down, start, add, advance, cli, status, follow }) {
+      down.add("ship").add("refund");
+      start();
+      const id = await add("sale");
+      await add("sale");
+      await advance("6h");
+      down.clear();
+      const alert = await status();
+      expect(await follow(alert, "steps")).toContain("refund is down");
+      expect(await follow(alert, "search")).toContain("2 matching");
+      await cli("explain", id);
+      await cli("retry", id);
+      expect(ledger).toEqual(["charge", "charge"]);
+      await follow(await cli("retry", "--all"), "--clean-up");
+      await follow(await status(), "retry");
+      expect(ledger).toEqual(["charge", "charge", "refund", "refund"]);
+    },
+  },
+  {
+    name: "a forced cancellation leaves its refund to a later clean-up",
+    covers: ["was stopped without", "some of its work may not be undone", "the undo of step … has not"],
+    async run({ world, ledger, down, start, add, advance, cli }) {
+      down.add("ship").add("refund");
+      start();
+      const id = await add("order");
+      await cli("cancel", id);
+      await cli("cancel", id, "--force");
+      down.clear();
+      await cli("explain", id);
+      // A job that has crashed with undos left has only this error.
+      await world.connection.command(["HSET", new QueueKeys(QUEUE).row(id), "last_error", "stalled"]);
+      await cli("explain", id);
+      await cli("retry", id, "--from-step", SHIP);
+      expect(ledger).toEqual(["charge"]);
+      await cli("retry", id, "--clean-up");
+      // The undo keeps the time of its next automatic retry.
+      await advance("10m");
+      expect(ledger).toEqual(["charge", "refund"]);
+    },
+  },
+  {
+    name: "a failed clean-up is found behind 500 other deaths",
+    covers: ["A clean-up failed in the last day"],
+    async run({ queue, down, start, add, advance, cli, status, follow }) {
+      down.add("mail").add("ship");
+      start({}, { concurrency: 100 });
+      await queue.addBulk(Array.from({ length: 500 }, () => ({ name: MAIL, data: {} })));
+      await advance("1s");
+      const id = await add("order");
+      await cli("cancel", id, "--force");
+      expect(await follow(await status(), "--clean-up failed")).toContain(id);
+    },
+  },
+  {
+    name: "a flow's parent runs after its dead child, or without a missing one",
+    covers: [
+      "Retrying it retries",
+      "whose dead jobs were requeued",
+      "without dead required jobs",
+      "requires a job that is gone",
+      "was removed",
+      "is not dead, so",
+    ],
+    async run({ world, ledger, down, work, start, advance, cli }) {
+      down.add("mail");
+      start({ report: work("report") }, { removeOnComplete: false });
+      await using producer = new FlowProducer({ connection: world.connection });
+      const flow = () =>
+        producer.add({ queueName: QUEUE, name: "report", children: [{ queueName: QUEUE, name: MAIL }] });
+      const [first, second, third] = [await flow(), await flow(), await flow()];
+      await advance("1s");
+      down.clear();
+      await cli("explain", first.job.id);
+      for (const args of [[first.job.id], [second.children[0]!.job.id, "--flow"]]) {
+        await cli("retry", ...args);
+        await cli("retry", ...args);
+      }
+      await cli("remove", third.children[0]!.job.id);
+      await cli("retry", third.job.id);
+      expect(ledger.splice(0)).toEqual(["mail", "report", "mail", "report"]);
+      await cli("retry", third.job.id, "--skip-failed-children");
+      expect(ledger).toEqual(["report"]);
+    },
+  },
+  {
+    name: "an outage's jobs are retried at once",
+    covers: ["--retrying --promote", "retries them at once"],
+    async run({ ledger, down, start, add, advance, status, follow }) {
+      down.add("mail");
+      start();
+      for (let at = 0; at < 5; at++) await add(MAIL, { attempts: 9, backoff: "9m" });
+      await advance("15m");
+      down.clear();
+      const alert = await status();
+      expect(await follow(alert, "--id")).toContain("mail is down");
+      await follow(alert, "--promote");
+      expect(ledger).toHaveLength(5);
+    },
+  },
+  {
+    name: "a workflow whose messages do not fit is retried without them",
+    covers: ["--messages discard"],
+    async run({ queue, ledger, down, work, charge, start, add, cli, follow }) {
+      down.add("ship");
+      start({
+        async sale(_, { step }) {
+          await charge(step);
+          await step.wait("go");
+          await step.run(SHIP, work("ship"));
+        },
+      });
+      const id = await add("sale");
+      await cli("send", id, "go");
+      down.clear();
+      for (let at = 0; at < 1000; at++) await queue.send(id, "other", at, { ifDead: "keep" });
+      await follow(await cli("retry", "--all", "--messages", "redeliver"), "discard");
+      expect(ledger).toEqual(["charge", "refund", "charge"]);
+    },
+  },
+];
