@@ -3,6 +3,7 @@
 import type { Socket } from "node:net";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { shellWord } from "../../protocol/printable.ts";
 import { PACKAGE_VERSION } from "../../protocol/version.generated.ts";
 import { waitForOwner } from "../../runtime/platform/attach/socket-file.ts";
 import { isSameKernel } from "../../runtime/platform/process-liveness.ts";
@@ -66,7 +67,7 @@ export async function reachOwner(
   throw new EchoMQError(
     "folder_in_use",
     `${folder} is open in ${ownerName(owner)}. This command cannot work through that process, because ${reason}. ` +
-      `Close the folder there, or run echomq serve --file ${folder} and connect every process to that server`,
+      `Close the folder there, or run echomq serve --file ${shellWord(folder)} and connect every process to that server`,
     { details: { folder, host: owner.host, pid: owner.pid } },
   );
 }
@@ -75,7 +76,9 @@ export async function reachOwner(
 export function silenceText(place: ToolFolder, owner: FolderOwner | undefined): string {
   const { folder } = place;
   if (owner === undefined) return `The process that had ${folder} open has ended, and no other has opened it`;
-  const advice = mayBeDead(place, owner) ? `. If it has ended, echomq file check ${folder} frees the folder` : "";
+  const advice = mayBeDead(place, owner)
+    ? `. If it has ended, echomq file check ${shellWord(folder)} frees the folder`
+    : "";
   return `${folder} is open in ${ownerName(owner)}, which does not answer. It may be busy, paused or loading${advice}`;
 }
 

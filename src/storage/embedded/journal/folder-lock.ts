@@ -19,6 +19,7 @@
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { shellWord } from "../../../protocol/printable.ts";
 import type { FileLayer, KernelLock, ProcessInfo } from "./file-layer.ts";
 import { lockName, sortNames } from "./folder-name.ts";
 
@@ -290,7 +291,7 @@ function inUse(folder: string, owner: Owner | undefined): EchoMQError {
   return new EchoMQError(
     "folder_in_use",
     `${folder} is open in ${who}. Only one process can open a folder at a time. ${advice}, or ` +
-      `run echomq serve --file ${folder} and connect every process to that server`,
+      `run echomq serve --file ${shellWord(folder)} and connect every process to that server`,
     { details: { folder, ...(owner === undefined ? {} : { host: owner.host, pid: owner.pid }) } },
   );
 }

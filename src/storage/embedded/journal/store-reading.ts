@@ -7,6 +7,7 @@
  */
 
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { shellWord } from "../../../protocol/printable.ts";
 import { ByteReader } from "./byte-reader.ts";
 import type { FileLayer, OpenFile } from "./file-layer.ts";
 import { type FolderContent, sortNames, storeFileName } from "./folder-name.ts";
@@ -306,9 +307,9 @@ export function damaged(folder: string, { file, offset, what, cause, canCut }: D
   return new EchoMQError(
     "folder_damaged",
     `${folder}/${file} is damaged at byte ${offset}: ${what}. Nothing was changed. ` +
-      `Inspect it with echomq file check ${folder}; ` +
+      `Inspect it with echomq file check ${shellWord(folder)}; ` +
       (canCut === true
-        ? `restore a backup, or truncate it there with echomq file repair ${folder}`
+        ? `restore a backup, or truncate it there with echomq file repair ${shellWord(folder)}`
         : "truncation cannot repair it, so restore a backup"),
     { details: { folder, file, offset }, ...(cause === undefined ? {} : { cause }) },
   );

@@ -19,11 +19,11 @@ export interface Scenario {
 export type Desk = ReturnType<typeof openDesk>;
 
 export function commandsIn(text: string): string[] {
-  return text.match(/\bechomq [a-z…].*?(?=`|[,.](?: |$)| {2}#| \[\w+\]$| to include|$)/gm) ?? [];
+  return text.match(/\bechomq [a-z…].*?(?=`|[,.](?: |$)| {2}#| \[\w+\]$| (?:to include|and connect|frees)|$)/gm) ?? [];
 }
 
 /** The arguments that bash passes for a pasted line. */
-function argumentsOf(line: string): string[] {
+export function argumentsOf(line: string): string[] {
   const script = `echomq() { printf '%s\\0' "$@"; }; ${line.replace("<queue>", '"$1"')}`;
   return execFileSync("bash", ["--norc", "-c", script, "bash", QUEUE], { encoding: "utf8" }).split("\0").slice(0, -1);
 }

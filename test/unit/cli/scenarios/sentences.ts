@@ -12,7 +12,13 @@ const FLAG = /(?:: |; |, or )(?:use|raise|repeat \w+ with|to continue, repeat wi
 const EFFECT = /\b(?:retry|retries|retried|retrying it|undone|clean-up|resume|will|goes on|promoted|runs|run …)(?!\w)/i;
 
 /** These match, but only name a thing or a state. */
-const NAMES = new Set(["`echomq …`", "other clean-up", "waits to retry", "waits to retry its undo"]);
+const NAMES = new Set([
+  "`echomq …`",
+  "it runs a release of EchoMQ before 0.10.0, or echomq file",
+  "other clean-up",
+  "waits to retry",
+  "waits to retry its undo",
+]);
 
 /** Stands for a value in a text. */
 export const HOLE = "…";

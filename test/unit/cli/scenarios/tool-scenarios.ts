@@ -3,11 +3,16 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { silenceText } from "../../../../src/cli/connection/owner-search.ts";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
 import { Queue } from "../../../../src/index.ts";
+import { nodeFileLayer } from "../../../../src/runtime/platform/node-file-layer.ts";
+import { readOwner } from "../../../../src/storage/embedded/journal/folder-lock.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { hang } from "../../features/health/problem-world.ts";
-import { LANE, MAIL, QUEUE, type Scenario } from "./desk.ts";
+import { run } from "../run.ts";
+import { start as startCommand } from "../start.ts";
+import { argumentsOf, commandsIn, LANE, MAIL, QUEUE, type Scenario } from "./desk.ts";
 
 const KEYS = new QueueKeys(QUEUE);
 
@@ -149,6 +154,30 @@ export const TOOLS: Scenario[] = [
       expect(await follow((await type(["file", "repair", folder])).text, "check", { code: 1 })).toContain(
         "a repair removes",
       );
+    },
+  },
+  {
+    name: "a folder that no tool can attach to is freed, and then served",
+    covers: ["Close the folder there", "frees the folder"],
+    async run({ world, printed, followed, follow }) {
+      const [folder, layer] = [join(tempFolder(), "my jobs"), nodeFileLayer()];
+      const stored = new Queue("mail", { connection: `file:${folder}` });
+      const { id } = await stored.add("welcome", {});
+      const { lockPath, ...owner } = readOwner(layer, folder)!;
+      const { err } = await run(["pause", "mail", "--url", `file:${folder}?fsync=always`]);
+      await stored.close();
+      writeFileSync(lockPath, JSON.stringify({ ...owner, pid: 2 ** 30 }));
+      const place = { layer, folder, ports: world.connection.ports, fsync: undefined, isReadonly: true };
+      const silence = silenceText(place, readOwner(layer, folder));
+      await follow(silence, "check");
+      expect(readOwner(layer, folder)).toBeUndefined();
+      const line = commandsIn(err).at(-1)!;
+      const { host, stop } = await startCommand([...argumentsOf(line), "--port", "0"]);
+      const [address] = /127\.0\.0\.1:\d+/.exec(host.stdout() + host.stderr())!;
+      expect((await run(["search", "mail", "--url", `valkey://${address}`])).out).toContain(id);
+      await stop();
+      printed.push(err, silence);
+      followed.push(line);
     },
   },
 ];

@@ -187,10 +187,10 @@ describe("a workflow", () => {
     expect(await get("job", { id })).toMatchObject({ isOver: true, hasUndosLeft: false });
     const edit = { id, payload: "1", retry: true, keepResults: true };
     expect([await post("editJob", edit), await get("retryPreview", { id })]).toEqual([
-      conflict("This workflow was undone"),
-      conflict("This workflow was undone"),
+      conflict("This workflow has run an undo"),
+      conflict("This workflow has run an undo"),
     ]);
-    expect(await post("changeJob", { id, change: "retryFlow" })).toEqual(conflict("of this flow was undone"));
+    expect(await post("changeJob", { id, change: "retryFlow" })).toEqual(conflict("of this flow has run an undo"));
     expect(await get("retryPreview", { id, fromStep: "charge" })).toMatchObject([{ kind: "repeats_undone" }]);
     expect(await queue.getJob(id)).toMatchObject({ state: "dead", data: {} });
     expect(await post("editJob", { ...edit, retry: false })).toEqual({});
