@@ -17,6 +17,15 @@ export const BACKOFF_MS_DEFAULT = 1000;
 /** How long a claim lasts unless it is renewed, in ms. */
 export const LEASE_MS_DEFAULT = 30_000;
 
+/**
+ * Stalls extend no call's timeout beyond this, in ms. An add's receipt can expire a minute after its last try, in real
+ * time, and a try that is sent after that would take effect twice.
+ */
+export const STALLED_CALL_MS_MAX = 45_000;
+
+/** The default lease of a job or a worker that has stalled, in ms. */
+export const LONG_LEASE_MS = 120_000;
+
 /** Minimum lease, in ms. Shorter leases could not be renewed in time, so jobs would run twice. */
 export const LEASE_MS_MIN = 100;
 

@@ -14,11 +14,13 @@ type WorkerTopic =
   | "generated-data"
   | "limits"
   | "long-running"
+  | "long-stall"
   | "missing-tags"
   | "options"
   | "output"
   | "refused"
   | "skipped-call"
+  | "stall"
   | "unread-messages"
   | "wrong-lane";
 

@@ -5,7 +5,7 @@
 import type { Clock } from "../engine/ports.ts";
 
 /** Returns whether `promise` settles within `ms`. A negative timeout counts as 0. Never rejects. */
-export function within(clock: Clock, promise: Promise<unknown>, ms: number): Promise<boolean> {
+export function within(clock: Pick<Clock, "after">, promise: Promise<unknown>, ms: number): Promise<boolean> {
   return new Promise((resolve) => {
     const timer = clock.after(Math.max(0, ms), () => resolve(false));
     const finish = () => {

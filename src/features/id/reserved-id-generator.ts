@@ -9,6 +9,9 @@
 import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
 import { statusOf } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
+import { STALLED_CALL_MS_MAX } from "../../core/support/defaults.ts";
+import { timeoutAfter } from "../../core/support/timeout-after.ts";
+import { timerTime } from "../../core/support/timer-time.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { encodableMs, IdCounter } from "../../protocol/id-generator.ts";
 import { ID_COUNTERS_KEY } from "../../protocol/key-names.ts";
@@ -162,7 +165,15 @@ export class ReservedIdGenerator {
         deadline.cancel();
         settle();
       };
-      const deadline = clock.after(READY_MS_MAX, () => end(() => reject(notReserved(lastError))));
+      const giveUp = (): void => end(() => reject(notReserved(lastError)));
+      const startedAt = timerTime(clock);
+      let deadline = timeoutAfter(clock, READY_MS_MAX, () => {
+        const waitedMs = timerTime(clock) - startedAt;
+        // A start-up can stall more often than a timeout allows for. While no call has failed, it gets a call's time.
+        const hasStalled = waitedMs > READY_MS_MAX + 1000;
+        if (hasStalled && lastError === undefined) deadline = clock.after(STALLED_CALL_MS_MAX - waitedMs, giveUp);
+        else giveUp();
+      });
       const attempt = (waitMs: number) => {
         this.#obtain().then(
           () => {

@@ -15,6 +15,8 @@ import type { Timer } from "../../core/engine/ports.ts";
 import { probeOf } from "../../core/engine/probe.ts";
 import { RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
 import type { SignalLike } from "../../core/support/signal.ts";
+import { timeoutAfter } from "../../core/support/timeout-after.ts";
+import { canStall } from "../../core/support/timer-time.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { Jobs } from "../command/job-commands.ts";
@@ -186,7 +188,7 @@ export class ResultWaits {
     wait.waiters.add(waiter);
     this.#waiterCount++;
     // This timer keeps the process alive during the wait.
-    waiter.timer = clock.after(waitMs, () => this.#giveUp(wait, waiter));
+    waiter.timer = timeoutAfter(clock, waitMs, () => this.#giveUp(wait, waiter));
     wait.markedUntil = Math.max(wait.markedUntil, waiter.deadlineAt);
     if (known === undefined && !this.#isListening) void this.#listen();
     if (signal?.aborted === true) this.#giveUp(wait, waiter);
@@ -302,7 +304,10 @@ export class ResultWaits {
     if (wait.waiters.size === 0) return;
     wait.isDelivered = true;
     this.#delivered.note(wait);
-    this.#end(wait, (waiter) => waiter.resolve(outcome));
+    // A wait that a stall has extended can outlive the stored outcome. A missing job may then have completed.
+    const { clock } = this.#options.engine.ports;
+    const isUnknown = outcome.kind === "absent" && canStall(clock) && clock.now() > wait.markedUntil + GRACE_MS;
+    this.#end(wait, (waiter) => waiter.resolve(isUnknown ? undefined : outcome));
   }
 
   /** Only permanent errors reach the waiters. */

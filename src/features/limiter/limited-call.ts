@@ -2,6 +2,7 @@
 
 import type { Timer } from "../../core/engine/ports.ts";
 import { tolerateRejection } from "../../core/engine/rejection-ports.ts";
+import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { enclosingPermits, runInsidePermits } from "../permits/enclosing-permits.ts";
 import { CALLER_RUN, type CallerRun } from "../permits/limiter-host.ts";
@@ -65,7 +66,7 @@ export async function callWithPermits<Result>(
     stopWatching = onAbort(run?.signal, () => {
       const ms = run?.graceMs() ?? 0;
       if (ms === 0) void end();
-      else grace = permits[0].source.engine.ports.clock.after(ms, () => void end(), { background: true });
+      else grace = timeoutAfter(permits[0].source.engine.ports.clock, ms, () => void end(), { background: true });
     });
     const held = permits.filter(({ source }) => source.settings.concurrency > 0);
     const nested = () => runInsidePermits([...enclosing, ...held], action);

@@ -1,6 +1,7 @@
 /** Reads the events of `watchResponse`. Unlike `EventSource`, it sends headers and continues after a 502. */
 
 import type { SentEvent } from "../../api/watch-response.ts";
+import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { parseCursor } from "../../features/output/watch-cursor.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { BrowserPorts, RequestOptions } from "./browser-ports.ts";
@@ -93,7 +94,7 @@ async function connect<Chunk>(source: Source): Promise<AsyncIterable<SentEvent<C
     connection.abort();
   };
   const unlessBroken = <Value>(reading: Promise<Value>): Promise<Value | undefined> => {
-    const timer = clock.after(SILENCE_MS_MAX, cut);
+    const timer = timeoutAfter(clock, SILENCE_MS_MAX, cut);
     return reading.catch(() => undefined).finally(() => timer.cancel());
   };
   async function* eventsOf({ status, body, headers: received }: Response) {

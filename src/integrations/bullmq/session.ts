@@ -4,6 +4,7 @@ import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { NamedQueues } from "../../features/command/queue-names.ts";
 import { generateIds, type IdGeneratorSource, openIdGenerator } from "../../features/id/id-source.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
@@ -158,7 +159,7 @@ export class Session {
       this.#onIdle = () => resolve(false);
       stop = status.onState(() => resolve(false));
       if (engine.kind !== "embedded" && status.state === "connecting")
-        timer = engine.ports.clock.after(FIRST_CONNECTION_MS, () => resolve(true));
+        timer = timeoutAfter(engine.ports.clock, FIRST_CONNECTION_MS, () => resolve(true));
     });
     stop();
     timer?.cancel();

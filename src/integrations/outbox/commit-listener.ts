@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../core/engine/ports.ts";
 import { PeriodicService } from "../../core/support/service.ts";
-import { within } from "../../core/support/with-deadline.ts";
+import { beforeTimeout } from "../../core/support/timeout-after.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { PooledClient, PostgresPool } from "./clients.ts";
 
@@ -77,7 +77,7 @@ export class CommitListener extends PeriodicService {
     this.#checkedAt = this.#clock.now();
     try {
       const reply = client.query("LISTEN echomq_outbox");
-      if (!(await within(this.#clock, reply, HEARTBEAT_MS))) {
+      if (!(await beforeTimeout(this.#clock, reply, HEARTBEAT_MS))) {
         throw new EchoMQError("timeout", `PostgreSQL did not reply to LISTEN within ${HEARTBEAT_MS} ms`);
       }
       await reply;

@@ -45,6 +45,8 @@ interface Entry {
 }
 
 export class VirtualClock implements Clock {
+  /** No timer is ever late. @internal */
+  readonly isExact = true;
   /** Added to the elapsed time to get `now`. `shift` changes it without affecting timers. */
   #offsetMs: number;
   /** Monotonic ms since the start. Timers use it, so clock jumps do not move them. */

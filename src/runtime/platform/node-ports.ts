@@ -3,7 +3,8 @@
  * fallbacks, so that this file also loads in browsers.
  */
 
-import type { Clock, Logger, Ports, Timer } from "../../core/engine/ports.ts";
+import type { Logger, Ports, Timer } from "../../core/engine/ports.ts";
+import type { OwnClock } from "../../core/support/timer-time.ts";
 import { mismatchText } from "../../protocol/mismatch-text.ts";
 import { printable } from "../../protocol/printable.ts";
 
@@ -28,8 +29,13 @@ interface Platform {
 
 const platform = globalThis as unknown as Platform;
 
-const clock: Clock = {
+const clock: OwnClock = {
   now: () => Date.now(),
+  elapsedMs: () => performance.now(),
+  get isExact() {
+    // The first is the mark of Jest's, Vitest's and Sinon's fake timers, and the second that of node:test's.
+    return "clock" in setTimeout || setTimeout.name === "bound #createTimer";
+  },
   after(ms, action, options) {
     let handle: unknown;
     const wait = (leftMs: number): void => {

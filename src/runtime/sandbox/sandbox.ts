@@ -1,6 +1,7 @@
 /** The worker's side of one process or thread. It runs one job at a time, so killing it affects no other job. */
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
+import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { ParkedError, RequeueError } from "../../features/retry/control-error.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
 import { causeText } from "../../protocol/cause-text.ts";
@@ -83,7 +84,8 @@ export class Sandbox {
       hasWorkflows: definition.workflowNames.length > 0,
     };
     this.#child.send({ emq: "load", url: owner.url, recycleAboveMb, writesJson, queue: { name, defined } });
-    this.#killAfter(startTimeoutMs, `exceeded its startTimeout of ${startTimeoutMs} ms`);
+    const how = `exceeded its startTimeout of ${startTimeoutMs} ms`;
+    this.#killTimer = timeoutAfter(owner.clock, startTimeoutMs, () => this.#kill(how));
   }
 
   /** Starts a job. Returns false, and stays idle, if the job's data cannot be sent. */
@@ -112,7 +114,7 @@ export class Sandbox {
     task.sandbox = this;
     onBegin();
     const { clock, settings } = this.#owner;
-    if (hasTimeout) this.#startTimer = clock.after(settings.startTimeoutMs, () => this.#killBlocked());
+    if (hasTimeout) this.#startTimer = timeoutAfter(clock, settings.startTimeoutMs, () => this.#killBlocked());
     return true;
   }
 

@@ -6,6 +6,7 @@
  */
 
 import type { Clock } from "../../../core/engine/ports.ts";
+import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -53,7 +54,7 @@ export class StepValues {
         // The job's own timer is extended only for a call that is slow.
         if (await within(clock, value, Math.floor(timeoutMs / 2))) return await value;
         allow(timeoutMs);
-        if (await within(clock, value, Math.ceil(timeoutMs / 2))) return await value;
+        if (await beforeTimeout(clock, value, Math.ceil(timeoutMs / 2))) return await value;
       }
       const message = `The codec did not reply within the job's timeout of ${timeoutMs} ms`;
       throw new EchoMQError("job_timeout", message, { details: { timeoutMs } });

@@ -9,7 +9,7 @@ import { queueStatus } from "../../../core/engine/node-status.ts";
 import { type Duration, durationMs } from "../../../core/support/duration.ts";
 import { assertBoolean, assertKnownOptions, assertName, invalidOption } from "../../../core/support/option-check.ts";
 import type { SignalLike } from "../../../core/support/signal.ts";
-import { within } from "../../../core/support/with-deadline.ts";
+import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { Jobs } from "../../command/job-commands.ts";
@@ -158,7 +158,7 @@ export class Asks {
     const { engine, queue, unfinished } = this.#source;
     if (queueStatus(engine, queue).state !== "ready") throw replyTimeout(ask, undefined);
     const reading = this.#read(receipt, 0).catch(() => undefined);
-    const last = (await within(engine.ports.clock, reading, LAST_READ_MS_MAX)) ? await reading : undefined;
+    const last = (await beforeTimeout(engine.ports.clock, reading, LAST_READ_MS_MAX)) ? await reading : undefined;
     if (last?.outcome !== undefined) return last.outcome;
     throw replyTimeout(ask, last && (await unfinished.causeOf(last.jobId)));
   }
@@ -173,7 +173,7 @@ export class Asks {
       return state === "dead" && error ? errorLine(textOf(error)) : undefined;
     };
     const reading = read().catch(() => undefined);
-    return (await within(engine.ports.clock, reading, LAST_READ_MS_MAX)) ? await reading : undefined;
+    return (await beforeTimeout(engine.ports.clock, reading, LAST_READ_MS_MAX)) ? await reading : undefined;
   }
 
   async #valueOf(ask: Ask, outcome: Outcome): Promise<unknown> {

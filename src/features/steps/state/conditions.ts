@@ -3,6 +3,7 @@
  */
 
 import type { Clock, Timer } from "../../../core/engine/ports.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 
 /** The conditions that are being waited for in one run. */
 export class Conditions {
@@ -70,7 +71,9 @@ export class Conditions {
         resolve(isMet);
       };
       const limit = (leftMs: number): void => {
-        timer = this.#clock.after(leftMs, () => (moreMs() > 0 ? limit(moreMs()) : end(false)), { background: true });
+        timer = timeoutAfter(this.#clock, leftMs, () => (moreMs() > 0 ? limit(moreMs()) : end(false)), {
+          background: true,
+        });
       };
       const waiter = { test, end };
       if (ms !== undefined) limit(ms);

@@ -8,7 +8,7 @@
 import type { ConnectionStatus, Engine } from "../../../core/engine/engine.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
-import { within } from "../../../core/support/with-deadline.ts";
+import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import { safeToIgnore } from "../attempt/safe-to-ignore.ts";
@@ -67,7 +67,7 @@ export class HandlerCalls {
       throw error;
     });
     const waitMs = status.state === "ready" && !this.#isStalled ? OVERDUE_MS : 0;
-    if (await within(engine.ports.clock, reply, waitMs)) return await reply;
+    if (await beforeTimeout(engine.ports.clock, reply, waitMs)) return await reply;
     if (waitMs > 0) this.#isStalled = true;
     this.#overdueWrites += 1;
     void reply.catch(drop).finally(() => {

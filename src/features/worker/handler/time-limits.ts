@@ -7,6 +7,7 @@
 
 import type { Ports } from "../../../core/engine/ports.ts";
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { WorkerSettings } from "../settings/worker-settings.ts";
@@ -47,7 +48,7 @@ export class TimeLimits {
   /** Aborts the handler after `leftMs`, with an error that names `timeoutMs`. */
   startTimeout(attempt: Attempt, timeoutMs: number, leftMs: number = timeoutMs): void {
     const { ports, isHosted } = this.#options;
-    const timer = ports.clock.after(leftMs, () => {
+    const timer = timeoutAfter(ports.clock, leftMs, () => {
       const waitedForServer = attempt.workflow?.isWaitingForServer === true;
       if (!isHosted && attempt.run.handler !== "idle") return this.#timeOut(attempt, timeoutMs, waitedForServer);
       // After this event loop has stalled, timers run first: before it reads the result that a sandbox sent in time,
@@ -67,7 +68,7 @@ export class TimeLimits {
    * Gives the handler `ms` to end. After that it is aborted with `reason`, unless it already was, and loses its slot.
    */
   startGrace(attempt: Attempt, reason: EchoMQError, ms: number): void {
-    const timer = this.#options.ports.clock.after(ms, () => {
+    const timer = timeoutAfter(this.#options.ports.clock, ms, () => {
       attempt.run.stop(reason);
       this.#takeSlot(attempt);
     });

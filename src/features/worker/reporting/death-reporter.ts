@@ -8,7 +8,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { errorText } from "../../../core/support/error-text.ts";
-import { within } from "../../../core/support/with-deadline.ts";
+import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { withoutRejectedValues } from "../../../protocol/mismatch-text.ts";
@@ -164,7 +164,7 @@ export class DeathReporter {
     const reading = Promise.resolve()
       .then(read)
       .catch(() => fallback);
-    return (await within(this.#options.engine.ports.clock, reading, DETAILS_MS_MAX)) ? await reading : fallback;
+    return (await beforeTimeout(this.#options.engine.ports.clock, reading, DETAILS_MS_MAX)) ? await reading : fallback;
   }
 
   #track(reporting: Promise<void>): void {

@@ -6,7 +6,7 @@
  */
 
 import type { Clock, Logger } from "../../../core/engine/ports.ts";
-import { within } from "../../../core/support/with-deadline.ts";
+import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import type { Jobs } from "../../command/job-commands.ts";
 import { KEEP_ALL, type Keep } from "../../command/retention-policy.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
@@ -114,7 +114,7 @@ export class PoisonReporter {
     // A clean-up starts with a new crash count.
     const crashes = job.cleanUp === undefined ? job.crashes : Math.max(job.crashes, this.#options.crashLimit);
     const ending = Promise.resolve(hook(job, { crashes }));
-    const isOver = await within(clock, Promise.race([ending, this.#abandoned]), POISON_HOOK_MS_MAX);
+    const isOver = await beforeTimeout(clock, Promise.race([ending, this.#abandoned]), POISON_HOOK_MS_MAX);
     if (this.#isStopped) ending.catch((error: unknown) => this.#failed(id, error));
     else if (isOver) await ending;
     else this.#warn(`stopped waiting for onPoison for job ${id} after ${POISON_HOOK_MS_MAX} ms`);

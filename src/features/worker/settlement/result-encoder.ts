@@ -7,7 +7,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { errorBytes } from "../../../core/support/error-text.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
-import { within } from "../../../core/support/with-deadline.ts";
+import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { rereadChildren } from "../../flow/read/flow-children.ts";
@@ -83,7 +83,7 @@ async function warnIfEmptied(source: ResultSource, attempt: Attempt, value: unkn
   };
   // The completion waits, because it deletes the links. A failed check must not cost the job its result.
   const checking = check().catch(() => {});
-  await within(engine.ports.clock, checking, CHECK_MS_MAX);
+  await beforeTimeout(engine.ports.clock, checking, CHECK_MS_MAX);
   return bytes;
 }
 

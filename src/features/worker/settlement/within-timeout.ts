@@ -3,7 +3,7 @@
  */
 
 import type { Clock } from "../../../core/engine/ports.ts";
-import { within } from "../../../core/support/with-deadline.ts";
+import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 
 /** Returns the outcome of `work`, or rejects with `job_timeout` after `timeoutMs`; 0 for no limit. */
@@ -14,7 +14,7 @@ export async function withinTimeout<Value>(
   what: string,
 ): Promise<Value> {
   const outcome = Promise.resolve(work);
-  if (timeoutMs === 0 || (await within(clock, outcome, timeoutMs))) return await outcome;
+  if (timeoutMs === 0 || (await beforeTimeout(clock, outcome, timeoutMs))) return await outcome;
   throw new EchoMQError("job_timeout", `${what} took longer than the job's timeout of ${timeoutMs} ms`, {
     details: { timeoutMs },
   });

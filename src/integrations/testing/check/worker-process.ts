@@ -4,6 +4,7 @@ import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Engine, Reply } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { Probe } from "../../../core/engine/probe.ts";
+import type { OwnClock } from "../../../core/support/timer-time.ts";
 import { turnReply } from "../../../features/command/turn-call.ts";
 import type { SupervisedWorker } from "../../../features/worker/reporting/worker-probe.ts";
 
@@ -69,10 +70,14 @@ export class WorkerProcess {
       for (const { id, token } of turnReply(reply).jobs) this.claims.set(id, token);
       return reply;
     };
-    const ports: Ports & { readonly probe: Probe } = {
+    const ports: Ports & { readonly probe: Probe; readonly clock: OwnClock } = {
       ...engine.ports,
       probe,
-      clock: { now: () => clock.now(), after: (ms, action, options) => clock.after(ms, ifAlive(action), options) },
+      clock: {
+        isExact: true,
+        now: () => clock.now(),
+        after: (ms, action, options) => clock.after(ms, ifAlive(action), options),
+      },
       soon: (action) => engine.ports.soon(ifAlive(action)),
       later: (action) => engine.ports.later(ifAlive(action)),
     };
