@@ -17,6 +17,7 @@ import { type OpenSession, SentinelSession, type SentinelSessionOptions } from "
 import { SentinelWatch } from "./sentinel/sentinel-watch.ts";
 import { DeferredSession } from "./session/deferred-session.ts";
 import { fetchCredentials } from "./session/fetch-credentials.ts";
+import { limitConnecting } from "./session/limit-connecting.ts";
 import { OwnedSession } from "./session/owned-session.ts";
 
 /** How long a closing socket may linger, in ms. */
@@ -53,7 +54,7 @@ export const PLAIN_SOCKET: Readonly<Record<string, unknown>> = {
  * @throws EchoMQError `invalid_connection` if the library is missing or too old for the options.
  */
 export async function loadClient(connection: Connection, ports: Ports): Promise<Client> {
-  const open = await loadOpener(connection, ports.soon);
+  const open = await loadOpener(connection, ports);
   const { sentinel, credentials, name } = connection;
   if (sentinel === undefined) return ownedClient(name, open({}, credentials));
   return sentinelClient(name, ports, {
@@ -78,7 +79,7 @@ export function sentinelClient(
       clock: ports.clock,
       onLookup: (requested, primary) => watch.noteLookup(requested, primary),
     });
-  return new FailoverClient(ownedClient(name, openPrimary), watch, ports.clock);
+  return new FailoverClient(ownedClient(name, openPrimary), watch, ports);
 }
 
 /**
@@ -86,8 +87,8 @@ export function sentinelClient(
  *
  * @throws EchoMQError as {@link loadClient} does.
  */
-export async function loadNodes(connection: Connection, soon: (action: () => void) => void): Promise<NodeSource> {
-  const open = await loadOpener(connection, soon);
+export async function loadNodes(connection: Connection, ports: Ports): Promise<NodeSource> {
+  const open = await loadOpener(connection, ports);
   return {
     name: connection.name,
     seeds: () => (connection.cluster ?? []).map(addressText),
@@ -108,12 +109,15 @@ export function ownedClient(name: string, open: OpenSession): Client {
 /** Opens sockets with a connection's options, some of them overridden. */
 type Opener = (override: Readonly<Record<string, unknown>>, credentials?: Connection["credentials"]) => OpenSession;
 
-async function loadOpener(connection: Connection, soon: (action: () => void) => void): Promise<Opener> {
+async function loadOpener(connection: Connection, { clock, soon }: Ports): Promise<Opener> {
   const library = await loadLibrary(connection);
   const common = { ...PLAIN_SOCKET, ...libraryOptions(connection) };
   return (override, credentials) => (events) => {
-    const open = (login: object) =>
-      new OwnedSession(new library({ ...common, ...override, ...login }), events, soon, connection.client);
+    const open = (login: object) => {
+      const client = new library({ ...common, ...override, ...login });
+      limitConnecting(client, clock);
+      return new OwnedSession(client, events, soon, connection.client);
+    };
     return credentials === undefined ? open({}) : new DeferredSession(events, fetchCredentials(credentials), open);
   };
 }

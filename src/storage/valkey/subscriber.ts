@@ -5,10 +5,10 @@
 
 import type { Subscription } from "../../core/engine/engine.ts";
 import type { Ports, Timer } from "../../core/engine/ports.ts";
+import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
-import { replyTimeout } from "./call/reply-timeout.ts";
 import { runOnSession } from "./call/run-on-session.ts";
 import type { Session } from "./client-types.ts";
 
@@ -101,7 +101,7 @@ export class Subscriber {
   #untilLive(channel: Channel, listener: Listener): Promise<void> {
     const { ports, timeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
-      const timer: Timer = replyTimeout(ports.clock, timeoutMs, () => {
+      const timer: Timer = timeoutAfter(ports.clock, timeoutMs, () => {
         const text = `The subscription to ${textOf(channel.name)} was not confirmed within ${timeoutMs} ms.`;
         listener.settle?.(new EchoMQError("timeout", text));
       });

@@ -68,6 +68,8 @@ export class PendingCall extends Call {
   place: "waiting" | "sent" | "delayed" | "over" = "waiting";
   /** The deadline, by the client clock. */
   deadlineAt = 0;
+  /** How far stalls of this process have moved the deadline, in ms. */
+  extendedMs = 0;
   /** The session that carried the call. */
   session: Session | undefined;
   /** Retry counts for a missing script and for a busy server. */
@@ -96,6 +98,7 @@ export class PendingCall extends Call {
   again(content: PendingContent = this): PendingCall {
     const copy = new PendingCall(this.owner, this.end, takesSignal(content) ? signalling(content) : content);
     copy.deadlineAt = this.deadlineAt;
+    copy.extendedMs = this.extendedMs;
     copy.repairCount = this.repairCount;
     copy.backoffCount = this.backoffCount;
     copy.redirectCount = this.redirectCount;

@@ -11,6 +11,7 @@
 import type { EntryHandle, EntryListener, Reply, WakeHandle, WakeListener } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { errorPrefix } from "../../../core/engine/rejection.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
@@ -248,7 +249,7 @@ export class ClusterSite implements Site {
     const { ports } = this.#options;
     return new Promise((resolve, reject) => {
       const late = new EchoMQError("timeout", `${client.name} did not answer within ${REFRESH_TIMEOUT_MS} ms.`);
-      const timer = ports.clock.after(REFRESH_TIMEOUT_MS, () => over(() => reject(late)));
+      const timer = timeoutAfter(ports.clock, REFRESH_TIMEOUT_MS, () => over(() => reject(late)));
       const over = (settle: () => void): void => {
         timer.cancel();
         settle();
@@ -282,7 +283,12 @@ export class ClusterSite implements Site {
     if (this.#map.takeChange()) this.#probeAll();
     for (const address of this.#map.addresses) this.#need(address);
     this.#dropSpare();
-    this.#startupTimer ??= this.#options.ports.clock.after(SILENT_NODE_MS_MAX, () => this.#endStartup(), BACKGROUND);
+    this.#startupTimer ??= timeoutAfter(
+      this.#options.ports.clock,
+      SILENT_NODE_MS_MAX,
+      () => this.#endStartup(),
+      BACKGROUND,
+    );
     this.#settle();
     if (this.#isSubscriberWanted) this.startSubscriber();
   }
@@ -446,7 +452,7 @@ export class ClusterSite implements Site {
         timer.cancel();
         resolve();
       };
-      const timer = this.#options.ports.clock.after(SILENT_NODE_MS_MAX, end);
+      const timer = timeoutAfter(this.#options.ports.clock, SILENT_NODE_MS_MAX, end);
       node.waiters.add(end);
       node.link.retryNow();
     });

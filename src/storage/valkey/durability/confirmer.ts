@@ -10,10 +10,10 @@
  */
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { replyTimeout } from "../call/reply-timeout.ts";
 import { runOnSession } from "../call/run-on-session.ts";
 import type { Client, Session } from "../client-types.ts";
 import type { RunCommand } from "../fence.ts";
@@ -91,7 +91,7 @@ export class Confirmer {
   confirm(markerKey: Bytes): Promise<void> {
     const { ports, durability } = this.#options;
     return new Promise((resolve, reject) => {
-      const timer = replyTimeout(ports.clock, durability.timeoutMs, () => {
+      const timer = timeoutAfter(ports.clock, durability.timeoutMs, () => {
         const reason = causeText(this.#link.cause ?? this.#shortfall ?? "the server has not confirmed it");
         this.#settle([waiter], notDurable(`after ${durability.timeoutMs} ms, ${reason}`));
       });

@@ -8,9 +8,11 @@
  * The sentinels are watched only while the command socket is open, so the watch never keeps a process alive by itself.
  */
 
-import type { Clock, Timer } from "../../../core/engine/ports.ts";
+import type { Ports, Timer } from "../../../core/engine/ports.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Client, Session, SessionEvents, SocketRole } from "../client-types.ts";
 import { type Address, addressText } from "../cluster/address.ts";
+import { InputGate } from "./input-gate.ts";
 import type { FailoverListener, SentinelWatch } from "./sentinel-watch.ts";
 
 /** Longest hold when no outcome is announced, in ms. Below the default command timeout, so held calls survive it. */
@@ -28,15 +30,15 @@ export class FailoverClient implements Client, FailoverListener {
   readonly name: string;
   readonly #client: Client;
   readonly #watch: SentinelWatch;
-  readonly #clock: Clock;
+  readonly #ports: Ports;
   readonly #sockets = new Set<Socket>();
   #hold: Timer | undefined;
 
-  constructor(client: Client, watch: SentinelWatch, clock: Clock) {
+  constructor(client: Client, watch: SentinelWatch, ports: Ports) {
     this.name = client.name;
     this.#client = client;
     this.#watch = watch;
-    this.#clock = clock;
+    this.#ports = ports;
   }
 
   isBorrowed(role: SocketRole): boolean {
@@ -58,8 +60,13 @@ export class FailoverClient implements Client, FailoverListener {
     });
     const socket: Socket = { role, session };
     this.#sockets.add(socket);
+    const input = new InputGate(this.#ports);
     return {
+      // A renewal is urgent after a stall, and does no harm on the old primary.
+      holds: (command, resume) => command !== "EXTENDM" && input.holds(resume),
       send: (call) => {
+        // If the call waited to share a write, the rest of this tick could block first.
+        call.isAlone = true;
         if (role !== "command" || this.#hold === undefined) return session.send(call);
         call.abandon();
         return false;
@@ -72,7 +79,7 @@ export class FailoverClient implements Client, FailoverListener {
   }
 
   onStarted(): void {
-    this.#hold ??= this.#clock.after(HOLD_MS_MAX, () => this.onAborted(), { background: true });
+    this.#hold ??= timeoutAfter(this.#ports.clock, HOLD_MS_MAX, () => this.onAborted(), { background: true });
   }
 
   /** Reopens the command socket, which looks up the primary again and sends the held calls. */

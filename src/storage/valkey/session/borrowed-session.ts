@@ -6,6 +6,7 @@
  */
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Call } from "../call/call.ts";
 import { runOnSession } from "../call/run-on-session.ts";
 import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
@@ -30,7 +31,7 @@ export class BorrowedSession implements Session {
   // Stored as fields so that the same listeners can be removed later.
   readonly #onReady = (): void => {
     if (this.#isOver || this.#session !== undefined) return;
-    this.#openTimer = this.#ports.clock.after(OPEN_MS_MAX, () => {
+    this.#openTimer = timeoutAfter(this.#ports.clock, OPEN_MS_MAX, () => {
       this.#reason = new Error(`no connection within ${OPEN_MS_MAX} ms`);
       this.end("dead");
     });

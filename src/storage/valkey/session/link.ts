@@ -13,6 +13,7 @@
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import { LogThrottle } from "../../../core/support/log-throttle.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
@@ -175,7 +176,7 @@ export class Link {
     this.#session = session;
     // A caller-owned client connects on its own schedule.
     if (client.isBorrowed(role)) return;
-    this.#setTimer(ports.clock.after(OPEN_MS_MAX, () => this.#giveUp(session, slow())));
+    this.#setTimer(timeoutAfter(ports.clock, OPEN_MS_MAX, () => this.#giveUp(session, slow())));
   }
 
   #prepare(session: Session): void {

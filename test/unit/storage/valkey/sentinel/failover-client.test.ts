@@ -30,7 +30,7 @@ async function setup(replies = ["a", "a"]) {
   const client = new FailoverClient(
     { name: "test", isBorrowed: () => false, open: (_role, events) => openInto(sockets)(events) },
     watch,
-    ports.clock,
+    ports,
   );
   const command = client.open("command", IGNORE);
   for (const role of ["blocking", "stream", "subscriber"] as const) client.open(role, IGNORE);

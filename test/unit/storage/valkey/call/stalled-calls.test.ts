@@ -1,0 +1,110 @@
+/** The deadlines and the sending of calls in a process whose event loop is blocked. */
+
+import { describe, expect, it } from "vitest";
+import { Dispatcher } from "../../../../../src/storage/valkey/call/dispatch.ts";
+import { FailoverClient } from "../../../../../src/storage/valkey/sentinel/failover-client.ts";
+import { SentinelWatch } from "../../../../../src/storage/valkey/sentinel/sentinel-watch.ts";
+import { stallingProcess } from "../../../../support/stalling-process.ts";
+import { FakeSession } from "../fake-session.ts";
+
+function setup() {
+  const process = stallingProcess();
+  const { ports, time, block } = process;
+  const dispatcher = new Dispatcher({
+    ports,
+    name: "valkey://here",
+    offline: "wait",
+    timeoutMs: 5000,
+    pendingMax: 10,
+    whyDown() {},
+    onReadonly() {},
+  });
+  const failedAfterMs: number[] = [];
+  const call = (key = "a") => {
+    const at = time.now();
+    dispatcher.run(["INCR", key]).catch(() => failedAfterMs.push(time.now() - at));
+  };
+  const stall = async (...lengthsMs: number[]) => {
+    for (const ms of lengthsMs) await Promise.all([block(ms), time.advance(ms)]);
+  };
+  const session = new FakeSession();
+  return {
+    ...process,
+    dispatcher,
+    call,
+    stall,
+    failedAfterMs,
+    session,
+    sent: () => session.sent.map(({ args }) => args[0]),
+  };
+}
+
+it.each([
+  { blocksMs: [4900], isSent: true },
+  { blocksMs: [44_000], isSent: true },
+  { blocksMs: Array.from({ length: 15 }, () => 1000), isSent: true },
+  { blocksMs: [45_000], isSent: false },
+  { blocksMs: [23_000, 23_000], isSent: false },
+])("a call that waits for its connection through blocks of $blocksMs ms is sent: $isSent", async (row) => {
+  const { dispatcher, call, stall, session, sent } = setup();
+  call();
+  await stall(...row.blocksMs);
+  dispatcher.onUp(session);
+  expect(sent()).toEqual(row.isSent ? ["a"] : []);
+});
+
+it("in an outage, a call fails one timeout after a stall at most, and leaves no timer", async () => {
+  const { time, call, block, failedAfterMs } = setup();
+  call("before");
+  void block(20_000).then(() => call("right after"));
+  await time.advance("1m");
+  expect({ failedAfterMs, timers: time.timerCount }).toEqual({ failedAfterMs: [24_750, 5000], timers: 0 });
+});
+
+it("short blocks move no deadline, so that calls do not pile up in a busy process", async () => {
+  const { call, stall, failedAfterMs } = setup();
+  call();
+  await stall(...Array.from({ length: 30 }, () => 200));
+  expect(failedAfterMs).toEqual([5000]);
+});
+
+describe("through Sentinel", () => {
+  function connected() {
+    const parts = setup();
+    const { ports, session, dispatcher } = parts;
+    const watch = new SentinelWatch({ ports, sentinels: [], name: "main", openSentinel: () => () => session });
+    const client = new FailoverClient({ name: "test", isBorrowed: () => false, open: () => session }, watch, ports);
+    dispatcher.onUp(client.open("command", { onOpen() {}, onMessage() {}, onEnd() {} }));
+    return { ...parts, client };
+  }
+
+  it.each([100, 3000])(
+    "an announcement during a block of %i ms keeps the next call from the old primary",
+    async (ms) => {
+      const { time, io, block, call, client, dispatcher, sent } = connected();
+      call("before");
+      await time.settle();
+      void io(10).then(() => client.onStarted());
+      void block(ms).then(() => call("after"));
+      await time.advance(ms);
+      const promoted = new FakeSession();
+      dispatcher.onUp(promoted);
+      expect({ old: sent(), promoted: promoted.sent.length }).toEqual({ old: ["before"], promoted: 1 });
+    },
+  );
+
+  it("calls go out in order once the input has been read, and without a wait after that", async () => {
+    const { time, call, sent } = connected();
+    for (const key of ["a", "b"]) call(key);
+    await time.settle();
+    call("c");
+    expect(sent()).toEqual(["a", "b", "c"]);
+  });
+
+  it("a waiting call is not sent after a freeze that its receipt may not have survived", async () => {
+    const { call, stall, sent, failedAfterMs } = connected();
+    call();
+    await stall(120_000);
+    expect({ sent: sent(), failedAfterMs }).toEqual({ sent: [], failedAfterMs: [120_000] });
+  });
+});
