@@ -175,6 +175,7 @@ function createEnding(
     onSettled: send,
     onDropped: (attempt) => {
       reporter.dropped(attempt, shared.stats);
+      services.stalls.noteEnd(attempt);
       loop.drop(attempt);
     },
   });

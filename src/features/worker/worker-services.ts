@@ -14,6 +14,7 @@ import type { Attempt } from "./attempt/attempt.ts";
 import type { PollPace } from "./claim/poll-pace.ts";
 import type { TurnLoop } from "./claim/turn-loop.ts";
 import { LeaseKeeper } from "./lease/lease-keeper.ts";
+import { StallWatch } from "./lease/stall-watch.ts";
 import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
 import { LineKeeper } from "./limits/line-keeper.ts";
 import { DeathReporter } from "./reporting/death-reporter.ts";
@@ -43,6 +44,7 @@ type Followers = ReturnType<typeof createFollowers>;
 export interface WorkerServices {
   /** worker-lifecycle.ts starts them in this order, notifies them of a reconnect, and stops them. */
   readonly all: readonly (Service | undefined)[];
+  readonly stalls: StallWatch;
   readonly leases: LeaseKeeper;
   readonly sweeper: StalledJobSweeper;
   readonly deadlines: DeadlineKeeper;
@@ -60,14 +62,17 @@ export function createServices(base: WorkerBase, links: ServiceLinks): WorkerSer
   const upkeep = (task: string) => upkeepOptions(base, links, task);
   const followers = createFollowers(base, links, () => sweeper.kick());
   const { deadlines, tagPruner, memory, flowRelay, lines, poison, deaths } = followers;
-  const sweeper: StalledJobSweeper = createSweeper(base, links, followers);
+  const stalls = new StallWatch({ ...base, clock: engine.ports.clock, leased: () => links.loop.leased() });
   const leases = new LeaseKeeper({
     ...upkeep("renewing leases"),
     isPoll: true,
     loop: links.loop,
     leaseMs: settings.leaseMs,
+    longLeaseMs: settings.longLeaseMs,
+    stalls,
     onCancelled: (attempt, cancel) => links.workflows().noteCancelled(attempt, cancel),
   });
+  const sweeper: StalledJobSweeper = createSweeper(base, links, { ...followers, leases, stalls });
   const control = new ControlChannel({
     engine,
     logger: settings.logger,
@@ -83,6 +88,7 @@ export function createServices(base: WorkerBase, links: ServiceLinks): WorkerSer
     onRepeat: () => followers.schedulers?.kick(),
   });
   const all = [
+    stalls,
     leases,
     sweeper,
     deadlines,
@@ -103,13 +109,14 @@ export function createServices(base: WorkerBase, links: ServiceLinks): WorkerSer
     atStart(() => void tryBlockedJobs(engine, queue, base.isClosing).catch(links.onErrorOf("resuming blocked jobs"))),
   ];
   function noteEnd(attempt: Attempt, verdict: string | undefined): void {
+    stalls.noteEnd(attempt);
     lines.noteEnd(attempt, verdict);
     poison?.noteEnd(attempt);
     deadlines.noteEnd(attempt);
     tagPruner.noteEnd();
     noteMemoryUse(memory, attempt);
   }
-  return { all, leases, sweeper, deadlines, lines, flowRelay, poison, deaths, noteEnd };
+  return { all, stalls, leases, sweeper, deadlines, lines, flowRelay, poison, deaths, noteEnd };
 }
 
 function createFollowers(base: WorkerBase, links: ServiceLinks, onDeaths: () => void) {
@@ -148,7 +155,11 @@ function createFollowers(base: WorkerBase, links: ServiceLinks, onDeaths: () => 
   };
 }
 
-function createSweeper(base: WorkerBase, links: ServiceLinks, followers: Followers): StalledJobSweeper {
+function createSweeper(
+  base: WorkerBase,
+  links: ServiceLinks,
+  followers: Followers & Pick<WorkerServices, "leases" | "stalls">,
+): StalledJobSweeper {
   return new StalledJobSweeper({
     ...upkeepOptions(base, links, "sweeping"),
     isPoll: true,
@@ -158,6 +169,8 @@ function createSweeper(base: WorkerBase, links: ServiceLinks, followers: Followe
     pace: links.pace,
     poller: links.loop.poller,
     stats: base.stats,
+    leases: followers.leases,
+    stalls: followers.stalls,
     deaths: followers.deaths,
     poison: followers.poison,
     onSignals: () => followers.flowRelay?.kick(),

@@ -48,7 +48,7 @@ export interface ClaimRecoveryOptions {
   readonly engine: Engine;
   readonly keys: QueueKeys;
   readonly workerId: string;
-  readonly leaseMs: number;
+  readonly currentLeaseMs: () => number;
   /** Receives each reply, even an empty one, and the client time at which its request was sent. */
   readonly onFound: (jobs: readonly RecoveredJob[], sentAt: number) => void;
   readonly onError: (error: unknown) => void;
@@ -96,11 +96,11 @@ export class ClaimRecovery {
 
   /** Sends one `OWNED` for the worker's jobs other than `knownIds`. */
   run(knownIds: Iterable<string>): void {
-    const { engine, keys, workerId, leaseMs, onFound, onError } = this.#options;
+    const { engine, keys, workerId, currentLeaseMs, onFound, onError } = this.#options;
     const sentAt = engine.ports.clock.now();
     this.#isRunning = true;
     engine
-      .act("OWNED", [keys.active, keys.base], [bytesOf(workerId), String(leaseMs), ...knownIds])
+      .act("OWNED", [keys.active, keys.base], [bytesOf(workerId), String(currentLeaseMs()), ...knownIds])
       .then((reply) => Promise.all(turnJobs(reply).map(async (job) => ({ job, expiry: await this.#expiryOf(job) }))))
       .then(
         (jobs) => {

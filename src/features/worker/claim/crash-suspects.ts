@@ -14,10 +14,11 @@ import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { LeasedAttempts } from "../attempt/leased-attempts.ts";
+import { SuspectTurns } from "./suspect-turns.ts";
 
 /**
  * How long a running handler keeps others from starting, in ms. Without a limit, one endless job would idle the whole
- * worker, and a job that awaits another job would deadlock. Two suspects never overlap, however long they run.
+ * worker, and a job that awaits another job would deadlock. Two suspects of one worker never overlap.
  */
 export const ISOLATION_MS_MAX = 30_000;
 
@@ -28,6 +29,8 @@ export interface CrashSuspectsOptions {
   readonly crashLimit: number;
   /** The job names that the worker handles; `undefined` for all. */
   readonly names: () => readonly string[] | undefined;
+  /** Called when a suspect no longer waits for that of another worker in this process. */
+  readonly onTurn: () => void;
 }
 
 /** The crash suspects that one worker has leased. */
@@ -35,6 +38,7 @@ export class CrashSuspects {
   /** The number of crashes that makes a job a suspect; 0 if the first crash is already fatal. */
   readonly threshold: number;
   readonly #options: CrashSuspectsOptions;
+  readonly #turns: SuspectTurns;
   readonly #waiting: Set<Attempt> = new Set();
   /** The suspects that are already running, each with the functions that let it go on. */
   readonly #held: Map<Attempt, (() => void)[]> = new Map();
@@ -44,6 +48,7 @@ export class CrashSuspects {
 
   constructor(options: CrashSuspectsOptions) {
     this.#options = options;
+    this.#turns = new SuspectTurns(options.clock, ISOLATION_MS_MAX, options.onTurn);
     this.threshold = options.crashLimit - 1;
   }
 
@@ -82,12 +87,15 @@ export class CrashSuspects {
       if (attempt.phase !== "running" || attempt.run.stopReason !== undefined) this.#release(attempt);
     }
     if (this.#current !== undefined && this.#current.phase !== "over" && !this.#current.lease.isLost) return undefined;
+    if (this.#current !== undefined) this.#turns.leave();
     this.#current = undefined;
     this.#releasedAt = undefined;
     for (const attempt of this.#waiting) if (attempt.phase !== "buffered") this.#waiting.delete(attempt);
+    if (this.isEmpty) this.#turns.leave();
     for (const other of this.#options.leased) {
       if (!this.#waiting.has(other) && !this.#held.has(other) && !this.#isLongRunning(other)) return undefined;
     }
+    if (this.isEmpty || !this.#turns.take()) return undefined;
     // Held suspects go first, because they may occupy the slots that the others need to start.
     [this.#current] = this.#held.keys();
     if (this.#current !== undefined) {
@@ -98,6 +106,10 @@ export class CrashSuspects {
     [this.#current] = this.#waiting;
     if (this.#current !== undefined) this.#waiting.delete(this.#current);
     return this.#current;
+  }
+
+  stop(): void {
+    this.#turns.leave();
   }
 
   #release(attempt: Attempt): void {

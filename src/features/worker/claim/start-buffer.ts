@@ -42,6 +42,7 @@ export class StartBuffer {
   readonly #waiting: Ring<Attempt> = new Ring();
   #recalls = 0;
   #isBetweenBursts = false;
+  #holds = 0;
   #timer: Timer | undefined;
 
   constructor(options: StartBufferOptions) {
@@ -57,9 +58,17 @@ export class StartBuffer {
     this.#waiting.push(attempt);
   }
 
+  /** Starts no handler until `ready` resolves. It must not reject. */
+  async holdUntil(ready: Promise<void>): Promise<void> {
+    this.#holds += 1;
+    await ready;
+    this.#holds -= 1;
+    this.#options.onReady();
+  }
+
   /** Starts one burst of handlers in the free slots. */
   startHandlers(): void {
-    if (this.#isBetweenBursts) return;
+    if (this.#isBetweenBursts || this.#holds > 0) return;
     const { leased, ports, concurrency, onStart } = this.#options;
     let started = 0;
     while (leased.inSlots < concurrency() && started < BURST_MAX) {
@@ -131,6 +140,7 @@ export class StartBuffer {
     const dueAt = clock.now() + START_MS;
     const check = () => {
       this.#timer = undefined;
+      if (this.#holds > 0) return;
       // A late timer means that the process was stalled, not that the handlers are slow.
       const isOnTime = clock.now() - dueAt < START_MS;
       const oldest = this.#waiting.peek();

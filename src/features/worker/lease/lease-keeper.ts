@@ -10,12 +10,15 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
+import { canStall } from "../../../core/support/timer-time.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeExtendmReply } from "../../command/reply/job/extendm.generated.ts";
 import { readMarks } from "../../recovery/job-marks.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { TurnLoop } from "../claim/turn-loop.ts";
+import type { StallWatch } from "./stall-watch.ts";
 
 /** Maximum leases per command (docs/protocol/calls.md). */
 export const LEASES_PER_CALL_MAX = 1000;
@@ -30,7 +33,10 @@ const EARLY_CANCELS_MAX = 1000;
 export interface LeaseKeeperOptions extends PeriodicOptions {
   readonly engine: Engine;
   readonly keys: QueueKeys;
+  /** The shortest lease, which is the only one that the worker counts on. */
   readonly leaseMs: number;
+  readonly longLeaseMs: number;
+  readonly stalls: StallWatch;
   readonly loop: Pick<TurnLoop, "leased" | "leasedUnder" | "loseLease">;
   /** A leased job was cancelled. May be called more than once. */
   readonly onCancelled: (attempt: Attempt, cancel: { readonly reason: string; readonly hasSteps: boolean }) => void;
@@ -81,6 +87,23 @@ export class LeaseKeeper extends PeriodicService {
     return receivedAt >= this.#subscribedAt && lease.until - this.#options.leaseMs < this.#subscribedAt;
   }
 
+  /**
+   * Gives long leases to those of the jobs that need one, before they can block the event loop again. Never rejects.
+   */
+  lengthen(attempts: readonly Attempt[]): Promise<void> | undefined {
+    const { stalls, onError } = this.#options;
+    const needy = attempts.filter((attempt) => stalls.needsLongLease(attempt));
+    return needy.length === 0 ? undefined : this.#renew(needy).catch(onError);
+  }
+
+  /** Renews the leases that have missed their renewals, as after a stall. The calls are sent before it returns. */
+  renewOverdue(): void {
+    const { clock, loop, leaseMs, onError } = this.#options;
+    if (!canStall(clock)) return;
+    const soon = clock.now() + leaseMs / 3;
+    this.#renew([...loop.leased()].filter(({ lease }) => !lease.isLost && lease.until < soon)).catch(onError);
+  }
+
   #rememberCancel(id: string): void {
     this.#earlyCancels.add(id);
     const [oldest] = this.#earlyCancels;
@@ -103,15 +126,15 @@ export class LeaseKeeper extends PeriodicService {
     if (attempts.length > 0) this.#watchExpiry();
     try {
       if (statusOf(this.#options.engine, this.#options.keys.base).state === "ready") {
-        for (let at = 0; at < attempts.length; at += LEASES_PER_CALL_MAX) {
-          await this.#renew(attempts.slice(at, at + LEASES_PER_CALL_MAX));
-        }
+        await this.#renew(attempts);
         this.#hasFailed = false;
       }
     } finally {
       this.#watchdog?.cancel();
       this.#watchdog = undefined;
-      this.#dropStalled(attempts);
+      // A reply that was only read late proves no loss, so the server is asked again.
+      if (this.#hasFailed) this.#dropStalled(attempts);
+      else this.renewOverdue();
     }
   }
 
@@ -123,14 +146,25 @@ export class LeaseKeeper extends PeriodicService {
       this.#dropStalled([...this.#options.loop.leased()]);
       this.#watchExpiry();
     };
-    // After a blocked event loop the reply may be waiting in the socket, so input is read first.
-    const timer = ports.clock.after(this.nextDelayMs(), () => ports.later(check), { background: true });
+    const timer = timeoutAfter(ports.clock, this.nextDelayMs(), () => ports.later(check), { background: true });
     this.#watchdog = timer;
   }
 
   async #renew(attempts: readonly Attempt[]): Promise<void> {
+    const { stalls, longLeaseMs } = this.#options;
+    const calls: Promise<void>[] = [];
+    for (const isLong of [false, true]) {
+      const group = attempts.filter((attempt) => stalls.needsLongLease(attempt) === isLong);
+      for (let at = 0; at < group.length; at += LEASES_PER_CALL_MAX) {
+        calls.push(this.#extend(group.slice(at, at + LEASES_PER_CALL_MAX), isLong ? longLeaseMs : stalls.leaseMs()));
+      }
+    }
+    await Promise.all(calls);
+  }
+
+  async #extend(attempts: readonly Attempt[], ms: number): Promise<void> {
     const { engine, keys, leaseMs } = this.#options;
-    const args: Bytes[] = [String(leaseMs)];
+    const args: Bytes[] = [String(ms)];
     for (const { claimed } of attempts) args.push(claimed.id, String(claimed.token));
     // A conservative estimate: the server starts the lease later than now.
     const until = engine.ports.clock.now() + leaseMs;

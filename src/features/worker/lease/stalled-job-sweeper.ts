@@ -20,6 +20,8 @@ import type { IdlePoller } from "../claim/idle-poller.ts";
 import type { PollPace } from "../claim/poll-pace.ts";
 import type { DeathReporter } from "../reporting/death-reporter.ts";
 import type { PoisonReporter } from "../reporting/poison-reporter.ts";
+import type { LeaseKeeper } from "./lease-keeper.ts";
+import type { StallWatch } from "./stall-watch.ts";
 
 /** Jobs per command. Ending this many in as many lanes blocks the server for a few milliseconds. */
 const JOBS_PER_SWEEP = 25;
@@ -38,6 +40,8 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly heartbeatMs: number;
   readonly pace: PollPace;
   readonly crashLimit: number;
+  readonly leases: LeaseKeeper;
+  readonly stalls: StallWatch;
   /** Retention for dead jobs. */
   readonly keepDead: Keep;
   /** Learns from each sweep whether there may be work. */
@@ -118,6 +122,9 @@ export class StalledJobSweeper extends PeriodicService {
     this.#isSweeping = true;
     this.#isBehind = false;
     try {
+      // After a stall, a claim's reply may be unread, and other workers of this process have yet to renew their leases.
+      if (this.#options.stalls.hasJustStalled)
+        await new Promise<void>((resolve) => this.#options.engine.ports.later(resolve));
       for (let sweeps = 0; sweeps < SWEEPS_PER_ROUND_MAX && this.#isServerUp(); sweeps++) {
         // A full reply means that there may be more.
         if ((await this.#sweep()) < JOBS_PER_SWEEP || !mayContinue()) return;
@@ -143,6 +150,8 @@ export class StalledJobSweeper extends PeriodicService {
     const { horizonMs } = pace;
     args.push("0", String(horizonMs), "upkeep", "deadlines", "deaths", "tags");
     const sentAt = clock.now();
+    // Calls keep their order, so the sweep cannot take this worker's own jobs for crashed ones.
+    this.#options.leases.renewOverdue();
     poller.onSweepSent();
     const reply = decodeSweepReply(await engine.act("SWEEP", places, args));
     // The defaults are for the items that only a call without retention arguments lacks.

@@ -22,6 +22,8 @@ export interface WorkerSettings {
   readonly concurrency: number;
   readonly joinPool: JoinPool | undefined;
   readonly leaseMs: number;
+  /** The lease after a stall. It equals `leaseMs` if the user has set that. */
+  readonly longLeaseMs: number;
   readonly heartbeatMs: number;
   /** The polling interval while idle. */
   readonly idleMs: number;
