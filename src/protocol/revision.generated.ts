@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "4a3609edc56ccef0";
+export const REVISION: string = "55b79730325c9c27";

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdrain } from "../check/lane/gdrain.generated.ts";
 import { markLaneDrained } from "../logic/claim/reservation.ts";
+import { readRemovedNames } from "../logic/finish/result-link.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../logic/flow/notify-parents.ts";
 import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
@@ -15,7 +16,7 @@ import { emitRemoved, findAudience } from "../store/events/events.ts";
 import { announceRemoval } from "../store/events/watchers.ts";
 import { notifyWaiters, waitedUntil } from "../store/finished/results.ts";
 import { deleteRow, readFields } from "../store/jobs/job.ts";
-import { type Names, readNames, releaseNames } from "../store/jobs/name-release.ts";
+import { type Names, releaseNames } from "../store/jobs/name-release.ts";
 import { deleteOutputs } from "../store/jobs/output.ts";
 import { lastToken, rememberTokens } from "../store/jobs/tokens.ts";
 import { typeCheckTtls, unindexTtls } from "../store/jobs/ttl.ts";
@@ -83,7 +84,7 @@ function removeWaiting(s: Server, base: Bytes, args: Bytes[]): number {
       const notice = noteRemoval(s, base, id, fields[PARENT], failure, notified);
       if (notice !== false) notices[notices.length] = notice;
       if (audience > 0) emitRemoved(s, base, id, fields[DEDUP], "pending");
-      const names = readNames(s, base, id, fields[DEDUP], true);
+      const names = readRemovedNames(s, base, id, fields[DEDUP]);
       if (names !== false) jobNames[jobNames.length] = names;
       if (waitedUntil(s, fields[WAIT], 0) > 0) waited[waited.length] = id;
       announceRemoval(s, base, id, fields[WAIT], observed);

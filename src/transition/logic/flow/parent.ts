@@ -14,7 +14,7 @@ import { dueIn, NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { emitDead, findAudience, NO_AUDIENCE } from "../../store/events/events.ts";
 import { typeCheckFinished } from "../../store/finished/finished.ts";
-import { leaveOutcome, notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
+import { notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
 import { CHILD_DONE, hasChildIndex, markPairs, reindexChild } from "../../store/flows/child-index.ts";
 import {
   clearChildFailure,
@@ -53,6 +53,7 @@ import { fromAwaiting } from "../../store/states/origin.ts";
 import { readPlace } from "../../store/states/ready.ts";
 import { typeCheckSchedule } from "../../store/states/schedule.ts";
 import { changeState } from "../../store/states/state.ts";
+import { leaveFailure, readResultLink } from "../finish/result-link.ts";
 import { beginCleanUp, hasUndos } from "../steps/clean-up.ts";
 import { resumeNow, signalSteps } from "../steps/resume.ts";
 import {
@@ -202,7 +203,7 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
   }
   clearField(s, row, "expires");
   leaveToSweep(s, base, parent);
-  if (until > 0) leaveOutcome(s, base, parent, `k${error}`, until);
+  leaveFailure(s, base, parent, error, until, readResultLink(s, base, parent, 0));
   const own = fields[READ_PARENT];
   if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error);
   releaseNames(s, base, names);

@@ -9,7 +9,7 @@ import { announceToWatchers } from "../../store/events/watchers.ts";
 import { cancelExpiry, removeFromFinished, typeCheckExpiry, typeCheckFinished } from "../../store/finished/finished.ts";
 import { notifyWaiters, waitedUntil } from "../../store/finished/results.ts";
 import { deleteRow, hasField, readFields } from "../../store/jobs/job.ts";
-import { readNames, releaseNames } from "../../store/jobs/name-release.ts";
+import { releaseNames } from "../../store/jobs/name-release.ts";
 import { deleteOutput } from "../../store/jobs/output.ts";
 import { lastToken, rememberTokens } from "../../store/jobs/tokens.ts";
 import { typeCheckTtls, unindexTtl } from "../../store/jobs/ttl.ts";
@@ -21,6 +21,7 @@ import { removeFromAwaiting, typeCheckAwaiting } from "../../store/states/awaiti
 import { dropLease, typeCheckLeases } from "../../store/states/leases.ts";
 import { stopWaiting } from "../../store/states/ready.ts";
 import { typeCheckSchedule, unscheduleJob } from "../../store/states/schedule.ts";
+import { readRemovedNames } from "../finish/result-link.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 
 /** Positions in the fields that {@link discard} reads. */
@@ -55,7 +56,7 @@ export function discard(
   typeCheckTtls(s, base);
   if (lane !== false) readLanes(s, base, [lane], 1);
   const blocksLane = lane !== false && hasField(s, jobKey(base, id), "held");
-  const names = readNames(s, base, id, dedup, true);
+  const names = readRemovedNames(s, base, id, dedup);
   const fields = readFields(s, jobKey(base, id), ["wait", "attempts", "state", "parent", "steps"]);
   const token = lastToken(s, base, fields[ATTEMPTS]);
   const state = fields[STATE];

@@ -5,11 +5,11 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NO_AUDIENCE } from "../../store/events/events.ts";
-import { leaveOutcome } from "../../store/finished/results.ts";
 import { nestedChange } from "../../store/states/change.ts";
 import { toDead } from "../../store/states/destination.ts";
 import { fromNoSet } from "../../store/states/origin.ts";
 import { changeState } from "../../store/states/state.ts";
+import { leaveFailure, readResultLink } from "../finish/result-link.ts";
 import type { RetentionPolicy } from "../finish/retention.ts";
 
 /**
@@ -25,6 +25,7 @@ export function deadKeepMs(policy: RetentionPolicy, cleanUp: Bytes | false): num
  * outcome expires; 0 if not requested.
  */
 export function deadLetter(s: Server, base: Bytes, id: Bytes, error: Bytes, keepMs: number, until: number): void {
+  const link = readResultLink(s, base, id, 0);
   changeState(s, nestedChange(base, NO_AUDIENCE), fromNoSet(id, false, false), toDead(error, keepMs), []);
-  if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);
+  leaveFailure(s, base, id, error, until, link);
 }

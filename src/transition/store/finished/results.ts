@@ -105,3 +105,7 @@ export function deleteOutcome(s: Server, row: Bytes): void {
 export function linkOutcome(s: Server, key: Bytes, id: Bytes, until: number): void {
   s.call("SET", key, id, "PXAT", until);
 }
+
+export function unlinkOutcome(s: Server, key: Bytes): void {
+  s.call("DEL", key);
+}
