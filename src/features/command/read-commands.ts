@@ -136,7 +136,12 @@ export class ReadCommands {
     const keys = this.keysOf(queue);
     const row = keys.row(id);
     const places = [keys.pending, keys.active, keys.schedule, keys.dead, row, keys.base];
-    return bytesReply(await this.engine.act("STATE", places, [id])) as StateAnswer;
+    const readPlace = async () => bytesReply(await this.engine.act("STATE", places, [id])) as StateAnswer;
+    const place = await readPlace();
+    if (place !== "scheduled") return place;
+    // The schedule also holds the timeouts of waiting parents. Any third state means that the job has moved meanwhile.
+    const stored = await this.engine.command(["HGET", row, "state"]);
+    return stored === "scheduled" || stored === "awaiting_children" ? stored : await readPlace();
   }
 
   /** Returns a job's hash fields as byte strings, or `undefined` if it does not exist. */
