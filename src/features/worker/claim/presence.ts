@@ -12,6 +12,9 @@ import { LONG_RUNS_MAX, presenceArguments } from "../../command/turn-call.ts";
 /** A worker with free slots counts as silent after five of its listed heartbeats. */
 const OVERDUE_HEARTBEATS = 4;
 
+/** Other workers delete an entry after ten of its heartbeats, and the last one that leaves deletes the list. */
+const PRUNED_HEARTBEATS = 10;
+
 /** Dependencies of {@link Presence}. */
 export interface PresenceOptions {
   readonly clock: Clock;
@@ -26,12 +29,15 @@ export interface PresenceOptions {
 
 /** The registration state of one worker. */
 export class Presence {
+  /** Called just before an update is sent. Until the client time `safeUntil`, only a flush can delete the list. */
+  onUpdate: ((safeUntil: number) => void) | undefined;
   readonly #options: PresenceOptions;
   /** Client time of the last update. */
   #updatedAt = Number.NEGATIVE_INFINITY;
   #isListed = false;
   /** The last reported heartbeat interval, which other clients use to decide whether the worker is alive. */
   #listedHeartbeatMs = 0;
+  #safeUntil = Number.NEGATIVE_INFINITY;
   #startedAt: number | undefined;
 
   constructor(options: PresenceOptions) {
@@ -64,6 +70,7 @@ export class Presence {
     const leaves = concurrency === 0;
     if (leaves ? !this.#isListed : !this.isDue(1)) return false;
     const { clock, pollMs, names } = this.#options;
+    if (!leaves && clock.now() < this.#safeUntil) this.onUpdate?.(this.#safeUntil);
     const heartbeatMs = Math.max(this.#options.heartbeatMs, Math.ceil(pollMs() / 2));
     this.#listedHeartbeatMs = heartbeatMs;
     this.#startedAt ??= clock.now();
@@ -83,6 +90,16 @@ export class Presence {
     this.#updatedAt = clock.now();
     this.#isListed = !leaves;
     return true;
+  }
+
+  /** The server has stored the update that was sent at `sentAt`. */
+  stored(sentAt: number): void {
+    this.#safeUntil = sentAt + PRUNED_HEARTBEATS * this.#listedHeartbeatMs;
+  }
+
+  /** The server may have restarted, so nothing is known of the list until the next update is stored. */
+  doubt(): void {
+    this.#safeUntil = Number.NEGATIVE_INFINITY;
   }
 
   /** Resends the update after a failed TURN, which may or may not have been applied. */

@@ -7,6 +7,8 @@
  *
  * A worker without these limits, such as one of an earlier release, can still write the list first. The engine's own
  * signs of a loss cover that case where the server offers them.
+ *
+ * A flush closes no connection, so every worker also looks for the list just before it updates its entry there.
  */
 
 import type { Engine, EngineState } from "../../../core/engine/engine.ts";
@@ -23,6 +25,10 @@ import type { WorkerReporter } from "../reporting/worker-reporter.ts";
 
 /** The delay between attempts while the server is unreachable or full. */
 const RETRY_MS = 1000;
+
+const FLUSH_TEXT =
+  "its queue has lost all jobs, schedulers and limits, as after a flush. obliterate has the same effect. " +
+  "Sync your schedulers again, and set any limits that the queue's definition does not declare.";
 
 /** Dependencies of {@link LimitsKeeper}. */
 interface LimitsKeeperOptions {
@@ -45,9 +51,12 @@ export class LimitsKeeper {
   #doubt: { readonly lossesBefore: Promise<number>; isLost: boolean } | undefined;
   /** Counts the changes of the connection. A check that began before the latest proves nothing. */
   #epoch = 0;
+  #hasLoggedFlush = false;
 
   constructor(options: LimitsKeeperOptions) {
     this.#options = options;
+    // The TURN that follows this read reports any failure of the server.
+    options.loop.presence.onUpdate = (safeUntil) => void this.#checkForFlush(safeUntil).catch(() => {});
   }
 
   /** Stores the limits at the first call. Throws `permission`, or `closed` if the worker closes meanwhile. */
@@ -57,12 +66,29 @@ export class LimitsKeeper {
   }
 
   onState(state: EngineState): void {
+    this.#options.loop.presence.doubt();
     if (this.#first === undefined || state === "closed") return;
     this.#epoch += 1;
     this.#doubt ??= { lossesBefore: this.#countLosses(), isLost: false };
     // A pause would not do: it still sends TURNs.
     this.#options.outage.isHeld = true;
     if (state === "ready") void this.#recover(this.#epoch);
+  }
+
+  async #checkForFlush(safeUntil: number): Promise<void> {
+    const { engine, reporter, isEnding } = this.#options;
+    if ((await this.#hasWorkerList()) || engine.ports.clock.now() >= safeUntil || isEnding()) return;
+    // A test suite may flush before each test.
+    if (!this.#hasLoggedFlush) reporter.logger.warn(`${reporter.subject}: ${FLUSH_TEXT}`, { code: "DATA_LOST" });
+    this.#hasLoggedFlush = true;
+    if (this.#first === undefined) return;
+    this.#doubt = { lossesBefore: this.#countLosses(), isLost: true };
+    this.onState("ready");
+  }
+
+  async #hasWorkerList(): Promise<boolean> {
+    const { engine, queue } = this.#options;
+    return (await engine.command(["EXISTS", new QueueKeys(queue).workers])) === 1;
   }
 
   async #recover(epoch: number): Promise<void> {
@@ -82,10 +108,9 @@ export class LimitsKeeper {
   }
 
   async #restoreIfLost(): Promise<void> {
-    const { engine, queue } = this.#options;
     const doubt = this.#doubt;
     if (doubt === undefined) return;
-    const hasWorkers = (await engine.command(["EXISTS", new QueueKeys(queue).workers])) === 1;
+    const hasWorkers = await this.#hasWorkerList();
     if (!hasWorkers || (await doubt.lossesBefore) < (await this.#countLosses())) doubt.isLost = true;
     if (doubt.isLost) await this.#store();
   }
