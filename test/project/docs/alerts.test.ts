@@ -16,11 +16,11 @@ async function urlOf(server: Server): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-it("posts each change once, repeats a failed post, and tells the monitor", async () => {
-  const { queue, add, start, advance } = problemWorld("mail");
+/** Starts the recipe on the world's clock. The webhook refuses the first `refused` posts. */
+async function startRecipe({ world, queue, advance }: ReturnType<typeof problemWorld>, refused = 0) {
   const posts: unknown[] = [];
   const chat = createServer((request, response) => {
-    void json(request).then((body) => response.writeHead(posts.push(body) === 1 ? 500 : 200).end());
+    void json(request).then((body) => response.writeHead(posts.push(body) <= refused ? 500 : 200).end());
   }).listen(0, "127.0.0.1");
   function Queue() {
     return queue;
@@ -28,7 +28,7 @@ it("posts each change once, repeats a failed post, and tells the monitor", async
   const env = { PORT: "0", CHAT_WEBHOOK_URL: await urlOf(chat) };
   const { check, server } = await runInScope<{ check: () => Promise<void>; server: Server }>(
     blocksOf("docs/recipes/alerts.md")[0]!.code,
-    { createServer, defineQueue, Queue, process: { env }, setInterval() {} },
+    { createServer, defineQueue, Queue, Date: { now: () => world.clock.now() }, process: { env }, setInterval() {} },
     ["check", "server"],
   );
   const url = await urlOf(server);
@@ -37,9 +37,17 @@ it("posts each change once, repeats a failed post, and tells the monitor", async
     await check();
     return (await fetch(url)).status;
   }
+  return { posts, nextStatus };
+}
+
+it("posts each change once, repeats a failed post, and tells the monitor", async () => {
+  const scene = problemWorld("mail");
+  const { queue, add, start, advance } = scene;
+  start({ "<!channel>": fail }, { attempts: 1 });
+  await advance("1s");
+  const { posts, nextStatus } = await startRecipe(scene, 1);
   expect([await nextStatus(), posts]).toEqual([200, []]);
 
-  start({ "<!channel>": fail }, { attempts: 1 });
   const [job] = await add(1, "<!channel>");
   await expect(nextStatus()).rejects.toThrow("500");
   expect([await nextStatus(), await nextStatus()]).toEqual([503, 503]);
@@ -49,4 +57,26 @@ it("posts each change once, repeats a failed post, and tells the monitor", async
   expect(await nextStatus()).toBe(503);
   const died = 'mail: 1 job named "&lt;!channel&gt;" died';
   expect(posts).toEqual([died, died, "No problems", "closed"].map((text) => ({ text: expect.stringContaining(text) })));
+});
+
+it("fails while it watches a store without the queue, and repeats that hourly", async () => {
+  const scene = problemWorld("mail");
+  const { posts, nextStatus } = await startRecipe(scene);
+  const post = { text: expect.stringContaining("Check ECHOMQ_URL") };
+  await scene.advance("58m");
+  expect({ status: await nextStatus(), posts }).toEqual({ status: 503, posts: [post] });
+  expect({ status: await nextStatus(), posts }).toEqual({ status: 503, posts: [post, post] });
+});
+
+it("says once that dead jobs remain when their problem expires", async () => {
+  const scene = problemWorld("mail");
+  scene.start({ send: fail }, { attempts: 1 });
+  await scene.add(2, "send");
+  await scene.advance("1m");
+  const { posts, nextStatus } = await startRecipe(scene);
+  for (let hour = 0; hour < 2; hour++) {
+    await scene.advance("1h");
+    await nextStatus();
+  }
+  expect(posts.slice(1)).toEqual([{ text: "The alerts have ended, but dead jobs remain: 2 in mail" }]);
 });
