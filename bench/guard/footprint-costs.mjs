@@ -11,6 +11,7 @@ import { bundleProducer } from "../../tools/package/producer-bundle.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 import { infoOf } from "../wire.mjs";
 import { featureCosts } from "./feature-costs.mjs";
+import { overviewCosts } from "./overview-costs.mjs";
 import { problemCosts } from "./problem-costs.mjs";
 
 const addDelayed = (queue) => queue.add("later", {}, { delay: "1d" });
@@ -49,6 +50,7 @@ export async function footprintCosts() {
     "first add: round trips": await withServer(countRoundTrips),
     ...(await featureCosts("lua", { features: LANE_ROWS })),
     ...(await withServer(problemCosts)),
+    ...(await withServer(overviewCosts)),
   };
   const idle = Object.entries(IDLE_QUEUES).map(async ([name, fill]) => [
     `${name}: commands a minute`,

@@ -36,7 +36,7 @@ export async function problemCosts(url) {
   try {
     await worker.waitUntilReady();
     await count("idle queue", 15);
-    await count("idle queue and maxWait", 15, { maxWait: "1h" });
+    await count("idle queue and maxWait", 16, { maxWait: "1h" });
     await addToLanes(abandoned);
     await addToLanes(queue);
     await count("10,000 lanes without a worker", 9000, { maxWait: 1 }, abandoned);

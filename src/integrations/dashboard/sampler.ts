@@ -1,7 +1,8 @@
 /**
  * Samples every queue for the overview. Requests trigger the sampling, so an unwatched dashboard sends no commands.
  *
- * A request waits only briefly for a pass and then gets the queues read so far, however many there are.
+ * A request waits only briefly for a pass and then gets the queues read so far, however many there are. Checking
+ * for problems takes most of the commands, so it follows a pass, and no pass waits for it.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
@@ -49,8 +50,8 @@ export interface QueueSample extends QueueOverview {
   readonly name: string;
   readonly blocked: BlockedCounts;
   readonly trouble: QueueTrouble;
-  /** Without `low_memory`, which the overview shows once for all queues. */
-  readonly health: { readonly readAt: number; readonly problems: readonly QueueProblem[] };
+  /** Without `low_memory`, which the overview shows once for all queues. Missing until the queue is checked. */
+  readonly health: { readonly readAt: number; readonly problems: readonly QueueProblem[] } | undefined;
   readonly memory: ServerMemory | undefined;
   readonly workers: readonly (Omit<WorkerInfo, "lastSeenAt" | "heartbeatInterval"> & { readonly isSilent: boolean })[];
   /** Only the minutes in which jobs finished. */
@@ -69,6 +70,7 @@ export class Sampler {
   readonly #directory: QueueDirectory;
   readonly #memories: ReadCache;
   #pass: { listed: Promise<unknown>; done: Promise<void> } | undefined;
+  #checks: Promise<void> | undefined;
   #nextPassAt = 0;
   #lastPassAt = 0;
   #skewMs = 0;
@@ -100,11 +102,33 @@ export class Sampler {
     const { listed, done } = this.#pass;
     await listed;
     const isFirstOfFew = this.#lastPassAt === 0 && this.queueCount <= QUEUES_AT_ONCE;
-    if (wait === "all" || (await within(clock, done, isFirstOfFew ? FIRST_WAIT_MS_MAX : WAIT_MS_MAX))) await done;
+    if (wait === "all") return await done;
+    const checked = done.then(() => this.#checks);
+    if (await within(clock, checked, isFirstOfFew ? FIRST_WAIT_MS_MAX : WAIT_MS_MAX)) await checked;
   }
 
   /** Reads one queue now. `hasChanged` says that an action has just changed it. */
   async read(name: string, { hasChanged = false } = {}): Promise<QueueSample> {
+    return await this.#check(await this.#readCounts(name, { hasChanged }), { hasChanged });
+  }
+
+  /** Adds the queue's problems to its sample, unless they are recent. */
+  async #check(sample: QueueSample, { hasChanged = false } = {}): Promise<QueueSample> {
+    const { name, health: last } = sample;
+    const readAt = this.now;
+    if (last !== undefined && !hasChanged && Math.abs(readAt - last.readAt) < PROBLEMS_EVERY_MS) return sample;
+    let health: QueueSample["health"];
+    try {
+      health = { readAt, problems: await (await this.#directory.get(name)).getProblems({ ignore: ["low_memory"] }) };
+      return { ...sample, health };
+    } finally {
+      // A pass may have read newer counts meanwhile. After a failure, the last verdict no longer stands.
+      const latest = this.samples.get(name);
+      if (latest !== undefined) this.samples.set(name, { ...latest, health });
+    }
+  }
+
+  async #readCounts(name: string, { hasChanged = false } = {}): Promise<QueueSample> {
     const queue = await this.#directory.get(name);
     const [overview, workers, blocked, memory] = await Promise.all([
       queue.getOverview(),
@@ -120,9 +144,6 @@ export class Sampler {
     const trouble = isCurrent
       ? last
       : await readTrouble(this.#engine, { name, counts: overview.counts, liveWorkers, now }, last);
-    let health = this.samples.get(name)?.health;
-    if (health === undefined || hasChanged || Math.abs(now - health.readAt) >= PROBLEMS_EVERY_MS)
-      health = { readAt: now, problems: await queue.getProblems({ ignore: ["low_memory"] }) };
     const known = this.samples.get(name) ?? { completedTotal: 0, deadTotal: 0, minutes: [] };
     const isUnchanged = known.completedTotal === overview.completedTotal && known.deadTotal === overview.deadTotal;
     const minutes = isUnchanged ? known.minutes : await queue.throughput({ minutes: HISTORY_MINUTES });
@@ -135,7 +156,7 @@ export class Sampler {
       name,
       blocked,
       trouble,
-      health,
+      health: this.samples.get(name)?.health,
       memory,
       minutes: minutes.filter(({ completed, failed }) => completed + failed > 0),
       workers: workers.map((worker) => ({ ...worker, isSilent: !isLive(worker, now) })),
@@ -157,10 +178,9 @@ export class Sampler {
   async #readAll(names: readonly string[]): Promise<void> {
     const { ports } = this.#engine;
     const startedAt = ports.clock.now();
-    const left = names.toReversed();
-    // Independent readers, so that one slow queue does not hold up the rest.
-    const readers = await Promise.allSettled(Array.from({ length: QUEUES_AT_ONCE }, () => this.#readEach(left)));
-    for (const reader of readers) if (reader.status === "rejected") throw reader.reason;
+    // An error may have come from the check, so the counts alone do not clear it.
+    await this.#forEach(names, (name) => (this.errors.has(name) ? this.read(name) : this.#readCounts(name)));
+    this.#checks ??= this.#checkAll();
     const atMs = this.now;
     const elapsedMs = atMs - this.#lastPassAt;
     const { completed, dead } = this.#finished;
@@ -174,10 +194,24 @@ export class Sampler {
     this.#nextPassAt = startedAt + Math.ceil(leastMs / POLL_MS) * POLL_MS - JITTER_MS;
   }
 
-  async #readEach(left: string[]): Promise<void> {
+  async #checkAll(): Promise<void> {
+    const samples = new Map(this.samples);
+    // The next pass reports an outage.
+    await this.#forEach([...samples.keys()], (name) => this.#check(samples.get(name) as QueueSample)).catch(() => {});
+    this.#checks = undefined;
+  }
+
+  /** Uses independent readers, so that one slow queue does not hold up the rest. */
+  async #forEach(names: readonly string[], read: (name: string) => Promise<QueueSample>): Promise<void> {
+    const left = names.toReversed();
+    const readers = await Promise.allSettled(Array.from({ length: QUEUES_AT_ONCE }, () => this.#readEach(left, read)));
+    for (const reader of readers) if (reader.status === "rejected") throw reader.reason;
+  }
+
+  async #readEach(left: string[], read: (name: string) => Promise<QueueSample>): Promise<void> {
     for (let name = left.pop(); name !== undefined; name = left.pop()) {
       try {
-        const sample = await unlessNodeDown(this.#engine, baseKey(bytesOf(name)), () => this.read(name));
+        const sample = await unlessNodeDown(this.#engine, baseKey(bytesOf(name)), () => read(name));
         if (sample === undefined) this.#setError(name, "The cluster primary of this queue is down.");
       } catch (error) {
         if (isEchoMQError(error) && (error.retryable || error.code === "closed")) throw error;

@@ -1,7 +1,7 @@
 /** Totals, charts and the queues that need attention. */
 
 import * as v from "valibot";
-import { PROBLEM_CODES } from "../../../features/health/problem.ts";
+import { PROBLEM_CODES, withoutRepeats } from "../../../features/health/problem.ts";
 import { isMemoryLow, usedShare } from "../../../features/memory/server-memory.ts";
 import { totalOf } from "../../../features/recovery/retry/blocked-jobs.ts";
 import { failingPeriod } from "../../../features/stats/recent-attempts.ts";
@@ -62,9 +62,9 @@ export const overview = {
           b.recentDead - a.recentDead ||
           b.counts.pending - a.counts.pending,
       );
-      const problems = samples
-        .flatMap(({ name, health }) => health.problems.map((problem) => ({ queue: name, ...problem })))
-        .sort((a, b) => PROBLEM_CODES.indexOf(a.code) - PROBLEM_CODES.indexOf(b.code));
+      const problems = withoutRepeats(
+        samples.flatMap(({ name, health }) => health?.problems.map((problem) => ({ queue: name, ...problem })) ?? []),
+      ).sort((a, b) => PROBLEM_CODES.indexOf(a.code) - PROBLEM_CODES.indexOf(b.code));
       const [fullest] = samples.map(({ memory }) => memory).sort((a, b) => usedShare(b) - usedShare(a));
       const all = samples.map(shownCounts);
       const totals = SHOWN_STATES.map((state) => [state, all.reduce((sum, counts) => sum + counts[state], 0)]);
@@ -72,6 +72,7 @@ export const overview = {
         now,
         queueCount,
         isPartial: samples.length + errors.size < queueCount,
+        isChecking: samples.some(({ health }) => health === undefined),
         totals: Object.fromEntries(totals) as Record<ShownState, number>,
         live: liveOf(sampler, history),
         history,
@@ -135,7 +136,8 @@ export function summaryOf(sample: QueueSample, now: number) {
     recentDead,
     /** In the last hour. */
     failedCleanUps,
-    problems: sample.health.problems,
+    problems: sample.health?.problems ?? [],
+    isChecking: sample.health === undefined,
     concern: CONCERNS.find((concern) => applies[concern]) ?? "none",
   };
 }

@@ -207,12 +207,38 @@ describe("the sampler", () => {
     const agesAfter = async (ms: number, hasChanged?: true) => {
       world.clock.shift(ms);
       const { trouble, health } = await sampler.read("q", hasChanged && { hasChanged });
-      return [trouble, health].map(({ readAt }) => world.clock.now() - readAt).join();
+      return [trouble, health!].map(({ readAt }) => world.clock.now() - readAt).join();
     };
     const ages: string[] = [];
     for (const ms of [0, 2999, 1, 11_999, 1]) ages.push(await agesAfter(ms));
     ages.push(await agesAfter(1, true), await agesAfter(-15_000));
     expect(ages).toEqual(["0,0", "2999,2999", "0,3000", "0,14999", "1,0", "0,0", "0,0"]);
+  });
+
+  it("keeps the totals current while a check is slow, and gives no verdict until it ends", async () => {
+    const { queue, started, sampler, directory, poll } = setup();
+    await started();
+    let finish = () => {};
+    const slow = new Promise<[]>((resolve) => {
+      finish = () => resolve([]);
+    });
+    vi.spyOn(directory.open("q"), "getProblems").mockReturnValue(slow);
+    await poll();
+    await queue.add("fine", {}, { delay: "1h" });
+    const sample = (await poll(2000)).samples.get("q")!;
+    expect(summaryOf(sample, sampler.now)).toMatchObject({ counts: { scheduled: 2 }, isChecking: true });
+    finish();
+    await sampler.refresh("briefly");
+    expect(sampler.samples.get("q")).toMatchObject({ counts: { scheduled: 2 }, health: { problems: [] } });
+  });
+
+  it("keeps reporting a queue whose check fails", async () => {
+    const { started, sampler, directory, poll } = setup();
+    await started();
+    vi.spyOn(directory.open("q"), "getProblems").mockRejectedValue(new EchoMQError("permission", "refused"));
+    await sampler.refresh("briefly");
+    expect([...sampler.errors]).toEqual([["q", "refused"]]);
+    expect([...(await poll(2000)).errors]).toEqual([["q", "refused"]]);
   });
 
   it("counts due jobs only while every worker is paused, and marks a silent worker", async () => {
