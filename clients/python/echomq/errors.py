@@ -33,6 +33,8 @@ def error_text(error: BaseException, depth: int = 0) -> str:
         text += f"\n    at {frame.name} ({frame.filename}:{frame.lineno})"
     if isinstance(error, EchoMQError):
         text += f"\n    code: {json.dumps(error.code)}"
+    if isinstance(error, UnrecoverableError) and type(error).__name__ != "UnrecoverableError":
+        text += "\n    includes base class UnrecoverableError"
     if error.__cause__ is not None and depth < 5:
         text += f"\ncaused by {error_text(error.__cause__, depth + 1)}"
     return text.encode(errors="replace")[:ERROR_BYTES_MAX].decode(errors="ignore")

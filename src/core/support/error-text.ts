@@ -52,6 +52,22 @@ export const ERROR_MARKS = {
   cause: "\ncaused by ",
 } as const;
 
+/**
+ * Marks a rejection whose name does not show that. It is written as a member, the only place where a new line leaves
+ * the name, message, stack and code intact for earlier releases.
+ */
+export const REJECTION_MEMBER = "base class UnrecoverableError";
+
+/** The property that holds what a control error requests (control-error.ts). */
+export const CONTROL_BRAND: unique symbol = Symbol.for("echomq.control");
+
+/** Whether a thrown value is an `UnrecoverableError`, whatever its name. Never throws. */
+export function isRejection(thrown: unknown): boolean {
+  const control = memberOf(thrown, CONTROL_BRAND);
+  if (memberOf(control, "kind") !== "unrecoverable") return memberOf(thrown, "name") === "UnrecoverableError";
+  return memberOf(control, "isOutage") !== true && memberOf(control, "isImplied") !== true;
+}
+
 /** In the text of a failed clean-up, the prefix of the error that ended the job. */
 export const ENDING_MARK = "\nThe job ended because of: ";
 
@@ -93,6 +109,8 @@ function describe(
   // Without this empty line, readers would take the end of the message for frames, which redaction leaves visible.
   const end = typeof thrown === "object" && ENDS_LIKE_A_FRAME.test(head) ? "\n" : "";
   let text = `${head}${end}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
+  if (isRejection(thrown) && memberOf(thrown, "name") !== "UnrecoverableError")
+    text += ERROR_MARKS.member + REJECTION_MEMBER;
   // The last level keeps its members, because an `AggregateError` often has no message of its own.
   for (const member of depth <= DEPTH_MAX ? aggregated(thrown) : []) {
     if (fits(member))
@@ -139,6 +157,8 @@ function aggregated(thrown: unknown): unknown[] {
 
 /** Name and message, or the closest thing to them. */
 function headline(thrown: unknown): string {
+  // Alone, this word is the server's error for a job that has crashed too often.
+  if (thrown === "stalled") return "Error: stalled";
   if (typeof thrown === "string") return thrown === "" ? "(an empty text was thrown)" : thrown;
   if (typeof thrown !== "object" || thrown === null) return plainText(thrown);
   const message = mismatchText(thrown) ?? memberOf(thrown, "message");

@@ -4,6 +4,7 @@
 
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isOutage } from "../engine/connection-errors.ts";
+import { isRejection } from "./error-text.ts";
 
 /** How many levels of `cause` are searched, which also ends a cycle. */
 const CAUSE_DEPTH_MAX = 5;
@@ -23,7 +24,7 @@ export function isServerTrouble(thrown: unknown): boolean {
     for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
       if (isOutage(error) || isServerFull(error) || isEchoMQError(error, "not_durable")) return true;
       // The handler has given up because of this cause, so the job must not run again.
-      if (error.name === "UnrecoverableError") return false;
+      if (isRejection(error)) return false;
       error = error.cause;
     }
   } catch {

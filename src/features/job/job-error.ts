@@ -1,6 +1,6 @@
 /** Parses the text that support/error-text.ts writes. Any other text becomes the message. */
 
-import { ERROR_MARKS } from "../../core/support/error-text.ts";
+import { ERROR_MARKS, REJECTION_MEMBER } from "../../core/support/error-text.ts";
 
 /** A stored error. */
 export interface JobError {
@@ -13,6 +13,8 @@ export interface JobError {
   readonly cause: JobError | undefined;
   /** The members of an `AggregateError`. */
   readonly errors: JobError[];
+  /** Set for a subclass of `UnrecoverableError` that has its own name. */
+  readonly extendsUnrecoverable?: true | undefined;
 }
 
 /** Deeper than anything that a worker writes. It bounds the work on other text. */
@@ -24,6 +26,8 @@ export function parseJobError(text: string, depth = 0): JobError {
   const causeAt = nests ? text.indexOf(ERROR_MARKS.cause) : -1;
   const own = causeAt < 0 ? text : text.slice(0, causeAt);
   const [head = "", ...members] = nests ? own.split(ERROR_MARKS.member) : [own];
+  const extendsUnrecoverable = members[0] === REJECTION_MEMBER;
+  if (extendsUnrecoverable) members.shift();
   const codeAt = head.lastIndexOf(ERROR_MARKS.code);
   const code = codeAt < 0 ? undefined : parseCode(head.slice(codeAt + ERROR_MARKS.code.length));
   const lines = (code === undefined ? head : head.slice(0, codeAt)).split("\n");
@@ -38,6 +42,7 @@ export function parseJobError(text: string, depth = 0): JobError {
     stack: lines.slice(stackAt).map((line) => line.trim()),
     cause: causeAt < 0 ? undefined : parseJobError(text.slice(causeAt + ERROR_MARKS.cause.length), depth + 1),
     errors: members.map((member) => parseJobError(member.replaceAll(ERROR_MARKS.indent, "\n"), depth + 1)),
+    ...(extendsUnrecoverable && { extendsUnrecoverable }),
   };
 }
 

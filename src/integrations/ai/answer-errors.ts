@@ -44,6 +44,6 @@ export function outputFailure(error: unknown): unknown {
 
 /** Gives an error the effect of an `UnrecoverableError`, and keeps its class, code and cause. */
 function withoutRetry(error: Error): Error {
-  if (controlOf(error) === undefined) restoreControl(error, { kind: "unrecoverable" });
+  if (controlOf(error) === undefined) restoreControl(error, { kind: "unrecoverable", isImplied: true });
   return error;
 }

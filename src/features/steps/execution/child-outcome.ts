@@ -2,6 +2,7 @@
 
 import { textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { isCrashError } from "../../job/clean-up-state.ts";
 import { parseJobError } from "../../job/job-error.ts";
 import { DROPPED_RESULT, meansNothing } from "../../payload/payload-codec.ts";
 import type { ChildOutcome } from "../journal/step-commands.ts";
@@ -10,7 +11,11 @@ import { failedEntry, stepErrorOf, storedError } from "../journal/step-errors.ts
 
 /** Returns the entry of a call whose child has finished. */
 export function endedCall(entry: StepEntry<"call">, { isDone, value }: ChildOutcome, now: number): StepEntry {
-  if (!isDone) return failedEntry(entry, now, parseChildError(textOf(value)));
+  if (!isDone) {
+    const failed = failedEntry(entry, now, parseChildError(textOf(value)));
+    // Only the whole text tells a crash from an error with the same message.
+    return isCrashError(textOf(value)) ? { ...failed, stopped: "crashed" } : failed;
+  }
   if (!value.startsWith(DROPPED_RESULT)) {
     return { ...entry, state: "completed", result: meansNothing(value) ? undefined : value };
   }

@@ -19,6 +19,8 @@ export interface StepError {
   readonly cause?: StepError | undefined;
   /** The members of an `AggregateError`. */
   readonly errors?: readonly StepError[] | undefined;
+  /** Set for a subclass of `UnrecoverableError` that has its own name. */
+  readonly extendsUnrecoverable?: true | undefined;
 }
 
 /** A failed attempt of a step. Times are server ms. */

@@ -2,7 +2,7 @@
  * The errors of steps. A failure is thrown as it was stored, so that the first run and a replay take the same branch.
  */
 
-import { errorBytes, innermostCause } from "../../../core/support/error-text.ts";
+import { errorBytes, innermostCause, isRejection } from "../../../core/support/error-text.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -10,7 +10,7 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { mismatchText } from "../../../protocol/mismatch-text.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { type JobError, parseJobError } from "../../job/job-error.ts";
-import { controlOf } from "../../retry/control-error.ts";
+import { controlOf, restoreControl } from "../../retry/control-error.ts";
 import { endedByCancel, type Journal, publicName } from "./journal.ts";
 import type { FallibleEntry, StepEntry, StepError, StepFailure } from "./step-entry.ts";
 
@@ -41,7 +41,8 @@ export function storedError(thrown: unknown): StepError {
 }
 
 /** Converts a job's error to the bounded form that a step stores. */
-export function stepErrorOf({ name = "Error", message, code, stack, cause, errors }: JobError): StepError {
+export function stepErrorOf(error: JobError): StepError {
+  const { name = "Error", message, code, stack, cause, errors, extendsUnrecoverable } = error;
   const frames = stack.map((frame) => `    ${frame}`).join("\n");
   return {
     name: name.slice(0, NAME_CHARACTERS_MAX),
@@ -50,13 +51,15 @@ export function stepErrorOf({ name = "Error", message, code, stack, cause, error
     stack: frames === "" ? undefined : frames.slice(0, STACK_CHARACTERS_MAX),
     ...(cause !== undefined && { cause: stepErrorOf(cause) }),
     ...(errors.length > 0 && { errors: errors.map(stepErrorOf) }),
+    ...(extendsUnrecoverable && { extendsUnrecoverable }),
   };
 }
 
 /** Rebuilds a stored error, with its causes. Its class is not kept. */
-export function restoredError({ name, message, code, stack, cause, errors }: StepError): Error {
+export function restoredError({ name, message, code, stack, cause, errors, extendsUnrecoverable }: StepError): Error {
   const error = new Error(message, cause && { cause: restoredError(cause) });
   error.stack = stack === undefined ? `${name}: ${message}` : `${name}: ${message}\n${stack}`;
+  if (extendsUnrecoverable === true) restoreControl(error, { kind: "unrecoverable" });
   return Object.assign(
     error,
     { name },
@@ -178,7 +181,7 @@ export function findError(thrown: unknown, codes: readonly string[]): EchoMQErro
     for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
       if (isEchoMQError(error) && codes.includes(error.code)) return error;
       // Its cause only explains why the handler has given up.
-      if (error.name === "UnrecoverableError") return undefined;
+      if (isRejection(error)) return undefined;
       error = error instanceof AggregateError ? error.errors.at(0) : error.cause;
     }
   } catch {
