@@ -9,7 +9,7 @@ const JOBS = Array.from({ length: 20 }, () => ({ name: "job", data: {} }));
 
 /** Returns the figure by its baseline key. */
 export async function overviewCosts(url) {
-  const connection = await connect({ url, commandTimeoutMs: 120_000 });
+  const connection = connect({ url, commandTimeoutMs: 120_000 });
   const directory = new QueueDirectory(connection, { authorize: () => true });
   // On the dashboard's own connection, so that it is not overtaken by the checks that follow the totals.
   const processed = async () =>

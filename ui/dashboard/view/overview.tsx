@@ -110,6 +110,7 @@ export function ConcernBadge(queue: Summary) {
     problems: [problem],
   } = queue;
   if (problem !== undefined && concern !== "paused") return <Badge tone="bad">{PROBLEMS[problem.code]}</Badge>;
+  if (concern === "none" && queue.isChecking) return <Badge>Checking</Badge>;
   if (concern === "none" && counts.awaiting_children > 0)
     return (
       <a href={href("flows", { search: name })}>
@@ -219,8 +220,8 @@ function ProblemNotice(problem: Problem) {
   );
 }
 
-function hasNoProblems({ problemCount, errors, lowMemory, isPartial, queueCount }: Data): boolean {
-  return problemCount + errors.length === 0 && !lowMemory && !isPartial && queueCount > 0;
+function hasNoProblems({ problemCount, errors, lowMemory, isPartial, isChecking, queueCount }: Data): boolean {
+  return problemCount + errors.length === 0 && !lowMemory && !isPartial && !isChecking && queueCount > 0;
 }
 
 function Attention({ problems, problemCount, errors }: Data) {
