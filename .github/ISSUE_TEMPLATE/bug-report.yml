@@ -26,7 +26,7 @@ body:
     attributes:
       label: Output of echomq doctor
       description: >-
-        Run `npx echomq doctor QUEUE --url URL`, which only reads. Paste its output before you use `--repair`.
+        Run `npx --no echomq doctor QUEUE --url URL`, which only reads. Paste its output before you use `--repair`.
         If you use `memory:`, paste the result of `await queue.doctor()`.
       render: text
     validations:

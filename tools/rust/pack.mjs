@@ -72,7 +72,7 @@ function readmeOf({ name, version, main }) {
     `The prebuilt native module of EchoMQ ${version}. Load \`${main}\` into Valkey 8.0 or later:`,
     "",
     "```sh",
-    'valkey-server --loadmodule "$(npx echomq native)"',
+    'valkey-server --loadmodule "$(npx --no echomq native)"',
     "```",
     "",
     "Use the same version as your `echomq` package. See docs/operate/native-module.md in that package.",

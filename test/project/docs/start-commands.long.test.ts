@@ -56,7 +56,7 @@ it.each(commands)("the manifest in %s finishes a job on SIGTERM", async (_, comm
 });
 
 it("no page starts a service through npx", () => {
-  const service = /\bnpx (?:echomq (?:work|http|metrics|relay (?!--print))|next start).*/g;
+  const service = /\bnpx (?:--no )?(?:echomq (?:work|http|metrics|relay (?!--print))|next start).*/g;
   expect(pages.flatMap((page) => readText(page).match(service) ?? [])).toEqual([]);
 });
 

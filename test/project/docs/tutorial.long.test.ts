@@ -34,7 +34,7 @@ class Terminals {
     // The test's own Valkey is already running, on a free port.
     if (command === "docker compose up -d") return;
     if (command.startsWith("export ECHOMQ_URL=")) this.#project.env["ECHOMQ_URL"] = server().url;
-    else if (command.startsWith("npx echomq dashboard")) await this.#openDashboard(command.split(" ").slice(2));
+    else if (command.startsWith("npx --no echomq dashboard")) await this.#openDashboard(command.split(" ").slice(3));
     else if (/^node (?:--watch )?worker\.mjs$/.test(command)) {
       if (this.#stopWorker !== undefined) expect(await this.#stopWorker()).toBe(0);
       this.#stopWorker = this.#start(...command.split(" ").slice(1));
