@@ -92,6 +92,29 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
       .toMatchObject([{ code: "no_handler" }, { code: "dying" }]);
   });
 
+  it("a parent whose wait has a timeout is awaiting_children on the old serve", async () => {
+    const connection = (await startServe(old)).url;
+    const queue = closing(new current.api.Queue("reports", { connection }));
+    const rows = { name: "count", queueName: "files", data: {} };
+    closing(
+      new old.api.Worker("reports", (_, { children }) => children.run({ rows }, { timeout: "1h" }), { connection }),
+    );
+    const { id } = await queue.add("report", {});
+    await expect.poll(() => queue.getState(id), PATIENCE).toBe("awaiting_children");
+    expect(await queue.getProblems()).toEqual([]);
+  });
+
+  it("an old client reads the error of a renamed UnrecoverableError", async () => {
+    const connection = (await startValkey()).url;
+    const queue = closing(new old.api.Queue("billing", { connection }));
+    const error = Object.assign(new current.api.UnrecoverableError("No funds"), { name: "Declined", code: 402 });
+    closing(new current.api.Worker("billing", () => Promise.reject(error), { connection })).on("failed", () => {});
+    const { id } = await queue.add("charge", {});
+    await expect
+      .poll(async () => (await queue.getJob(id))?.history.at(-1)?.error, PATIENCE)
+      .toMatchObject({ name: "Declined", message: "No funds", code: 402 });
+  });
+
   describe("old and new clients share a queue", () => {
     it.for([
       ["Lua", "auto"],

@@ -38,7 +38,10 @@ async function write(parts: Part[], toChunks?: ToChunks, refusals: Record<string
 }
 
 describe("a model's error", () => {
-  const [final, outage] = [{ kind: "unrecoverable" }, { kind: "unrecoverable", isOutage: true }];
+  const [final, outage] = [
+    { kind: "unrecoverable", isImplied: true },
+    { kind: "unrecoverable", isOutage: true },
+  ];
 
   it.each([
     [{}, undefined],
@@ -113,8 +116,8 @@ describe("a model's error", () => {
 
 describe("a chunk that is not stored", () => {
   it.each([
-    ["full", { kind: "unrecoverable" }],
-    ["payload_too_large", { kind: "unrecoverable" }],
+    ["full", { kind: "unrecoverable", isImplied: true }],
+    ["payload_too_large", { kind: "unrecoverable", isImplied: true }],
     ["disconnected", undefined],
   ] as const)("because of %s has the effect %j", async (code, control) => {
     const refusal = new EchoMQError(code, "refused");

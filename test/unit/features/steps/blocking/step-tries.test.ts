@@ -12,6 +12,7 @@ import {
   tryDelayMs,
 } from "../../../../../src/features/steps/blocking/exhausted-steps.ts";
 import { type Resumption, resume, resumptionOf } from "../../../../../src/features/steps/blocking/operator-try.ts";
+import { endedCall } from "../../../../../src/features/steps/execution/child-outcome.ts";
 import { parseJournal } from "../../../../../src/features/steps/journal/journal.ts";
 import type { StepEntry } from "../../../../../src/features/steps/journal/step-entry.ts";
 import { resultTooLarge } from "../../../../../src/features/steps/journal/step-errors.ts";
@@ -58,12 +59,16 @@ it.each<[string, object, boolean]>([
   expect(reasonToStop(step(entry), NOW)).toBe(stops ? "expired" : undefined);
 });
 
+const failedCall = (value: string) =>
+  endedCall(step({ kind: "call" }) as StepEntry<"call">, { isDone: false, value, at: NOW }, NOW);
+
 it.each<[string, object, string | undefined]>([
   ["an ordinary error", failure("down"), undefined],
   ["tries that have stopped", { stopped: "expired" }, "expired"],
   ["a result above the limit", { failures: [{ error: resultTooLarge("ship", 1) }] }, "unstorable"],
   ["a child that has completed", { kind: "call", childCompleted: true }, "unstorable"],
-  ["a child that has crashed", { kind: "call", ...failure("stalled") }, "crashed"],
+  ["a child that has crashed", failedCall("stalled"), "crashed"],
+  ["a child that throws the word stalled", failedCall("Error: stalled"), undefined],
   ["a child without an error", { kind: "call" }, undefined],
   ["a function that throws the word stalled", failure("stalled"), undefined],
 ])("only an accident makes a failed step wait for an operator: %s", (_, entry, reason) => {

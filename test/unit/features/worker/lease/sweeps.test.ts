@@ -83,7 +83,7 @@ test("workers that start together spread their first sweeps over a heartbeat", a
 });
 
 describe("an idle worker", () => {
-  test("sends nothing but its polls, and logs nothing", async () => {
+  test("sends nothing but its polls and its checks for a flush, and logs nothing", async () => {
     const { world, engine, start, logger } = setup();
     start();
     await world.advance(10);
@@ -91,7 +91,8 @@ describe("an idle worker", () => {
     engine.commands.length = 0;
     await world.advance(5000);
     expect(engine.acts.map(({ command }) => command)).toEqual(["SWEEP", "TURN", "SWEEP", "TURN", "SWEEP"]);
-    expect([engine.commands, logger.lines]).toEqual([[], []]);
+    const check = ["EXISTS", "emq:{mail}:workers"];
+    expect({ commands: engine.commands, lines: logger.lines }).toEqual({ commands: [check, check], lines: [] });
   });
 
   test("does not sweep while the server is unreachable", async () => {
