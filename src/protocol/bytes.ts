@@ -48,6 +48,11 @@ export function bytesOf(text: string): Bytes {
   return Utf8Buffer?.from(text, "utf8").toString("latin1") ?? bytesFrom(encoder.encode(text));
 }
 
+/** Returns an equal string that takes one byte for each character, and keeps no larger string alive. */
+export function compactCopy(bytes: Bytes): Bytes {
+  return NodeBuffer?.from(bytes, "latin1").toString("latin1") ?? bytes;
+}
+
 /** Like {@link bytesOf}, but returns an array, which may share its memory with others. */
 export function utf8Of(text: string): Uint8Array {
   return Utf8Buffer?.from(text, "utf8") ?? encoder.encode(text);

@@ -9,7 +9,13 @@ import {
   type StateSize,
   skipUnreadable,
 } from "../../features/memory/queue-sizes.ts";
-import { isMemoryLow, readServerMemory, type ServerMemory, usageText } from "../../features/memory/server-memory.ts";
+import {
+  isMemoryLow,
+  raiseText,
+  readServerMemory,
+  type ServerMemory,
+  usageText,
+} from "../../features/memory/server-memory.ts";
 import { sizeText } from "../demo/summary.ts";
 import { type Output, paint } from "../host.ts";
 import { jobCount, printable, shellWord } from "../terminal/printable.ts";
@@ -58,6 +64,6 @@ export function memoryLines(report: MemoryReport, out: Output): string[] {
   return [
     paint(out, "bad", `${head}; ${usageText(report)}`),
     ...rows,
-    paint(out, "note", printable(`raise maxmemory, or ${adviceFor(sizes[0], maxBytes)}`)),
+    paint(out, "note", printable(`${raiseText(report)}, or ${adviceFor(sizes[0], maxBytes)}`)),
   ];
 }

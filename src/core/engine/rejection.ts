@@ -39,6 +39,12 @@ const CODES: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
   ...[...BUSY_PREFIXES].map((word): [string, ErrorCode] => [word, "server_busy"]),
 ]);
 
+/** How to give a folder more room. It has no `maxmemory` to raise. */
+export const HEAP_ADVICE = "raise --max-old-space-size or move to Valkey";
+
+/** The reply of a full folder, which includes its own advice. */
+export const HEAP_FULL: string = `OOM The stored jobs have filled their share of the heap. Delete finished ones with echomq clean, ${HEAP_ADVICE}.`;
+
 /** Advice appended to server errors. */
 const ADVICE: ReadonlyMap<string, string> = new Map([
   ["NOAUTH", "Set a username and password on the connection."],
@@ -87,7 +93,7 @@ const SCRIPT_PERMISSION = /^ERR (?:ACL failure in script|The user executing the 
 export function errorFromReply(text: Bytes): EchoMQError {
   const word = errorPrefix(text);
   const code = SCRIPT_PERMISSION.test(text) ? "permission" : CODES.get(word);
-  return new EchoMQError(code ?? "refused", advised(textOf(text), ADVICE.get(word)));
+  return new EchoMQError(code ?? "refused", text === HEAP_FULL ? text : advised(textOf(text), ADVICE.get(word)));
 }
 
 /** Appends a sentence, adding a full stop before it if needed. */

@@ -10,7 +10,7 @@ import { badOption } from "../admin/list-key.ts";
 import { isLive, readWorkers } from "../admin/worker-registry.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
-import { isMemoryLow, readServerMemory, usageText } from "../memory/server-memory.ts";
+import { isMemoryLow, raiseText, readServerMemory, usageText } from "../memory/server-memory.ts";
 import { findBlocked, findDying, findFailedCleanUps, findRetrying } from "./failure-rules.ts";
 import { findHeldSchedulers } from "./held-schedulers.ts";
 import { PROBLEM_CODES, type ProblemOptions, type QueueProblem } from "./problem.ts";
@@ -93,5 +93,5 @@ async function findNotWritable({ engine, keys }: QueueCheck): Promise<Finding[]>
 async function findLowMemory({ engine, keys }: QueueCheck): Promise<Finding[]> {
   const memory = await readServerMemory(engine, keys.queue);
   if (memory === undefined || !isMemoryLow(memory)) return [];
-  return [{ message: `Memory is low: ${usageText(memory)}. Raise maxmemory, or remove jobs.` }];
+  return [{ message: `Memory is low: ${usageText(memory)}. Remove jobs, or ${raiseText(memory)}.` }];
 }

@@ -8,6 +8,7 @@
 import { memoryUsage, pid } from "node:process";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { matchesGlob } from "../../storage/embedded/command/glob.ts";
+import { infoLines } from "../../storage/embedded/info-lines.ts";
 import { CommandError } from "../../storage/embedded/store/command-error.ts";
 import { array, bulk, integer, map, verbatim } from "./frames.ts";
 import type { Hub } from "./hub.ts";
@@ -47,14 +48,8 @@ function info({ hub, resp }: Session, args: readonly Bytes[]): Bytes {
   const isAll = wanted.length === 0 || wanted.some((word) => ALL.has(word));
   const parts = Object.entries(SECTIONS)
     .filter(([name]) => isAll || wanted.includes(name.toLowerCase()))
-    .map(([name, info]) => `# ${name}\r\n${lines(info(hub))}`);
+    .map(([name, info]) => `# ${name}\r\n${infoLines(info(hub))}`);
   return verbatim(parts.join("\r\n"), resp);
-}
-
-function lines(info: ExplainState): string {
-  return Object.entries(info)
-    .map(([name, value]) => `${name}:${value}\r\n`)
-    .join("");
 }
 
 function serverFields(hub: Hub<Session>): ExplainState {
@@ -88,9 +83,15 @@ function clientFields(hub: Hub<Session>): ExplainState {
   };
 }
 
-function memoryFields(): ExplainState {
+function memoryFields({ adapter }: Hub<Session>): ExplainState {
   const { heapUsed, rss } = memoryUsage();
-  return { used_memory: heapUsed, used_memory_rss: rss, maxmemory: 0, maxmemory_policy: "noeviction" };
+  return {
+    used_memory: heapUsed,
+    used_memory_rss: rss,
+    maxmemory: 0,
+    maxmemory_policy: "noeviction",
+    ...adapter.limit?.info,
+  };
 }
 
 function statFields({ stats, pubSub }: Hub<Session>): ExplainState {
@@ -119,7 +120,7 @@ function settings(hub: Hub<Session>): Readonly<Record<string, string>> {
     "client-query-buffer-limit": String(limits.commandBytesMax),
     databases: "1",
     maxclients: String(hub.clientsMax),
-    maxmemory: "0",
+    maxmemory: String(hub.adapter.limit?.maxBytes ?? 0),
     "maxmemory-policy": "noeviction",
     "notify-keyspace-events": "",
     port: String(listening.port),

@@ -10,6 +10,7 @@ import { acceptTools } from "./attach/accept-tools.ts";
 import { randomId } from "./attach/socket-file.ts";
 import { truePath } from "./canonical-path.ts";
 import { nodeFileLayer } from "./node-file-layer.ts";
+import { nodeHeapLimit } from "./node-heap-limit.ts";
 
 /** Options of {@link openFileEngine}. */
 export interface FileEngineOptions {
@@ -32,7 +33,7 @@ export async function openFileEngine(options: FileEngineOptions): Promise<Embedd
   const files = nodeFileLayer();
   const attach = { release: PACKAGE_VERSION, fsync, id: isBrief ? undefined : randomId(ports), command };
   const layer = { ...files, process: { ...files.process, attach } };
-  const engine = await EmbeddedEngine.open({ ports, store: { layer, folder, fsync } });
+  const engine = await EmbeddedEngine.open({ ports, store: { layer, folder, fsync, limit: nodeHeapLimit() } });
   acceptTools(engine, layer, truePath(folder));
   return engine;
 }

@@ -39,9 +39,11 @@ import { CommandTable } from "./command/command-table.ts";
 import { EntryWaits } from "./entry-waits.ts";
 import { EventLoopYield } from "./event-loop-yield.ts";
 import { ForeignKeys } from "./foreign-keys.ts";
+import { infoLines } from "./info-lines.ts";
 import type { Journal } from "./journal/journal.ts";
 import { openStore, type StoreOptions } from "./journal/store-opening.ts";
 import { KeyWaits } from "./key-waits.ts";
+import type { MemoryLimit } from "./memory-limit.ts";
 import { createServer } from "./server.ts";
 import { ServerAdapter } from "./server-adapter.ts";
 import { CommandError, wrongType } from "./store/command-error.ts";
@@ -86,6 +88,7 @@ export class EmbeddedEngine implements Engine {
   readonly #loopYield: EventLoopYield;
   /** Set by {@link EmbeddedEngine.open}. */
   #journal: Journal | undefined;
+  readonly #limit: MemoryLimit | undefined;
   /** Nesting depth. Nested calls share one journal record. */
   #depth = 0;
 
@@ -101,6 +104,7 @@ export class EmbeddedEngine implements Engine {
     this.ports = options.ports;
     this.wireVersion = options.wireVersion ?? WIRE_VERSION;
     this.#transitions = options.transitions ?? TRANSITIONS;
+    this.#limit = options.store?.limit;
     this.#keyspace = new Keyspace({
       onPush: (key) => {
         this.#wakeLists.onPush(key);
@@ -124,6 +128,7 @@ export class EmbeddedEngine implements Engine {
     this.adapter = new ServerAdapter({
       wireVersion: this.wireVersion,
       fsync: options.store?.fsync,
+      limit: this.#limit,
       keyspace: this.#keyspace,
       table: this.#table,
       channels: this.#channels,
@@ -226,6 +231,9 @@ export class EmbeddedEngine implements Engine {
       this.#channels.close();
       this.#table.journal = undefined;
       this.#keyspace.clear();
+      // Otherwise, the record that could undo the clearing would keep all data on the heap.
+      this.#keyspace.undo.release(this.#keyspace.undo.position);
+      this.#limit?.keyspaces.delete(this.#keyspace);
     }
   }
 
@@ -236,7 +244,10 @@ export class EmbeddedEngine implements Engine {
     this.#table.journal = journal;
     journal.listen({ onKept: () => this.#serve(), onLost: () => this.#recheck() });
     this.#state = "ready";
+    this.#limit?.keyspaces.add(this.#keyspace);
     this.#enter();
+    // Another folder may have filled the heap, which must not keep this one from opening.
+    this.#table.isFull = false;
     this.#claimFence();
     this.#leave();
     this.#setExpiryTimer();
@@ -279,11 +290,13 @@ export class EmbeddedEngine implements Engine {
     if (this.#depth++ > 0) return;
     this.#journal?.makeRoom();
     this.#readClock();
+    this.#table.isFull = this.#limit !== undefined && this.#limit.usedBytes >= this.#limit.maxBytes;
   }
 
   /** Ends the record. Waiters are served once it is complete and persisted. */
   #leave(): void {
     if (--this.#depth > 0) return;
+    this.#table.isFull = false;
     const journal = this.#journal;
     if (journal === undefined) {
       this.#notify();
@@ -300,7 +313,7 @@ export class EmbeddedEngine implements Engine {
   }
 
   #runOperation(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Reply {
-    return hostReply(this.#perform(command, keys, args));
+    return hostReply(this.#perform(command, keys, this.#limit?.compact(args) ?? args));
   }
 
   /** Runs a transition and returns its raw reply. */
@@ -365,6 +378,7 @@ export class EmbeddedEngine implements Engine {
   #command(parts: readonly Bytes[]): Reply {
     if (this.#state === "closed") throw closedError();
     const [name = "", ...args] = parts;
+    if (name === "INFO" && args[0] === "memory" && this.#limit !== undefined) return infoLines(this.#limit.info);
     this.#enter();
     try {
       return hostReply(this.#table.run(name, args));

@@ -13,6 +13,7 @@ import type { CommandReply } from "./command/command.ts";
 import type { CommandTable } from "./command/command-table.ts";
 import type { FsyncMode } from "./journal/journal-start.ts";
 import type { KeyWait, KeyWaitOptions, KeyWaits } from "./key-waits.ts";
+import type { MemoryLimit } from "./memory-limit.ts";
 import type { CommandError } from "./store/command-error.ts";
 import type { Keyspace } from "./store/keyspace.ts";
 import { idText, LOWEST_ID } from "./store/stream-id.ts";
@@ -21,6 +22,7 @@ import { type Watch, Watches } from "./watches.ts";
 export interface ServerAdapterOptions {
   readonly wireVersion: Bytes;
   readonly fsync: FsyncMode | undefined;
+  readonly limit: MemoryLimit | undefined;
   readonly keyspace: Keyspace;
   readonly table: CommandTable;
   readonly channels: Channels;
@@ -50,6 +52,10 @@ export class ServerAdapter {
   /** The fsync mode; `undefined` for an in-memory store. */
   get fsync(): FsyncMode | undefined {
     return this.#options.fsync;
+  }
+
+  get limit(): MemoryLimit | undefined {
+    return this.#options.limit;
   }
 
   get size(): number {

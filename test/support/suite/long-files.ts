@@ -17,6 +17,7 @@ export const COMPUTING = globs([
   "checkers/{differential,simulation}/*",
   "health/large-queues",
   "conformance/{embedded,file}",
+  "crash/full-heap",
   "docs/faults/samples",
   "guarantees/backlog",
   "project/package/*",

@@ -47,7 +47,8 @@ export function LowMemory(memory: Memory) {
         title={isFull ? "The server is full" : "The server is running out of memory"}
       >
         It uses {usageText(memory)}, and refuses new jobs that do not fit. Remove jobs that you no longer need, or raise{" "}
-        <code>maxmemory</code>.
+        <code>{memory.isHeap ? "--max-old-space-size" : "maxmemory"}</code>
+        {memory.isHeap && " or move to Valkey"}.
       </Notice>
       <Card title="What takes the most memory">
         <Sizes />

@@ -2,6 +2,7 @@
  * The command table and dispatcher. Names are case-insensitive; subcommands use `CONTAINER|SUBCOMMAND`.
  */
 
+import { HEAP_FULL } from "../../../core/engine/rejection.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument } from "../../../transition/server.ts";
 import { CommandError } from "../store/command-error.ts";
@@ -60,6 +61,11 @@ export class CommandTable {
   journal:
     | { readonly hasLastWriteFailed: boolean; run(command: Command, args: readonly Argument[]): CommandReply }
     | undefined = undefined;
+  /**
+   * Whether to refuse a command that needs memory. The engine sets it for each operation. As in a script on Valkey, any
+   * other write lifts it, which is how the transitions finish jobs on a full server.
+   */
+  isFull = false;
 
   constructor(keyspace: Keyspace, publish: Publish) {
     this.#keyspace = keyspace;
@@ -75,6 +81,10 @@ export class CommandTable {
    */
   run(name: string, args: readonly Argument[]): CommandReply {
     const command = this.find(name, args);
+    if (this.isFull && command.isWrite) {
+      if (command.info.flags.includes("denyoom")) throw new CommandError(HEAP_FULL);
+      this.isFull = false;
+    }
     if (this.journal !== undefined && command.isWrite) return this.journal.run(command, args);
     return command.run(this.#keyspace, args);
   }

@@ -46,6 +46,8 @@ export class Replay implements StoreVisitor {
   onCommands(reader: ByteReader): void {
     const { keyspace, table } = this.#target;
     keyspace.now = reader.u64();
+    // Expiry is not recorded. Without this, opening could need more heap than the store ever took.
+    keyspace.removeExpired(Number.POSITIVE_INFINITY);
     while (reader.hasMore) {
       keyspace.replay(reader.u8() === 0);
       const args: string[] = [];

@@ -8,6 +8,7 @@
 import type { Ports } from "../../../core/engine/ports.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { MemoryLimit } from "../memory-limit.ts";
 import type { FileLayer } from "./file-layer.ts";
 import { FolderLock } from "./folder-lock.ts";
 import { type FolderContent, sortNames, storeFileName } from "./folder-name.ts";
@@ -34,6 +35,8 @@ export interface StoreOptions {
   readonly fsync?: FsyncMode;
   /** Minimum journal size for compaction, in bytes. */
   readonly compactBytesMin?: number;
+  /** The size from which new jobs are refused. Default: none. */
+  readonly limit?: MemoryLimit | undefined;
 }
 
 /**

@@ -20,6 +20,10 @@ const INNER_VALUES = 4;
 /** Growth step of the overflow array. */
 const OUTER_STEP = 4;
 
+/** The heap that a field takes beside its characters, and what a job hash saves by sharing its names and its state. */
+const FIELD_BYTES = 68;
+const SHARED_BYTES = 220;
+
 const NOTHING: (Bytes | undefined)[] = [];
 
 /** Rarely used state. */
@@ -44,6 +48,7 @@ export class HashValue extends Value {
   constructor(isRow = false) {
     super();
     this.#names = isRow ? ROW_NAMES : new FieldNames();
+    if (isRow) this.grow(-SHARED_BYTES);
   }
 
   /**
@@ -54,9 +59,12 @@ export class HashValue extends Value {
     const hash = new HashValue(isRow);
     let names: FieldNames | undefined = hash.#names;
     for (let at = from; at < args.length; at += 2) {
-      names = names.withNew(textOf(args[at] as Argument));
+      const field = textOf(args[at] as Argument);
+      const value = textOf(args[at + 1] as Argument);
+      names = names.withNew(field);
       if (names === undefined) return undefined;
-      hash.#place((at - from) >> 1, textOf(args[at + 1] as Argument));
+      hash.#place((at - from) >> 1, value);
+      hash.grow(fieldBytes(field, value));
     }
     hash.#names = names;
     return hash;
@@ -121,6 +129,12 @@ export class HashValue extends Value {
 
   /** Sets a field, clears its expiry and returns the previous value, if any. */
   set(field: Bytes, value: Bytes): Bytes | undefined {
+    const old = this.#replace(field, value);
+    this.grow(fieldBytes(field, value) - fieldBytes(field, old));
+    return old;
+  }
+
+  #replace(field: Bytes, value: Bytes): Bytes | undefined {
     if (this.#rest !== undefined) this.setExpiry(field, undefined);
     if (this.#rest?.map !== undefined) {
       const old = this.#rest.map.get(field);
@@ -142,6 +156,7 @@ export class HashValue extends Value {
 
   /** Returns whether the field existed. */
   delete(field: Bytes): boolean {
+    this.grow(-fieldBytes(field, this.get(field)));
     if (this.#rest !== undefined) this.setExpiry(field, undefined);
     if (this.#rest?.map !== undefined) return this.#rest.map.delete(field);
     const index = this.#names.indexOf(field);
@@ -223,6 +238,10 @@ export class HashValue extends Value {
     this.#first = this.#second = this.#third = this.#fourth = undefined;
     this.#outer = NOTHING;
   }
+}
+
+function fieldBytes(field: Bytes, value: Bytes | undefined): number {
+  return value === undefined ? 0 : field.length + value.length + FIELD_BYTES;
 }
 
 function textOf(argument: Argument): Bytes {

@@ -14,6 +14,12 @@ export class IdList<T extends { readonly id: StreamId }> {
   #items: T[] = [];
   /** Index of the first live item. */
   #from = 0;
+  readonly #onChange: ((item: T, sign: 1 | -1) => void) | undefined;
+
+  /** @param onChange is called with 1 for each added item, and with -1 for each removed one. */
+  constructor(onChange?: (item: T, sign: 1 | -1) => void) {
+    this.#onChange = onChange;
+  }
 
   get length(): number {
     return this.#items.length - this.#from;
@@ -47,6 +53,7 @@ export class IdList<T extends { readonly id: StreamId }> {
 
   /** Adds an item with a new ID. */
   add(item: T): void {
+    this.#onChange?.(item, 1);
     const last = this.last;
     if (last === undefined || compareIds(last.id, item.id) < 0) this.#items.push(item);
     else this.#items.splice(this.#from + this.seek(item.id), 0, item);
@@ -58,14 +65,20 @@ export class IdList<T extends { readonly id: StreamId }> {
     const item = this.at(index);
     if (item === undefined || compareIds(item.id, id) !== 0) return undefined;
     if (index === 0) this.dropFirst(1);
-    else this.#items.splice(this.#from + index, 1);
+    else {
+      this.#items.splice(this.#from + index, 1);
+      this.#onChange?.(item, -1);
+    }
     return item;
   }
 
   /** Removes the first `count` items, which must exist. */
   dropFirst(count: number): void {
     // Clear the slots now so the items can be collected before compaction.
-    for (let at = this.#from; at < this.#from + count; at++) this.#items[at] = undefined as unknown as T;
+    for (let at = this.#from; at < this.#from + count; at++) {
+      this.#onChange?.(this.#items[at] as T, -1);
+      this.#items[at] = undefined as unknown as T;
+    }
     this.#from += count;
     if (this.#from < GAP_MIN || this.#from * 2 < this.#items.length) return;
     this.#items = this.#items.slice(this.#from);
@@ -73,7 +86,7 @@ export class IdList<T extends { readonly id: StreamId }> {
   }
 
   dropLast(): void {
-    if (this.length > 0) this.#items.pop();
+    if (this.last !== undefined) this.remove(this.last.id);
   }
 
   /** Up to `most` items from `index`. */

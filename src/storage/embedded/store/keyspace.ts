@@ -50,7 +50,11 @@ export interface ValueSaver {
 /** Number of key length buckets. Longer keys wrap around. */
 const LENGTHS = 1024;
 
+/** The heap that a key takes beside its characters and contents: its entry in the map, and its value's object. */
+const KEY_BYTES = 200;
+
 export class Keyspace {
+  #total = { heapBytes: 0 };
   #values = new KeyMap<Value>();
   #vacancies = new Vacancies();
   /**
@@ -80,6 +84,11 @@ export class Keyspace {
   /** Number of keys, including expired ones not yet removed. */
   get size(): number {
     return this.#values.size - this.#vacancies.size;
+  }
+
+  /** The estimated heap that all keys and values take. */
+  get heapBytes(): number {
+    return this.#total.heapBytes;
   }
 
   /** Number of keys with an expiry. */
@@ -198,7 +207,7 @@ export class Keyspace {
     value.serial = old.serial;
     value.savedIn = old.savedIn;
     if (old.expiring && !keepExpiry) this.setExpiry(key, undefined);
-    this.#values.set(key, value);
+    this.#store(key, value, old);
     if (old instanceof StreamValue) this.#watcher.onStreamLoss?.(key);
     value.expiring = this.#expiries.instantOf(key) !== undefined;
     if (!this.#inOperation) this.#watcher.onForeignWrite(key, value);
@@ -257,11 +266,12 @@ export class Keyspace {
   /** Deletes all keys. Not for transitions, which would appear to have written nothing. */
   clear(): void {
     this.saver?.abandon();
-    const before = [this.#values, this.#vacancies, this.#lengths, this.#expiries, this.#scanner] as const;
+    const before = [this.#values, this.#vacancies, this.#lengths, this.#expiries, this.#scanner, this.#total] as const;
     this.undo.cleared(() => {
-      [this.#values, this.#vacancies, this.#lengths, this.#expiries, this.#scanner] = before;
+      [this.#values, this.#vacancies, this.#lengths, this.#expiries, this.#scanner, this.#total] = before;
       this.#watcher.onExpiryChange();
     });
+    this.#total = { heapBytes: 0 };
     this.#values = new KeyMap();
     this.#vacancies = new Vacancies();
     this.#lengths = new Uint32Array(LENGTHS);
@@ -324,7 +334,7 @@ export class Keyspace {
     }
     // A restored key may get a new map position, and its serial must match.
     if (present === undefined) this.#enter(key, value);
-    else this.#values.set(key, value);
+    else this.#store(key, value, present);
     value.expiring = this.#expiries.instantOf(key) !== undefined;
   }
 
@@ -368,11 +378,24 @@ export class Keyspace {
     const isVacant = this.#vacancies.suits(key) && this.#values.get(key) === VACANT;
     value.serial = isVacant ? this.#vacancies.take(key) : ++this.#serial;
     value.savedIn = this.saver?.number ?? 0;
-    this.#values.set(key, value);
+    this.#store(key, value, undefined);
     this.#lengths[key.length % LENGTHS] = (this.#lengths[key.length % LENGTHS] ?? 0) + 1;
   }
 
+  #store(key: Bytes, value: Value, old: Value | undefined): void {
+    if (old !== undefined) this.#count(key, old, -1);
+    this.#count(key, value, 1);
+    this.#values.set(key, value);
+  }
+
+  /** Adds a key to the total, which then follows its value's changes, or takes it out. */
+  #count(key: Bytes, value: Value, sign: 1 | -1): void {
+    this.#total.heapBytes += sign * (KEY_BYTES + key.length + value.heapBytes);
+    value.total = sign === 1 ? this.#total : undefined;
+  }
+
   #drop(key: Bytes, value: Value): void {
+    this.#count(key, value, -1);
     if (value.expiring) this.#expiries.delete(key);
     if (value instanceof StreamValue) this.#watcher.onStreamLoss?.(key);
     this.#lengths[key.length % LENGTHS] = (this.#lengths[key.length % LENGTHS] ?? 0) - 1;

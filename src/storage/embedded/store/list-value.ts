@@ -8,7 +8,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { Value } from "./value.ts";
+import { ITEM_BYTES, itemsBytes, Value } from "./value.ts";
 
 const SLOTS_MIN = 8;
 
@@ -52,10 +52,12 @@ export class ListValue extends Value {
 
   /** Replaces the item at `index`, which must be in range. */
   setAt(index: number, item: Bytes): void {
+    this.grow(item.length - (this.at(index) as Bytes).length);
     this.#slots[(this.#start + index) & (this.#slots.length - 1)] = item;
   }
 
   pushHead(item: Bytes): void {
+    this.grow(item.length + ITEM_BYTES);
     if (this.#length === this.#slots.length) this.#resize(this.#slots.length * 2);
     this.#start = (this.#start - 1) & (this.#slots.length - 1);
     this.#slots[this.#start] = item;
@@ -63,6 +65,7 @@ export class ListValue extends Value {
   }
 
   pushTail(item: Bytes): void {
+    this.grow(item.length + ITEM_BYTES);
     if (this.#length === this.#slots.length) this.#resize(this.#slots.length * 2);
     this.#slots[(this.#start + this.#length) & (this.#slots.length - 1)] = item;
     this.#length++;
@@ -74,6 +77,7 @@ export class ListValue extends Value {
     this.#slots[this.#start] = "";
     this.#start = (this.#start + 1) & (this.#slots.length - 1);
     this.#length--;
+    this.grow(-item.length - ITEM_BYTES);
     this.#shrink();
     return item;
   }
@@ -84,6 +88,7 @@ export class ListValue extends Value {
     const item = this.#slots[slot] as Bytes;
     this.#slots[slot] = "";
     this.#length--;
+    this.grow(-item.length - ITEM_BYTES);
     this.#shrink();
     return item;
   }
@@ -139,6 +144,7 @@ export class ListValue extends Value {
 
   /** Replaces all items. */
   assign(items: readonly Bytes[]): void {
+    this.grow(itemsBytes(items) - this.heapBytes);
     let slots = SLOTS_MIN;
     while (slots < items.length) slots *= 2;
     this.#slots = new Array<Bytes>(slots).fill("");

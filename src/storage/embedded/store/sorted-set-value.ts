@@ -14,7 +14,12 @@ import { COMPACT_BYTES_MAX, COMPACT_ENTRIES_MAX, Value } from "./value.ts";
 /** Size at which the member map is sharded. Smaller sets, such as lanes, use one map. */
 const SPLIT_AT = 4096;
 
+/** The heap that the tree and the map take when empty, and for each member. */
+const EMPTY_BYTES = 800;
+const MEMBER_BYTES = 80;
+
 export class SortedSetValue extends Value {
+  override heapBytes: number = EMPTY_BYTES;
   /** The score and count of members that are not in `#others`. */
   #common = 0;
   #commonCount = 0;
@@ -144,6 +149,7 @@ export class SortedSetValue extends Value {
   }
 
   #put(member: Bytes, score: number): void {
+    this.grow(member.length + MEMBER_BYTES);
     if (this.#commonCount === 0) this.#common = score;
     // 0 and -0 sort equally but are distinct scores.
     if (Object.is(score, this.#common)) this.#commonCount++;
@@ -153,6 +159,7 @@ export class SortedSetValue extends Value {
 
   /** Call before removing a pair from the tree. */
   #forget(member: Bytes, score: number): void {
+    this.grow(-member.length - MEMBER_BYTES);
     if (this.#order.size > this.#commonCount && this.#others.delete(member)) return;
     if (Object.is(score, this.#common)) this.#commonCount--;
   }

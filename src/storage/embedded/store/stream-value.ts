@@ -7,7 +7,10 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { IdList } from "./id-list.ts";
 import { compareIds, LOWEST_ID, type StreamId } from "./stream-id.ts";
-import { Value } from "./value.ts";
+import { itemsBytes, Value } from "./value.ts";
+
+/** The heap that an entry's object, ID and array take. */
+const ENTRY_BYTES = 250;
 
 export interface StreamEntry {
   readonly id: StreamId;
@@ -52,7 +55,9 @@ export interface StreamMark {
 }
 
 export class StreamValue extends Value {
-  readonly entries: IdList<StreamEntry> = new IdList<StreamEntry>();
+  readonly entries: IdList<StreamEntry> = new IdList(({ fields }, sign) =>
+    this.grow(sign * (itemsBytes(fields) + ENTRY_BYTES)),
+  );
   readonly groups: Map<Bytes, StreamGroup> = new Map();
   /** The highest ID ever added. */
   lastId: StreamId = LOWEST_ID;

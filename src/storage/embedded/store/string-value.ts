@@ -18,6 +18,7 @@ export class StringValue extends Value {
     super();
     this.text = text;
     this.#isPatched = isPatched;
+    this.grow(text.length);
   }
 
   get type(): "string" {

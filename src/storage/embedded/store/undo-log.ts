@@ -114,7 +114,8 @@ export class UndoLog {
     this.#released = position;
     const rest = this.#top - count;
     if (this.#top > RECORDS_KEPT_MAX * SLOTS_A_RECORD) this.#slots = this.#slots.slice(count, this.#top);
-    else if (rest > 0) this.#slots.copyWithin(0, count, this.#top);
+    // A slot that is left filled would keep a deleted value on the heap.
+    else this.#slots.copyWithin(0, count, this.#top).fill(undefined, rest, this.#top);
     this.#top = rest;
     this.#base = Math.max(0, this.#base - count);
   }

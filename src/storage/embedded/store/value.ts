@@ -1,7 +1,9 @@
 /**
  * Base class of stored values.
  *
- * Its fields come first in every subclass, so they have fixed offsets. Only the keyspace writes them.
+ * Its fields come first in every subclass, so they have fixed offsets. Only the keyspace writes them, except
+ * for `heapBytes`: a subclass reports each change of its contents to `grow`, so a store's size is known without a scan.
+ * The overheads that the subclasses add were measured on 64-bit V8, and `full-heap.long.test.ts` checks them.
  */
 
 /** The type name that `TYPE` returns. */
@@ -11,6 +13,13 @@ export type ValkeyType = "string" | "hash" | "list" | "set" | "zset" | "stream";
 export const COMPACT_ENTRIES_MAX = 128;
 export const COMPACT_BYTES_MAX = 64;
 
+/** The heap that an item of a collection takes beside its characters: a string's header, and a slot for it. */
+export const ITEM_BYTES = 40;
+
+export function itemsBytes(items: readonly string[]): number {
+  return items.reduce((bytes, item) => bytes + item.length + ITEM_BYTES, 0);
+}
+
 export abstract class Value {
   /** Increases with each new key, so serial order matches the keyspace map's insertion order. */
   serial = 0;
@@ -18,6 +27,10 @@ export abstract class Value {
   expiring = false;
   /** The last snapshot that saved this value or started before it was created. */
   savedIn = 0;
+  /** The estimated size of the contents. */
+  heapBytes = 0;
+  /** The keyspace's total, while the value is stored under a key. */
+  total: { heapBytes: number } | undefined = undefined;
 
   abstract readonly type: ValkeyType;
 
@@ -26,4 +39,10 @@ export abstract class Value {
 
   /** Returns a copy that is not attached to any key. */
   abstract copy(): Value;
+
+  /** Counts added bytes, or removed ones if negative. */
+  protected grow(bytes: number): void {
+    this.heapBytes += bytes;
+    if (this.total !== undefined) this.total.heapBytes += bytes;
+  }
 }

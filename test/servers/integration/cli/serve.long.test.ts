@@ -1,9 +1,10 @@
 /** `echomq serve` as a process: what it keeps, whom it lets in, and how it ends. */
 
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Queue } from "../../../../src/index.ts";
+import { Queue, Worker } from "../../../../src/index.ts";
 import { WireClient } from "../../../support/server/wire-client.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { ToolProcess } from "./tool-process.ts";
@@ -44,6 +45,23 @@ describe("an in-memory server", () => {
 });
 
 describe("a server with a folder", () => {
+  it("refuses new jobs when its heap is full, and lets a worker finish the others", async () => {
+    const { url } = await serve(["--file", tempFolder(), "--port", "0"], { NODE_OPTIONS: "--max-old-space-size=128" });
+    const queue = new Queue("mail", { connection: url });
+    onTestFinished(() => queue.close());
+    const fill = async () => {
+      for (;;) await queue.add("send", "x".repeat(100_000));
+    };
+    const message = expect.stringMatching(/--max-old-space-size or move to Valkey\.$/);
+    await expect(fill()).rejects.toMatchObject({ code: "out_of_memory", message });
+    expect(await queue.getProblems()).toMatchObject([{ code: "low_memory", message }]);
+    const worker = new Worker("mail", () => {}, { connection: url });
+    await once(worker, "drained");
+    await worker.close();
+    expect(await queue.count()).toBe(0);
+    expect((await queue.add("send", {})).outcome).toBe("added");
+  });
+
   it("keeps acknowledged writes after a kill", async () => {
     const folder = join(tempFolder(), "store");
     const first = await serve(["--file", folder, "--fsync", "always", "--port", "0"]);

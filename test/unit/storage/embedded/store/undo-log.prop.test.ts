@@ -70,6 +70,26 @@ const inTime = fc.array(fc.tuple(fc.constantFrom(0, 0, 1, 2), fc.oneof(anyComman
   size: "max",
 });
 
+it("a keyspace's size equals a recount after any commands, expiry and rollback", { tags: "slow" }, () => {
+  fc.assert(
+    fc.property(inTime, volatileCommands, (before, within) => {
+      const { keyspace, run } = setup();
+      for (const [ms, parts] of before) {
+        keyspace.now += ms;
+        run(parts);
+      }
+      keyspace.begin();
+      for (const parts of within) run(parts);
+      keyspace.rollBack();
+      keyspace.removeAllExpired();
+      const recount = setup().keyspace;
+      for (const [key, value] of keyspace.entries()) recount.create(key, value.copy());
+      expect(keyspace.heapBytes).toBe(recount.heapBytes);
+    }),
+    { numRuns: 500 },
+  );
+});
+
 describe("a rolled-back transition", () => {
   it("restores the expiry of a field that it overwrote", () => {
     const { keyspace, run } = setup();

@@ -1,0 +1,43 @@
+/**
+ * The `maxmemory` that the folders of one heap share.
+ *
+ * It adds up what their keyspaces have counted (store/value.ts). The heap's own figure would not do: it includes
+ * garbage, so it does not fall when jobs are deleted.
+ */
+
+import { type Bytes, compactCopy } from "../../protocol/bytes.ts";
+import type { Keyspace } from "./store/keyspace.ts";
+
+/** Below this share of the limit, and below this length, a string's form is not worth a copy. */
+const COPY_FROM_SHARE = 0.1;
+const COPY_FROM_LENGTH = 128;
+
+export class MemoryLimit {
+  readonly maxBytes: number;
+  /** The keyspaces of the open folders. */
+  readonly keyspaces: Set<Keyspace> = new Set();
+
+  constructor(maxBytes: number) {
+    this.maxBytes = maxBytes;
+  }
+
+  get usedBytes(): number {
+    let bytes = 0;
+    for (const keyspace of this.keyspaces) bytes += keyspace.heapBytes;
+    return bytes;
+  }
+
+  /**
+   * Makes a call's arguments as small as they will be counted. V8 can take two bytes for each character of ASCII text,
+   * for example if it was cut from a document with a curly quote.
+   */
+  compact(args: readonly Bytes[]): readonly Bytes[] {
+    if (this.usedBytes < this.maxBytes * COPY_FROM_SHARE) return args;
+    return args.map((text) => (text.length < COPY_FROM_LENGTH ? text : compactCopy(text)));
+  }
+
+  /** The fields of `INFO memory`. The last one tells clients which advice to give. */
+  get info(): Readonly<Record<string, number>> {
+    return { used_memory: this.usedBytes, maxmemory: this.maxBytes, echomq_heap: 1 };
+  }
+}

@@ -1,0 +1,51 @@
+/** Fills real heaps. The application stays up, and after a restart the same heap runs every job that was stored. */
+
+import { execFile } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { expect, it, vi } from "vitest";
+import { tempFolder } from "../../support/temp-folder.ts";
+
+vi.setConfig({ testTimeout: 300_000 });
+
+const CHILD = fileURLToPath(new URL("heap-child.mjs", import.meta.url));
+const MIB = 2 ** 20;
+
+async function run(heap: number, ...args: string[]) {
+  const flags = [`--max-old-space-size=${heap}`, "--expose-gc"];
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, CHILD, ...args]);
+  return { ...JSON.parse(stdout), log: stderr };
+}
+
+it.each([
+  { heap: 256, kind: "tiny", folders: 1 },
+  { heap: 256, kind: "lanes", folders: 1 },
+  { heap: 256, kind: "mixed", folders: 1 },
+  { heap: 256, kind: "ordinary", folders: 2 },
+  { heap: 512, kind: "ordinary", folders: 1 },
+])("survives $kind jobs in $folders folder(s) and a heap of $heap MB", async ({ heap, kind, folders }) => {
+  const connections = Array.from({ length: folders }, () => `file:${tempFolder()}`);
+  const filled = await run(heap, "fill", kind, ...connections);
+  expect(filled).toMatchObject({ code: "out_of_memory", maxBytes: Math.floor(0.7 * heap * MIB) });
+  // The estimate neither wastes the heap nor uses up the application's part.
+  expect(filled.heapUsed / MIB / heap).toBeGreaterThan(0.55);
+  expect(filled.heapUsed / MIB / heap).toBeLessThan(0.85);
+  expect(await run(heap, "drain", kind, ...connections)).toMatchObject({
+    completed: filled.added,
+    log: expect.stringContaining("--max-old-space-size or move to Valkey"),
+  });
+});
+
+it.each([256, 512])("trims a default history that would outgrow a heap of %i MB", async (heap) => {
+  const connection = `file:${tempFolder()}`;
+  // Each workflow stores 0.8 MB. The second run is a restart on the full folder.
+  for (const completed of [1.5 * heap, 50]) {
+    const expected = { completed, log: expect.stringContaining("HISTORY_EXPIRED") };
+    expect(await run(heap, "history", String(completed), connection)).toMatchObject(expected);
+  }
+});
+
+it("gives back the heap of deleted jobs", async () => {
+  const { heapUsed } = await run(256, "remove", "", `file:${tempFolder()}`);
+  expect(heapUsed / MIB).toBeLessThan(40);
+});

@@ -1,0 +1,81 @@
+/** Folders with a small limit, on virtual time. full-heap.long.test.ts fills real heaps. */
+
+import { expect, it, onTestFinished } from "vitest";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { QueueCore } from "../../../../src/features/queue/queue.ts";
+import { WorkerCore } from "../../../../src/features/worker/worker.ts";
+import { MemoryLimit } from "../../../../src/storage/embedded/memory-limit.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { MemoryFiles } from "./journal/memory-files.ts";
+import { openStore } from "./journal/open-store.ts";
+
+const MAX_BYTES = 100_000;
+const PAYLOAD = "x".repeat(10_000);
+const ADVICE = "raise --max-old-space-size or move to Valkey";
+
+async function openFolder(limit = new MemoryLimit(MAX_BYTES), files = new MemoryFiles()) {
+  const { engine, ports } = await openStore(files, { limit });
+  const queue = new QueueCore("mail", borrowed(engine));
+  const fill = async () => {
+    for (let n = 0; n < MAX_BYTES / PAYLOAD.length; n++) await queue.add("send", PAYLOAD);
+  };
+  return { engine, ports, files, queue, fill };
+}
+
+it("refuses new jobs when full, says what to do, and accepts them as soon as there is room", async () => {
+  const { queue, fill } = await openFolder();
+  await fill();
+  const { code, message } = await errorOf(queue.add("send", PAYLOAD));
+  expect({ code, message }).toEqual({ code: "out_of_memory", message: expect.stringContaining(ADVICE) });
+  expect(message).not.toContain("maxmemory");
+  expect(await queue.getProblems()).toMatchObject([{ code: "low_memory", message: expect.stringContaining(ADVICE) }]);
+  await queue.drain();
+  await fill();
+  expect((await queue.getOverview()).counts.pending).toBe(10);
+});
+
+it("opens a folder that is far beyond its limit, warns, and finishes its workflows", async () => {
+  const earlier = await openFolder();
+  const { id } = await earlier.queue.add("send", PAYLOAD);
+  await earlier.engine.close();
+  const { engine, ports, queue } = await openFolder(new MemoryLimit(1), earlier.files);
+  const worker = new WorkerCore(
+    "mail",
+    async ({ name }, { step }) => {
+      if (name === "label") return;
+      await step.run("render", () => PAYLOAD);
+      await step.wait("approve", { timeout: "1h" });
+      await step.call("label", { queueName: "mail", name: "label" });
+    },
+    borrowed(engine),
+  );
+  onTestFinished(() => worker.close());
+  await ports.clock.advance(1000);
+  await queue.send(id, "approve");
+  await ports.clock.advance(1000);
+  expect((await queue.getOverview()).completedTotal).toBe(2);
+  expect(JSON.stringify(ports.logger)).toContain(ADVICE);
+});
+
+it("counts the open folders of a process together", async () => {
+  const limit = new MemoryLimit(MAX_BYTES);
+  const first = await openFolder(limit);
+  await first.fill();
+  const second = await openFolder(limit);
+  expect((await errorOf(second.queue.add("send", {}))).code).toBe("out_of_memory");
+  await first.engine.close();
+  await second.fill();
+  expect(await second.queue.getMemory()).toMatchObject({ maxBytes: MAX_BYTES, isHeap: true });
+});
+
+it("does not pile up expired values while it opens", async () => {
+  const { engine, ports, files } = await openFolder();
+  for (let n = 0; n < 20; n++) {
+    await engine.command(["SET", `result-${n}`, PAYLOAD, "PX", "10"]);
+    await ports.clock.advance(20);
+  }
+  await engine.close();
+  const limit = new MemoryLimit(MAX_BYTES);
+  await openStore(files, { limit }, ports);
+  expect(limit.usedBytes).toBeLessThan(2 * PAYLOAD.length);
+});
