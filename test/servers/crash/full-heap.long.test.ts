@@ -14,12 +14,13 @@ const MIB = 2 ** 20;
 async function run(heap: number, ...args: string[]) {
   const flags = [`--max-old-space-size=${heap}`, "--expose-gc"];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, CHILD, ...args]);
-  return { ...JSON.parse(stdout), log: stderr };
+  return { ...(JSON.parse(stdout) as { added: number; heapUsed: number }), log: stderr };
 }
 
 it.each([
   { heap: 256, kind: "tiny", folders: 1 },
   { heap: 256, kind: "lanes", folders: 1 },
+  { heap: 256, kind: "large", folders: 1 },
   { heap: 256, kind: "mixed", folders: 1 },
   { heap: 256, kind: "ordinary", folders: 2 },
   { heap: 512, kind: "ordinary", folders: 1 },
@@ -28,7 +29,7 @@ it.each([
   const filled = await run(heap, "fill", kind, ...connections);
   expect(filled).toMatchObject({ code: "out_of_memory", maxBytes: Math.floor(0.7 * heap * MIB) });
   // The estimate neither wastes the heap nor uses up the application's part.
-  expect(filled.heapUsed / MIB / heap).toBeGreaterThan(0.55);
+  expect(filled.heapUsed / MIB / heap).toBeGreaterThan(0.5);
   expect(filled.heapUsed / MIB / heap).toBeLessThan(0.85);
   expect(await run(heap, "drain", kind, ...connections)).toMatchObject({
     completed: filled.added,

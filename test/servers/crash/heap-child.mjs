@@ -12,6 +12,8 @@ const text = (length) => DOCUMENT.slice(1, 1 + length);
 const JOBS = {
   tiny: (n) => ({ data: { n } }),
   ordinary: (n) => ({ data: { n, html: text(5000) } }),
+  // Two of these leave a third of a page of the heap unused.
+  large: () => ({ data: { html: text(88_000) } }),
   mixed: (n) => ({ data: { html: text(n % 200 === 0 ? 900_000 : 10) } }),
   lanes: (n) => ({ data: { n }, opts: { lane: `tenant-${n}`, jobId: `order-${n}` } }),
 };

@@ -9,6 +9,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument } from "../../../transition/server.ts";
 import { FieldNames, ROW_NAMES } from "./field-names.ts";
+import { itemBytes } from "./item-bytes.ts";
 import { COMPACT_BYTES_MAX, COMPACT_ENTRIES_MAX, Value } from "./value.ts";
 
 /** Maximum fields for linear search. A core job hash has at most 22. */
@@ -20,8 +21,8 @@ const INNER_VALUES = 4;
 /** Growth step of the overflow array. */
 const OUTER_STEP = 4;
 
-/** The heap that a field takes beside its characters, and what a job hash saves by sharing its names and its state. */
-const FIELD_BYTES = 68;
+/** The heap that a field's name takes beside its characters, and what a job hash saves by sharing names. */
+const FIELD_BYTES = 28;
 const SHARED_BYTES = 220;
 
 const NOTHING: (Bytes | undefined)[] = [];
@@ -241,7 +242,7 @@ export class HashValue extends Value {
 }
 
 function fieldBytes(field: Bytes, value: Bytes | undefined): number {
-  return value === undefined ? 0 : field.length + value.length + FIELD_BYTES;
+  return value === undefined ? 0 : field.length + itemBytes(value) + FIELD_BYTES;
 }
 
 function textOf(argument: Argument): Bytes {

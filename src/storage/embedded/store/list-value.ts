@@ -8,7 +8,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { ITEM_BYTES, itemsBytes, Value } from "./value.ts";
+import { itemBytes, totalBytes } from "./item-bytes.ts";
+import { Value } from "./value.ts";
 
 const SLOTS_MIN = 8;
 
@@ -52,12 +53,12 @@ export class ListValue extends Value {
 
   /** Replaces the item at `index`, which must be in range. */
   setAt(index: number, item: Bytes): void {
-    this.grow(item.length - (this.at(index) as Bytes).length);
+    this.grow(itemBytes(item) - itemBytes(this.at(index) as Bytes));
     this.#slots[(this.#start + index) & (this.#slots.length - 1)] = item;
   }
 
   pushHead(item: Bytes): void {
-    this.grow(item.length + ITEM_BYTES);
+    this.grow(itemBytes(item));
     if (this.#length === this.#slots.length) this.#resize(this.#slots.length * 2);
     this.#start = (this.#start - 1) & (this.#slots.length - 1);
     this.#slots[this.#start] = item;
@@ -65,7 +66,7 @@ export class ListValue extends Value {
   }
 
   pushTail(item: Bytes): void {
-    this.grow(item.length + ITEM_BYTES);
+    this.grow(itemBytes(item));
     if (this.#length === this.#slots.length) this.#resize(this.#slots.length * 2);
     this.#slots[(this.#start + this.#length) & (this.#slots.length - 1)] = item;
     this.#length++;
@@ -77,7 +78,7 @@ export class ListValue extends Value {
     this.#slots[this.#start] = "";
     this.#start = (this.#start + 1) & (this.#slots.length - 1);
     this.#length--;
-    this.grow(-item.length - ITEM_BYTES);
+    this.grow(-itemBytes(item));
     this.#shrink();
     return item;
   }
@@ -88,7 +89,7 @@ export class ListValue extends Value {
     const item = this.#slots[slot] as Bytes;
     this.#slots[slot] = "";
     this.#length--;
-    this.grow(-item.length - ITEM_BYTES);
+    this.grow(-itemBytes(item));
     this.#shrink();
     return item;
   }
@@ -144,7 +145,7 @@ export class ListValue extends Value {
 
   /** Replaces all items. */
   assign(items: readonly Bytes[]): void {
-    this.grow(itemsBytes(items) - this.heapBytes);
+    this.grow(totalBytes(items) - this.heapBytes);
     let slots = SLOTS_MIN;
     while (slots < items.length) slots *= 2;
     this.#slots = new Array<Bytes>(slots).fill("");

@@ -4,7 +4,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { COMPACT_BYTES_MAX, COMPACT_ENTRIES_MAX, ITEM_BYTES, itemsBytes, Value } from "./value.ts";
+import { itemBytes, totalBytes } from "./item-bytes.ts";
+import { COMPACT_BYTES_MAX, COMPACT_ENTRIES_MAX, Value } from "./value.ts";
 import { type Whole, wholeOf } from "./whole.ts";
 
 type SetEncoding = "intset" | "listpack" | "hashtable";
@@ -20,7 +21,7 @@ export class SetValue extends Value {
   constructor(expected = 1, members: Iterable<Bytes> = []) {
     super();
     this.#members = new Set(members);
-    this.grow(itemsBytes([...this.#members]));
+    this.grow(totalBytes([...this.#members]));
     if (expected > INTEGERS_MAX) this.#encoding = "hashtable";
   }
 
@@ -51,14 +52,14 @@ export class SetValue extends Value {
     const size = this.#members.size;
     this.#members.add(member);
     if (this.#members.size === size) return false;
-    this.grow(member.length + ITEM_BYTES);
+    this.grow(itemBytes(member));
     if (this.#encoding !== "hashtable") this.#widen(member);
     return true;
   }
 
   /** Returns whether the member existed. */
   delete(member: Bytes): boolean {
-    if (this.#members.has(member)) this.grow(-member.length - ITEM_BYTES);
+    if (this.#members.has(member)) this.grow(-itemBytes(member));
     return this.#members.delete(member);
   }
 

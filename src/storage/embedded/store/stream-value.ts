@@ -6,8 +6,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { IdList } from "./id-list.ts";
+import { totalBytes } from "./item-bytes.ts";
 import { compareIds, LOWEST_ID, type StreamId } from "./stream-id.ts";
-import { itemsBytes, Value } from "./value.ts";
+import { Value } from "./value.ts";
 
 /** The heap that an entry's object, ID and array take. */
 const ENTRY_BYTES = 250;
@@ -56,7 +57,7 @@ export interface StreamMark {
 
 export class StreamValue extends Value {
   readonly entries: IdList<StreamEntry> = new IdList(({ fields }, sign) =>
-    this.grow(sign * (itemsBytes(fields) + ENTRY_BYTES)),
+    this.grow(sign * (totalBytes(fields) + ENTRY_BYTES)),
   );
   readonly groups: Map<Bytes, StreamGroup> = new Map();
   /** The highest ID ever added. */

@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { itemBytes } from "./item-bytes.ts";
 import { Value } from "./value.ts";
 import { wholeOf } from "./whole.ts";
 
@@ -18,7 +19,7 @@ export class StringValue extends Value {
     super();
     this.text = text;
     this.#isPatched = isPatched;
-    this.grow(text.length);
+    this.grow(itemBytes(text));
   }
 
   get type(): "string" {

@@ -13,13 +13,6 @@ export type ValkeyType = "string" | "hash" | "list" | "set" | "zset" | "stream";
 export const COMPACT_ENTRIES_MAX = 128;
 export const COMPACT_BYTES_MAX = 64;
 
-/** The heap that an item of a collection takes beside its characters: a string's header, and a slot for it. */
-export const ITEM_BYTES = 40;
-
-export function itemsBytes(items: readonly string[]): number {
-  return items.reduce((bytes, item) => bytes + item.length + ITEM_BYTES, 0);
-}
-
 export abstract class Value {
   /** Increases with each new key, so serial order matches the keyspace map's insertion order. */
   serial = 0;

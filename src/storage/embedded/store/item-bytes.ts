@@ -1,0 +1,19 @@
+/** Estimates the heap that stored strings take on 64-bit V8. */
+
+/** A string's header, and the slot that refers to it. */
+const OVERHEAD_BYTES = 40;
+
+/** The room in a page of the heap, and the size above which a string gets its own memory instead. */
+const PAGE_BYTES = 257_000;
+const PAGED_BYTES_MAX = 2 ** 17;
+
+/** A string cannot span pages. Only two of 90 KB fit into one, so each takes half of it. */
+export function itemBytes(item: string): number {
+  const bytes = item.length + OVERHEAD_BYTES;
+  if (bytes < PAGE_BYTES / 100 || item.length > PAGED_BYTES_MAX) return bytes;
+  return Math.floor(PAGE_BYTES / Math.floor(PAGE_BYTES / bytes));
+}
+
+export function totalBytes(items: readonly string[]): number {
+  return items.reduce((bytes, item) => bytes + itemBytes(item), 0);
+}
