@@ -81,7 +81,10 @@ export const STORES = {
         const settings = { concurrency: CONCURRENCY, pollIntervalMs: 10, timeoutSecs: 600 };
         const runner = new Runner(queue, { run: (job) => handle(job.data) }, settings);
         const running = runner.run();
-        return () => Promise.all([runner.stop(), running]);
+        return () => {
+          runner.stop();
+          return running;
+        };
       },
       close: () => db.close(),
     };

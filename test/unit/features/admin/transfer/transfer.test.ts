@@ -354,7 +354,9 @@ describe("an export of changing queues", () => {
       const change = () => mail.add("c", 1);
       expect(await errorOf(() => exportedWith(source, change, { running }))).toMatchObject({
         code: "queue_changed",
-        message: expect.stringMatching(/has workflows or flows.*Stop all producers and workers.*snapshot\.$/),
+        message: expect.stringMatching(
+          /has workflows or flows.*Stop all producers and workers.*snapshot.*--url file:FOLDER/,
+        ),
       });
     },
   );
