@@ -5,6 +5,7 @@
  * final failure, the error names the record to resume from.
  */
 
+import { isSilence, isUncertain } from "../../core/engine/connection-errors.ts";
 import type { JobOptions } from "../../features/job/job-options.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -71,6 +72,8 @@ interface UnconfirmedRecord extends JobRecord {
 
 async function addSlice(slice: readonly JobRecord[], bulk: BulkAddOptions): Promise<void> {
   let open: readonly UnconfirmedRecord[] = slice;
+  // If the repeats of a call cannot be sent, their error would hide that the call itself may have run.
+  let uncertain: unknown;
   for (let retries = 0; ; retries++) {
     try {
       await bulk.queue.addBulk(
@@ -86,8 +89,9 @@ async function addSlice(slice: readonly JobRecord[], bulk: BulkAddOptions): Prom
       return bulk.onAdded(slice.length);
     } catch (error) {
       if (isEchoMQError(error)) open = unconfirmedOf(open, error.details);
+      if (isUncertain(error)) uncertain = error;
       if (!isEchoMQError(error) || !error.retryable || retries === RETRIES_MAX || bulk.signal.aborted) {
-        throw stoppedAt(open, error);
+        throw stoppedAt(open, isSilence(error) ? (uncertain ?? error) : error);
       }
       await bulk.host.wait(RETRY_DELAY_MS, bulk.signal);
     }

@@ -17,14 +17,15 @@ interface Item {
  * A queue that stores the jobs but loses its first `losses` replies, with an error of `code`. In each such bulk, the
  * first `answered` jobs are confirmed, and finish before any retry.
  */
-function setup(options: { losses?: number; code?: ErrorCode; count?: number; answered?: number } = {}) {
-  const { code = "disconnected", count = 2500, answered = 0 } = options;
+function setup(options: { losses?: number; code?: ErrorCode; count?: number; answered?: number; sends?: number } = {}) {
+  const { code = "disconnected", count = 2500, answered = 0, sends = 1000 } = options;
   const stored = new Map<string, unknown>();
   const state = { losses: options.losses ?? 0, added: 0, mints: 0, calls: 0, runs: [] as unknown[] };
   const queue = {
     addBulk(items: readonly Item[]) {
       state.calls++;
       const ids = items.map(({ opts }) => opts.id ?? `id ${state.mints++}`);
+      if (state.calls > sends) throw new EchoMQError(code, "not sent", { details: { sent: false } });
       ids.forEach((id, at) => stored.set(id, Number(String(items[at]?.data))));
       if (state.losses-- > 0) {
         for (const id of ids.slice(0, answered)) {
@@ -77,6 +78,10 @@ describe("bulkAdd", () => {
     const failure = { code: "disconnected", message: expect.stringContaining("--from-line 1.") };
     await expect(run()).rejects.toMatchObject(failure);
     expect(state).toMatchObject({ added: 0, calls: 6 });
+  });
+
+  it("reports the lost reply, and not that its repeats could not be sent", async () => {
+    await expect(setup({ losses: 1, sends: 1 }).run()).rejects.toThrow("were: lost");
   });
 
   it("does not repeat what would fail again", async () => {
