@@ -136,7 +136,7 @@ function warningsOf({ evictionPolicy, role }: ServerDetails): string[] {
 
 function pingText(report: PingReport, out: Output): string {
   const { url, kind, version, role, fence, latencyMs, evictionPolicy, warnings } = report;
-  const unknown = "unknown (permission denied)";
+  const unknown = url.startsWith("file:") ? "none (file storage)" : "unknown (permission denied)";
   const mark = fence.found === null ? "not set" : printable(fence.found);
   const fit = fence.isPassable ? "" : paint(out, "bad", `  but this package uses ${fence.speaks}: see echomq fence`);
   const rows = [

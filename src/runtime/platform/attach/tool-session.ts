@@ -40,6 +40,8 @@ export class ToolSession {
   #callCount = 0;
   #eventBytes = 0;
   #unreadMs = 0;
+  /** Whether reading has stopped until the tool catches up. */
+  #isHeldBack = false;
   #isEnding = false;
 
   constructor(engine: Engine, layer: FileLayer, socket: Socket) {
@@ -67,8 +69,9 @@ export class ToolSession {
 
   #read(): void {
     try {
-      while (this.#callCount < CALLS_MAX && !this.#isEnding && !this.#socket.destroyed) {
-        const request = this.#nextRequest();
+      while (!this.#isEnding && !this.#socket.destroyed) {
+        this.#isHeldBack = this.#callCount >= CALLS_MAX || this.#socket.writableLength > 0;
+        const request = this.#isHeldBack ? undefined : this.#nextRequest();
         if (request === undefined) return;
         if (!isRequest(request)) return void this.#socket.destroy();
         this.#callCount++;
@@ -84,8 +87,6 @@ export class ToolSession {
     await this.#send(message).catch(async (error: unknown) => await this.#send(errorMessage(error)));
     this.#callCount--;
     if (this.#isEnding) this.end();
-    // The application gets a turn of the event loop between batches.
-    else if (this.#callCount === CALLS_MAX - 1) this.#engine.ports.later(() => this.#read());
   }
 
   async #run(request: ToolRequest): Promise<Reply> {
@@ -134,6 +135,9 @@ export class ToolSession {
       if (this.#isEnding) this.end();
     });
     this.#unreadMs = 0;
+    // The application gets a turn of the event loop between batches.
+    if (this.#isHeldBack) this.#engine.ports.later(() => this.#read());
+    this.#isHeldBack = false;
   }
 }
 

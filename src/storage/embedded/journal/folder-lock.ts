@@ -278,8 +278,8 @@ function lockText(owner: Owner, shown: { readonly beats: number; readonly uptime
 
 function ownerOf(text: string | undefined): SeenOwner | undefined {
   try {
-    const value: unknown = JSON.parse(text ?? "");
-    return typeof value === "object" && value !== null && "token" in value ? (value as SeenOwner) : undefined;
+    const owner = JSON.parse(text ?? "") as SeenOwner;
+    return "token" in owner ? { ...owner, space: typeof owner.space === "string" ? owner.space : "" } : undefined;
   } catch {
     return undefined;
   }
