@@ -6,6 +6,7 @@ import { isNameHandled, type WorkerInfo } from "../../features/admin/worker-regi
 import { bytesReply, listOf, numberReply } from "../../features/command/command-reply.ts";
 import { readEach, readFields } from "../../features/command/job-place.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
+import { readCooldowns } from "../../features/rate-limit/back-off.ts";
 import { countRetryingJobs } from "../../features/search/retrying-jobs.ts";
 import { type AttemptCount, readAttempts } from "../../features/stats/recent-attempts.ts";
 import type { QueueOverview } from "../../index.ts";
@@ -34,6 +35,8 @@ export interface QueueTrouble {
   readonly dueCount: number;
   /** Names of waiting jobs for which no live worker has a handler. */
   readonly unhandledNames: readonly string[];
+  /** A `RateLimitError` keeps its workers from starting the pending jobs. */
+  readonly isRateLimited: boolean;
 }
 
 interface KnownQueue {
@@ -51,10 +54,11 @@ export async function readTrouble(
 ): Promise<QueueTrouble> {
   const { name, counts, liveWorkers, now } = queue;
   const isStranded = counts.scheduled > 0 && liveWorkers.every(({ isPaused }) => isPaused);
-  const [retryingCount, due, unhandledNames] = await Promise.all([
+  const [retryingCount, due, unhandledNames, [cooldown]] = await Promise.all([
     counts.scheduled + counts.pending > 0 ? countRetryingJobs(engine, name) : 0,
     isStranded ? engine.command(["ZCOUNT", new QueueKeys(name).schedule, "-inf", String(Math.floor(now))]) : 0,
     readUnhandledNames(engine, queue),
+    counts.pending > 0 && liveWorkers.length > 0 ? readCooldowns(engine, name, []) : [],
   ]);
   const isWorkedOn = liveWorkers.length + retryingCount + counts.active > 0;
   const minutes = Array.from({ length: isWorkedOn ? RECENT_MINUTES : 0 }, (_, at) => Math.floor(now / MINUTE_MS) - at);
@@ -62,8 +66,8 @@ export async function readTrouble(
     const isFinal = last !== undefined && (minute + 1) * MINUTE_MS + SETTLED_MS <= last.readAt;
     return [minute, (isFinal && last.attempts.get(minute)) || (await readAttempts(engine, name, minute))] as const;
   });
-  const dueCount = numberReply(due);
-  return { readAt: now, retryingCount, attempts: new Map(await Promise.all(attempts)), dueCount, unhandledNames };
+  const waits = { dueCount: numberReply(due), unhandledNames, isRateLimited: cooldown?.isBackOff === true };
+  return { readAt: now, retryingCount, attempts: new Map(await Promise.all(attempts)), ...waits };
 }
 
 /**

@@ -13,7 +13,7 @@ import { AddJobForm } from "./job-forms.tsx";
 import { Jobs } from "./jobs.tsx";
 import { Lanes } from "./lanes.tsx";
 import { Metrics } from "./metrics.tsx";
-import { ConcernBadge } from "./overview.tsx";
+import { StatusBadge } from "./overview.tsx";
 import { Schedulers } from "./schedulers.tsx";
 import { Workers } from "./workers.tsx";
 
@@ -47,7 +47,7 @@ export function QueuePage({ queue, tab }: { queue: string; tab: string }) {
   return (
     <>
       <Heading title={queue} tools={tools}>
-        {data && <ConcernBadge {...data} concern={data.isPaused ? "paused" : data.concern} />}
+        {data && <StatusBadge {...data} />}
       </Heading>
       <nav class="tabs" aria-label="Queue views">
         {TABS.map(([view, label, content]) => (

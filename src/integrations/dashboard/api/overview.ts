@@ -37,6 +37,9 @@ const CONCERNS = [
   "none",
 ] as const;
 
+/** What the pages show of a queue without problems. For the other concerns, its problems are the only verdict. */
+const CONDITIONS = ["paused", "rate-limited", "backlog", "server-full", "low-memory", "none"] as const;
+
 /** Memory concerns every queue of a server, so the overview reports it once instead of in an alert for each. */
 const WITHOUT_ALERT: readonly string[] = ["server-full", "low-memory", "none"];
 
@@ -118,6 +121,7 @@ export function summaryOf(sample: QueueSample, now: number) {
     retrying: counts.retrying > recentCompleted * RETRYING_SHARE,
     backlog: !isPaused && counts.pending > Math.max(100, recentCompleted + recentDead),
     paused: isPaused,
+    "rate-limited": sample.trouble.isRateLimited,
     "server-full": usedShare(sample.memory) >= 1,
     "low-memory": isMemoryLow(sample.memory),
     none: true,
@@ -139,6 +143,7 @@ export function summaryOf(sample: QueueSample, now: number) {
     problems: sample.health?.problems ?? [],
     isChecking: sample.health === undefined,
     concern: CONCERNS.find((concern) => applies[concern]) ?? "none",
+    condition: CONDITIONS.find((condition) => applies[condition]) ?? "none",
   };
 }
 

@@ -133,7 +133,7 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       own(new Worker("idle", async () => {}, { connection }));
       const all = { queue: "" };
       for (const [view, params, text] of [
-        ["overview", all, "no worker is running"],
+        ["overview", all, "Needs attention"],
         ["jobs", { state: "dead" }, `Error: ${HOSTILE}`],
         ["jobs", { ...all, state: "dead" }, `Error: ${HOSTILE}`],
         ["job", { id }, `logged ${HOSTILE}`],
@@ -257,7 +257,7 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       await eventually(async () => (await rows()).sort()).toEqual(["flow", "mail"]);
       await expectAccessible(page);
       await open("overview", { queue: "" });
-      await page.locator("a .notice").click();
+      await page.locator(".stats a", { hasText: "Retrying" }).click();
       await see(`Error: down ${HOSTILE}`.slice(0, 20));
       await expectAccessible(page);
       isDown = false;

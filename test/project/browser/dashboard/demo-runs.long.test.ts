@@ -44,6 +44,19 @@ describe.skipIf(whyNoChromium())(withReason("the demo's runs", whyNoChromium()),
     return { ...run, page, see, press, check };
   }
 
+  it("starts on a screen with its problems, its first queues and a link to a run", async () => {
+    const page = await newPage();
+    await page.setViewportSize({ width: 1400, height: 900 });
+    await page.goto(url);
+    const link = page.getByRole("link", { name: "Open the run, meetings" });
+    for (const part of [link, page.locator("tbody tr").nth(1)]) {
+      const { y, height } = (await part.boundingBox())!;
+      expect(y + height).toBeLessThanOrEqual(900);
+    }
+    await link.click();
+    await runControls(page).row("publish").waitFor();
+  });
+
   it("shows a fan-out, a child, a long approval, the commit and an added job", async () => {
     const { page, row, press, see, check } = await open("all-hands");
     await row("encode").waitFor();

@@ -1,6 +1,6 @@
 /** The overview's list of problems. The incidents are staged on virtual time. */
 
-import { defineQueue } from "echomq";
+import { defineQueue, RateLimitError } from "echomq";
 import { createDashboard } from "echomq/dashboard";
 import { createTestWorld } from "echomq/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -48,9 +48,12 @@ describe.skipIf(whyNoChromium())(withReason("the overview", whyNoChromium()), ()
     await page.goto(url);
     await see("Needs attention");
     const problems = [...(await world.queue("billing").getProblems()), ...(await orders.getProblems())];
-    expect(await page.locator(".problems .muted").allTextContents()).toEqual(
+    expect(await page.locator(".problem p").allTextContents()).toEqual(
       problems.map(({ message }) => message.replaceAll("`", "")),
     );
+    expect(await page.locator(".problem code:visible").count()).toBe(0);
+    await page.locator("summary", { hasText: "An error blocks 1 workflow." }).click();
+    await see(`echomq explain orders ${id}`);
     await expectAccessible(page, SCREENS);
     for (const [name, target] of [
       ["billing: No workers", "#/workers?queue=billing"],
@@ -62,12 +65,27 @@ describe.skipIf(whyNoChromium())(withReason("the overview", whyNoChromium()), ()
     await see("HTTP 503");
   });
 
-  it("says that there are no problems, and still shows at once that a job has no worker", async () => {
+  it("folds a long list of problems, and does not call a queue that a 429 has stopped a backlog", async () => {
     const { world, page, url, see } = await setup();
+    for (let at = 0; at < 8; at++) await world.queue(`idle-${at}`).add("job", {});
+    await world.queue("texts").addBulk(Array.from({ length: 101 }, () => ({ name: "summarize", data: {} })));
+    world.worker("texts", () => Promise.reject(new RateLimitError("1h")));
+    await world.clock.advance("11m");
+    await page.goto(url);
+    await see("2 more");
+    expect(await page.locator(".problem:visible").count()).toBe(6);
+    await page.getByRole("row", { name: /texts Rate-limited/ }).waitFor();
+  });
+
+  it("gives no second verdict on a missing worker that is not a problem yet", async () => {
+    const { world, page, url } = await setup();
     await world.queue("mail").add("welcome", {});
     await page.goto(url);
     await page.getByRole("heading", { name: "Overview" }).locator("..").getByText("No problems").waitFor();
-    await see("1 job waiting, and no worker is running");
+    await page
+      .getByRole("row", { name: /mail No problems/ })
+      .locator(".bad", { hasText: "0" })
+      .waitFor();
     await page.getByRole("row", { name: /reminders No problems/ }).waitFor();
     await expectAccessible(page, SCREENS);
   });

@@ -66,6 +66,16 @@ it.each<[string, Record<string, unknown>]>([
   expect(summaryOf(sampleOf("q", facts), NOW).concern).toBe(concern);
 });
 
+it.each<[string, Record<string, unknown>]>([
+  ["none", { workers: [], counts: { pending: 1 } }],
+  ["none", dying(1, { failed: 1 })],
+  ["paused", { ...dying(1, { failed: 1 }), isPaused: true }],
+  ["backlog", { counts: { pending: 101 }, trouble: { retryingCount: 6 } }],
+  ["rate-limited", { counts: { pending: 101 }, trouble: { isRateLimited: true } }],
+])("the condition, which leaves out what problems cover, is %s for %j", (condition, facts) => {
+  expect(summaryOf(sampleOf("q", facts), NOW).condition).toBe(condition);
+});
+
 describe("the overview", () => {
   function read(samples: QueueSample[], input = {}, state = {}) {
     const sampler = {
