@@ -9,18 +9,19 @@ const JOBS = Array.from({ length: 20 }, () => ({ name: "job", data: {} }));
 
 /** Returns the figure by its baseline key. */
 export async function overviewCosts(url) {
-  const connection = connect({ url, commandTimeoutMs: 120_000 });
-  const directory = new QueueDirectory(connection, { authorize: () => true });
+  const lease = connect({ url, commandTimeoutMs: 120_000 });
+  const { engine } = lease;
+  const directory = new QueueDirectory(engine, { authorize: () => true });
   // On the dashboard's own connection, so that it is not overtaken by the checks that follow the totals.
   const processed = async () =>
-    Number(/total_commands_processed:(\d+)/.exec(await connection.command(["INFO", "stats"]))[1]);
+    Number(/total_commands_processed:(\d+)/.exec(await engine.command(["INFO", "stats"]))[1]);
   try {
     for (let at = 0; at < QUEUES; at++) {
-      const queue = new Queue(`queue-${at}`, { connection });
+      const queue = new Queue(`queue-${at}`, { connection: engine });
       await queue.addBulk(JOBS);
       await queue.close();
     }
-    const sampler = new Sampler(connection, directory);
+    const sampler = new Sampler(engine, directory);
     const before = await processed();
     await sampler.refresh("all");
     const pending = [...sampler.samples.values()].reduce((sum, { counts }) => sum + counts.pending, 0);
@@ -28,6 +29,6 @@ export async function overviewCosts(url) {
     return { "dashboard, totals of 1,000 queues: commands": (await processed()) - before };
   } finally {
     await directory.close();
-    await connection.close();
+    await lease.release();
   }
 }

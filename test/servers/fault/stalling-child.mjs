@@ -1,4 +1,6 @@
-/** Applications that block their event loop: `stalling-child.mjs PROGRAM URL QUEUE [ARGUMENT]`. Each line is an event. */
+/**
+ * Applications that block their event loop: `stalling-child.mjs PROGRAM URL QUEUE [ARGUMENT]`. Each line is an event.
+ */
 
 import { subscribe } from "node:diagnostics_channel";
 import { readFileSync, writeSync } from "node:fs";

@@ -115,6 +115,24 @@ describe(`beside release ${LATEST_RELEASE}`, () => {
       .toMatchObject({ name: "Declined", message: "No funds", code: 402 });
   });
 
+  it.for(["Lua", "the new module", "the new serve"] as const)(
+    "on %s, an old client reads how the last job with a jobId ended",
+    async (server, { skip }) => {
+      skip(hasNoModule && server.endsWith("module"), whyNoNative());
+      const connection = (await SERVERS[server]()).url;
+      const queue = closing(new old.api.Queue("files", { connection }));
+      const handlers = { succeed: () => "old.pdf", fail: () => Promise.reject(new Error("No file")) };
+      closing(new current.api.Worker("files", handlers, { connection })).on("failed", () => {});
+      const opts = { jobId: "report", keepResult: "1h", removeOnFail: true, attempts: 1 } as const;
+      await queue.addAndWait("succeed", {}, { opts });
+      await expect(queue.addAndWait("fail", {}, { opts })).rejects.toThrow("No file");
+      await expect(queue.result("report")).rejects.toMatchObject({ code: "job_failed" });
+      await queue.add("succeed", {}, { ...opts, delay: "1h" });
+      await closing(new current.api.Queue("files", { connection })).remove("report");
+      await expect(queue.result("report")).rejects.toMatchObject({ code: "job_removed" });
+    },
+  );
+
   describe("old and new clients share a queue", () => {
     it.for([
       ["Lua", "auto"],
