@@ -38,6 +38,8 @@ const FIGURES = {
   "Disk, MB": ({ diskBytes }) => diskBytes / 1e6,
 };
 
+const shown = (figure) => (figure < 10 ? figure.toFixed(1) : whole(figure));
+
 const node = nodeProgram(NODE_VERSION);
 const root = mkdtempSync(join(tmpdir(), "echomq-bench-"));
 
@@ -77,7 +79,7 @@ try {
     for (const jobs of BACKLOGS) {
       const stores = names.map((name) => fill(name, jobs));
       for (const rounds of await takeTurns(stores, runOnCopy, ROUNDS)) {
-        const medians = Object.values(FIGURES).map((figure) => whole(median(rounds.map(figure))));
+        const medians = Object.values(FIGURES).map((figure) => shown(median(rounds.map(figure))));
         rows.push([whole(jobs), rounds[0].name, ...medians]);
       }
     }
