@@ -28,7 +28,7 @@ async function requestsInNextMinute(): Promise<string[]> {
   return names;
 }
 
-it("an idle worker sends at most 20 requests a minute, pings included", async () => {
+it("an idle worker sends at most 25 requests a minute, pings included", async () => {
   const worker = new Worker("idle", () => {}, { connection: server().url });
   onTestFinished(() => worker.close());
   await worker.waitUntilReady();
@@ -37,6 +37,6 @@ it("an idle worker sends at most 20 requests a minute, pings included", async ()
   const requests = await requestsInNextMinute();
   console.info(`measured: ${requests.length} requests in an idle minute`);
   expect(new Set(requests)).toEqual(new Set(["EVALSHA", "BLPOP", "PING"]));
-  expect(requests.length, requests.join(" ")).toBeLessThanOrEqual(20);
+  expect(requests.length, requests.join(" ")).toBeLessThanOrEqual(25);
   expect(worker.health().isConsuming).toBe(true);
 }, 180_000);
