@@ -61,8 +61,8 @@ export function stallingProcess(world: TestPorts = createTestPorts(), processNam
       isDead = true;
       return new Promise<never>(() => {});
     },
-    /** Its view of a shared store, whose replies take 1 ms. */
-    connect: (store: Engine): Engine => {
+    /** Its view of a shared store, whose replies take 1 ms. `onAct` can delay a command or make it fail. */
+    connect: (store: Engine, onAct: (command: string) => Promise<void> | undefined = () => undefined): Engine => {
       const send = async <Value>(call: () => Promise<Value>) => {
         if (isDead) await new Promise(() => {});
         try {
@@ -78,7 +78,7 @@ export function stallingProcess(world: TestPorts = createTestPorts(), processNam
         ports,
         ready: () => store.ready(),
         onState: () => () => {},
-        act: (...args) => send(() => store.act(...args)),
+        act: (...args) => send(() => onAct(args[0])?.then(() => store.act(...args)) ?? store.act(...args)),
         command: (parts) => send(() => store.command(parts)),
         subscribe: (channel, onMessage) => store.subscribe(channel, gate("input", onMessage)),
         listenForWake: (key, to) =>

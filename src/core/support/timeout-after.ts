@@ -13,16 +13,27 @@ import { within } from "./with-deadline.ts";
 /** The process can stall again during an extension. The limit stops a handler that keeps causing stalls itself. */
 const EXTENSIONS_MAX = 3;
 
+/** The lateness from which a stall is worth naming in an error, in ms. */
+const NOTE_MS_MIN = 1000;
+
 const BACKGROUND = { background: true };
 
 /**
  * Like `clock.after`, but if the middle or the end of the wait falls into a stall, it waits again for as long as it was
  * late, up to half of `ms`. Checking the middle catches a long stall that ends just before the timeout.
+ *
+ * @param expire receives a clause for its error message, which is empty unless there was a long stall.
  */
-export function timeoutAfter(clock: Clock, ms: number, expire: () => void, options?: { background: boolean }): Timer {
-  if (!canStall(clock)) return clock.after(ms, expire, options);
+export function timeoutAfter(
+  clock: Clock,
+  ms: number,
+  expire: (stallNote: string) => void,
+  options?: { background: boolean },
+): Timer {
+  if (!canStall(clock)) return clock.after(ms, () => expire(""), options);
   let middle: Timer;
   let end: Timer;
+  let stallNote = "";
   function wait(waitMs: number, extensionsLeft: number): void {
     const halfMs = Math.floor(waitMs / 2);
     const startedAt = timerTime(clock);
@@ -32,7 +43,8 @@ export function timeoutAfter(clock: Clock, ms: number, expire: () => void, optio
     }
     function checkEnd(): void {
       const lateMs = Math.max(middleLateMs, timerTime(clock) - startedAt - waitMs);
-      if (lateMs < 1 || extensionsLeft === 0) expire();
+      if (lateMs >= NOTE_MS_MIN) stallNote = ", during which the event loop was blocked";
+      if (lateMs < 1 || extensionsLeft === 0) expire(stallNote);
       else wait(Math.ceil(Math.min(lateMs, ms / 2)), extensionsLeft - 1);
     }
     middle = clock.after(halfMs, checkMiddle, BACKGROUND);

@@ -15,8 +15,8 @@ export type SocketRole = "command" | "blocking" | "stream" | "subscriber";
 export interface Session {
   /** Writes a call immediately. Returns false if nothing could be sent; the call cannot be reused. */
   send(call: Call): boolean;
-  /** Whether a call of this protocol command must not be sent yet. If so, `resume` is called when it may be. */
-  holds?(command: string | undefined, resume: () => void): boolean;
+  /** Whether a call must not be sent yet. If so, `resume` is called when it may be. */
+  holds?(resume: () => void): boolean;
   /** The server's `host:port`, once it is known. */
   readonly address?: string | undefined;
   /** Client time of the last reply to a call or wait. Its receiver sets this, which saves the link a `PING`. */

@@ -58,7 +58,9 @@ export class CrashSuspects {
 
   /** Whether the worker must not claim more jobs now. */
   get blocksClaims(): boolean {
-    return this.#current === undefined ? this.#waiting.size + this.#held.size > 0 : !this.#isLongRunning(this.#current);
+    if (this.#current !== undefined) return !this.#isLongRunning(this.#current);
+    // Behind the suspects of many other queues, this one would stand still for minutes.
+    return !this.isEmpty && !this.#turns.isOverdue;
   }
 
   /** Whether a job must run alone. Jobs without a local handler are exempt, because they are only requeued. */
@@ -73,7 +75,10 @@ export class CrashSuspects {
 
   /** Resolves when a running attempt has the worker to itself, or has been aborted. */
   hold(attempt: Attempt): Promise<void> {
-    if (attempt === this.#current) this.#current = undefined;
+    if (attempt === this.#current) {
+      this.#current = undefined;
+      this.#turns.leave();
+    }
     return new Promise((resolve) => this.#held.set(attempt, [...(this.#held.get(attempt) ?? []), resolve]));
   }
 
@@ -92,7 +97,8 @@ export class CrashSuspects {
     this.#releasedAt = undefined;
     for (const attempt of this.#waiting) if (attempt.phase !== "buffered") this.#waiting.delete(attempt);
     if (this.isEmpty) this.#turns.leave();
-    for (const other of this.#options.leased) {
+    // Jobs that were claimed during a long wait for a turn must not use it up. They have crashes to spare.
+    for (const other of this.#turns.hasAsked ? [] : this.#options.leased) {
       if (!this.#waiting.has(other) && !this.#held.has(other) && !this.#isLongRunning(other)) return undefined;
     }
     if (this.isEmpty || !this.#turns.take()) return undefined;

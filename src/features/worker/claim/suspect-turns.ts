@@ -18,6 +18,7 @@ export class SuspectTurns {
   readonly #onTurn: () => void;
   readonly #line: SuspectTurns[];
   #timer: Timer | undefined;
+  #askedAt = 0;
 
   /** @param onTurn called when this worker's turn comes after a wait. */
   constructor(clock: Clock, turnMs: number, onTurn: () => void) {
@@ -28,11 +29,23 @@ export class SuspectTurns {
     lines.set(clock, this.#line);
   }
 
+  get hasAsked(): boolean {
+    return this.#line.includes(this);
+  }
+
+  /** Whether it has waited for the length of a turn, and is still waiting. */
+  get isOverdue(): boolean {
+    return this.#line.indexOf(this) > 0 && this.#clock.now() - this.#askedAt >= this.#turnMs;
+  }
+
   /** Asks for a turn unless it has already. Returns whether the turn has come. */
   take(): boolean {
     // The workers of a test world share a clock, but stand for separate processes.
     if (!canStall(this.#clock)) return true;
-    if (!this.#line.includes(this)) this.#line.push(this);
+    if (!this.hasAsked) {
+      this.#line.push(this);
+      this.#askedAt = this.#clock.now();
+    }
     if (this.#line[0] !== this) return false;
     this.#limit();
     return true;

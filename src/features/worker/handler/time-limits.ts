@@ -48,12 +48,13 @@ export class TimeLimits {
   /** Aborts the handler after `leftMs`, with an error that names `timeoutMs`. */
   startTimeout(attempt: Attempt, timeoutMs: number, leftMs: number = timeoutMs): void {
     const { ports, isHosted } = this.#options;
-    const timer = timeoutAfter(ports.clock, leftMs, () => {
+    const timer = timeoutAfter(ports.clock, leftMs, (stallNote) => {
       const waitedForServer = attempt.workflow?.isWaitingForServer === true;
-      if (!isHosted && attempt.run.handler !== "idle") return this.#timeOut(attempt, timeoutMs, waitedForServer);
+      if (!isHosted && attempt.run.handler !== "idle")
+        return this.#timeOut(attempt, timeoutMs, waitedForServer, stallNote);
       // After this event loop has stalled, timers run first: before it reads the result that a sandbox sent in time,
       // and before the turn in which the step engine passes on the result of a workflow that has already returned.
-      ports.later(() => attempt.run.timer === timer && this.#timeOut(attempt, timeoutMs, waitedForServer));
+      ports.later(() => attempt.run.timer === timer && this.#timeOut(attempt, timeoutMs, waitedForServer, stallNote));
     });
     attempt.run.setLimit("timeout", timer);
   }
@@ -81,14 +82,14 @@ export class TimeLimits {
     run.setHandler("idle");
   }
 
-  #timeOut(attempt: Attempt, timeoutMs: number, waitedForServer: boolean): void {
+  #timeOut(attempt: Attempt, timeoutMs: number, waitedForServer: boolean, stallNote: string): void {
     const excusedMs = (attempt.permit?.takeExcusedMs() ?? 0) || this.#takeOutputMs(attempt, timeoutMs);
     if (excusedMs > 0) {
       this.startTimeout(attempt, timeoutMs, excusedMs);
       return;
     }
     if (waitedForServer || attempt.workflow?.isWaitingForServer === true) attempt.run.noteServerWait();
-    const message = `The handler ran longer than its timeout of ${timeoutMs} ms`;
+    const message = `The handler ran longer than its timeout of ${timeoutMs} ms${stallNote}`;
     this.abort(attempt, new EchoMQError("job_timeout", message, { details: { timeoutMs } }));
   }
 

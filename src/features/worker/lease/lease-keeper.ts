@@ -26,6 +26,9 @@ export const LEASES_PER_CALL_MAX = 1000;
 /** Maximum retry delay after a failed renewal, in ms. */
 const RETRY_MS_MAX = 1000;
 
+/** The server may have closed the connection during a stall. Leases are kept this long for a new one, in ms. */
+const RECONNECT_MS = 3000;
+
 /** Maximum remembered cancellations of jobs that this worker had not leased. */
 const EARLY_CANCELS_MAX = 1000;
 
@@ -46,6 +49,9 @@ export interface LeaseKeeperOptions extends PeriodicOptions {
 export class LeaseKeeper extends PeriodicService {
   readonly #options: LeaseKeeperOptions;
   #hasFailed = false;
+  #roundAt = 0;
+  /** Set by the first stall since a successful round: no lease is given up before this client time. */
+  #keepUntil: number | undefined;
   /** Messages and replies use different connections, so a job's cancellation can arrive before its claim. */
   readonly #earlyCancels = new Set<string>();
   /** Cancellations before this client time were not heard. */
@@ -96,11 +102,11 @@ export class LeaseKeeper extends PeriodicService {
     return needy.length === 0 ? undefined : this.#renew(needy).catch(onError);
   }
 
-  /** Renews the leases that have missed their renewals, as after a stall. The calls are sent before it returns. */
-  renewOverdue(): void {
+  /** Renews the leases that have missed this many renewals, as after a stall. The calls are sent before it returns. */
+  renewOverdue(missed: number = 2): void {
     const { clock, loop, leaseMs, onError } = this.#options;
     if (!canStall(clock)) return;
-    const soon = clock.now() + leaseMs / 3;
+    const soon = clock.now() + leaseMs - (missed * leaseMs) / 3;
     this.#renew([...loop.leased()].filter(({ lease }) => !lease.isLost && lease.until < soon)).catch(onError);
   }
 
@@ -111,30 +117,35 @@ export class LeaseKeeper extends PeriodicService {
   }
 
   protected override firstDelayMs(): number {
-    return this.nextDelayMs();
+    return Math.floor(this.#options.leaseMs / 3);
   }
 
   protected override nextDelayMs(): number {
-    const thirdMs = Math.floor(this.#options.leaseMs / 3);
-    return this.#hasFailed ? Math.min(thirdMs, RETRY_MS_MAX) : thirdMs;
+    const { clock } = this.#options;
+    const thirdMs = this.firstDelayMs();
+    if (this.#hasFailed) return Math.min(thirdMs, RETRY_MS_MAX);
+    // A reply that was read late must not postpone the next renewal.
+    return canStall(clock) ? Math.max(0, thirdMs - Math.abs(clock.now() - this.#roundAt)) : thirdMs;
   }
 
   protected override async round(): Promise<void> {
     const attempts: Attempt[] = [];
     for (const attempt of this.#options.loop.leased()) if (!attempt.lease.isLost) attempts.push(attempt);
     this.#hasFailed = true;
+    this.#roundAt = this.#options.clock.now();
     if (attempts.length > 0) this.#watchExpiry();
     try {
       if (statusOf(this.#options.engine, this.#options.keys.base).state === "ready") {
         await this.#renew(attempts);
         this.#hasFailed = false;
+        this.#keepUntil = undefined;
       }
     } finally {
       this.#watchdog?.cancel();
       this.#watchdog = undefined;
       // A reply that was only read late proves no loss, so the server is asked again.
       if (this.#hasFailed) this.#dropStalled(attempts);
-      else this.renewOverdue();
+      else this.renewOverdue(1);
     }
   }
 
@@ -201,6 +212,8 @@ export class LeaseKeeper extends PeriodicService {
   /** Drops leases that have expired by the client's clock. */
   #dropStalled(attempts: readonly Attempt[]): void {
     const now = this.#options.engine.ports.clock.now();
+    if (this.#options.stalls.hasJustStalled) this.#keepUntil ??= now + RECONNECT_MS;
+    if (now < (this.#keepUntil ?? 0)) return;
     for (const attempt of attempts) {
       if (attempt.lease.isLost || !this.#isAtWork(attempt) || now < attempt.lease.until) continue;
       this.#options.loop.loseLease(attempt, "it could not be renewed in time");

@@ -36,6 +36,12 @@ export class ScriptGate {
     return sha !== undefined && this.#missing.has(sha);
   }
 
+  /** The same for a call that bypasses the gate. It cannot wait for a `NOSCRIPT`, so any doubt counts. */
+  takeUrgentLoad(call: PendingCall): boolean {
+    const sha = digestOf(call);
+    return sha !== undefined && (this.#missing.delete(sha) || !this.#present.has(sha));
+  }
+
   /** Returns whether `call` may be sent now. If not, the gate stays closed until {@link ScriptGate.reopen}. */
   admit(call: PendingCall): boolean {
     if (this.#lastSent?.place === "sent" && this.needsLoad(call)) this.#isClosed = true;

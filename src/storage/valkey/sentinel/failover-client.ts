@@ -54,16 +54,16 @@ export class FailoverClient implements Client, FailoverListener {
       onMessage: (channel, payload) => events.onMessage(channel, payload),
       onEnd: (error) => {
         this.#sockets.delete(socket);
+        input?.stop();
         if (role === "command") this.#stopWatching();
         events.onEnd(socket.endReason ?? error);
       },
     });
     const socket: Socket = { role, session };
     this.#sockets.add(socket);
-    const input = new InputGate(this.#ports);
+    const input = role === "command" ? new InputGate(this.#ports) : undefined;
     return {
-      // A renewal is urgent after a stall, and does no harm on the old primary.
-      holds: (command, resume) => command !== "EXTENDM" && input.holds(resume),
+      holds: (resume) => input?.holds(resume) === true,
       send: (call) => {
         // If the call waited to share a write, the rest of this tick could block first.
         call.isAlone = true;

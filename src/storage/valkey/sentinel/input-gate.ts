@@ -1,49 +1,52 @@
 /**
- * Makes calls wait until this process has read its sockets. After a stall, timers and the blocking code itself run
+ * After a stall, makes calls wait until this process has read its sockets. Timers and the blocking code itself run
  * first. The announcement of a failover may be waiting unread, and the old primary would discard what they write.
  */
 
 import type { Ports } from "../../../core/engine/ports.ts";
-import { canStall, timerTime } from "../../../core/support/timer-time.ts";
+import { StallMeter } from "../../../core/support/stall-meter.ts";
 
-/** How long a read counts as recent, in ms. A promotion comes about twice as long after its announcement. */
-const RECENT_MS = 50;
-
-/** A process in which every turn of the event loop is slow must still send. */
-const READS_MAX = 2;
+/** Together, these notice a stall of 100 ms, which is about the least time from an announcement to the promotion. */
+const CHECK_MS = 70;
+const LATE_MS = 30;
 
 /** The gate of one connection. */
 export class InputGate {
   readonly #ports: Ports;
-  #readAt = Number.NEGATIVE_INFINITY;
-  #isReading = false;
+  readonly #meter: StallMeter;
+  #isClosed = false;
+  #resume: (() => void) | undefined;
 
   constructor(ports: Ports) {
     this.#ports = ports;
+    this.#meter = new StallMeter(ports.clock, CHECK_MS, (lateMs) => this.#closeIfLate(lateMs));
+    this.#meter.start();
   }
 
-  /** Returns whether a call must wait. The first call that does has its `resume` called when the gate opens. */
+  /** Returns whether a call must wait. If so, the latest `resume` is called when the gate opens. */
   holds(resume: () => void): boolean {
-    if (this.#isReading) return true;
-    if (this.#isRecent(this.#readAt) || !canStall(this.#ports.clock)) return false;
-    this.#isReading = true;
+    this.#closeIfLate(this.#meter.lateMs);
+    if (this.#isClosed) this.#resume = resume;
+    return this.#isClosed;
+  }
+
+  stop(): void {
+    this.#meter.stop();
+  }
+
+  #closeIfLate(lateMs: number): void {
+    if (lateMs < LATE_MS || this.#isClosed) return;
+    this.#isClosed = true;
     // Sockets are certain to be read only between two calls of `later`.
-    this.#ports.later(() => this.#read(resume, 1));
-    return true;
+    this.#ports.later(() => this.#ports.later(() => this.#open()));
   }
 
-  #read(resume: () => void, count: number): void {
-    const { clock } = this.#ports;
-    const startedAt = timerTime(clock);
-    this.#ports.later(() => {
-      if (!this.#isRecent(startedAt) && count < READS_MAX) return this.#read(resume, count + 1);
-      this.#readAt = timerTime(clock);
-      this.#isReading = false;
-      resume();
-    });
-  }
-
-  #isRecent(at: number): boolean {
-    return timerTime(this.#ports.clock) - at < RECENT_MS;
+  #open(): void {
+    // This forgets a stall during the wait, because a process in which every turn is slow must still send.
+    this.#meter.check();
+    this.#isClosed = false;
+    const resume = this.#resume;
+    this.#resume = undefined;
+    resume?.();
   }
 }

@@ -12,9 +12,9 @@ export function stallingFleet() {
   /** How each attempt has ended. */
   const events: string[] = [];
   let count = 0;
-  function startProcess() {
+  function startProcess(onAct?: (command: string) => Promise<void> | undefined) {
     const process = stallingProcess(ports, `process-${count++}`);
-    const connection = process.connect(store);
+    const connection = process.connect(store, onAct);
     function work(handler: Handler, options: WorkerOptions = {}, queue = "q") {
       const worker = new Worker(queue, handler, { connection, ...options });
       worker.on("completed", () => events.push("completed"));

@@ -1,6 +1,7 @@
 /** The workers of a process take turns to start jobs that are one crash away from the limit. */
 
 import { expect, test } from "vitest";
+import { SuspectTurns } from "../../../../../src/features/worker/claim/suspect-turns.ts";
 import { stallingFleet } from "../stalling-fleet.ts";
 
 const OPTIONS = { concurrency: 10, crashLimit: 2, lease: "3s" } as const;
@@ -79,4 +80,22 @@ test("other processes, and queues without a suspect, do not wait", async () => {
   await work("b", startProcess());
   await work("c");
   expect(starts).toHaveLength(3);
+});
+
+test("a worker that has waited for 30 s serves other jobs again, and still uses its turn", async () => {
+  const { time, queue, starts, work } = await setup({ a: [1e6], b: [1e6], c: [1e6], d: [1] });
+  for (const name of ["a", "b", "c", "d"]) await work(name);
+  await time.advance("70s");
+  await queue("d").add("new", 100);
+  await time.advance("20s");
+  expect(starts.slice(3)).toEqual([expect.stringMatching(/^d at 7\d$/), "d at 90"]);
+});
+
+test("a turn that a worker cannot use ends too", async () => {
+  const { ports, time } = stallingFleet().startProcess();
+  const [first, disconnected, last] = [1, 2, 3].map(() => new SuspectTurns(ports.clock, 30_000, () => {}));
+  expect([first.take(), disconnected.take(), last.take()]).toEqual([true, false, false]);
+  first.leave();
+  await time.advance("30s");
+  expect(last.take()).toBe(true);
 });

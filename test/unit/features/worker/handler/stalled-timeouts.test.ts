@@ -58,7 +58,9 @@ test("a handler that hangs is still stopped", async () => {
   work(() => slowlyRead().then(() => io(1e9)), { stopGrace: "1s" });
   await queue().add("ship", {}, { timeout: "10s", attempts: 1 });
   await time.advance("32s");
-  expect(events).toEqual(["failed: The handler ran longer than its timeout of 10000 ms"]);
+  expect(events).toEqual([
+    "failed: The handler ran longer than its timeout of 10000 ms, during which the event loop was blocked",
+  ]);
 });
 
 test.each([

@@ -5,6 +5,7 @@ import { BatchWorker, Queue, Worker, type WorkerOptions } from "../../../../../s
 import { createTestWorld } from "../../../../../src/integrations/testing/index.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 import { stallingProcess } from "../../../../support/stalling-process.ts";
+import { broken } from "../remote-engine.ts";
 import { type Fleet, type FleetProcess, stallingFleet } from "../stalling-fleet.ts";
 
 /** Starts workers in processes of their own. Returns the seconds at which runs start. */
@@ -56,7 +57,55 @@ describe("a lone process keeps its running job", () => {
   });
 });
 
+test.each([
+  { downMs: 500, events: ["completed"] },
+  { downMs: 60_000, events: ["lease lost"] },
+])("if the connection is down for $downMs ms after a block, the result is $events", async (row) => {
+  const { time, events, queue, startProcess } = stallingFleet();
+  let downUntil = 0;
+  const { work, io, block } = startProcess(() => (time.now() < downUntil ? Promise.reject(broken()) : undefined));
+  work(async () => {
+    await block(45_000);
+    downUntil = time.now() + row.downMs;
+    await io(5000);
+  });
+  await queue().add("render", {});
+  await time.advance("51s");
+  expect(events).toEqual(row.events);
+});
+
+test.each([
+  { secondMs: 19_000, gapMs: 0 },
+  { secondMs: 9000, gapMs: 9000 },
+])("blocks under 20 s are safe if one of $secondMs ms delays a renewal's reply", async ({ secondMs, gapMs }) => {
+  const fleet = stallingFleet();
+  const render = async ({ io, block }: FleetProcess) => {
+    const second = io(1000).then(() => block(secondMs));
+    await block(19_000);
+    await second;
+    await io(gapMs);
+    await block(19_000);
+  };
+  startWorkers(fleet, 2, render, { lease: "30s" });
+  await fleet.queue().add("render", {});
+  await fleet.time.advance("1m");
+  expect(fleet.events).toEqual(["completed"]);
+});
+
 describe("a job that has stalled before", () => {
+  test("starts only once the server has confirmed its long lease", async () => {
+    const fleet = stallingFleet();
+    startWorkers(fleet, 1, ({ kill }) => kill());
+    await fleet.queue().add("render", {});
+    await fleet.time.advance("35s");
+    const slow: FleetProcess = fleet.startProcess((command) => (command === "EXTENDM" ? slow.io(200) : undefined));
+    slow.work(() => slow.block(50_000));
+    await fleet.time.advance("5s");
+    const others = startWorkers(fleet, 1, () => {});
+    await fleet.time.advance("1m");
+    expect({ others, events: fleet.events }).toEqual({ others: [], events: ["completed"] });
+  });
+
   test("completes on its second run, although it blocks as soon as it starts", async () => {
     const fleet = stallingFleet();
     const starts = startWorkers(fleet, 3, ({ block }) => block(100_000));

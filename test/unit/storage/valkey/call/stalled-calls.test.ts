@@ -1,6 +1,7 @@
 /** The deadlines and the sending of calls in a process whose event loop is blocked. */
 
 import { describe, expect, it } from "vitest";
+import { scriptHead } from "../../../../../src/storage/valkey/call/call.ts";
 import { Dispatcher } from "../../../../../src/storage/valkey/call/dispatch.ts";
 import { FailoverClient } from "../../../../../src/storage/valkey/sentinel/failover-client.ts";
 import { SentinelWatch } from "../../../../../src/storage/valkey/sentinel/sentinel-watch.ts";
@@ -68,6 +69,35 @@ it("short blocks move no deadline, so that calls do not pile up in a busy proces
   expect(failedAfterMs).toEqual([5000]);
 });
 
+it("a call that is tried again gets no further 45 s, and its error names the block", async () => {
+  const { dispatcher, stall, session } = setup();
+  const failure = dispatcher.run(["INCR", "a"]).catch(String);
+  await stall(30_000);
+  session.isOpen = false;
+  dispatcher.onUp(session);
+  await stall(30_000);
+  const next = new FakeSession();
+  dispatcher.onUp(next);
+  expect(next.sent).toEqual([]);
+  expect(await failure).toContain("event loop was blocked");
+});
+
+it("a lease renewal needs no reply to take effect, even if the server lacks its script", () => {
+  const { dispatcher, session } = setup();
+  const act = (command: "SWEEP" | "EXTENDM") => {
+    const script = { sha: command, text: `the script of ${command}` };
+    const content = { head: scriptHead(command, false), args: [command], script };
+    dispatcher.start({ ...content, operation: { command, keys: [], args: [] } }, { onDone() {}, onFailed() {} });
+  };
+  dispatcher.onUp(session);
+  act("SWEEP");
+  act("EXTENDM");
+  expect(session.texts).toEqual(["EVALSHA SWEEP", "SCRIPT EXTENDM LOAD the script of EXTENDM", "EVALSHA EXTENDM"]);
+  for (let replies = 0; replies < 3; replies++) session.reply(1);
+  act("EXTENDM");
+  expect(session.texts).toEqual(["EVALSHA EXTENDM"]);
+});
+
 describe("through Sentinel", () => {
   function connected() {
     const parts = setup();
@@ -93,18 +123,30 @@ describe("through Sentinel", () => {
     },
   );
 
+  it("a timer that fires after a block waits for the announcement too", async () => {
+    const { time, ports, io, stall, call, client, sent } = connected();
+    void io(10).then(() => client.onStarted());
+    ports.clock.after(200, () => call());
+    await stall(3000);
+    await time.advance(100);
+    expect(sent()).toEqual([]);
+  });
+
   it("calls go out in order once the input has been read, and without a wait after that", async () => {
-    const { time, call, sent } = connected();
-    for (const key of ["a", "b"]) call(key);
-    await time.settle();
+    const { time, call, block, sent } = connected();
+    void block(1000).then(() => ["a", "b"].map((key) => call(key)));
+    await time.advance("2s");
     call("c");
     expect(sent()).toEqual(["a", "b", "c"]);
   });
 
   it("a waiting call is not sent after a freeze that its receipt may not have survived", async () => {
-    const { call, stall, sent, failedAfterMs } = connected();
-    call();
-    await stall(120_000);
+    const { time, call, block, sent, failedAfterMs } = connected();
+    void block(1000).then(() => {
+      call();
+      return block(120_000);
+    });
+    await time.advance("3m");
     expect({ sent: sent(), failedAfterMs }).toEqual({ sent: [], failedAfterMs: [120_000] });
   });
 });
