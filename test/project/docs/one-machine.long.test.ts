@@ -27,7 +27,7 @@ function openMachine(variables: Record<string, string>) {
   const env = { PATH: process.env["PATH"], ECHOMQ_URL: "file:./jobs", ...variables };
 
   function shell(block = "") {
-    const script = block.replaceAll("npx echomq", "node node_modules/echomq/dist/cli/main.js");
+    const script = block.replaceAll("npx --no echomq", "node node_modules/echomq/dist/cli/main.js");
     const child = spawn("sh", ["-ec", script], { cwd, env, detached: true });
     let output = "";
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
@@ -84,7 +84,7 @@ it("takes a shop from one process to Valkey, and charges its waiting order once"
   const dashboard = shell(`${DASHBOARD} --port 0`);
   expect((await fetch(await dashboard.printed(/http:\/\/127[\d.:]+/))).status).toBe(200);
   await run(ALERT);
-  expect(await run("npx echomq doctor orders --json")).toContain(String(Math.floor(0.7 * 512 * 2 ** 20)));
+  expect(await run("npx --no echomq doctor orders --json")).toContain(String(Math.floor(0.7 * 512 * 2 ** 20)));
   await run(place);
   await alone.printed(/charged order-2/);
   await Promise.all([dashboard.stop(), alone.stop()]);

@@ -36,7 +36,7 @@ describe.each([
   const server = lack === undefined ? useServer({ args }) : undefined;
 
   it.skipIf(lack)(
-    withReason("sends one command per heartbeat and one blocking wait in fifteen, whatever is scheduled", lack),
+    withReason("sends one poll per heartbeat and one blocking wait in fifteen, whatever is scheduled", lack),
     async () => {
       if (server === undefined) throw new Error(lack);
       const test = new WorkerSetup(server(), "idle");
@@ -75,7 +75,9 @@ describe.each([
       expect(after.sockets).toBe(before.sockets);
       // One command may have passed the proxy just before counting began.
       expect(commands + 1).toBeGreaterThanOrEqual(acts + parks);
-      expect(commands).toBeLessThanOrEqual(1.2 * heartbeats + 5 + after.sockets * (elapsedMs / PING_MS + 1));
+      // Every second poll also checks for a flush.
+      const others = commands - Math.ceil(acts / 2);
+      expect(others).toBeLessThanOrEqual(1.2 * heartbeats + 5 + after.sockets * (elapsedMs / PING_MS + 1));
     },
   );
 });
