@@ -5,6 +5,7 @@ import { flowJobOf, type JobData } from "./handler.ts";
 import type { ReplyEvent, Sighting } from "./history.ts";
 import type { AddStep, CallStep, JobSpec, Options, ScheduleStep, Step } from "./program.ts";
 import { type Session, UNFINISHED } from "./session.ts";
+import type { SimulatedProcess } from "./simulated-process.ts";
 import { SILENT } from "./target.ts";
 import type { WorkerFleet } from "./worker-fleet.ts";
 
@@ -28,15 +29,18 @@ export class Caller {
 
   /** Resolves to whether the call succeeded. */
   async perform(step: Step): Promise<boolean> {
+    // A frozen process can neither start a worker nor call its methods.
+    const worker = step.do === "work" || step.do === "call" ? step.worker : undefined;
+    if (worker !== undefined && this.#session.loops?.of(worker).isBehind) await this.#session.loops.of(worker).read();
     switch (step.do) {
       case "work":
         return await this.#record(step, () => this.#fleet.start(step));
       case "crash":
         return await this.#record(step, () => this.#fleet.crash(step.worker ?? "", step.afterCalls));
-      case "lose reply": {
-        const process = step.worker === undefined ? this.#session.caller : this.#fleet.get(step.worker)?.process;
-        return await this.#record(step, () => process?.loseReplyAfter(step.afterCalls));
-      }
+      case "lose reply":
+        return await this.#record(step, () => this.#processOf(step.worker)?.loseReplyAfter(step.afterCalls));
+      case "freeze":
+        return await this.#record(step, () => this.#processOf(step.worker)?.freezeAfter(step.afterCalls, step.forMs));
       case "schedule":
         return await this.#record(step, () => this.#schedule(step));
       case "append":
@@ -46,6 +50,10 @@ export class Caller {
       default:
         return step.jobs.length > 0 && (await this.#record(step, (call) => this.#add(step, call)));
     }
+  }
+
+  #processOf(worker: string | undefined): SimulatedProcess | undefined {
+    return worker === undefined ? this.#session.caller : this.#fleet.get(worker)?.process;
   }
 
   async #record(step: Step, action: (call: number) => unknown, picked?: Sighting): Promise<boolean> {
@@ -131,7 +139,8 @@ export class Caller {
       .map((job) => this.#withDates(flowJobOf(job, stage.prefix)))
       .map(({ name, data, opts = {} }) => ({ name, data, opts: this.#withoutDerived(opts) }));
     const { name, data, opts } = items[0]!;
-    if (step.do === "addAndWait") return await queue.addAndWait(name, data, { opts, timeout: RESULT_WAIT_MS });
+    if (step.do === "addAndWait")
+      return await queue.addAndWait(name, data, { opts, timeout: step.waitMs ?? RESULT_WAIT_MS });
     if (step.do === "send") return await this.#sendAll(first, step, { name, data, opts });
     const added = await (step.do === "add"
       ? queue.add(name, data, opts)

@@ -1,5 +1,6 @@
 /** Indexes a program and its history for the rules. An event's position in the history is its time of order. */
 
+import { frozenMs } from "./freezes.ts";
 import type { CallEvent, Event, History, Outcome, ReplyEvent, Sighting, StartEvent } from "./history.ts";
 import { type AddStep, type JobSpec, jobsOf, type Options, type Program, type WorkerStep } from "./program.ts";
 
@@ -92,6 +93,11 @@ export class Facts {
 
   runsOf(id: string): Run[] {
     return [...(this.#runsById.get(id) ?? [])];
+  }
+
+  /** For how long the run's process was frozen between two times. */
+  frozenMs({ worker }: Run, from: number, to: number): number {
+    return frozenMs(this.eventsOf("freeze"), { process: worker, from, to });
   }
 
   worker(name: string): WorkerStep | undefined {

@@ -13,6 +13,7 @@ export interface GeneratorOptions {
   readonly available: readonly string[];
   /** Features that the program must have. */
   readonly required?: readonly string[];
+  readonly workersPerQueue?: readonly [min: number, max: number];
 }
 
 /** The chance that a program has a feature of weight 1. */
@@ -34,7 +35,7 @@ const RIVALS = [
 ];
 
 export function generateProgram(seed: number, options: GeneratorOptions): Program {
-  return new Generator(seed, options).program();
+  return new Generator(seed, options).program(options);
 }
 
 class Generator {
@@ -66,11 +67,13 @@ class Generator {
     this.#queues = chance() ? ["a"] : ["a", "a", "b"];
   }
 
-  program(): Program {
+  program({ workersPerQueue = [1, 2] }: GeneratorOptions): Program {
     const { times, ms, chance } = this.#draw;
     const queues = [...new Set(this.#queues)];
     for (const queue of queues) {
-      times(1, 2, () => this.#place(chance(0.7) ? 0 : ms(0, ACTING_UNITS), [], () => [this.#worker(queue)]));
+      times(...workersPerQueue, () =>
+        this.#place(chance(0.7) ? 0 : ms(0, ACTING_UNITS), [], () => [this.#worker(queue)]),
+      );
     }
     const single = (tools: Tools): Action[] => [{ do: "add", jobs: [tools.job("single")] }];
     times(2, 6, () => this.#place(ms(0, ADDING_UNITS), [], single));

@@ -19,6 +19,8 @@ export interface HandlerHost {
   readonly limiter?: Api.Limiter | undefined;
   readonly report: (report: Report) => void;
   readonly after: (ms: number, action: () => void) => { cancel(): void };
+  /** Blocks the event loop. Only programs with freezes have it. */
+  readonly freeze?: ((ms: number) => Promise<void>) | undefined;
   /** Called when a handler starts to ignore its aborted signal. It ignores it until the promise resolves. */
   readonly onHang: (run: string, job: Job) => Promise<void>;
 }
@@ -94,7 +96,7 @@ function start(current: Run): { ending: Promise<Ending>; finish: (ending: Ending
   // An operator's invalid update replaces all of the data.
   const { label = "unknown", queue = "a", isInvalid = false } = job.data as Partial<JobData>;
   const work = job.data.work ?? (job.slotAt === undefined ? label : `${label} at ${Number(job.slotAt)}`);
-  const { id, name, lane, failures } = job;
+  const { id, name, lane, failures, stalled } = job;
   const { token, signal } = context;
   host.report({
     type: "start",
@@ -108,6 +110,7 @@ function start(current: Run): { ending: Promise<Ending>; finish: (ending: Ending
     name,
     lane,
     failures,
+    stalled,
     isInvalid,
   });
   const onAbort = () => host.report({ type: "abort", run, code: codeOf(signal.reason) ?? "unknown" });
@@ -132,7 +135,7 @@ async function perform(current: Run): Promise<Ending> {
   if (job.data.writes) await Promise.all([0, 1, 2].map((at) => context.output(`${run} ${at}`)));
   if (checkpoints) await job.updateData({ ...job.data });
   if (job.data.permit !== undefined && host.limiter !== undefined) await underPermit(current, host.limiter, ms);
-  else if (ms > 0) await sleep(current, ms);
+  else if (ms > 0 || job.data.freeze) await busy(current, ms);
   if (isSlowReplay(current)) await sleep(current, job.data.workflow!.slowReplay!.ms);
   context.signal.throwIfAborted();
   if (spawns.length > 0) await spawn(current, spawns);
@@ -150,7 +153,7 @@ function underPermit(current: Run, limiter: Api.Limiter, ms: number): Promise<vo
   const key = job.data.permit?.key;
   const work = async () => {
     host.report({ type: "permit", run, key: key ?? "" });
-    await sleep(current, ms);
+    await busy(current, ms);
     host.report({ type: "release", run, key: key ?? "" });
   };
   return limiter.run(context, work, job.data.permit);
@@ -209,6 +212,15 @@ async function stumble(current: Run, { does, ms = 1 }: Misstep): Promise<Ending>
       if (current.context.signal.aborted) await current.host.onHang(current.run, current.job);
       return { outcome: "returned" };
   }
+}
+
+/** Waits for an outside service, and blocks the process before or after that if the job says so. */
+function busy(current: Run, ms: number): Promise<void> {
+  const { freeze } = current.job.data;
+  if (freeze === undefined) return sleep(current, ms);
+  const block = () => current.host.freeze!(freeze.forMs);
+  if (ms === 0) return block();
+  return freeze.when === "first" ? block().then(() => sleep(current, ms)) : sleep(current, ms).then(block);
 }
 
 /** Resolves after `ms`, or when the signal aborts. */

@@ -1,5 +1,6 @@
 /** What handlers and callers saw while a program ran. The runner writes it, and the oracle reads nothing else. */
 
+import type { FreezeReport } from "./freezes.ts";
 import type { Options, Step } from "./program.ts";
 
 /** How a handler ended. `trouble` is an EchoMQ error that one of its own calls threw. */
@@ -19,6 +20,7 @@ export interface StartEvent {
   readonly name: string;
   readonly lane: string | undefined;
   readonly failures: number;
+  readonly stalled: number;
   readonly isInvalid: boolean;
 }
 
@@ -65,6 +67,7 @@ export type Report =
   | CallEvent
   | ReplyEvent
   | StoredEvent
+  | FreezeReport
   | { readonly type: "permit" | "release"; readonly run: string; readonly key: string }
   /** A durable step's function started, or the handler received a step's value. */
   | { readonly type: "step ran"; readonly run: string; readonly step: string; readonly key: string }

@@ -7,6 +7,7 @@ import * as accounting from "./rules/accounting.ts";
 import * as deadlines from "./rules/deadlines.ts";
 import * as dependencies from "./rules/dependencies.ts";
 import * as exclusivity from "./rules/exclusivity.ts";
+import * as freezes from "./rules/freezes.ts";
 import * as identity from "./rules/identity.ts";
 import * as output from "./rules/output.ts";
 import * as sharing from "./rules/sharing.ts";
@@ -15,8 +16,8 @@ import * as stopping from "./rules/stopping.ts";
 import * as tags from "./rules/tags.ts";
 
 /**
- * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, and 12 in
- * live-output.md.
+ * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, 12 in
+ * live-output.md, and 13 in stall-rules.md.
  */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
@@ -60,6 +61,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     tags.messagesReachOnlyTheirTag,
   ],
   12: [output.outputHasNoGapOrRepeat],
+  13: Object.values(freezes),
 };
 
 export interface Violation {

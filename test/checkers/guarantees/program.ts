@@ -3,6 +3,8 @@
  * every part must make sense without the others.
  */
 
+import type { Freezing, OwnFreeze } from "./freezes.ts";
+
 export type Options = Record<string, unknown>;
 
 /** Programs use two queues, so that flows cross queues and, on a cluster, nodes. */
@@ -29,6 +31,8 @@ export interface JobSpec {
   /** How long the handler works. */
   readonly ms?: number;
   readonly misstep?: Misstep;
+  /** The handler blocks its process in each run. */
+  readonly freeze?: OwnFreeze;
   /** The handler saves its data with `job.updateData`. */
   readonly checkpoints?: boolean;
   /** The handler writes three chunks of output. */
@@ -68,6 +72,8 @@ export interface AddStep {
   readonly gapsMs?: readonly number[];
   /** With this, each message is followed by a redelivery of the first. */
   readonly keyTtl?: number;
+  /** The timeout of `addAndWait`. By default it outlasts the program. */
+  readonly waitMs?: number;
 }
 
 /** Creates a scheduler whose ID is the label of its template. */
@@ -109,13 +115,15 @@ export interface FaultStep {
   readonly afterCalls: number;
 }
 
+type FreezeStep = Omit<FaultStep, "do"> & { readonly do: "freeze"; readonly forMs: number };
+
 /** Two processes append this many records each to one stream. */
 export interface AppendStep {
   readonly do: "append";
   readonly count: number;
 }
 
-export type Action = AddStep | ScheduleStep | WorkerStep | CallStep | FaultStep | AppendStep;
+export type Action = AddStep | ScheduleStep | WorkerStep | CallStep | FaultStep | FreezeStep | AppendStep;
 
 export type Step = Action & {
   /** The pause before this step. Steps do not wait for each other. */
@@ -147,6 +155,7 @@ export interface Program {
   readonly latencyMs?: number;
   /** The features that shaped the two settings above. */
   readonly features?: readonly string[];
+  readonly freezing?: Freezing;
   /** These finish, in order, before the first step. */
   readonly setup: readonly Step[];
   readonly steps: readonly Step[];

@@ -1,8 +1,10 @@
-/** The checker has teeth: it finds the known faults of 0.2.0 by itself, and shrinks them. */
+/** The checker has teeth: it finds the known faults of earlier releases by itself, and shrinks them. */
 
 import { expect, it } from "vitest";
 import { releasedBuild } from "../../servers/upgrade/release.ts";
 import { check, programFor, type Result, shrunk } from "./checker.ts";
+import { freezingTarget } from "./freezes.ts";
+import { freezingProgram } from "./freezing-programs.ts";
 import { memoryTarget } from "./target.ts";
 
 const FAULTS = [
@@ -25,4 +27,21 @@ it("finds the faults of 0.2.0 under guarantees 1 to 3, and shrinks one to a few 
 
   const { program } = await shrunk(found.get(FAULTS[0]!)!, target, FAULTS[0]);
   expect(program.steps.length).toBeLessThanOrEqual(6);
+});
+
+it("finds that freezes harm most programs of a lone worker in 0.9.0", { timeout: 600_000 }, async () => {
+  const target = freezingTarget(await releasedBuild("0.9.0"));
+  const broken: string[][] = [];
+  for (let seed = 1; seed <= 120; seed++) {
+    const { violations } = await check(freezingProgram(target, seed, { isAlone: true }), target);
+    if (violations.length > 0) broken.push(violations.map(({ rule }) => rule));
+  }
+  expect(broken.length).toBeGreaterThan(60);
+  const rules = [
+    "freezesCauseNoTimeout",
+    "freezesHideNoResult",
+    "loneWorkersKeepTheirJobs",
+    "loneWorkersRepeatNothing",
+  ];
+  expect(broken.flat()).toEqual(expect.arrayContaining(rules));
 });

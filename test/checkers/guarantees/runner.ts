@@ -74,6 +74,8 @@ class Run {
       (isWait ? waits : calls).push(this.#caller.perform(step));
     }
     await Promise.all(calls);
+    // Calls on a frozen worker are still to come.
+    while (this.#session.loops?.isAnyBehind) await this.#session.sleep(POLL_UNITS * program.unitMs);
     await stage.onLastStep?.();
     await this.#liftRestrictions();
     const isIdle = (await this.#untilIdle()) || ((await this.#retryInterruptedSpawns()) && (await this.#untilIdle()));
@@ -140,6 +142,7 @@ class Run {
   }
 
   async #looksIdle(): Promise<boolean> {
+    if (this.#session.loops?.isAnyBehind) return false;
     try {
       for (const queue of this.#queues) if ((await this.#session.list(queue, UNFINISHED)).length > 0) return false;
       // A search can miss a job that moves, or that is in no list at all.

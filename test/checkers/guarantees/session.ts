@@ -1,6 +1,7 @@
 /** What the parts of the runner share while one program runs: the clock, the history and the caller's objects. */
 
 import type * as Api from "../../../src/index.ts";
+import { CALLER, EventLoops } from "./freezes.ts";
 import type { JobData } from "./handler.ts";
 import type { Event, Report, Sighting } from "./history.ts";
 import { JOB_NAMES, type Options, type Program, QUEUES, type QueueName } from "./program.ts";
@@ -42,6 +43,7 @@ export class Session {
   readonly observers: Record<QueueName, Api.Queue>;
   /** The `queues` option of whatever adds flows. */
   readonly flowQueues: Record<string, Api.FlowQueueOptions>;
+  readonly loops: EventLoops | undefined;
   #processCount = 0;
 
   constructor(program: Program, target: Target) {
@@ -49,6 +51,7 @@ export class Session {
     this.target = target;
     this.stage = target.open(program.seed);
     this.api = target.build.api;
+    this.loops = program.freezing && new EventLoops(program.freezing, this.stage.engine, this.report);
     this.caller = this.newProcess();
     const options: Options = { ...program.queueOptions };
     if (options["schemas"]) options["schemas"] = Object.fromEntries(JOB_NAMES.map((name) => [name, SCHEMA]));
@@ -80,9 +83,15 @@ export class Session {
     return this.program.isDefined === true && !JSON.stringify(this.program.setup).includes('"names"');
   }
 
-  newProcess(): SimulatedProcess {
+  newProcess(name = CALLER): SimulatedProcess {
     const { latencyMs = 0 } = this.program;
-    return new SimulatedProcess({ api: this.api, engine: this.stage.engine, latencyMs, number: this.#processCount++ });
+    return new SimulatedProcess({
+      api: this.api,
+      engine: this.stage.engine,
+      latencyMs,
+      number: this.#processCount++,
+      loop: this.loops?.of(name),
+    });
   }
 
   readonly report = (report: Report): void => {

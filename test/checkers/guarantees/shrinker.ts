@@ -4,7 +4,7 @@ import type { Program } from "./program.ts";
 
 /** Properties that a program is valid without. */
 const OPTIONAL = new Set(
-  "afterMs latencyMs queueOptions name opts ms misstep permit checkpoints writes children spawns wait names options isBatch".split(
+  "afterMs latencyMs queueOptions name opts ms misstep freeze permit checkpoints writes children spawns wait names options isBatch".split(
     " ",
   ),
 );

@@ -4,6 +4,7 @@
  */
 
 import type * as Api from "../../../src/index.ts";
+import type { EventLoop } from "./event-loop.ts";
 
 type Method = (...args: unknown[]) => unknown;
 
@@ -13,19 +14,21 @@ export interface ProcessOptions {
   readonly latencyMs: number;
   /** Differs between the processes of a program. */
   readonly number: number;
+  /** Lets the process freeze. Without it, the process has the engine's own clock. */
+  readonly loop?: EventLoop | undefined;
 }
 
 /**
  * A real embedded engine has one process, which draws one of 1024 node numbers for its IDs. Here it has several, so
  * each draws from its own share of the numbers.
  */
-function portsOf({ engine: { kind, ports }, number }: ProcessOptions): Api.Engine["ports"] {
+function portsOf({ engine: { kind, ports }, number, loop }: ProcessOptions): Api.Engine["ports"] {
   if (kind !== "embedded") return ports;
   const random = () => {
     const drawn = ports.random() * 32;
     return (Math.floor(drawn) * 32 + (number % 32) + (drawn % 1)) / 1024;
   };
-  return { ...ports, random };
+  return { ...ports, ...loop?.ports, random };
 }
 
 export class SimulatedProcess {
@@ -35,6 +38,7 @@ export class SimulatedProcess {
   /** Blocking reads and subscriptions, which the server ends when the process dies. */
   readonly #handles = new Set<{ close(): Promise<void> }>();
   #faults: { callsLeft: number; strike: () => Promise<never> }[] = [];
+  #freezes: { callsLeft: number; readonly ms: number }[] = [];
   #isCrashed = false;
   #stall: { callsLeft: number; until: () => Promise<void> } | undefined;
   /** Set while commands are held on their way to the server. */
@@ -85,17 +89,28 @@ export class SimulatedProcess {
     this.#stall = { callsLeft: calls, until };
   }
 
+  /** Other code blocks the event loop once `calls` more commands are sent, before the last one's reply is read. */
+  freezeAfter(calls: number, ms: number): void {
+    if (calls === 0) this.#options.loop!.freezeSoon(ms);
+    else this.#freezes.push({ callsLeft: calls, ms });
+  }
+
   /** Forgets the faults that have not struck yet. */
   heal(): void {
     this.#faults = [];
+    this.#freezes = [];
     this.#stall = undefined;
   }
 
   #wrap(name: string, method: Method): Method {
-    if (name === "act" || name === "command") return (...args) => this.#send(() => method(...args) as Promise<unknown>);
+    const { loop } = this.#options;
+    if (name === "act" || name === "command") {
+      const send = (...args: unknown[]) => this.#send(() => method(...args) as Promise<unknown>);
+      return loop === undefined ? send : (...args) => loop.call(() => send(...args));
+    }
     if (!/^(?:listenFor|subscribe)/.test(name)) return method;
     return (...args) => {
-      const handle = method(...args);
+      const handle = method(...args.map((arg) => loop?.asInput(arg) ?? arg));
       void Promise.resolve(handle).then(
         (opened) => this.#keep(opened as { close(): Promise<void> }),
         () => {},
@@ -117,6 +132,8 @@ export class SimulatedProcess {
       });
     }
     const reply = this.#stalled === undefined ? send() : this.#stalled.then(send);
+    const [freeze] = this.#freezes;
+    if (freeze !== undefined && --freeze.callsLeft === 0) this.freezeAfter(0, this.#freezes.shift()!.ms);
     const [fault] = this.#faults;
     if (fault !== undefined && --fault.callsLeft === 0) {
       this.#faults.shift();

@@ -1,6 +1,7 @@
 /** Starts, crashes and closes the workers of one program. */
 
 import type * as Api from "../../../src/index.ts";
+import { workerTimes } from "./freezes.ts";
 import { createHandlers, type Job } from "./handler.ts";
 import type { Event, Report } from "./history.ts";
 import { QUEUES, type QueueName, takesDefinition, type WorkerStep } from "./program.ts";
@@ -45,10 +46,10 @@ export class WorkerFleet {
 
   start(step: WorkerStep): void {
     const { api, stage, program, flowQueues } = this.#session;
-    const process = this.#session.newProcess();
+    const process = this.#session.newProcess(step.worker);
     const name = stage.prefix + step.queue;
-    const times = Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * program.unitMs] as const);
-    const options = { ...Object.fromEntries(times), ...step.options, connection: process.connection, logger: SILENT };
+    const times = workerTimes(WORKER_UNITS, program);
+    const options = { ...times, ...step.options, connection: process.connection, logger: SILENT };
     if (program.features?.includes("child schema")) Object.assign(options, { queues: flowQueues });
     if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
@@ -120,7 +121,7 @@ export class WorkerFleet {
   }
 
   #handlerOf(step: WorkerStep, { connection }: SimulatedProcess): unknown {
-    const { api, program, stage, target, report, after } = this.#session;
+    const { api, program, stage, target, report, loops } = this.#session;
     const { worker, names } = step;
     const { prefix } = stage;
     if (step.options?.["sandbox"] !== undefined) {
@@ -131,13 +132,15 @@ export class WorkerFleet {
     const limiter =
       program.limiter && new api.Limiter(`${prefix}api`, { ...program.limiter, connection, logger: SILENT });
     if (limiter !== undefined) this.#helpers.push(limiter);
-    const { single, batch } = createHandlers({ limiter, api, worker, prefix, report, after, onHang });
+    const { replyAfter: after = this.#session.after, freeze } = loops?.of(worker) ?? {};
+    const { single, batch } = createHandlers({ limiter, api, worker, prefix, report, after, freeze, onHang });
     if (step.isBatch) return batch;
     return names === undefined ? single : Object.fromEntries(names.map((name) => [name, single]));
   }
 
   #hang(step: WorkerStep, run: string): Promise<void> {
-    const { program, after, report } = this.#session;
+    const { program, report, loops } = this.#session;
+    const after = loops?.of(step.worker).replyAfter ?? this.#session.after;
     const graceMs = Number(step.options?.["stopGrace"] ?? WORKER_UNITS.stopGrace * program.unitMs);
     after(graceMs + 1, () => {
       const stuck = this.get(step.worker)?.worker.health().stuck;

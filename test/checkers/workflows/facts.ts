@@ -1,5 +1,6 @@
 /** Sorts a history by job, run and step. The rules judge its last round, and `n` orders its events. */
 
+import { frozenMs } from "../guarantees/freezes.ts";
 import { withoutBlockedRuns } from "./blocked-runs.ts";
 import type { Event, History, Outcome, Sighting } from "./history.ts";
 import {
@@ -149,7 +150,8 @@ export class Facts {
     for (const job of this.jobs.values()) job.cancels = this.callsOn(job, "cancel").filter(mayHaveMarked);
     const isFault = ({ action }: Seen<"action">) => ["blip", "lose a reply", "stall"].includes(action.do);
     const isAbrupt = this.inRound("exit").some(({ how }) => how !== "closed") || this.inRound("lease lost").length > 0;
-    this.isSteady = history.hasExactTiming && !isAbrupt && !this.inRound("action").some(isFault);
+    const hasFrozen = this.inRound("freeze").length > 0;
+    this.isSteady = history.hasExactTiming && !hasFrozen && !isAbrupt && !this.inRound("action").some(isFault);
   }
 
   all<Type extends Event["type"]>(type: Type): Seen<Type>[] {
@@ -215,6 +217,11 @@ export class Facts {
   diedUnmatched(job: Job): boolean {
     const { deathReason, lastError = "" } = job.sighting;
     return deathReason === "cancelled" && lastError.includes("did not reach") && this.hasChangedUnder(job);
+  }
+
+  /** Whether the run's process has had time by `at` to hear of a call. While it is frozen, it hears nothing. */
+  couldKnow({ worker }: Run, { reply }: Call, at: number): boolean {
+    return at - frozenMs(this.all("freeze"), { process: worker, from: reply!.at, to: at }) > reply!.at + this.slackMs;
   }
 
   isForced(job: Job): boolean {

@@ -16,7 +16,16 @@ import {
   type Version,
   type Versioning,
 } from "./program.ts";
-import { asking, closeInRace, emitting, forgottenGuard, lateWrites, pauses, type Scenario } from "./scenarios.ts";
+import {
+  asking,
+  closeInRace,
+  emitting,
+  forgottenGuard,
+  freezes,
+  lateWrites,
+  pauses,
+  type Scenario,
+} from "./scenarios.ts";
 
 export interface Choices {
   readonly sandbox?: "thread" | "process";
@@ -78,6 +87,9 @@ export const ASKED: Choices = { ...SAFELY_DEPLOYED, scenario: asking };
 export const ASKED_IN_FAILOVERS: Choices = { ...FAILED_OVER, scenario: asking };
 export const STALLED: Choices = { ...SAFELY_DEPLOYED, scenario: lateWrites };
 
+export const FROZEN_ALONE: Choices = { ...SAFELY_DEPLOYED, scenario: freezes({ isAlone: true }) };
+export const FROZEN_IN_A_FLEET: Choices = { ...SAFELY_DEPLOYED, scenario: freezes({ isAlone: false }) };
+
 export const DEFINED: Choices = {
   versionings: [
     { declares: [1, 2], isGuarded: true, isDefined: true },
@@ -119,7 +131,7 @@ export const NODE_WEIGHTS: Record<Exclude<Node["kind"], "rollback">, number> = {
   restart: 1,
 };
 
-type ActionKind = Exclude<Action["do"], "replicate" | "fail over" | "stall">;
+type ActionKind = Exclude<Action["do"], "replicate" | "fail over" | "stall" | "freeze">;
 
 export const ACTION_WEIGHTS: Record<ActionKind, number> = {
   send: 5,

@@ -4,6 +4,7 @@
  */
 
 import type * as Api from "../../../src/index.ts";
+import type { OwnFreeze } from "../guarantees/freezes.ts";
 import type { Origin, Outcome, Report } from "./history.ts";
 import type { Code, Node, NodeOf, Odd, Script, Version, Versioning } from "./program.ts";
 
@@ -29,6 +30,9 @@ export interface Host {
   /** Adds one to a counter that all workers share, and returns it. */
   readonly count: (name: string) => number;
   readonly after: (ms: number, action: () => void) => { cancel(): void };
+  /** Blocks the event loop. Only programs with freezes have this and the next. */
+  readonly freeze?: ((ms: number) => Promise<void>) | undefined;
+  readonly watchTimeout?: (of: string, signal: AbortSignal) => void;
   /** Ends the worker's process. */
   readonly crash?: () => void;
   /** Whether this run must fail before its first step. */
@@ -41,11 +45,17 @@ export interface Host {
  */
 const REPEATS_MAX = 1000;
 
+/** Loops and retries would otherwise freeze a program for hours. */
+const OWN_FREEZES_MAX = 4;
+
 /** A worker caches a journal with a `large` value. */
 const ODD_VALUES = { empty: "", nothing: undefined, bigint: 1n, large: "x".repeat(33_000) };
 
 /** A hanging function reaches this timeout, and no other does. */
 const STEP_TIMEOUT_UNITS = 12;
+
+/** With freezes, every function has this timeout, of which it needs less than half. */
+const FREEZING_TIMEOUT_UNITS = 20;
 
 export function createHandler(host: Host): (job: Api.WorkerJob<JobData>, context: Api.Context) => Promise<unknown> {
   return (job, context) => new Run(host, job, context).toEnd();
@@ -59,7 +69,7 @@ class Run {
   /** The version of the code that it follows. Guarded code follows the one on which the job started. */
   #follows: Version;
   #startedOn = 0;
-  /** What `children.run` has thrown to suspend the job, or because the run failed. Code must let it pass. */
+  /** What was thrown to suspend the job in `children.run`, or because the run failed. Code must let it pass. */
   readonly #interruptions = new Set<unknown>();
 
   constructor(host: Host, job: Api.WorkerJob<JobData>, context: Api.Context) {
@@ -74,7 +84,9 @@ class Run {
     const { report, worker, version, takeBlip } = this.#host;
     const { code, generation, origin, returns } = this.#job.data;
     const [run, step] = [this.#run, this.#context.step];
-    report({ type: "run", run, job: this.#job.id, worker, version, generation, origin, attempt: this.#job.attempt });
+    const { id: job, attempt, stalled } = this.#job;
+    report({ type: "run", run, job, worker, version, generation, origin, attempt, stalled });
+    this.#host.watchTimeout?.(run, this.#context.signal);
     if (this.#host.count(`runs of ${this.#job.id}`) > REPEATS_MAX) await new Promise(() => {});
     try {
       if (takeBlip?.()) throw errorOf("blip", "The database is away");
@@ -252,8 +264,13 @@ class Run {
   async #note(name: string, { isReplaying }: Api.Step): Promise<void> {
     this.#host.report({ type: "note", run: this.#run, step: name, isReplaying });
     const line = `${name} ${this.#job.data.generation}`;
-    await this.#job.log(line);
-    await this.#job.updateProgress({ line });
+    try {
+      await this.#job.log(line);
+      await this.#job.updateProgress({ line });
+    } catch (error) {
+      if (codeOf(error) === "lease_lost") this.#interruptions.add(error);
+      throw error;
+    }
   }
 
   /** The job or message says which step it comes from. A deduplicated add has a new ID in each run. */
@@ -280,7 +297,8 @@ class Run {
   }
 
   #optionsOf({ attempts = 1, how }: Script): Api.StepRunOptions {
-    const { unitMs } = this.#host;
+    const { unitMs, freeze } = this.#host;
+    if (freeze !== undefined) return { attempts, backoff: unitMs, timeout: FREEZING_TIMEOUT_UNITS * unitMs };
     return { attempts, backoff: unitMs, timeout: how === "hang" ? STEP_TIMEOUT_UNITS * unitMs : 0 };
   }
 
@@ -312,9 +330,12 @@ class Run {
     const goesWrong = repeats <= (script.fails ?? 0);
     const execution = `${name}#${count(name)}`;
     report({ type: "begin", run: this.#run, step, execution, key, undoes });
+    this.#host.watchTimeout?.(execution, signal);
     try {
+      if (script.freeze?.when === "first") await this.#freeze(script.freeze);
       if (goesWrong && script.how === "hang") await this.#pause(Number.POSITIVE_INFINITY, signal);
       if (script.ms) await this.#pause(script.ms, script.isDeaf ? undefined : signal);
+      if (script.freeze?.when === "last") await this.#freeze(script.freeze);
       if (goesWrong && script.how === "crash") crash?.();
       if (goesWrong && script.how === "give up") throw new api.UnrecoverableError(execution);
       if (goesWrong) throw errorOf("declined", `${execution}\nAsk the bank`);
@@ -325,6 +346,10 @@ class Run {
       report({ type: "finish", execution, outcome: { error: "threw", cause: textOf(error) }, abort: abortOf(signal) });
       throw error;
     }
+  }
+
+  async #freeze({ forMs }: OwnFreeze): Promise<void> {
+    if (this.#host.count("own freezes") <= OWN_FREEZES_MAX) await this.#host.freeze!(forMs);
   }
 
   #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {

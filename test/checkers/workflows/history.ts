@@ -1,5 +1,6 @@
 /** What handlers, workers and the operator saw while a program ran. */
 
+import type { FreezeReport } from "../guarantees/freezes.ts";
 import type { Action, Message, Retry, Version } from "./program.ts";
 import { inline } from "./program-text.ts";
 
@@ -35,6 +36,7 @@ export type Report =
       readonly worker: string;
       readonly version: Version;
       readonly attempt: number;
+      readonly stalled: number;
       /** How often the job has restarted. */
       readonly generation: number;
       /** The job and the step that added a child. */
@@ -118,6 +120,15 @@ export type Report =
   | { readonly type: "progress"; readonly job: string; readonly line: string }
   | { readonly type: "warning"; readonly text: string }
   | { readonly type: "lease lost"; readonly job: string; readonly worker: string }
+  | FreezeReport
+  /** A run, an execution or an ask has timed out, `afterMs` after it began. Only programs with freezes record that. */
+  | {
+      readonly type: "timeout";
+      readonly of: string;
+      readonly process: string;
+      readonly afterMs: number;
+      readonly timeoutMs: number;
+    }
   /** `cut` is a shutdown that reached its deadline. */
   | { readonly type: "exit"; readonly worker: string; readonly how: "crash" | "cut" | "closed" }
   | {

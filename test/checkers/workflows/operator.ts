@@ -1,6 +1,8 @@
 /** Makes a program's calls on its queues, and looks at its jobs. A call that gets no reply is repeated. */
 
 import type * as Api from "../../../src/index.ts";
+import { CALLER } from "../guarantees/freezes.ts";
+import type { SimulatedProcess } from "../guarantees/simulated-process.ts";
 import { SILENT } from "../guarantees/target.ts";
 import type { JobData } from "./handler.ts";
 import type { Report, Sighting } from "./history.ts";
@@ -14,6 +16,7 @@ const TAG = "order:1";
 export class Operator {
   /** The workflow's ID. */
   id = "";
+  readonly process: SimulatedProcess;
   /** When the workflow was added or last retried, at the earliest. */
   #startedAt = 0;
   #parentId: string | undefined;
@@ -33,7 +36,8 @@ export class Operator {
   constructor(session: Session) {
     const { api, stage, queueNames } = session;
     this.#session = session;
-    this.#options = { ...session.codecOption("operator"), connection: session.newProcess().connection, logger: SILENT };
+    this.process = session.newProcess();
+    this.#options = { ...session.codecOption("operator"), connection: this.process.connection, logger: SILENT };
     this.#main = new api.Queue(`${stage.prefix}main`, this.#options);
     this.#asking = session.program.hasAsks
       ? new api.Queue(this.#main.name, { ...this.#options, defaultSendOptions: { ifDead: "keep" } })
@@ -216,8 +220,10 @@ export class Operator {
 
   async #askOnce(call: number, { name, askMs }: Message, isLast: boolean): Promise<Api.EchoMQError | undefined> {
     const options = { key: `call-${call}`, keyTtl: "30d", timeout: askMs } as const;
+    const noteTimeout = this.#session.watchTimeout(`ask ${call}`, CALLER);
     const [asked] = await Promise.allSettled([this.#asking.ask(this.id, name, call, options)]);
     const error = asked.status === "rejected" ? (asked.reason as Api.EchoMQError) : undefined;
+    if (error?.code === "result_timeout") noteTimeout(askMs!);
     const outcome = asked.status === "fulfilled" ? { value: asked.value } : { error: String(error?.code) };
     this.#session.report({ type: "answer", call, outcome, state: await this.#main.getState(this.id), isLast });
     return error;

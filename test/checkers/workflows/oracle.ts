@@ -18,6 +18,7 @@ import {
 } from "./rules/cancellation.ts";
 import * as emissions from "./rules/emissions.ts";
 import { everyJobEnds, objectionsOfReference, removedJobsStayAway, workflowsDoNotVanish } from "./rules/endings.ts";
+import * as freezes from "./rules/freezes.ts";
 import * as ledger from "./rules/ledger.ts";
 import {
   deadJobsKeepMessages,
@@ -45,6 +46,7 @@ const RULES: Record<string, Rule> = {
   removedJobsStayAway,
   ...asks,
   ...emissions,
+  ...freezes,
   ...outcomes,
   ...order,
   deadJobsKeepMessages,
@@ -83,10 +85,21 @@ const RULES_AFTER_OVERRIDE = new Set<Rule>([
 const RULES_AFTER_FAILOVER = new Set<Rule>([everyJobEnds, asks.repliesBelongToTheirAsk, ...Object.values(store)]);
 
 /** The function of `step.add` and `step.send` is EchoMQ's, so the rules that follow executions cannot see it. */
-const RULES_WITH_SINK = new Set<Rule>([everyJobEnds, workflowsDoNotVanish, ...Object.values(emissions)]);
+const RULES_WITH_SINK = new Set<Rule>([
+  everyJobEnds,
+  workflowsDoNotVanish,
+  ...Object.values(emissions),
+  ...Object.values(freezes),
+]);
 
 /** Replies are steps that the program's code does not list, so the rules that follow its nodes cannot see them. */
-const RULES_WITH_ASKS = new Set<Rule>([everyJobEnds, workflowsDoNotVanish, messagesArriveOnce, ...Object.values(asks)]);
+const RULES_WITH_ASKS = new Set<Rule>([
+  everyJobEnds,
+  workflowsDoNotVanish,
+  messagesArriveOnce,
+  ...Object.values(asks),
+  ...Object.values(freezes),
+]);
 
 /** Returns the rules that apply to a round; `undefined` for all, and for the reference interpreter. */
 function rulesFor({ program, calls, hasFailedOver }: Facts): Set<Rule> | undefined {

@@ -1,5 +1,7 @@
 /** A program is a workflow's code, and what operators and faults do to it. It is plain data, so that it can shrink. */
 
+import type { Freezing, OwnFreeze } from "../guarantees/freezes.ts";
+
 export type Code = readonly Node[];
 
 /** A deploy replaces the first version of the code by the second. The third repairs the second with `step.has`. */
@@ -30,6 +32,7 @@ export interface Script {
   /** It ignores its signal. */
   readonly isDeaf?: boolean;
   readonly usesLimiter?: boolean;
+  readonly freeze?: OwnFreeze;
   /** The only version of an unversioned program that has it. */
   readonly only?: Version;
   /** The step is a `step.add` or `step.send` to the sink instead. An undo calls it before its other work. */
@@ -102,6 +105,8 @@ export type Action = { readonly afterMs?: number } /** The messages are sent wit
   | { readonly do: "crash" | "lose a reply"; readonly queue: QueueName; readonly afterCalls: number }
   /** In the workflow's next run, its worker's commands after the first few reach the server only `ms` later. */
   | { readonly do: "stall"; readonly afterCalls: number; readonly ms: number }
+  /** Other code blocks the event loop of the queue's latest worker to run a job, or else the operator's. */
+  | { readonly do: "freeze"; readonly queue?: QueueName; readonly afterCalls: number; readonly ms: number }
   /** The replica catches up with the store. It starts with the added workflow. */
   | { readonly do: "replicate" }
   /** The replica replaces the store. The worker that ran the workflow last stays away for `ms`, and then the others. */
@@ -159,6 +164,7 @@ export interface Program {
   readonly hasSink?: boolean;
   /** Some of its messages have `askMs`, and some of its waits `replyMs`. */
   readonly hasAsks?: boolean;
+  readonly freezing?: Freezing;
   readonly hasTwoWorkers?: boolean;
   /** The children run in the workflow's own queue. */
   readonly hasOneQueue?: boolean;

@@ -2,9 +2,10 @@
 
 import { expect, it } from "vitest";
 import { releasedBuild } from "../../servers/upgrade/release.ts";
+import { freezingTarget } from "../guarantees/freezes.ts";
 import { memoryTarget } from "../guarantees/target.ts";
 import { check, programFor, type Result, shrunk } from "./checker.ts";
-import { PAUSING, RACING, STALLED } from "./generator.ts";
+import { FROZEN_ALONE, PAUSING, RACING, STALLED } from "./generator.ts";
 import { nodesOf } from "./program.ts";
 
 const FAULTS = {
@@ -42,4 +43,14 @@ it.for([
   for (let seed = 1; seed <= 200 && !broken.has(rule); seed++)
     for (const each of (await check(programFor(target, seed, choices), target)).violations) broken.add(each.rule);
   expect(broken).toContain(rule);
+});
+
+it("finds that freezes harm most workflows of a lone worker in 0.9.0", { timeout: 600_000 }, async () => {
+  const target = freezingTarget(await releasedBuild("0.9.0"));
+  const results: Result[] = [];
+  for (let seed = 1; seed <= 120; seed++) results.push(await check(programFor(target, seed, FROZEN_ALONE), target));
+  expect(results.filter(({ violations }) => violations.length > 0).length).toBeGreaterThan(60);
+  expect(results.flatMap(({ violations }) => violations.map(({ rule }) => rule))).toEqual(
+    expect.arrayContaining(["freezesCauseNoTimeout", "loneWorkersKeepTheirJobs", "outcomesHaveACause"]),
+  );
 });

@@ -81,6 +81,7 @@ class Runner {
     [this.#deployedAt, this.#deploysLeft] = [this.#session.history().events.length, FREEING_DEPLOYS_MAX];
     const isIdle = await this.#untilIdle();
     this.#fleet.heal();
+    this.#operator.process.heal();
     blips.clear();
     const jobs = await Promise.all(this.#jobIds().map((id) => this.#operator.look(id)));
     await this.#sink?.reportArrivals();
@@ -112,6 +113,10 @@ class Runner {
         return this.#fleet.loseReply(action.queue, action.afterCalls);
       case "stall":
         return this.#fleet.stall(operator.id, action.afterCalls, () => this.#endStall(action.ms));
+      case "freeze": {
+        const process = action.queue === undefined ? operator.process : this.#fleet.latestToRun(action.queue);
+        return process?.freezeAfter(action.afterCalls, action.ms);
+      }
       case "replicate":
         return replicate(this.#session.store);
       case "fail over":
@@ -161,7 +166,8 @@ class Runner {
       if (progress() !== seen) [seen, seenAt, quietPolls] = [progress(), stage.now(), 0];
       else if (stage.now() - seenAt > target.patienceMs) break;
       await this.#session.sleep(POLL_UNITS * program.unitMs);
-      await this.#freeBlockedJobs();
+      if (this.#session.loops?.isAnyBehind) seen = -1;
+      else await this.#freeBlockedJobs();
       if (progress() !== seen) continue;
       const isIdle = (await this.#operator.isIdle()) && (await this.#operator.isIdle());
       if (isIdle && progress() === seen && !this.#isStalled) return true;

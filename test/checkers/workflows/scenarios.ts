@@ -1,8 +1,9 @@
 /** Reshapes a random program so that it meets a situation which chance alone would rarely produce. */
 
 import type { Draw } from "../guarantees/draw.ts";
+import { drawFreezeMs, drawFreezing, drawOwnFreeze } from "../guarantees/freezes.ts";
 import { isLeaf } from "./facts.ts";
-import type { Action, Code, Message, Node, Program, Round } from "./program.ts";
+import type { Action, Code, Message, Node, Program, Round, Script } from "./program.ts";
 
 export type Scenario = (program: Program, draw: Draw) => Program;
 
@@ -137,6 +138,42 @@ export const asking: Scenario = (program, { chance, int, ms, oneOf, times }) => 
   }));
   return { ...program, code, rounds, hasAsks: true };
 };
+
+/** These can repeat work without a freeze. */
+const REPEATING: readonly Action["do"][] = ["deploy", "crash", "lose a reply", "stall"];
+
+/** Functions, undos and other code block their process. Everything has a timeout, and some programs ask or emit. */
+export function freezes({ isAlone }: { readonly isAlone: boolean }): Scenario {
+  return (original, draw) => {
+    const { chance, int, ms, oneOf } = draw;
+    const program = chance(0.25) ? oneOf(asking, asking, emitting)(original, draw) : original;
+    const change = <Work extends Script>(script: Work): Work => ({
+      ...script,
+      ...(isAlone && script.how === "crash" && { how: "give up" }),
+      ...(chance(0.25) && { freeze: drawOwnFreeze(draw) }),
+      ...(chance(0.15) && { usesLimiter: true }),
+    });
+    const code = mapNodes(program.code, (node) => ({
+      ...(node.kind === "run" ? change(node) : node),
+      ...("undo" in node && { undo: change(node.undo) }),
+    }));
+    const freeze = (): Action => ({
+      do: "freeze",
+      ...(!(program.hasAsks && chance()) && { queue: program.hasOneQueue || chance(0.75) ? "main" : "side" }),
+      afterMs: oneOf(0, int(0, ms(6))),
+      afterCalls: oneOf(0, int(1, 12)),
+      ms: drawFreezeMs(draw),
+    });
+    const rounds = program.rounds.map((round) => {
+      const actions = round.actions.filter((action) => !(isAlone && REPEATING.includes(action.do)));
+      for (let left = int(1, 2); left > 0; left--) actions.splice(int(0, 2), 0, freeze());
+      return { ...round, actions };
+    });
+    const freezing = drawFreezing(draw, isAlone);
+    // Without latency, no reply would be on its way when a freeze begins.
+    return { latencyMs: 1, ...program, code, rounds, freezing, timeout: ms(30), hasTwoWorkers: !isAlone };
+  };
+}
 
 function withFirstActions(
   { rounds: [first, ...later] }: Program,

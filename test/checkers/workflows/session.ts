@@ -2,6 +2,7 @@
 
 import type * as Api from "../../../src/index.ts";
 import type { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
+import { CALLER, EventLoops } from "../guarantees/freezes.ts";
 import { SimulatedProcess } from "../guarantees/simulated-process.ts";
 import type { Stage, Target } from "../guarantees/target.ts";
 import type { Event, History, Report } from "./history.ts";
@@ -19,6 +20,7 @@ export class Session {
   readonly sandboxes: SandboxModules | undefined;
   /** The blips that have not struck yet. */
   readonly blips = new Set<Blip>();
+  readonly loops: EventLoops | undefined;
   readonly #witness: StoreWitness | undefined;
   readonly #events: Event[] = [];
   readonly #counts = new Map<string, number>();
@@ -34,6 +36,7 @@ export class Session {
     this.jobOptions = { attempts: JOB_ATTEMPTS, backoff: unitMs, timeout, ...kept };
     this.queueNames = program.hasOneQueue ? ["main"] : ["main", "side"];
     this.sandboxes = program.sandbox && new SandboxModules();
+    this.loops = program.freezing && new EventLoops(program.freezing, this.stage.engine, this.report);
     this.#witness = program.hasReplica ? new StoreWitness(this.store) : undefined;
   }
 
@@ -71,9 +74,24 @@ export class Session {
     return new Promise((resolve) => this.stage.engine.ports.clock.after(ms, resolve));
   }
 
-  newProcess(): SimulatedProcess {
+  newProcess(name = CALLER): SimulatedProcess {
     const { latencyMs = 0 } = this.program;
-    return new SimulatedProcess({ api: this.api, engine: this.stage.engine, latencyMs, number: this.count("process") });
+    return new SimulatedProcess({
+      api: this.api,
+      engine: this.stage.engine,
+      latencyMs,
+      number: this.count("process"),
+      loop: this.loops?.of(name),
+    });
+  }
+
+  /** Call it when something with a timeout begins, and call the function that it returns if that times out. */
+  watchTimeout(of: string, process: string): (timeoutMs: number) => void {
+    const startedAt = this.stage.now();
+    return (timeoutMs) => {
+      if (this.program.freezing === undefined) return;
+      this.report({ type: "timeout", of, process, afterMs: this.stage.now() - startedAt, timeoutMs });
+    };
   }
 
   /** JSON through an outside service, if the program needs one. Only workers meet its blips. */

@@ -5,7 +5,7 @@ import { blocksOf, type Node, type Program, racesOnlySteps } from "./program.ts"
 /** Properties that a program is valid without. */
 const OPTIONAL = new Set(
   `latencyMs hasTwoWorkers hasOneQueue hasParent hasOrderedLane afterMs force data undo returns how fails attempts isDeaf
-  usesLimiter only alsoFor deadline isParallel ends catch finally edit overlapMs rejects pauseMs replyMs askMs`.split(
+  usesLimiter only alsoFor deadline isParallel ends catch finally edit overlapMs rejects pauseMs replyMs askMs freeze`.split(
     /\s+/,
   ),
 );

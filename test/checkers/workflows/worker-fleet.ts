@@ -1,9 +1,10 @@
 /** Starts, crashes and replaces the workers of one program. Each is a process of its own. */
 
 import type * as Api from "../../../src/index.ts";
+import { workerTimes } from "../guarantees/freezes.ts";
 import type { SimulatedProcess } from "../guarantees/simulated-process.ts";
 import { SILENT } from "../guarantees/target.ts";
-import { createHandler } from "./handler.ts";
+import { createHandler, type Host } from "./handler.ts";
 import type { Report } from "./history.ts";
 import { type Action, CRASH_LIMIT, nodesOf, type QueueName, type Version } from "./program.ts";
 import type { Session } from "./session.ts";
@@ -66,6 +67,8 @@ export class WorkerFleet {
         startNew();
         await this.#session.sleep(overlapMs);
       }
+      // A frozen process cannot begin to close.
+      while (this.#session.loops?.isAnyBehind) await this.#session.sleep(this.#session.program.unitMs);
       const old = [...this.#members].filter(({ deploy }) => deploy === oldDeploy);
       await Promise.all(old.map((member) => this.#shutDown(member, ms)));
       if (overlapMs === undefined) startNew();
@@ -85,6 +88,13 @@ export class WorkerFleet {
   /** The next worker to run the job sends `afterCalls` more commands. The others are held until `until` resolves. */
   stall(job: string, afterCalls: number, until: () => Promise<void>): void {
     this.#nextStall = { job, afterCalls, until };
+  }
+
+  /** The process of the queue's worker that started a run last, or of any if none has. */
+  latestToRun(queue: QueueName): SimulatedProcess | undefined {
+    const workers = this.#session.history().events.flatMap((event) => (event.type === "run" ? event.worker : []));
+    const members = [...this.#members].filter((member) => member.queue === queue);
+    return members.sort((one, other) => workers.lastIndexOf(other.name) - workers.lastIndexOf(one.name))[0]?.process;
   }
 
   /** Lets the other workers take a job further, and then the one with the latest copy of its journal. */
@@ -119,7 +129,8 @@ export class WorkerFleet {
     const session = this.#session;
     const { api, stage, program, queueNames, sandboxes, count, after, blips } = session;
     const { unitMs, sandbox, versioning, stepCacheBytes } = program;
-    const [name, process] = [`w${count("worker")}`, session.newProcess()];
+    const name = `w${count("worker")}`;
+    const process = session.newProcess(name);
     const { connection } = process;
     const report = (report: Report): void => {
       if (process.isCrashed) return;
@@ -150,6 +161,7 @@ export class WorkerFleet {
         report,
         count,
         after,
+        ...this.#freezingHost(name),
         crash: () => this.#crash(member, 0),
         takeBlip: () => blips.delete("handler"),
       });
@@ -170,7 +182,7 @@ export class WorkerFleet {
       : undefined;
     const handlers = definition?.handlers(handler as never, { use: [passThrough] }) ?? handler;
     const worker = new api.Worker(definition ?? stage.prefix + queue, handlers as never, {
-      ...Object.fromEntries(Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * unitMs])),
+      ...workerTimes(WORKER_UNITS, program),
       // The definition of one queue does not know the codec of the other.
       ...(definition === undefined ? codec : { queues: { [childQueue]: codec } }),
       // Its messages are not declared, and that warning must not pass for the one about unread messages.
@@ -189,6 +201,19 @@ export class WorkerFleet {
     worker.on("failed", (job, _error, outcome) => outcome === "dead" && report({ type: "finished", job: job.id }));
     worker.on("lease-lost", (_job, { id }) => report({ type: "lease lost", job: id, worker: name }));
     worker.on("error", (error) => report({ type: "warning", text: String(error) }));
+  }
+
+  #freezingHost(worker: string): Partial<Host> {
+    const loop = this.#session.loops?.of(worker);
+    if (loop === undefined) return {};
+    const watchTimeout = (of: string, signal: AbortSignal) => {
+      const noteTimeout = this.#session.watchTimeout(of, worker);
+      signal.addEventListener("abort", () => {
+        const { code, details } = signal.reason as Api.EchoMQError;
+        if (code === "job_timeout") noteTimeout(Number(details["timeoutMs"]));
+      });
+    };
+    return { after: loop.replyAfter, freeze: loop.freeze, watchTimeout };
   }
 
   #crash(member: Member, afterCalls: number): void {

@@ -1,12 +1,13 @@
 /** Guarantee 3: timeouts, attempts and expiry refer to the handler's real start. */
 
 import { type Facts, type Moment, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
+import { EXTENSIONS_MAX } from "../freezes.ts";
 import type { Options } from "../program.ts";
 
 /** In real time, a timer can be set a moment before the handler reports its start. */
 const EARLY_MS_MAX = 250;
 
-function timeoutOf(facts: Facts, run: Run): number {
+export function timeoutOf(facts: Facts, run: Run): number {
   const worker = facts.worker(run.worker);
   // The `timeout` of a batch worker limits the wait for a batch.
   const options = worker?.isBatch ? {} : (worker?.options ?? {});
@@ -31,7 +32,9 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
     const slackMs = facts.slackMs * (run.outcome === "suspended" ? 4 : 1);
     // Waiting in place for a permit uses none of the timeout.
     const waitMs = facts.jobs.get(run.label)?.permit === undefined ? 0 : Number(facts.program.limiter?.maxWait ?? 0);
-    if (ranMs > timeoutMs + waitMs + slackMs)
+    const frozenMs = facts.frozenMs(run, run.start.at, run.start.at + ranMs);
+    const extendedMs = Math.min(frozenMs, (EXTENSIONS_MAX * timeoutMs) / 2);
+    if (ranMs - frozenMs > timeoutMs + extendedMs + waitMs + slackMs)
       yield `${nameOf(run)} ran for ${ranMs} ms with a timeout of ${timeoutMs} ms`;
   }
 }
@@ -94,10 +97,10 @@ export function* expiryRunsUntilTheStart(facts: Facts): Iterable<string> {
     const isParent = facts.edges.some(({ parent, of }) => parent === job && of === "children");
     const isRescheduled =
       /burst|keep-last/.test(sharedKeyOf(job) ?? "") || facts.callsTo("changeDelay").some((each) => each.id === id);
-    // The server cannot know whether a crashed process had started a job that it claimed.
-    const mayBeOrphaned = facts
-      .eventsOf("crash")
-      .some(({ order }) => order > call.begin.order && order < first.start.order);
+    // The server cannot know whether a crashed or frozen process had started a job that it claimed.
+    const mayBeOrphaned =
+      (facts.program.freezing?.isAlone === false && first.stalled > 0) ||
+      facts.eventsOf("crash").some(({ order }) => order > call.begin.order && order < first.start.order);
     const lateMs = first.start.at - (call.end.at + delay + ttl);
     if (lateMs > facts.slackMs && !isParent && !isRescheduled && !mayBeOrphaned && !facts.hasLostReplies) {
       yield `${nameOf(first)} started ${lateMs} ms after its expiry`;
@@ -123,7 +126,9 @@ export function* deadlinesHold(facts: Facts): Iterable<string> {
     for (const run of facts.history.isVirtual ? facts.runsOf(id) : []) {
       if (run.abort?.code === "cancelled" && run.abort.at < call.begin.at + deadline && !mayBeCancelled)
         yield `${nameOf(run)} was aborted before its deadline`;
-      const lateMs = Math.min(run.stop.at, facts.history.events.at(-1)!.at) - (call.end.at + deadline);
+      const [dueAt, stopAt] = [call.end.at + deadline, Math.min(run.stop.at, facts.history.events.at(-1)!.at)];
+      // A frozen process cannot stop a handler, but it must not start one afterwards.
+      const lateMs = stopAt - dueAt - facts.frozenMs(run, Math.max(dueAt, run.start.at), stopAt);
       const isExcused = job.workflow !== undefined || facts.hasLostReplies || facts.mayHaveRetried(undefined, run.stop);
       if (lateMs > 2 * facts.slackMs && !isExcused) yield `${nameOf(run)} ran until ${lateMs} ms after its deadline`;
     }

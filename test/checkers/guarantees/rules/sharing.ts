@@ -9,9 +9,11 @@ export function* limitersHold(facts: Facts): Iterable<string> {
   const holds = facts.eventsOf("permit").flatMap(({ run: name, key, order }) => {
     const run = facts.runs.find((each) => each.run === name);
     const release = facts.eventsOf("release").find((each) => each.run === name);
-    return run === undefined || run.isCutOff || release === undefined
-      ? []
-      : [{ run, key, from: order, to: release.order }];
+    if (run === undefined || run.isCutOff || release === undefined) return [];
+    // A permit's lease keeps real time, and survives a freeze of two thirds of it (LM4).
+    const safeMs = (Number(facts.program.limiter?.["lease"]) * 2) / 3 - facts.slackMs;
+    const mayHaveExpired = facts.program.freezing && facts.frozenMs(run, run.start.at, release.at) >= safeMs;
+    return mayHaveExpired ? [] : [{ run, key, from: order, to: release.order }];
   });
   for (const { run, key, from } of holds) {
     const count = holds.filter((other) => other.key === key && other.from <= from && other.to > from).length;

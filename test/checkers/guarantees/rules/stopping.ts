@@ -28,10 +28,11 @@ export function* workersSurviveTrouble(facts: Facts): Iterable<string> {
 function msAfter(cancelledAt: number, facts: Facts, run: Run): number {
   const earlier = new Set(facts.runsOf(run.id).flatMap((each) => (each.token < run.token ? [each.run] : [])));
   const isReplay = facts.eventsOf("step ran").some((event) => earlier.has(event.run));
-  if (!isReplay) return run.stop.at - cancelledAt;
+  const awakeMs = (from: number, to: number) => to - from - facts.frozenMs(run, from, to);
+  if (!isReplay) return awakeMs(cancelledAt, run.stop.at);
   // A run counts as stopped when it reaches its first step.
   const replayed = [run.stop, ...facts.eventsOf("step value").filter((event) => event.run === run.run)];
-  return (run.abort ?? run.stop).at - Math.max(cancelledAt, ...replayed.map(({ at }) => at));
+  return awakeMs(Math.max(cancelledAt, ...replayed.map(({ at }) => at)), (run.abort ?? run.stop).at);
 }
 
 export function* cancellationIsImmediate(facts: Facts): Iterable<string> {

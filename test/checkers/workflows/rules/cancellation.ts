@@ -86,7 +86,7 @@ export const cancelledJobsStop: Rule = function* (facts) {
           run.end !== undefined &&
           run.end.n < n &&
           run.gots.some((got) => got.n < n && job.find(got.step, run.generation)!.place.isCleanUp);
-        if (at > cancel.reply!.at + facts.slackMs && !isDelayed && !hasHeard && !isCleanUp)
+        if (facts.couldKnow(run, cancel, at) && !isDelayed && !hasHeard && !isCleanUp)
           yield `${nameOf(step)} ran after the cancellation`;
       }
     }
@@ -186,8 +186,11 @@ export const forceRunsNoCode: Rule = function* (facts) {
   );
   const isKept = hasJournal && !root.steps.some(({ node }) => node.kind === "restart");
   if (state === "completed" || (state === "absent" && isKept)) yield `the workflow is ${state} after force`;
-  const begun = [...root.runs, ...root.allSteps.flatMap(({ executions, undos }) => [...executions, ...undos])];
-  if (facts.history.hasExactTiming && begun.some(({ at }) => at > force.reply!.at + facts.slackMs))
+  const begun = [
+    ...root.runs.map((run) => ({ run, at: run.at })),
+    ...root.allSteps.flatMap(({ executions, undos }) => [...executions, ...undos]),
+  ];
+  if (facts.history.hasExactTiming && begun.some(({ run, at }) => facts.couldKnow(run, force, at)))
     yield "code ran after force";
 };
 
