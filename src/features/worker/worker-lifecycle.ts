@@ -223,7 +223,8 @@ export class WorkerLifecycle {
     const leftMs = () => deadline.at + CLOSE_FLUSH_MS_MAX - clock.now();
     // Deliver the last child results without relying on another process.
     if (hasBegun) await within(clock, flowRelay?.drained() ?? Promise.resolve(), leftMs());
-    if (hasBegun && this.#reporter.events.isHandled("dead")) {
+    // After a stall there may be no time to read the reply, and the server hands out each death only once.
+    if (hasBegun && leftMs() >= 0 && this.#reporter.events.isHandled("dead")) {
       await within(
         clock,
         sweeper.finish(() => clock.now() < deadline.at),

@@ -16,10 +16,10 @@ export function attemptStarter(
     await leases.checkCancelled(attempt.id);
     if (attempt.phase === "running") runner.start(attempt);
   }
-  function start(attempt: Attempt, isOverdue: boolean): void {
+  function start(attempt: Attempt, mayBeOverdue: boolean): void {
     // In shared mode, protocol 3 clients retry cancelled jobs.
     const isRetried = isShared && attempt.claimed.token > 1;
-    if (isRetried || leases.mayHaveMissedCancel(attempt) || isOverdue) void startUnlessCancelled(attempt);
+    if (isRetried || leases.mayHaveMissedCancel(attempt) || mayBeOverdue) void startUnlessCancelled(attempt);
     else runner.start(attempt);
   }
   return (attempt) => {

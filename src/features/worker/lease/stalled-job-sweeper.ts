@@ -12,6 +12,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { statusOf } from "../../../core/engine/node-status.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
+import { canStall } from "../../../core/support/timer-time.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeSweepReply } from "../../command/reply/job/sweep.generated.ts";
 import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
@@ -122,10 +123,8 @@ export class StalledJobSweeper extends PeriodicService {
     this.#isSweeping = true;
     this.#isBehind = false;
     try {
-      // After a stall, a claim's reply may be unread, and other workers of this process have yet to renew their leases.
-      if (this.#options.stalls.hasJustStalled)
-        await new Promise<void>((resolve) => this.#options.engine.ports.later(resolve));
       for (let sweeps = 0; sweeps < SWEEPS_PER_ROUND_MAX && this.#isServerUp(); sweeps++) {
+        if (canStall(this.#options.clock)) await this.#ownTurn();
         // A full reply means that there may be more.
         if ((await this.#sweep()) < JOBS_PER_SWEEP || !mayContinue()) return;
       }
@@ -136,6 +135,17 @@ export class StalledJobSweeper extends PeriodicService {
     } finally {
       this.#isSweeping = false;
     }
+  }
+
+  /**
+   * Calls are written at the end of a tick. If other code blocked in that tick, a sweep would find our leases expired.
+   */
+  async #ownTurn(): Promise<void> {
+    const { engine, stalls } = this.#options;
+    const nextTurn = () => new Promise<void>((resolve) => engine.ports.later(resolve));
+    await nextTurn();
+    // After a stall, a claim's reply may be unread, and other workers of this process have yet to renew their leases.
+    if (stalls.hasJustStalled) await nextTurn();
   }
 
   #isServerUp(): boolean {

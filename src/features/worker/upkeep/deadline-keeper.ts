@@ -8,6 +8,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
+import { canStall } from "../../../core/support/timer-time.ts";
 import { deadlinesKey } from "../../../transition/store/keys.ts";
 import { readEach } from "../../command/job-place.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
@@ -21,6 +22,18 @@ const IDS_PER_CALL_MAX = 100;
 
 /** A later deadline gets its timer after a later sweep. */
 const TIMER_MS_MAX = 3_600_000;
+
+/** A check is trusted for this long, and after that until the queue's next deadline, in ms. */
+const TRUSTED_MS = 100;
+
+/** A job starts after this many outdated checks, so that a process that keeps stalling still makes progress. */
+const RECHECKS_MAX = 3;
+
+interface Check {
+  readonly hasCancelled: boolean;
+  /** On the client's clock. */
+  readonly trustedUntil: number;
+}
 
 /** Dependencies of {@link DeadlineKeeper}. */
 export interface DeadlineKeeperOptions extends PeriodicOptions {
@@ -53,12 +66,17 @@ export class DeadlineKeeper extends PeriodicService {
   }
 
   /** Calls `start` once the job's deadline, if it has one, has been checked. */
-  startInTurn(attempt: Attempt, start: (attempt: Attempt, isCancelled: boolean) => void): void {
+  startInTurn(attempt: Attempt, start: (attempt: Attempt, mayBeOverdue: boolean) => void): void {
     // If the check fails, the job starts, and a later round ends it.
-    const check = attempt.hasDeadline ? this.#call([attempt.id]).catch(this.#options.onError) : undefined;
-    const turn = Promise.all([check, this.#lastStart]).then(([cancelled]) => {
+    const ask = () => this.#call([attempt.id]).catch((error: unknown) => void this.#options.onError(error));
+    const turn = Promise.all([attempt.hasDeadline ? ask() : undefined, this.#lastStart]).then(async ([first]) => {
+      let check = first;
+      let rechecks = 0;
+      // The previous job's handler, or other code, may have blocked the event loop since the server replied.
+      for (; rechecks < RECHECKS_MAX && this.#isOutdated(check); rechecks++) check = await ask();
       if (this.#lastStart === turn) this.#lastStart = undefined;
-      if (attempt.phase === "running") start(attempt, Array.isArray(cancelled) && cancelled.length > 0);
+      // A check does not report a job that another worker has ended meanwhile.
+      if (attempt.phase === "running") start(attempt, rechecks > 0 || check?.hasCancelled === true);
     });
     this.#lastStart = turn;
   }
@@ -99,9 +117,15 @@ export class DeadlineKeeper extends PeriodicService {
     await Promise.all(calls);
   }
 
-  /** Checks the given jobs, or else the due ones. Returns those that are cancelled. */
-  async #call(ids: readonly string[]): Promise<string[]> {
-    const { engine, keys, keepDead, onError } = this.#options;
+  #isOutdated(check: Check | undefined): boolean {
+    const { clock } = this.#options;
+    return check?.hasCancelled === false && canStall(clock) && clock.now() > check.trustedUntil;
+  }
+
+  /** Checks the given jobs, or else the due ones. */
+  async #call(ids: readonly string[]): Promise<Check> {
+    const { engine, keys, keepDead, clock, onError } = this.#options;
+    const sentAt = clock.now();
     const { cancelled, nextInMs } = decodeOverdueReply(
       await engine.act("OVERDUE", [keys.base, deadlinesKey(keys.base)], [...keepDeadArguments(keepDead), ...ids]),
     );
@@ -110,7 +134,7 @@ export class DeadlineKeeper extends PeriodicService {
     // A running child can hold the lane or the slot that its parent needs to clean up.
     const stopChildren = (id: string) => cancelChildrenOfOverdue(engine, { id, queueName: keys.queue });
     readEach(cancelled, stopChildren).catch(onError);
-    return cancelled;
+    return { hasCancelled: cancelled.length > 0, trustedUntil: sentAt + Math.max(TRUSTED_MS, nextInMs) };
   }
 
   #expect(inMs: number): void {
