@@ -60,10 +60,12 @@ export class EventLoop {
   }
 
   /** Makes a call over a socket, which is written to at the end of the tick. */
-  call(send: () => Promise<unknown>): Promise<unknown> {
+  async call(send: () => Promise<unknown>): Promise<unknown> {
     const reply = new Promise((resolve) => this.#unsent.push(() => resolve(send())));
     process.nextTick(() => this.#write());
-    return reply.finally(() => this.read());
+    await Promise.allSettled([reply]);
+    await this.read();
+    return await reply;
   }
 
   /** Makes a callback, or each method of a listener, wait until the process reads input. Other values pass. */

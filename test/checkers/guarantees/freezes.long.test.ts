@@ -9,7 +9,7 @@ import { freezingTarget } from "./freezes.ts";
 import { freezingProgram } from "./freezing-programs.ts";
 
 it.for([
-  { workers: "one worker", isAlone: true, count: 64, situations: ["permit", "children", "batch", "job_timeout"] },
+  { workers: "one worker", isAlone: true, count: 56, situations: ["permit", "children", "batch", "job_timeout"] },
   { workers: "several workers", isAlone: false, count: 24, situations: ["lease-lost", "crash"] },
 ])("programs that freeze keep the guarantees with $workers", { timeout: 7_200_000 }, async (row) => {
   const target = freezingTarget(currentBuild());

@@ -15,6 +15,6 @@ it("every kind of node has a weight, or is placed separately", () => {
 });
 
 it("every kind of action has a weight, or is placed separately", () => {
-  const kinds = [...Object.keys(ACTION_WEIGHTS), "replicate", "fail over", "stall"];
+  const kinds = [...Object.keys(ACTION_WEIGHTS), "replicate", "fail over", "stall", "freeze"];
   expect(new Set(kinds)).toEqual(declaredKinds(/readonly do:[^;}]+/g));
 });

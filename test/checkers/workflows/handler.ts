@@ -45,8 +45,8 @@ export interface Host {
  */
 const REPEATS_MAX = 1000;
 
-/** Loops and retries would otherwise freeze a program for hours. */
-const OWN_FREEZES_MAX = 4;
+/** With one freeze of other code, that makes the three for which a timeout is extended (ST1). */
+const OWN_FREEZES_MAX = 2;
 
 /** A worker caches a journal with a `large` value. */
 const ODD_VALUES = { empty: "", nothing: undefined, bigint: 1n, large: "x".repeat(33_000) };

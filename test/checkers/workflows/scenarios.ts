@@ -1,7 +1,7 @@
 /** Reshapes a random program so that it meets a situation which chance alone would rarely produce. */
 
 import type { Draw } from "../guarantees/draw.ts";
-import { drawFreezeMs, drawFreezing, drawOwnFreeze } from "../guarantees/freezes.ts";
+import { drawFreezeMs, drawFreezing, drawOwnFreeze, EXTENSIONS_MAX } from "../guarantees/freezes.ts";
 import { isLeaf } from "./facts.ts";
 import type { Action, Code, Message, Node, Program, Round, Script } from "./program.ts";
 
@@ -164,9 +164,10 @@ export function freezes({ isAlone }: { readonly isAlone: boolean }): Scenario {
       afterCalls: oneOf(0, int(1, 12)),
       ms: drawFreezeMs(draw),
     });
+    const othersMax = JSON.stringify(code).includes('"freeze"') ? 1 : EXTENSIONS_MAX;
     const rounds = program.rounds.map((round) => {
       const actions = round.actions.filter((action) => !(isAlone && REPEATING.includes(action.do)));
-      for (let left = int(1, 2); left > 0; left--) actions.splice(int(0, 2), 0, freeze());
+      for (let left = int(1, othersMax); left > 0; left--) actions.splice(int(0, 2), 0, freeze());
       return { ...round, actions };
     });
     const freezing = drawFreezing(draw, isAlone);

@@ -207,6 +207,8 @@ function settledJobs(facts: Facts): Job[] {
 
 function wasStored(facts: Facts, step: Step, first: Execution, again: Execution): boolean {
   const finish = first.finish!;
+  // A frozen worker goes on with its earlier run until it hears that it has lost the lease.
+  if (facts.program.freezing?.isAlone === false && again.run.n < first.run.n && facts.isLost(again.run)) return false;
   if (
     first.undoes === undefined &&
     step.gots.some((got) => got.n > finish.n && got.n < again.n && isValue(got) && got.run === first.run)
