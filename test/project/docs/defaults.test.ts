@@ -24,6 +24,7 @@ import {
   LEASE_MS_DEFAULT,
   LEASE_MS_MAX,
   LEASE_MS_MIN,
+  LONG_LEASE_MS,
   MS_MAX,
   NAME_BYTES_MAX,
   PAGE_JOBS_DEFAULT,
@@ -51,6 +52,7 @@ const backoff = `fixed, ${seconds(BACKOFF_MS_DEFAULT)}`;
 const sizeLimit = mebibytes(PAYLOAD_BYTES_MAX_DEFAULT);
 const maxPending = count(PENDING_ADDS_MAX_DEFAULT);
 const concurrency = count(CONCURRENCY_DEFAULT);
+const leaseDefault = `${seconds(LEASE_MS_DEFAULT)}, or ${LONG_LEASE_MS / 60_000} minutes after a stall`;
 
 const defined = definitionOf(defineQueue("any", { jobs: { any: {} } }))!.defaults.worker as {
   attempts: number;
@@ -80,7 +82,7 @@ const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: str
   ],
   "docs/guide/error-handling.md": [["`true`", seconds(ADD_RETRY_MS_DEFAULT)]],
   "docs/guide/workers.md": [
-    ["`lease`", seconds(LEASE_MS_DEFAULT)],
+    ["`lease`", leaseDefault],
     ["`heartbeatInterval`", seconds(HEARTBEAT_MS_DEFAULT)],
     ["`crashLimit`", count(CRASH_LIMIT_DEFAULT)],
   ],
@@ -125,7 +127,7 @@ describe("command limits", () => {
 const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, words: string])[]>> = {
   "src/features/worker/worker-options.ts": [
     ["concurrency?", `1 to ${count(CONCURRENCY_MAX)}. Default ${concurrency}, or the pool's.`],
-    ["lease?", `${LEASE_MS_MIN} ms to 2^31 ms. Default ${seconds(LEASE_MS_DEFAULT)}.`],
+    ["lease?", `${LEASE_MS_MIN} ms to 2^31 ms. Default ${leaseDefault}.`],
     [
       "heartbeatInterval?",
       `${HEARTBEAT_MS_MIN} ms to ${seconds(HEARTBEAT_MS_MAX)}. Default ${seconds(HEARTBEAT_MS_DEFAULT)}.`,

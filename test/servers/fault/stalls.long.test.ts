@@ -11,6 +11,7 @@ import { nativeModule, whyNoNative } from "../../support/server/native-module.ts
 import { startCluster } from "../../support/server/start-cluster.ts";
 import { startSentinel } from "../../support/server/start-sentinel.ts";
 import { startServer } from "../../support/server/start-server.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { until } from "../../support/until.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 120_000 });
@@ -46,7 +47,8 @@ const DEPLOYMENTS = {
 };
 
 for (const [title, start] of Object.entries(DEPLOYMENTS)) {
-  describe.skipIf(title === "the native module" && whyNoNative()).concurrent(`on ${title}`, () => {
+  const whyNot = title === "the native module" && whyNoNative();
+  describe.skipIf(whyNot).concurrent(withReason(`on ${title}`, whyNot), () => {
     let server: { url: string; stop(): Promise<void> };
     beforeAll(async () => {
       server = await start();
