@@ -8,9 +8,8 @@
 import { type Bytes, compactCopy } from "../../protocol/bytes.ts";
 import type { Keyspace } from "./store/keyspace.ts";
 
-/** Below this share of the limit, and below this length, a string's form is not worth a copy. */
-const COPY_FROM_SHARE = 0.1;
-const COPY_FROM_LENGTH = 128;
+/** V8 copies a shorter substring itself. */
+const COPY_FROM_LENGTH = 13;
 
 export class MemoryLimit {
   readonly maxBytes: number;
@@ -28,11 +27,10 @@ export class MemoryLimit {
   }
 
   /**
-   * Makes a call's arguments as small as they will be counted. V8 can take two bytes for each character of ASCII text,
-   * for example if it was cut from a document with a curly quote.
+   * Makes a call's arguments as small as they will be counted. In V8, a substring keeps the whole of its source alive,
+   * and ASCII text takes two bytes for each character if it was cut from a document with a curly quote.
    */
   compact(args: readonly Bytes[]): readonly Bytes[] {
-    if (this.usedBytes < this.maxBytes * COPY_FROM_SHARE) return args;
     return args.map((text) => (text.length < COPY_FROM_LENGTH ? text : compactCopy(text)));
   }
 

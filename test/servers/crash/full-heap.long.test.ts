@@ -50,3 +50,8 @@ it("gives back the heap of deleted jobs", async () => {
   const { heapUsed } = await run(256, "remove", "", `file:${tempFolder()}`);
   expect(heapUsed / MIB).toBeLessThan(40);
 });
+
+it.each(["13", "200"])("keeps an excerpt of %s characters without the text that it was cut from", async (length) => {
+  const { heapUsed } = await run(512, "excerpts", length, `file:${tempFolder()}`);
+  expect(heapUsed / MIB).toBeLessThan(40);
+});

@@ -68,5 +68,22 @@ async function remove() {
   return process.memoryUsage();
 }
 
-console.log(JSON.stringify(await { fill, drain, history, remove }[program]()));
+/** Each job stores a short excerpt of its own large response. Returns what stays on the heap. */
+async function excerpts() {
+  const excerpt = (id) => `${id}${text(500_000)}`.slice(0, Number(input));
+  const queue = new Queue("pages", { connection: connections[0] });
+  queues.push(queue);
+  for (let n = 0; n < 100; n++) await queue.add(excerpt(n), {}, { attempts: 1 });
+  const fetchPage = async (job) => {
+    await job.log(excerpt(job.id));
+    throw new Error(excerpt(job.id));
+  };
+  const worker = new Worker("pages", fetchPage, { connection: connections[0] });
+  await once(worker, "drained");
+  await worker.close();
+  globalThis.gc();
+  return process.memoryUsage();
+}
+
+console.log(JSON.stringify(await { fill, drain, history, remove, excerpts }[program]()));
 for (const queue of queues) await queue.close();
