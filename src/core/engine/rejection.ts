@@ -40,10 +40,10 @@ const CODES: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
 ]);
 
 /** How to give a folder more room. It has no `maxmemory` to raise. */
-export const HEAP_ADVICE = "raise --max-old-space-size or move to Valkey";
+export const HEAP_ADVICE = "raise --max-old-space-size for the process that has the folder open, or move to Valkey";
 
 /** The reply of a full folder, which includes its own advice. */
-export const HEAP_FULL: string = `OOM The stored jobs have filled their share of the heap. Delete finished ones with echomq clean, ${HEAP_ADVICE}.`;
+export const HEAP_FULL: string = `OOM The stored jobs have filled their share of the heap. Let workers finish them, delete some with echomq clean, ${HEAP_ADVICE}.`;
 
 /** Advice appended to server errors. */
 const ADVICE: ReadonlyMap<string, string> = new Map([

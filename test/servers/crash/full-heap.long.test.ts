@@ -33,7 +33,7 @@ it.each([
   expect(filled.heapUsed / MIB / heap).toBeLessThan(0.85);
   expect(await run(heap, "drain", kind, ...connections)).toMatchObject({
     completed: filled.added,
-    log: expect.stringContaining("--max-old-space-size or move to Valkey"),
+    log: expect.stringContaining("--max-old-space-size for the process that has the folder open, or move to Valkey"),
   });
 });
 

@@ -48,7 +48,7 @@ export function LowMemory(memory: Memory) {
       >
         It uses {usageText(memory)}, and refuses new jobs that do not fit. Remove jobs that you no longer need, or raise{" "}
         <code>{memory.isHeap ? "--max-old-space-size" : "maxmemory"}</code>
-        {memory.isHeap && " or move to Valkey"}.
+        {memory.isHeap && " for the process that has the folder open, or move to Valkey"}.
       </Notice>
       <Card title="What takes the most memory">
         <Sizes />

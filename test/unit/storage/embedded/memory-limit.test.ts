@@ -11,7 +11,7 @@ import { openStore } from "./journal/open-store.ts";
 
 const MAX_BYTES = 100_000;
 const PAYLOAD = "x".repeat(10_000);
-const ADVICE = "raise --max-old-space-size or move to Valkey";
+const ADVICE = "raise --max-old-space-size for the process that has the folder open, or move to Valkey";
 
 async function openFolder(limit = new MemoryLimit(MAX_BYTES), files = new MemoryFiles()) {
   const { engine, ports } = await openStore(files, { limit });
