@@ -13,7 +13,9 @@ const MIB = 2 ** 20;
 
 async function run(heap: number, ...args: string[]) {
   const flags = [`--max-old-space-size=${heap}`, "--expose-gc"];
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, CHILD, ...args]);
+  // The command line overrides this, so the limit must not follow it.
+  const env = { ...process.env, NODE_OPTIONS: "--max-old-space-size=2048" };
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, CHILD, ...args], { env });
   return { ...(JSON.parse(stdout) as { added: number; heapUsed: number }), log: stderr };
 }
 

@@ -69,6 +69,17 @@ describe("an attached tool", () => {
     expect(calls).toHaveBeenCalledOnce();
   });
 
+  it("does not count its own idle time as the owner's silence", async () => {
+    const { owner, attach, toolPorts } = await setup();
+    const tool = await attach();
+    await toolPorts.clock.advance(6000);
+    vi.spyOn(owner, "command").mockReturnValue(
+      new Promise((resolve) => toolPorts.clock.after(1000, () => resolve("late"))),
+    );
+    const [reply] = await Promise.all([tool.command(["GET", "key"]), toolPorts.clock.advance(1000)]);
+    expect(reply).toBe("late");
+  });
+
   it("is disconnected from an owner that has lost its folder", async () => {
     const { attach, editLock, ownerPorts } = await setup();
     const tool = await attach();

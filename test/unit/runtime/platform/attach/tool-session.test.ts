@@ -84,6 +84,18 @@ it("disconnects a tool that leaves 16 MiB of events unread", async () => {
   await disconnected();
 });
 
+it("sends any amount of events to a tool that reads them", async () => {
+  const { owner, attach } = await setup();
+  const tool = await attach();
+  let received = 0;
+  await tool.subscribe("other", () => received++);
+  for (let count = 0; count < 20; count++) {
+    await owner.command(["PUBLISH", "other", MEBIBYTE]);
+    await tool.command(["PING"]);
+  }
+  expect(received).toBe(20);
+});
+
 it("refuses a request, a reply or a subscription beyond its limit, and carries on", { tags: "slow" }, async () => {
   const tool = await (await setup()).attach();
   await tool.command(["SET", "large", MEBIBYTE]);
