@@ -52,7 +52,9 @@ describe("a server with a folder", () => {
     const fill = async () => {
       for (;;) await queue.add("send", "x".repeat(100_000));
     };
-    const message = expect.stringMatching(/--max-old-space-size for the process that has the folder open, or move to Valkey\.$/);
+    const message = expect.stringMatching(
+      /--max-old-space-size for the process that has the folder open, or move to Valkey\.$/,
+    );
     await expect(fill()).rejects.toMatchObject({ code: "out_of_memory", message });
     expect(await queue.getProblems()).toMatchObject([{ code: "low_memory", message }]);
     const worker = new Worker("mail", () => {}, { connection: url });
