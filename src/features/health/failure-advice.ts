@@ -18,8 +18,8 @@ export async function unblockText(check: QueueCheck, job: BlockedJob, count: num
   const explain = explainText(check, child ?? place);
   if (reason !== "failing") return `See the difference with ${explain}, and deploy code that matches its steps.`;
   const caller = await readCaller(check.engine, place);
-  // Its caller may give up before anyone reads this. `retry` would then run the dead job, but `promote` does nothing.
-  const one = caller === undefined ? commandText(check, "retry", id) : commandText(check, "promote", id);
+  // The job may move on before anyone reads this. `retry` would then override a cancellation, and `promote` end a sleep.
+  const one = commandText(check, "search", "--id", id, "--blocked", "--promote");
   const all = commandText(check, "search", "--blocked", "--promote");
   const part = failingPartOf(job);
   const isEnding = part === "undo" || job.cleanUp !== undefined || job.isCancelled === true;
@@ -71,12 +71,11 @@ async function retryNameText(check: QueueCheck, name: string, dead: JobSummary[]
   if (expired.includes(true))
     return `Jobs named ${quote(name)} expired before they started, so a retry would run them late. Add workers, or raise their ttl.`;
   const [job] = jobs;
+  // A retry by name also reaches jobs that this check has not seen, which a workflow may have called.
   if (job === undefined || jobs.length > 1)
-    return `Remove any ${quote(name)} that should not run again, and run ${commandText(check, "search", "dead", "--name", name, "--newer-than", "1h", "--retry")}, with a longer time if the deaths began earlier.`;
-  // Unlike a single retry, a bulk retry skips a workflow that must not go on, and says why.
-  const retry = job.isWorkflow
-    ? commandText(check, "search", "dead", "--id", job.id, "--retry")
-    : commandText(check, "retry", job.id);
+    return `Preview a retry with ${commandText(check, "search", "dead", "--name", name, "--newer-than", "1h", "--retry", "--dry-run")}, with a longer time if the deaths began earlier. Read its warnings, remove any job that should not run again, and repeat it without --dry-run.`;
+  // Unlike a single retry, a bulk retry skips a job that was cancelled since or must not go on, and says why.
+  const retry = commandText(check, "search", "dead", "--id", job.id, "--retry");
   return `Then run ${retry}, or remove the job if it should not run again.`;
 }
 

@@ -17,13 +17,37 @@ export const BLOCKED: Scenario[] = [
       down.clear();
       await advance("10m");
       expect(ledger).toEqual(["charge", "ship"]);
-      for (const command of ["retry", "cancel"]) {
+      for (const command of ["--promote", "cancel"]) {
         down.add("ship");
         await add("order");
         down.clear();
         await follow(await status(), command);
       }
       expect(ledger).toEqual(["charge", "ship", "charge", "ship", "charge", "refund"]);
+    },
+  },
+  {
+    name: "an old alert neither ships an order that was cancelled since, nor cuts a later sleep short",
+    covers: [],
+    async run({ ledger, down, work, start, add, advance, cli, status, follow }) {
+      start({
+        async order(_, { step }) {
+          await step.run(SHIP, work("ship"));
+          await step.sleep("nap", "3d");
+          await step.run("mail", work("mail"));
+        },
+      });
+      for (const meanwhile of [(id: string) => cli("cancel", id), () => advance("11m")]) {
+        down.add("ship");
+        const id = await add("order");
+        const alert = await status();
+        down.clear();
+        await meanwhile(id);
+        const before = [...ledger];
+        await follow(alert.slice(alert.indexOf("at once with")), id);
+        expect(ledger).toEqual(before);
+      }
+      expect(ledger).toEqual(["ship"]);
     },
   },
   {
@@ -90,7 +114,7 @@ export const BLOCKED: Scenario[] = [
     covers: [
       "Its automatic retries have stopped",
       "Once you have checked",
-      "--blocked --promote",
+      "search … --blocked --promote",
       "waits for a retry, a cancellation",
     ],
     async run({ world, ledger, down, start, add, advance, status, follow }) {
@@ -105,15 +129,15 @@ export const BLOCKED: Scenario[] = [
       const alert = await status();
       await follow(alert, "explain");
       expect(ledger).toEqual(["charge", "charge"]);
-      await follow(alert, "retry");
+      await follow(alert, "--id");
       expect(ledger).toEqual(["charge", "charge", "ship"]);
-      await follow(alert, "--promote");
+      await follow(alert.slice(alert.indexOf("Once you")), "--promote");
       expect(ledger).toEqual(["charge", "charge", "ship", "ship"]);
     },
   },
   {
     name: "the command for a blocked child resumes it, but not once its order is refunded",
-    covers: ["`echomq promote"],
+    covers: ["--id … --blocked"],
     async run({ ledger, down, work, charge, start, add, cli, status, follow }) {
       start({
         sale: (_, { step }) => charge(step).then(() => step.call("parcel", { queueName: QUEUE, name: "order" })),
@@ -122,7 +146,7 @@ export const BLOCKED: Scenario[] = [
       down.add("ship");
       await add("sale");
       down.clear();
-      await follow(await status(), "echomq promote");
+      await follow(await status(), "--promote");
       expect(ledger).toEqual(["charge", "ship"]);
       down.add("ship");
       const id = await add("sale");
@@ -131,7 +155,7 @@ export const BLOCKED: Scenario[] = [
       expect(alert).not.toContain("echomq retry");
       await follow(alert, id);
       await cli("cancel", id);
-      await follow(alert, "echomq promote", { code: 1 });
+      await follow(alert, "--promote");
       expect(ledger).toEqual(["charge", "ship", "charge", "refund"]);
     },
   },

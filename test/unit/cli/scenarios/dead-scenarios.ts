@@ -8,29 +8,56 @@ import { MAIL, QUEUE, type Scenario, SHIP } from "./desk.ts";
 export const DEAD: Scenario[] = [
   {
     name: "a plain job is retried once",
-    covers: [
-      "Retry it manually",
-      "Then run …, or remove",
-      "`echomq retry … …`",
-      "`echomq explain … …`",
-      "was requeued",
-      "was not found",
-    ],
-    async run({ ledger, down, start, add, status, follow }) {
+    covers: ["Retry it manually", "Then run …, or remove", "`echomq explain … …`", "was requeued", "was not found"],
+    async run({ ledger, down, start, add, cli, status, follow }) {
       down.add("mail");
       start();
-      await add(MAIL);
+      const id = await add(MAIL);
       const alert = await status();
       expect(await follow(alert, "explain")).toContain("mail is down");
+      await cli("retry", id);
       down.clear();
       await follow(alert, "retry");
-      await follow(alert, "retry", { code: 1 });
+      await follow(alert, "retry");
+      await cli("retry", id);
       expect(ledger).toEqual(["mail"]);
     },
   },
   {
+    name: "an old alert does not run a dead job that was cancelled since",
+    covers: [],
+    async run({ ledger, down, start, add, cli, status, follow }) {
+      down.add("mail");
+      start();
+      const id = await add(MAIL);
+      const alert = await status();
+      down.clear();
+      await cli("cancel", id);
+      await follow(alert, "retry");
+      expect(ledger).toEqual([]);
+    },
+  },
+  {
+    name: "an old alert does not run a called job that has died and been refunded since",
+    covers: [],
+    async run({ ledger, down, work, start, add, status, follow }) {
+      down.add("mail");
+      start({
+        sale: (_, { step }) =>
+          step.call("mail", { queueName: QUEUE, name: MAIL }).catch(() => step.run("refund", work("refund"))),
+      });
+      await add(MAIL);
+      await add(MAIL);
+      const alert = await status();
+      await add("sale");
+      down.clear();
+      expect(await follow(alert, "--retry")).toContain("that a parent has given up on");
+      expect(ledger).toEqual(["refund"]);
+    },
+  },
+  {
     name: "each name that dies gets a command",
-    covers: ["Remove any", "For the other names"],
+    covers: ["Preview a retry", "For the other names"],
     async run({ ledger, down, work, start, add, status, follow }) {
       const names = [MAIL, "b", "c", "z"];
       start({ b: work("b"), c: work("c"), z: work("z") });
@@ -38,7 +65,10 @@ export const DEAD: Scenario[] = [
       for (const name of [...names, ...names]) await add(name);
       const alert = await status();
       down.clear();
-      for (const part of ["--name b", "--name c", "--name $'mail"]) await follow(alert, part);
+      for (const part of ["--name b", "--name c", "--name $'mail"]) {
+        expect(await follow(alert, part)).toContain("2 matching jobs would be retried");
+        await follow(alert.replaceAll(" --dry-run`", "`"), part);
+      }
       expect(ledger).toEqual(["b", "b", "c", "c", "mail", "mail"]);
       expect(await follow(alert.slice(alert.indexOf("other names")), "search")).toContain("z is down");
     },

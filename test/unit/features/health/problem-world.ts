@@ -38,11 +38,14 @@ export function problemWorld(name = "work") {
       expect(problems[0]!.message).not.toContain(SECRET);
       return problems[0]!;
     },
-    /** Runs the first `count` commands of a message, and returns what they print. */
+    /** Runs the first `count` commands of a message, without `--dry-run`, and returns what they print. */
     async follow(this: void, { message }: QueueProblem, count = Infinity) {
       let printed = "";
       for (const [, line = ""] of [...message.matchAll(/`echomq (.*?)`/g)].slice(0, count)) {
-        const ran = await cli(...line.split(" "), ...(line.endsWith("--cancel") ? ["--yes"] : []));
+        const ran = await cli(
+          ...line.replace(" --dry-run", "").split(" "),
+          ...(line.endsWith("--cancel") ? ["--yes"] : []),
+        );
         expect(ran, line).toMatchObject({ code: 0 });
         printed += ran.out;
       }

@@ -196,7 +196,9 @@ describe("failures", () => {
     await add(count, "order");
     await advance("15m");
     const { message, jobId } = await only("blocked");
-    expect(message).toContain(`has taken effect before you run \`echomq retry work ${jobId}\``);
+    expect(message).toContain(
+      `has taken effect before you run \`echomq search work --id ${jobId} --blocked --promote\``,
+    );
     expect(message.includes("Once you have checked them all")).toBe(count > 1);
   });
 

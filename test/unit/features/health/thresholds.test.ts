@@ -141,7 +141,7 @@ describe("blocked", () => {
     expect((await scene.problems()).map(({ message }) => message)).toEqual([
       `An error blocks 1 workflow. Job ${id} ("send") has been blocked for 0s. ` +
         `Fix the error that \`echomq explain q ${id}\` shows. ` +
-        `The next retry follows within ten minutes, or at once with \`echomq retry q ${id}\`. ` +
+        `The next retry follows within ten minutes, or at once with \`echomq search q --id ${id} --blocked --promote\`. ` +
         `To give it up, run \`echomq cancel q ${id}\`.`,
       "The deployed code does not match 1 workflow. " +
         `Job ${old} ("send") has been blocked at step "pay" for 10m 0s. ` +
@@ -296,7 +296,7 @@ describe("retrying", () => {
     await scene.job("dead", NOW, { last_error: "UnrecoverableError: no" });
     const other = await scene.job("dead", NOW, { name: "other" });
     const deaths =
-      `1 more died in the last hour. Then run \`echomq retry q ${dead}\`, or remove the job if it should ` +
+      `1 more died in the last hour. Then run \`echomq search q dead --id ${dead} --retry\`, or remove the job if it should ` +
       "not run again.";
     expect(await scene.problems()).toMatchObject([
       { message: `${message} ${deaths}` },
@@ -348,8 +348,9 @@ describe("dying", () => {
     await job("dead", NOW, { last_error: REJECTED });
     const message =
       `2 jobs named "send" died in the last hour. Fix the error that \`echomq explain q ${jobId}\` shows. ` +
-      'Remove any "send" that should not run again, and run `echomq search q dead --name send --newer-than 1h ' +
-      "--retry`, with a longer time if the deaths began earlier.";
+      "Preview a retry with `echomq search q dead --name send --newer-than 1h " +
+      "--retry --dry-run`, with a longer time if the deaths began earlier. Read its warnings, remove any job that " +
+      "should not run again, and repeat it without --dry-run.";
     expect(await problems()).toEqual([{ code: "dying", jobId, message }]);
   });
 });
