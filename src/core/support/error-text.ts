@@ -88,8 +88,8 @@ export function combinedErrorBytes(text: string): Bytes {
 export function errorText(thrown: unknown): string {
   let text = "";
   for (const size of SIZES) {
-    // An error that wraps no other keeps as much of its message as fits.
-    if (size.characters < MESSAGE_CHARACTERS_MAX && !hasInnerErrors(thrown)) break;
+    // An error that needs no room for a cause or a member keeps as much of its message as fits.
+    if (size.characters < MESSAGE_CHARACTERS_MAX && !hasInnerErrors(thrown) && !isRenamedRejection(thrown)) break;
     text = describe(thrown, { ...size, seen: new Set() }, 0);
     if (bytesOf(text).length <= ERROR_BYTES_MAX) break;
   }
@@ -109,8 +109,7 @@ function describe(
   // Without this empty line, readers would take the end of the message for frames, which redaction leaves visible.
   const end = typeof thrown === "object" && ENDS_LIKE_A_FRAME.test(head) ? "\n" : "";
   let text = `${head}${end}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
-  if (isRejection(thrown) && memberOf(thrown, "name") !== "UnrecoverableError")
-    text += ERROR_MARKS.member + REJECTION_MEMBER;
+  if (isRenamedRejection(thrown)) text += ERROR_MARKS.member + REJECTION_MEMBER;
   // The last level keeps its members, because an `AggregateError` often has no message of its own.
   for (const member of depth <= DEPTH_MAX ? aggregated(thrown) : []) {
     if (fits(member))
@@ -121,6 +120,10 @@ function describe(
   return cause !== undefined && depth < DEPTH_MAX && fits(cause)
     ? text + ERROR_MARKS.cause + describe(cause, walk, depth + 1)
     : text;
+}
+
+function isRenamedRejection(thrown: unknown): boolean {
+  return isRejection(thrown) && memberOf(thrown, "name") !== "UnrecoverableError";
 }
 
 function causeOf(thrown: unknown): unknown {

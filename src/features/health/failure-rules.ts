@@ -41,7 +41,7 @@ const DYING_SHARE = 0.02;
 const RETRYING_MIN = 5;
 
 /** A handler rejects some jobs on purpose, such as declined cards, so ten of those weigh as much as one other death. */
-const REJECTION = /\bUnrecoverableError\b/;
+const REJECTION = /\bUnrecoverableError(?::|$)/m;
 const REJECTION_WEIGHT = 0.1;
 
 /** Fewer rejections than this are judged over a longer period, which leaves out the previous run of a nightly job. */

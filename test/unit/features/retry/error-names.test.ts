@@ -1,15 +1,17 @@
 /** What an error means does not depend on its name or its message. */
 
 import { describe, expect, it } from "vitest";
-import { defineQueue, EchoMQError, type Handler, UnrecoverableError } from "../../../../src/index.ts";
+import { defineQueue, EchoMQError, type Handler, isFailure, UnrecoverableError } from "../../../../src/index.ts";
 import { modelFailure } from "../../../../src/integrations/ai/answer-errors.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { stepWorld } from "../steps/step-world.ts";
 
 class Declined extends UnrecoverableError {
+  override readonly name = "Declined";
+  readonly code = 402;
+
   constructor(cause?: unknown) {
     super("No funds", { cause });
-    Object.assign(this, { name: "Declined", code: 402 });
   }
 }
 
@@ -41,6 +43,7 @@ describe("a subclass of UnrecoverableError with its own name", () => {
     ["a called job", (_, { step }) => step.call("charge", child)],
     ["a child", (_, { children }) => children.run({ child })],
     ["a step, and rethrown", (_, { step }) => step.run("charge", decline).catch(({ cause }: Error) => raise(cause))],
+    ["a handler, with a long message", () => raise(Object.assign(new Declined(), { message: "拒".repeat(2000) }))],
     ["a handler, for a full server", () => raise(new Declined(new EchoMQError("out_of_memory", "OOM")))],
   ])("is a rejection when thrown by %s", async (_, flow) => {
     expect((await oneInTen(flow)).codes).toEqual([]);
@@ -57,6 +60,10 @@ describe("a subclass of UnrecoverableError with its own name", () => {
     expect(outcome).toMatchObject({ job: { cleanUp: "done" }, codes: [] });
   });
 
+  it("is a failure even if a cancellation is its cause", () => {
+    expect(isFailure(new Declined(new EchoMQError("cancelled", "The payment was cancelled")))).toBe(true);
+  });
+
   it("is stored with its own name, message, code, stack and cause", async () => {
     const { job } = await oneInTen(() => raise(new Declined(new Error("HTTP 402"))));
     const { error } = job.history.at(-1)!;
@@ -69,6 +76,11 @@ describe("a subclass of UnrecoverableError with its own name", () => {
     });
     expect(error?.stack[0]).toContain("error-names.test.ts");
   });
+});
+
+it("a missing import of UnrecoverableError is no rejection", async () => {
+  const { codes } = await oneInTen(() => raise(new ReferenceError("UnrecoverableError is not defined")));
+  expect(codes).toEqual(["dying"]);
 });
 
 it("a model's error that is not retried is no rejection", async () => {
