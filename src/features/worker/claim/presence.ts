@@ -7,13 +7,11 @@
 import type { Clock } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { PACKAGE_VERSION } from "../../../protocol/version.generated.ts";
+import { SILENT_HEARTBEATS } from "../../admin/worker-registry.ts";
 import { LONG_RUNS_MAX, presenceArguments } from "../../command/turn-call.ts";
 
 /** A worker with free slots counts as silent after five of its listed heartbeats. */
 const OVERDUE_HEARTBEATS = 4;
-
-/** Other workers delete an entry after ten of its heartbeats, and the last one that leaves deletes the list. */
-const PRUNED_HEARTBEATS = 10;
 
 /** Dependencies of {@link Presence}. */
 export interface PresenceOptions {
@@ -92,9 +90,9 @@ export class Presence {
     return true;
   }
 
-  /** The server has stored the update that was sent at `sentAt`. */
+  /** The server has stored the update that was sent at `sentAt`. Others delete it once the worker counts as gone. */
   stored(sentAt: number): void {
-    this.#safeUntil = sentAt + PRUNED_HEARTBEATS * this.#listedHeartbeatMs;
+    this.#safeUntil = sentAt + SILENT_HEARTBEATS * this.#listedHeartbeatMs;
   }
 
   /** The server may have restarted, so nothing is known of the list until the next update is stored. */

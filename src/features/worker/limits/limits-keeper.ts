@@ -26,6 +26,8 @@ import type { WorkerReporter } from "../reporting/worker-reporter.ts";
 /** The delay between attempts while the server is unreachable or full. */
 const RETRY_MS = 1000;
 
+/** A test suite may flush before each test, so a flush this soon after another is not logged. */
+const FLUSH_QUIET_MS = 600_000;
 const FLUSH_TEXT =
   "its queue has lost all jobs, schedulers and limits, as after a flush. obliterate has the same effect. " +
   "Sync your schedulers again, and set any limits that the queue's definition does not declare.";
@@ -51,7 +53,7 @@ export class LimitsKeeper {
   #doubt: { readonly lossesBefore: Promise<number>; isLost: boolean } | undefined;
   /** Counts the changes of the connection. A check that began before the latest proves nothing. */
   #epoch = 0;
-  #hasLoggedFlush = false;
+  #flushedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: LimitsKeeperOptions) {
     this.#options = options;
@@ -78,9 +80,9 @@ export class LimitsKeeper {
   async #checkForFlush(safeUntil: number): Promise<void> {
     const { engine, reporter, isEnding } = this.#options;
     if ((await this.#hasWorkerList()) || engine.ports.clock.now() >= safeUntil || isEnding()) return;
-    // A test suite may flush before each test.
-    if (!this.#hasLoggedFlush) reporter.logger.warn(`${reporter.subject}: ${FLUSH_TEXT}`, { code: "DATA_LOST" });
-    this.#hasLoggedFlush = true;
+    if (engine.ports.clock.now() - this.#flushedAt >= FLUSH_QUIET_MS)
+      reporter.logger.warn(`${reporter.subject}: ${FLUSH_TEXT}`, { code: "DATA_LOST" });
+    this.#flushedAt = engine.ports.clock.now();
     if (this.#first === undefined) return;
     this.#doubt = { lossesBefore: this.#countLosses(), isLost: true };
     this.onState("ready");

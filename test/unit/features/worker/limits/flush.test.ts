@@ -1,6 +1,6 @@
 /** A flush closes no connection, and a worker notices it all the same. */
 
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { defineQueue } from "../../../../../src/index.ts";
 import { createTestWorld } from "../../../../../src/integrations/testing/index.ts";
 
@@ -31,6 +31,17 @@ it.each(["flush", "obliterate"])(
     await queue.addAndWait("send", {});
   },
 );
+
+it("a flush on a later day is logged again", async () => {
+  const { world, losses } = await setup();
+  for (const count of [1, 2]) {
+    world.clock.shift(86_400_000);
+    await world.clock.advance("30s");
+    await world.connection.command(["FLUSHDB"]);
+    await world.clock.advance("30s");
+    expect(losses()).toHaveLength(count);
+  }
+});
 
 it("a worker without a definition warns too", async () => {
   const { world, worker, losses } = await setup();
@@ -64,4 +75,19 @@ it("a worker that others have dropped from the list while it was frozen reports 
   expect(await queue.workers()).toEqual([]);
   await world.clock.advance("30s");
   expect(losses()).toEqual([]);
+});
+
+it("a worker that freezes just before it looks for the list reports no loss", async () => {
+  const { world, losses } = await setup();
+  const command = world.connection.command.bind(world.connection);
+  let hasFrozen = false;
+  vi.spyOn(world.connection, "command").mockImplementation((args) => {
+    if (hasFrozen || args.join(" ") !== "EXISTS emq:{mail}:workers") return command(args);
+    hasFrozen = true;
+    // Meanwhile, another worker has dropped it from the list and closed.
+    world.clock.shift(600_000);
+    return Promise.resolve(0);
+  });
+  await world.clock.advance("30s");
+  expect({ hasFrozen, losses: losses() }).toEqual({ hasFrozen: true, losses: [] });
 });
