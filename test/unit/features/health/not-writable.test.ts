@@ -2,7 +2,7 @@
 
 import { mkdirSync, rmdirSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
-import { Queue } from "../../../../src/index.ts";
+import { Queue, Worker } from "../../../../src/index.ts";
 import { createServer } from "../../../../src/integrations/server/index.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
@@ -51,6 +51,16 @@ it.each([
   fail();
   await queue.add("third", {});
   expect(await codesOf(queue)).toEqual([]);
+});
+
+it("a full disk does not hide the jobs that died before", async () => {
+  const { engine, queue, fail } = await openFolder("everysec");
+  const worker = new Worker("mail", () => Promise.reject(new Error("No")), { connection: engine, attempts: 1 });
+  await new Promise((resolve) => worker.once("dead", resolve));
+  await worker.close();
+  fail("write");
+  await expect(queue.add("second", {})).rejects.toMatchObject({ code: "not_stored" });
+  expect(await codesOf(queue)).toEqual(["not_writable", "dying"]);
 });
 
 it("a check that runs beside the failing write reports it, and does not throw", async () => {

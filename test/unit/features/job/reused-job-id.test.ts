@@ -100,3 +100,10 @@ it("a failure can be read for the job's keepResult, also without an earlier job"
   await world.clock.advance("2s");
   expect(await read()).toBe("job_removed");
 });
+
+it("removing a job that completed without keepResult leaves the kept result readable", async () => {
+  const { queue, add, read } = setup();
+  await add("succeed");
+  await queue.remove(await add("succeed", { keepResult: 0, removeOnComplete: false }, "new.pdf"));
+  expect(await read()).toBe("old.pdf");
+});

@@ -289,3 +289,17 @@ it.each([
   expect(pages.map((page) => JSON.stringify(page).includes("secret"))).toEqual(pages.map(() => queues.length > 1));
   expect(pages[0]).toMatchObject({ run: { steps: [{ state: "completed" }, { state: "failed" }] } });
 });
+
+it("links from a dead job to the workflow that called it", async () => {
+  const call = { queueName: "q", name: "ship", opts: { attempts: 1 } };
+  const site = runWorld(
+    () =>
+      ({ name }, { step }) =>
+        name === "ship" ? Promise.reject(new Error("No stock")) : step.call("ship", call),
+  );
+  const id = await site.after(1000);
+  const [child] = (await site.queue.searchJobs({ name: "ship" })).jobs;
+  expect(await site.get("job", { id: child?.id })).toMatchObject({
+    reasons: [{ text: expect.stringContaining("start from its parent"), blockers: [{ id, queueName: "q" }] }],
+  });
+});
