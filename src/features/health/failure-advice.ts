@@ -18,7 +18,7 @@ export async function unblockText(check: QueueCheck, job: BlockedJob, count: num
   const explain = explainText(check, child ?? place);
   if (reason !== "failing") return `See the difference with ${explain}, and deploy code that matches its steps.`;
   const caller = await readCaller(check.engine, place);
-  // The job may move on before anyone reads this. `retry` would then override a cancellation, and `promote` end a sleep.
+  // The job may move on before anyone reads this. `retry` would override a cancellation, and `promote` end a sleep.
   const one = commandText(check, "search", "--id", id, "--blocked", "--promote");
   const all = commandText(check, "search", "--blocked", "--promote");
   const part = failingPartOf(job);
