@@ -164,6 +164,30 @@ function abbreviated(text, { ABBREVIATIONS, MARKS }) {
   return text.replace(pattern, (long) => `&${MARKS[ABBREVIATIONS.indexOf(long)]}`);
 }
 
+/**
+ * Names only serve the linker, so the package gets short ones. They come from a hash, so that a new function leaves the
+ * others unchanged. Entries, and the names inside abbreviations, stay as they are.
+ */
+function withShortNames(definitions, entries, { ABBREVIATIONS }) {
+  const names = new Map();
+  const taken = new Set(Object.keys(definitions));
+  for (const name of Object.keys(definitions).sort()) {
+    if (entries.includes(name) || ABBREVIATIONS.some((long) => long.includes(`\`${name}(`))) continue;
+    const letters = createHash("sha256")
+      .update(name)
+      .digest("base64")
+      .replace(/[^a-z]/gi, "");
+    let short = letters.slice(0, 3);
+    while (taken.has(short)) short += "_";
+    taken.add(short);
+    names.set(name, short);
+  }
+  const rename = (name) => names.get(name) ?? name;
+  return Object.fromEntries(
+    Object.entries(definitions).map(([name, text]) => [rename(name), text.replace(/(?<=`)\w+/g, rename)]),
+  );
+}
+
 async function buildScripts() {
   const linker = await loadLinker();
   const specs = readSpecs();
@@ -172,7 +196,7 @@ async function buildScripts() {
     modules.set(`prelude/${basename(file, ".lua")}`, read(join(preludes, file)));
   const table = new DefinitionTable(modules);
   const entries = specs.map((spec) => table.add(pathOf(spec), functionName(spec)));
-  const definitions = inlined(table.definitions, entries);
+  const definitions = withShortNames(inlined(table.definitions, entries), entries, linker);
   for (const [name, text] of Object.entries(definitions)) definitions[name] = abbreviated(text, linker);
   const scripts = specs.map((spec, at) => {
     const entry = entries[at];
