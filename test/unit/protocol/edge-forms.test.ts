@@ -65,7 +65,8 @@ it.each([
   ["mail:eu/1", "mail:eu/1"],
   ["", "''"],
   ["a b", "'a b'"],
-  ["it's\n", String.raw`'it'\''s\u000a'`],
+  ["it's", String.raw`'it'\''s'`],
+  ["it's\n", String.raw`$'it\047s\012'`],
 ])("%j is suggested to a shell as %s", (text, word) => {
   expect(shellWord(text)).toBe(word);
 });
