@@ -16,7 +16,7 @@ import { outputOf } from "./calls/attempt-output.ts";
 import { AttemptChildren, type ChildrenSource } from "./calls/children.ts";
 import { HandlerCalls } from "./calls/handler-calls.ts";
 import type { PrefetchSizer } from "./claim/prefetch-size.ts";
-import { attemptStarter } from "./handler/attempt-starter.ts";
+import { attemptStarter, isClaimOutdated } from "./handler/attempt-starter.ts";
 import { HandlerRunner } from "./handler/handler-runner.ts";
 import { TimeLimits } from "./handler/time-limits.ts";
 import { keepCrashed } from "./reporting/poison-reporter.ts";
@@ -72,6 +72,7 @@ export function createHandlerParts(base: WorkerBase, links: Links): HandlerParts
         settings.logger.error(`job ${id}: an onSuspend listener or a middleware failed after its run`, { error }),
     },
     track: tracker.track,
+    isOutdated: (attempt) => isClaimOutdated(attempt, services, engine.ports.clock),
     isBatchDone: ({ id }) => isBatchDone(engine, queue, id),
     onActive: (job) => {
       stats.recordStart(job);

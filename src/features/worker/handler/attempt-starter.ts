@@ -1,7 +1,9 @@
 /** Decides when a job that has a slot must wait for a check of its deadline or its cancellation before it starts. */
 
+import type { Clock } from "../../../core/engine/ports.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { LeaseKeeper } from "../lease/lease-keeper.ts";
+import type { StallWatch } from "../lease/stall-watch.ts";
 import type { DeadlineKeeper } from "../upkeep/deadline-keeper.ts";
 import type { HandlerRunner } from "./handler-runner.ts";
 
@@ -26,4 +28,16 @@ export function attemptStarter(
     if (attempt.hasDeadline || deadlines.isChecking) deadlines.startInTurn(attempt, start);
     else start(attempt, false);
   };
+}
+
+/**
+ * A job can wait for its codec, a batch or a sandbox after those checks. If the process has stalled meanwhile, another
+ * worker may have run the job, or its deadline may have passed.
+ */
+export function isClaimOutdated(
+  attempt: Attempt,
+  { stalls, deadlines }: { readonly stalls: StallWatch; readonly deadlines: DeadlineKeeper },
+  clock: Clock,
+): boolean {
+  return (attempt.lease.until <= clock.now() || deadlines.hasOutdatedCheck(attempt)) && stalls.hasJustStalled;
 }

@@ -43,7 +43,10 @@ export interface HostedRun {
   readonly onBegin: () => void;
   /** Call it when the handler has started. `undefined` if the job has no timeout. */
   readonly startTimeout: (() => void) | undefined;
-  /** Aborts the job if it expired while it waited, and returns whether it did. Call it right before the start. */
+  /**
+   * Aborts the job if it or its claim expired while it waited, and returns whether it did. Call it right before the
+   * start.
+   */
   readonly abortIfExpired: () => boolean;
 }
 

@@ -22,14 +22,14 @@ export function hasExpired({ expiry, run }: Attempt, clock: Clock): boolean {
 export function hostedHandler(
   host: HandlerHost,
   attempt: Attempt,
-  { ports: { clock }, limits, workflows, contextParts }: HandlerRunnerOptions,
+  { ports: { clock }, limits, workflows, contextParts, isOutdated }: HandlerRunnerOptions,
 ): Pick<HandlerTable, "run"> {
   const { claimed, expiry, run } = attempt;
   // A host rejects a waiting job with the reason for its abort, and `closing` requeues it.
   const abort = () => run.stop(new EchoMQError("closing", "The job expired before its handler started"));
   if (expiry !== undefined) run.setLimit("expiry", clock.after(expiry.at - clock.now(), abort));
   const abortIfExpired = () => {
-    const isExpired = hasExpired(attempt, clock);
+    const isExpired = hasExpired(attempt, clock) || isOutdated(attempt);
     if (isExpired) abort();
     return isExpired;
   };

@@ -37,6 +37,8 @@ export interface HandlerRunnerOptions {
   readonly track: (result: unknown) => Promise<unknown>;
   /** Whether the worker is paused or closing. */
   readonly isStopped: () => boolean;
+  /** Whether a job that has not begun must be claimed again first. */
+  readonly isOutdated: (attempt: Attempt) => boolean;
   /** Whether every job in this callback's batch succeeded. */
   readonly isBatchDone: (attempt: Attempt) => Promise<boolean>;
   /** Called when the handler starts. */

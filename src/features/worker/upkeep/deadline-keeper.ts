@@ -50,6 +50,7 @@ export class DeadlineKeeper extends PeriodicService {
   readonly #options: DeadlineKeeperOptions;
   /** Jobs whose runs have ended, so that their index entries may be stale. Each round takes them all. */
   #ended: string[] = [];
+  readonly #checks = new WeakMap<Attempt, Check | undefined>();
   #isSweepDue = false;
   #next: { readonly at: number; readonly timer: Timer } | undefined;
   /** Resolves when the latest job that was passed to {@link startInTurn} has started. */
@@ -74,11 +75,17 @@ export class DeadlineKeeper extends PeriodicService {
       let rechecks = 0;
       // The previous job's handler, or other code, may have blocked the event loop since the server replied.
       for (; rechecks < RECHECKS_MAX && this.#isOutdated(check); rechecks++) check = await ask();
+      if (rechecks < RECHECKS_MAX) this.#checks.set(attempt, check);
       if (this.#lastStart === turn) this.#lastStart = undefined;
       // A check does not report a job that another worker has ended meanwhile.
       if (attempt.phase === "running") start(attempt, rechecks > 0 || check?.hasCancelled === true);
     });
     this.#lastStart = turn;
+  }
+
+  /** Whether a deadline of this queue has passed since the job was checked. */
+  hasOutdatedCheck(attempt: Attempt): boolean {
+    return attempt.hasDeadline && this.#isOutdated(this.#checks.get(attempt));
   }
 
   /** Drops the job's index entry if it has finished. */

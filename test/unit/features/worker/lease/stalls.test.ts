@@ -242,3 +242,36 @@ describe("the warning", () => {
     expect(logger.messages("warn")).toHaveLength(row.warnings);
   });
 });
+
+describe("a job that waits for its batch during a block", () => {
+  async function setup(options: { deadline?: "5s" | "1h" }) {
+    const fleet = stallingFleet();
+    const { connection, block } = fleet.startProcess();
+    const run = () => void fleet.events.push("batch");
+    void new BatchWorker("q", run, { connection, minSize: 2, maxSize: 2, timeout: 2000 });
+    await fleet.queue().add("mail", {}, options);
+    await fleet.time.advance("1s");
+    return { ...fleet, block };
+  }
+
+  test.each([
+    { others: 1, events: ["completed"] },
+    { others: 0, events: ["batch"] },
+  ])("runs once with $others other workers", async ({ others, events }) => {
+    const fleet = await setup({});
+    void fleet.block(60_000);
+    startWorkers(fleet, others, () => {});
+    await fleet.time.advance("70s");
+    expect(fleet.events).toEqual(events);
+  });
+
+  test.each([
+    { deadline: "5s", events: [] },
+    { deadline: "1h", events: ["batch"] },
+  ] as const)("starts only within its deadline of $deadline", async ({ deadline, events }) => {
+    const fleet = await setup({ deadline });
+    void fleet.block(20_000);
+    await fleet.time.advance("30s");
+    expect(fleet.events).toEqual(events);
+  });
+});
