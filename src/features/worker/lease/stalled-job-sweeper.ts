@@ -124,6 +124,8 @@ export class StalledJobSweeper extends PeriodicService {
     this.#isBehind = false;
     try {
       for (let sweeps = 0; sweeps < SWEEPS_PER_ROUND_MAX && this.#isServerUp(); sweeps++) {
+        // Before the wait, or a heartbeat meanwhile would send the poll that this sweep replaces.
+        this.#options.poller.onSweepSent();
         if (canStall(this.#options.clock)) await this.#ownTurn();
         // A full reply means that there may be more.
         if ((await this.#sweep()) < JOBS_PER_SWEEP || !mayContinue()) return;
@@ -162,7 +164,6 @@ export class StalledJobSweeper extends PeriodicService {
     const sentAt = clock.now();
     // Calls keep their order, so the sweep cannot take this worker's own jobs for crashed ones.
     this.#options.leases.renewOverdue();
-    poller.onSweepSent();
     const reply = decodeSweepReply(await engine.act("SWEEP", places, args));
     // The defaults are for the items that only a call without retention arguments lacks.
     const { recovered, dead, droppedLeases = 0, retainedChecked = 0, ttlChecked = 0, expired = [] } = reply;

@@ -36,7 +36,7 @@ it("an idle worker sends at most 25 requests a minute, pings included", async ()
   await pause(12_000);
   const requests = await requestsInNextMinute();
   console.info(`measured: ${requests.length} requests in an idle minute`);
-  expect(new Set(requests)).toEqual(new Set(["EVALSHA", "BLPOP", "PING"]));
+  expect(new Set(requests)).toEqual(new Set(["EVALSHA", "BLPOP", "EXISTS", "PING"]));
   expect(requests.length, requests.join(" ")).toBeLessThanOrEqual(25);
   expect(worker.health().isConsuming).toBe(true);
 }, 180_000);
