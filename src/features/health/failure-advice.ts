@@ -69,7 +69,7 @@ async function retryNameText(check: QueueCheck, name: string, dead: JobSummary[]
     return job.error === "expired" && job.attempts <= Number((await readFields(engine, job, "deferred"))[0] ?? 0);
   });
   if (expired.includes(true))
-    return `Jobs named ${quote(name)} expired before they started, so a retry would run them late. Add workers, or raise their ttl.`;
+    return `Jobs named ${quote(name)} expired before they started, so a retry would run them late. Add workers, or raise their expireIn.`;
   const [job] = jobs;
   // A retry by name also reaches jobs that this check has not seen, which a workflow may have called.
   if (job === undefined || jobs.length > 1)

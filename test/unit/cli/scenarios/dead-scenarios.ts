@@ -77,7 +77,7 @@ export const DEAD: Scenario[] = [
     name: "no retry is suggested for an expired job, which would run late",
     covers: ["expired before they started", "A retry would run it late"],
     async run({ ledger, start, add, advance, cli, status, follow }) {
-      const id = await add(MAIL, { ttl: "1m" });
+      const id = await add(MAIL, { expireIn: "1m" });
       await advance("2m");
       start();
       await advance("1s");
