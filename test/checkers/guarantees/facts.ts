@@ -116,7 +116,11 @@ export class Facts {
   mayHaveRetried(from: Moment | undefined, to: Moment): boolean {
     const isRejection = (result: unknown) =>
       result === 0 || /^(?:gone|not_dead|not_completed|child_missing)$/.test(String(result));
-    return this.callsTo("retry retryDead retryJobs retryFlow", from, to).some(({ result }) => !isRejection(result));
+    // The result is about the selected jobs. If one was removed meanwhile, only a warning tells of its descendants.
+    const hasWarned = ({ begin, end }: Call) =>
+      this.eventsOf("retried without parent").some(({ order }) => order > begin.order && order < end.order);
+    const retries = this.callsTo("retry retryDead retryJobs retryFlow", from, to);
+    return retries.some((call) => !isRejection(call.result) || hasWarned(call));
   }
 
   /** Whether a command may have been sent twice, or its reply missed. */

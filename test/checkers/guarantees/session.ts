@@ -44,6 +44,12 @@ export class Session {
   /** The `queues` option of whatever adds flows. */
   readonly flowQueues: Record<string, Api.FlowQueueOptions>;
   readonly loops: EventLoops | undefined;
+  readonly #logger: Api.Logger = {
+    ...SILENT,
+    warn: (_message, fields) => {
+      if (fields?.["consequence"] === "parent_gave_up") this.report({ type: "retried without parent" });
+    },
+  };
   #processCount = 0;
 
   constructor(program: Program, target: Target) {
@@ -138,13 +144,14 @@ export class Session {
     const open = (queue: QueueName) =>
       new this.api.Queue(this.definitionOf(queue, { workflows, defaultJobOptions }), {
         ...options,
-        logger: SILENT,
+        logger: this.#logger,
       }) as Api.Queue;
     return { a: open("a"), b: open("b") };
   }
 
   #openQueues(options: Api.QueueOptions): Record<QueueName, Api.Queue> {
-    const open = (queue: QueueName) => new this.api.Queue(this.stage.prefix + queue, { ...options, logger: SILENT });
+    const open = (queue: QueueName) =>
+      new this.api.Queue(this.stage.prefix + queue, { ...options, logger: this.#logger });
     return { a: open("a"), b: open("b") };
   }
 }

@@ -1,0 +1,31 @@
+/** A retry requeues children before their parent, so the parent can be removed in between. */
+
+import { expect, it } from "vitest";
+import type { Queue } from "../../../../src/index.ts";
+import { child, loggedWorld } from "../steps/logged-world.ts";
+
+/** A dead order with a dead child. The order is removed as soon as that child has been requeued. */
+async function vanishingOrder() {
+  const site = loggedWorld({ order: (_step, _work, { children }) => children.run({ ship: child("ship") }) });
+  const id = await site.run("order");
+  const shipId = (await site.queue.searchJobs({ name: "ship" })).jobs[0]!.id;
+  site.down.clear();
+  const act = site.engine.act.bind(site.engine);
+  site.engine.act = async (...call) => {
+    const reply = await act(...call);
+    if (call.flat().includes("retry") && call.flat().includes(shipId)) await site.queue.remove(id);
+    return reply;
+  };
+  return { ...site, id, shipId };
+}
+
+it.each([
+  { method: "retry", result: "gone", call: (queue: Queue, id: string) => queue.retry(id) },
+  { method: "retryJobs", result: 0, call: (queue: Queue) => queue.retryJobs({ name: "order" }) },
+])("$method returns $result for a removed parent, and names the child that runs", async ({ call, result }) => {
+  const { queue, id, shipId, done, settled, warned } = await vanishingOrder();
+  expect(await settled<unknown>(call(queue, id))).toBe(result);
+  expect(await queue.getJob(id)).toBeUndefined();
+  expect(done).toEqual(["ship"]);
+  expect(warned("given up")).toMatchObject([{ consequence: "parent_gave_up", ids: [shipId] }]);
+});
