@@ -322,6 +322,7 @@ export class EmbeddedEngine implements Engine {
     const transition = this.#transitions[command];
     if (transition === undefined) throw new CommandError(`ERR unknown command 'EMQ.${command}'`);
     this.#enter();
+    if (this.#table.isFull && this.#limit?.mayUseReserve(command, args) === true) this.#table.isFull = false;
     try {
       return this.#run(command, transition, { keys, args });
     } finally {

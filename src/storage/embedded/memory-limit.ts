@@ -6,10 +6,15 @@
  */
 
 import { type Bytes, compactCopy } from "../../protocol/bytes.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+import { EXPECT_ARG } from "../../transition/positions.generated.ts";
 import type { Keyspace } from "./store/keyspace.ts";
 
 /** V8 copies a shorter substring itself. */
 const COPY_FROM_LENGTH = 13;
+
+/** Takes a limit of 70% of the heap to 80%. Small heaps crash from 85%. */
+const RESERVE_FACTOR = 8 / 7;
 
 export class MemoryLimit {
   readonly maxBytes: number;
@@ -24,6 +29,16 @@ export class MemoryLimit {
     let bytes = 0;
     for (const keyspace of this.keyspaces) bytes += keyspace.heapBytes;
     return bytes;
+  }
+
+  /**
+   * Whether a protocol command may write although the folder is full. A job that adds another job or sends a message
+   * could otherwise never finish and free its memory.
+   */
+  mayUseReserve(command: Verb, args: readonly Bytes[]): boolean {
+    // A running job's writes to other jobs have a time limit, and it registers its children with its fencing token.
+    const isFromRunningJob = args[0] === "until" || (command === "EXPECT" && args[EXPECT_ARG.token] !== "");
+    return isFromRunningJob && this.usedBytes < this.maxBytes * RESERVE_FACTOR;
   }
 
   /**

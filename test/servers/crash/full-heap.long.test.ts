@@ -16,7 +16,7 @@ async function run(heap: number, ...args: string[]) {
   // The command line overrides this, so the limit must not follow it.
   const env = { ...process.env, NODE_OPTIONS: "--max-old-space-size=2048" };
   const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, CHILD, ...args], { env });
-  return { ...(JSON.parse(stdout) as { added: number; heapUsed: number }), log: stderr };
+  return { ...(JSON.parse(stdout) as { added: number; heapUsed: number; usedBytes: number }), log: stderr };
 }
 
 it.each([
@@ -46,6 +46,11 @@ it.each([256, 512])("trims a default history that would outgrow a heap of %i MB"
     const expected = { completed, log: expect.stringContaining("HISTORY_EXPIRED") };
     expect(await run(heap, "history", String(completed), connection)).toMatchObject(expected);
   }
+});
+
+it("survives a workflow that adds jobs up to 80% of the heap", async () => {
+  const { usedBytes } = await run(256, "fanOut", "", `file:${tempFolder()}`);
+  expect(usedBytes / MIB / 256).toBeCloseTo(0.8, 2);
 });
 
 it("gives back the heap of deleted jobs", async () => {

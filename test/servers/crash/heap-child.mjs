@@ -85,5 +85,19 @@ async function excerpts() {
   return process.memoryUsage();
 }
 
-console.log(JSON.stringify(await { fill, drain, history, remove, excerpts }[program]()));
+/** A workflow adds jobs that nobody runs, until the folder holds it up. */
+async function fanOut() {
+  const queue = new Queue("files", { connection: connections[0] });
+  queues.push(queue);
+  await queue.add("split", {});
+  const split = async (_job, { step }) => {
+    for (let n = 0; ; n++) await step.add(`page-${n}`, documents.job("send", { html: text(30_000) }));
+  };
+  const worker = new Worker("files", split, { connection: connections[0] });
+  await once(worker, "drained");
+  await worker.close();
+  return await queue.getMemory();
+}
+
+console.log(JSON.stringify(await { fill, drain, history, remove, excerpts, fanOut }[program]()));
 for (const queue of queues) await queue.close();

@@ -2,8 +2,11 @@
 
 import { expect, it, onTestFinished } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { exportChunks } from "../../../../src/features/admin/transfer/export-queues.ts";
+import { importChunks } from "../../../../src/features/admin/transfer/import-queues.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
+import type { Handler } from "../../../../src/index.ts";
 import { MemoryLimit } from "../../../../src/storage/embedded/memory-limit.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { MemoryFiles } from "./journal/memory-files.ts";
@@ -55,6 +58,56 @@ it("opens a folder that is far beyond its limit, warns, and finishes its workflo
   await ports.clock.advance(1000);
   expect((await queue.getOverview()).completedTotal).toBe(2);
   expect(JSON.stringify(ports.logger)).toContain(ADVICE);
+});
+
+const RECEIPT = { queueName: "mail", name: "receipt" };
+
+it.each<[string, Handler]>([
+  ["step.add", (_, { step }) => step.add("receipt", RECEIPT)],
+  ["children.run", (_, { children }) => children.run({ receipt: RECEIPT })],
+  ["a nested call", (_, { step }) => step.call("receipt", { ...RECEIPT, children: [RECEIPT] })],
+  ["step.send", ({ id }, { step }) => step.send("note", "mail", id, "note", {})],
+])("finishes the jobs of a full folder that use %s", async (_, handler) => {
+  const { engine, ports, queue } = await openFolder(new MemoryLimit(10 * MAX_BYTES));
+  const { id } = await queue.add("order", "x".repeat(10 * MAX_BYTES));
+  expect((await errorOf(queue.add("order", {}))).code).toBe("out_of_memory");
+  const run: Handler = (job, context) => job.name === "order" && handler(job, context);
+  const worker = new WorkerCore("mail", run, borrowed(engine));
+  onTestFinished(() => worker.close());
+  const completed: string[] = [];
+  worker.on("completed", (job) => completed.push(job.id));
+  await ports.clock.advance(1000);
+  expect(completed).toContain(id);
+});
+
+it("holds up a workflow that keeps adding jobs at a seventh above the limit, until there is room", async () => {
+  const { engine, ports, queue } = await openFolder(new MemoryLimit(7 * MAX_BYTES));
+  const run: Handler = async (_, { step }) => {
+    for (let n = 0; n < 100; n++) await step.add(`row-${n}`, { queueName: "rows", name: "row", data: PAYLOAD });
+  };
+  const worker = new WorkerCore("mail", run, borrowed(engine));
+  onTestFinished(() => worker.close());
+  await queue.add("split", {});
+  await ports.clock.advance(1000);
+  const { usedBytes } = (await queue.getMemory())!;
+  expect(Math.abs(usedBytes - 8 * MAX_BYTES)).toBeLessThan(2 * PAYLOAD.length);
+  await new QueueCore("rows", borrowed(engine)).drain();
+  await ports.clock.advance(60_000);
+  expect((await queue.getOverview()).completedTotal).toBe(1);
+});
+
+it("says that an import which does not fit is incomplete, and finishes it with a larger heap", async () => {
+  const source = await openFolder();
+  await source.fill();
+  const chunks = [];
+  for await (const chunk of exportChunks(source.engine)) chunks.push(chunk);
+  const small = await openFolder(new MemoryLimit(MAX_BYTES / 2));
+  const { code, message } = await errorOf(importChunks(small.engine, chunks));
+  expect({ code, message }).toEqual({ code: "out_of_memory", message: expect.stringContaining(ADVICE) });
+  expect(message).toMatch(/import is incomplete.*run it again/);
+  await small.engine.close();
+  const large = await openFolder(new MemoryLimit(2 * MAX_BYTES), small.files);
+  expect(await importChunks(large.engine, chunks)).toMatchObject({ queues: [{ jobs: 10, isPaused: false }] });
 });
 
 it("counts the open folders of a process together", async () => {
