@@ -161,7 +161,7 @@ function whyNot(journal: Journal, { id }: JobPlace, { step, isUndo }: Completion
     return `does not block job ${id}, but its undo does. If you have done that, complete the undo.`;
   if (entry.child !== undefined) {
     const child = placeOf(entry.child);
-    return `calls job ${child.id} of queue ${quote(child.queueName)}. Complete a step of that job, or repair it. Cancelling it fails this step, which can run the undos.`;
+    return `calls job ${child.id} of queue ${quote(child.queueName)}. If that job is a workflow, complete its step. A plain job runs again, so its handler must skip any work that you have done by hand. Cancelling it fails this step, which can run the undos.`;
   }
   const { expected = step } = readBlock(journal).blocked ?? {};
   const hint = expected === step ? "" : ` The job is blocked at ${quote(expected)}.`;
