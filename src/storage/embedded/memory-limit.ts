@@ -13,8 +13,8 @@ import type { Keyspace } from "./store/keyspace.ts";
 /** V8 copies a shorter substring itself. */
 const COPY_FROM_LENGTH = 13;
 
-/** Takes a limit of 70% of the heap to 80%. Small heaps crash from 85%. */
-const RESERVE_FACTOR = 8 / 7;
+/** Takes a limit of 70% of the heap to 75%. Step results come on top, and small heaps crash just above 80%. */
+const RESERVE_FACTOR = 75 / 70;
 
 export class MemoryLimit {
   readonly maxBytes: number;

@@ -48,9 +48,9 @@ it.each([256, 512])("trims a default history that would outgrow a heap of %i MB"
   }
 });
 
-it("survives a workflow that adds jobs up to 80% of the heap", async () => {
+it("survives a workflow that adds jobs up to 75% of the heap", async () => {
   const { usedBytes } = await run(256, "fanOut", "", `file:${tempFolder()}`);
-  expect(usedBytes / MIB / 256).toBeCloseTo(0.8, 2);
+  expect(usedBytes / MIB / 256).toBeCloseTo(0.75, 2);
 });
 
 it("gives back the heap of deleted jobs", async () => {

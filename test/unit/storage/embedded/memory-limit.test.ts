@@ -1,6 +1,7 @@
 /** Folders with a small limit, on virtual time. full-heap.long.test.ts fills real heaps. */
 
 import { expect, it, onTestFinished } from "vitest";
+import { errorFromReply } from "../../../../src/core/engine/rejection.ts";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { exportChunks } from "../../../../src/features/admin/transfer/export-queues.ts";
 import { importChunks } from "../../../../src/features/admin/transfer/import-queues.ts";
@@ -9,6 +10,7 @@ import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { Handler } from "../../../../src/index.ts";
 import { MemoryLimit } from "../../../../src/storage/embedded/memory-limit.ts";
 import { errorOf } from "../../../support/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { MemoryFiles } from "./journal/memory-files.ts";
 import { openStore } from "./journal/open-store.ts";
 
@@ -80,7 +82,7 @@ it.each<[string, Handler]>([
   expect(completed).toContain(id);
 });
 
-it("holds up a workflow that keeps adding jobs at a seventh above the limit, until there is room", async () => {
+it("holds up a workflow that keeps adding jobs at the end of the reserve, until there is room", async () => {
   const { engine, ports, queue } = await openFolder(new MemoryLimit(7 * MAX_BYTES));
   const run: Handler = async (_, { step }) => {
     for (let n = 0; n < 100; n++) await step.add(`row-${n}`, { queueName: "rows", name: "row", data: PAYLOAD });
@@ -90,7 +92,7 @@ it("holds up a workflow that keeps adding jobs at a seventh above the limit, unt
   await queue.add("split", {});
   await ports.clock.advance(1000);
   const { usedBytes } = (await queue.getMemory())!;
-  expect(Math.abs(usedBytes - 8 * MAX_BYTES)).toBeLessThan(2 * PAYLOAD.length);
+  expect(Math.abs(usedBytes - 7.5 * MAX_BYTES)).toBeLessThan(2 * PAYLOAD.length);
   await new QueueCore("rows", borrowed(engine)).drain();
   await ports.clock.advance(60_000);
   expect((await queue.getOverview()).completedTotal).toBe(1);
@@ -108,6 +110,26 @@ it("says that an import which does not fit is incomplete, and finishes it with a
   await small.engine.close();
   const large = await openFolder(new MemoryLimit(2 * MAX_BYTES), small.files);
   expect(await importChunks(large.engine, chunks)).toMatchObject({ queues: [{ jobs: 10, isPaused: false }] });
+});
+
+it("advises a larger maxmemory if an import fills a server", async () => {
+  const source = await openFolder();
+  await source.fill();
+  const { engine } = await openFolder();
+  failCalls(engine, "command", { error: errorFromReply("OOM command not allowed"), only: ([name]) => name === "HSET" });
+  expect((await errorOf(importChunks(engine, exportChunks(source.engine)))).message).toContain("First raise maxmemory");
+});
+
+it("keeps the reserve from a producer that registers a child", async () => {
+  const { engine, ports, queue } = await openFolder(new MemoryLimit(10 * MAX_BYTES));
+  const { id } = await queue.add("order", "x".repeat(10 * MAX_BYTES));
+  const run: Handler = (_, { children }) => children.run({ label: { queueName: "labels", name: "label" } });
+  const worker = new WorkerCore("mail", run, borrowed(engine));
+  onTestFinished(() => worker.close());
+  await ports.clock.advance(1000);
+  const child = ["JOB04s4Vdvp6XI", "", "fp", "", "receipt"];
+  const call = engine.act("EXPECT", [`emq:{mail}:job:${id}`, "emq:{mail}:"], [id, "", ...child]);
+  expect((await errorOf(call)).code).toBe("out_of_memory");
 });
 
 it("counts the open folders of a process together", async () => {
