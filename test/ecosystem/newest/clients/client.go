@@ -29,7 +29,7 @@ func main() {
 
 	opts := echomq.NewAddJobRequestOpts()
 	opts.SetJobId(echomq.AddJobRequestOptsJobId{String: &id})
-	opts.SetDelay(echomq.AddJobRequestOptsDeduplicationTtl{String: echomq.PtrString("1h")})
+	opts.SetDelay(echomq.AddJobRequestOptsDelay{String: echomq.PtrString("1h")})
 	body := echomq.NewAddJobRequest("welcome")
 	body.SetData(map[string]string{"to": "ada@example.com"})
 	body.SetOpts(*opts)
@@ -39,7 +39,7 @@ func main() {
 	// Neither number fits 32 bits.
 	large := echomq.NewAddJobsRequestJobsInnerOpts()
 	large.SetJobId(echomq.AddJobRequestOptsJobId{Int64: echomq.PtrInt64(9007199254740991)})
-	large.SetDelay(echomq.AddJobRequestOptsDeduplicationTtl{Float64: echomq.PtrFloat64(2592000001)})
+	large.SetDelay(echomq.AddJobRequestOptsDelay{Float64: echomq.PtrFloat64(2592000001)})
 	jobs := []echomq.AddJobsRequestJobsInner{{Name: "a"}, {Name: "b", Data: 1}}
 	jobs[1].SetOpts(*large)
 	bulk := must(api.AddJobs(ctx, "mail").Lane("acme").AddJobsRequest(*echomq.NewAddJobsRequest(jobs)).Execute())
