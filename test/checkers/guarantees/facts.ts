@@ -112,13 +112,15 @@ export class Facts {
     );
   }
 
-  /** Whether an operator may have brought finished jobs back between two moments. */
-  mayHaveRetried(from: Moment | undefined, to: Moment): boolean {
+  /** Whether an operator may have brought a finished job back between two moments. */
+  mayHaveRetried(id: string, from: Moment | undefined, to: Moment): boolean {
     const isRejection = (result: unknown) =>
       result === 0 || /^(?:gone|not_dead|not_completed|child_missing)$/.test(String(result));
     // The result is about the selected jobs. If one was removed meanwhile, only a warning tells of its descendants.
-    const hasWarned = ({ begin, end }: Call) =>
-      this.eventsOf("retried without parent").some(({ order }) => order > begin.order && order < end.order);
+    const warnings = this.eventsOf("retried without parent").filter(
+      ({ ids, count }) => ids.includes(id) || count > ids.length,
+    );
+    const hasWarned = ({ begin, end }: Call) => warnings.some(({ order }) => order > begin.order && order < end.order);
     const retries = this.callsTo("retry retryDead retryJobs retryFlow", from, to);
     return retries.some((call) => !isRejection(call.result) || hasWarned(call));
   }

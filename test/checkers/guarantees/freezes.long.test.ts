@@ -21,6 +21,17 @@ it.for([
   if (programs.length >= row.count) expect([...seen]).toEqual(expect.arrayContaining(row.situations));
 });
 
+it("a retry whose parent is removed during a freeze names the children that run again", {
+  timeout: 120_000,
+}, async () => {
+  const target = freezingTarget(currentBuild());
+  const seen: string[] = [];
+  await checkAll([freezingProgram(target, 9066, { isAlone: true })], target, ({ history }) => {
+    seen.push(...history.events.map(({ type }) => type));
+  });
+  expect(seen).toContain("retried without parent");
+});
+
 /** What happened to the runs that a freeze has hit. Without these, the rules would pass by having nothing to judge. */
 function* situationsIn(facts: Facts): Iterable<string> {
   for (const run of facts.runs.filter((each) => facts.frozenMs(each, each.start.at, each.stop.at) > 0)) {

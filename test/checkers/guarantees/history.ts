@@ -80,8 +80,8 @@ export type Report =
   | { readonly type: "health"; readonly run: string; readonly stuck: number }
   | { readonly type: "completed" | "lease-lost"; readonly worker: string; readonly id: string }
   | { readonly type: "dead"; readonly worker: string; readonly id: string; readonly reason: string }
-  /** A retry has warned that it runs jobs without their parent. */
-  | { readonly type: "retried without parent" }
+  /** A retry has warned that it runs `count` jobs without their parent. It names only the first few. */
+  | { readonly type: "retried without parent"; readonly ids: readonly string[]; readonly count: number }
   | { readonly type: "crash"; readonly worker: string }
   | { readonly type: "fatal"; readonly worker: string; readonly message: string }
   /** The queue's unfinished jobs, right after a call that should have deleted some. */

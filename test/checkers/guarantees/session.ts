@@ -47,7 +47,8 @@ export class Session {
   readonly #logger: Api.Logger = {
     ...SILENT,
     warn: (_message, fields) => {
-      if (fields?.["consequence"] === "parent_gave_up") this.report({ type: "retried without parent" });
+      if (fields?.["consequence"] !== "parent_gave_up") return;
+      this.report({ type: "retried without parent", ids: fields["ids"] as string[], count: fields["count"] as number });
     },
   };
   #processCount = 0;

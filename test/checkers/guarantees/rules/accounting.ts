@@ -100,7 +100,7 @@ export function* deathsAreReportedOnce(facts: Facts): Iterable<string> {
   if (!reportsEveryDeath(facts) || facts.eventsOf("leftovers").length === 0) return;
   for (const job of facts.final) {
     const reasons = reasonsReported(facts, job.id).map((reason) => (reason === "child" ? "failed" : reason));
-    const isRight = facts.mayHaveRetried(undefined, NEVER)
+    const isRight = facts.mayHaveRetried(job.id, undefined, NEVER)
       ? job.deathReason === undefined || reasons.includes(job.deathReason)
       : reasons.join() === (job.deathReason ?? "");
     if (!isRight)

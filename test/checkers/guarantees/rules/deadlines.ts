@@ -87,11 +87,11 @@ export function* expiryRunsUntilTheStart(facts: Facts): Iterable<string> {
     const { expireIn, ttl = expireIn, delay = 0 } = (job.opts ?? {}) as Record<string, number | undefined>;
     const first = facts.runsOf(id).find((run) => !wasRefused(facts, run));
     if (ttl === undefined || first === undefined || outcome !== "added" || first.label !== job.label) continue;
-    if (facts.mayHaveRetried(undefined, first.start)) continue;
+    if (facts.mayHaveRetried(id, undefined, first.start)) continue;
     const isExpired = facts.final.some(
       (each) => each.id === id && each.label === job.label && each.deathReason === "expired",
     );
-    if (isExpired && !first.isCutOff && !facts.mayHaveRetried(undefined, NEVER) && !facts.hasLostReplies)
+    if (isExpired && !first.isCutOff && !facts.mayHaveRetried(id, undefined, NEVER) && !facts.hasLostReplies)
       yield `${nameOf(first)} expired after it had started`;
     // These jobs fall due at a time that the history does not show.
     const isParent = facts.edges.some(({ parent, of }) => parent === job && of === "children");
@@ -129,7 +129,8 @@ export function* deadlinesHold(facts: Facts): Iterable<string> {
       const [dueAt, stopAt] = [call.end.at + deadline, Math.min(run.stop.at, facts.history.events.at(-1)!.at)];
       // A frozen process cannot stop a handler, but it must not start one afterwards.
       const lateMs = stopAt - dueAt - facts.frozenMs(run, Math.max(dueAt, run.start.at), stopAt);
-      const isExcused = job.workflow !== undefined || facts.hasLostReplies || facts.mayHaveRetried(undefined, run.stop);
+      const isExcused =
+        job.workflow !== undefined || facts.hasLostReplies || facts.mayHaveRetried(id, undefined, run.stop);
       if (lateMs > 2 * facts.slackMs && !isExcused) yield `${nameOf(run)} ran until ${lateMs} ms after its deadline`;
     }
   }

@@ -29,7 +29,7 @@ function isReleased(facts: Facts, run: Run, { parent, child, of }: Edge): boolea
   const ids = facts.idsOf(child);
   const isRemoved = facts.callsTo("remove removeFlow", undefined, until).some(({ id, state, end }) => {
     // Removing a child that is already dead releases nothing.
-    const wasDead = state === "dead" && facts.history.isVirtual && !facts.mayHaveRetried(undefined, end);
+    const wasDead = state === "dead" && facts.history.isVirtual && !facts.mayHaveRetried(id ?? "", undefined, end);
     return ids.has(id ?? "") && !wasDead;
   });
   const isSkipped = facts.calls.some(
@@ -44,7 +44,10 @@ function isReleased(facts: Facts, run: Run, { parent, child, of }: Edge): boolea
     const runs = facts.runs.filter((each) => others.has(each.id) && each.start.order < until.order);
     const hasSucceeded = (each: Run) => mayHaveCompleted(each) && !each.isCutOff && each.end!.order < until.order;
     return (
-      others.size !== 1 || runs.length === 0 || !runs.every(hasSucceeded) || facts.mayHaveRetried(undefined, until)
+      others.size !== 1 ||
+      runs.length === 0 ||
+      !runs.every(hasSucceeded) ||
+      facts.mayHaveRetried(runs[0]!.id, undefined, until)
     );
   });
   return isRemoved || isSkipped || isContinued;

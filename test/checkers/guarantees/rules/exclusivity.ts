@@ -78,7 +78,7 @@ export function* exclusiveJobsNeverOverlap(facts: Facts): Iterable<string> {
 export function* exclusivityLastsBetweenRuns(facts: Facts): Iterable<string> {
   for (const run of facts.runs) {
     const next = facts.runsOf(run.id).find((each) => each.start.order > run.start.order);
-    if (next === undefined || next.label !== run.label || facts.mayHaveRetried(run.start, next.start)) continue;
+    if (next === undefined || next.label !== run.label || facts.mayHaveRetried(run.id, run.start, next.start)) continue;
     if (isMoved(facts, run.id, "reassign") || mayBeResent(facts, run)) continue;
     const hasChildren = facts.jobs.get(run.label)?.spawns !== undefined;
     for (const [rival, group] of rivalsOf(facts, run)) {
@@ -120,7 +120,7 @@ export function* orderedLanesKeepOrder(facts: Facts): Iterable<string> {
       if (!isBefore || !isPeer(earlier.job, later.job) || first === undefined || second === undefined) continue;
       if (
         first.start.order < second.start.order ||
-        facts.mayHaveRetried(undefined, first.start) ||
+        facts.mayHaveRetried(first.id, undefined, first.start) ||
         mayBeResent(facts, second)
       )
         continue;

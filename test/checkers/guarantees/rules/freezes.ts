@@ -42,7 +42,7 @@ export function* loneWorkersRepeatNothing(facts: Facts): Iterable<string> {
   if (!facts.program.freezing?.isAlone) return;
   for (const run of facts.runs) {
     const next = facts.runsOf(run.id).find(({ start }) => start.order > run.start.order);
-    if (next === undefined || facts.mayHaveRetried(run.start, next.start)) continue;
+    if (next === undefined || facts.mayHaveRetried(run.id, run.start, next.start)) continue;
     if (run.outcome === "trouble" || (run.outcome === "returned" && run.abort === undefined))
       yield `${nameOf(run)} ran again although its handler had not failed`;
   }

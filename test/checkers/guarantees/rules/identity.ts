@@ -58,7 +58,7 @@ export function* completedJobsStayCompleted(facts: Facts): Iterable<string> {
       first === undefined ||
       again === undefined ||
       mayBeResent(facts, first) ||
-      facts.mayHaveRetried(first.start, again.start)
+      facts.mayHaveRetried(completed.id, first.start, again.start)
     )
       continue;
     yield `${nameOf(again)} ran again after its worker had reported it completed`;

@@ -51,7 +51,7 @@ export function* cancellationIsImmediate(facts: Facts): Iterable<string> {
       ) {
         yield `${nameOf(run)} went on for ${lateMs} ms after its cancellation`;
       }
-      const mayBeBack = facts.hasLostReplies || facts.mayHaveRetried(end, run.start) || run.isCutOff;
+      const mayBeBack = facts.hasLostReplies || facts.mayHaveRetried(run.id, end, run.start) || run.isCutOff;
       const isChild = facts.edges.some(({ child }) => child.label === run.label);
       if (result === "removed" && run.start.order > end.order && !mayBeBack && !isChild)
         yield `${nameOf(run)} started after it was cancelled`;
