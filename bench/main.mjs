@@ -9,6 +9,7 @@ import { guard } from "./guard/guard.mjs";
 import { saveRow, saveSuite } from "./publish/save.mjs";
 import { tableOf } from "./report.mjs";
 import { ROWS } from "./rows.mjs";
+import { EXIT_MISSED_TARGET } from "./runner/exit-codes.mjs";
 import { parseOptions, selectRows } from "./runner/options.mjs";
 import { installPeers } from "./runner/peers.mjs";
 import { describeRun, runRows } from "./runner/run-rows.mjs";
@@ -43,7 +44,7 @@ function runSuite(name, args) {
     stdio: ["ignore", isSaved ? "pipe" : "inherit", "inherit"],
   });
   if (isSaved) process.stdout.write(stdout);
-  if (isSaved && status === 0) saveSuite(name, stdout, describeRun({}));
+  if (isSaved && (status === 0 || status === EXIT_MISSED_TARGET)) saveSuite(name, stdout, describeRun({}));
   return status ?? 1;
 }
 

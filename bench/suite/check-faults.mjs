@@ -11,6 +11,7 @@ import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { defineQueue, typed } from "../../dist/entry/index.js";
 import { checkFaults } from "../../dist/entry/testing.js";
+import { EXIT_MISSED_TARGET } from "../runner/exit-codes.mjs";
 
 const ROUNDS = 5;
 const TARGET_MS = 2000;
@@ -55,5 +56,8 @@ if (process.argv[2] === "round") {
   console.log(`The median of ${ROUNDS} new processes.\n`);
   console.log("| Scenario | Runs | Time (ms) | CPU (ms) |\n| --- | ---: | ---: | ---: |");
   console.log(`| The README's order | ${runs} | ${ms.toFixed(0)} | ${cpuMs.toFixed(0)} |`);
-  if (ms > TARGET_MS) throw new Error(`The check took longer than ${TARGET_MS} ms.`);
+  if (ms > TARGET_MS) {
+    console.log(`\nThis misses the target of ${TARGET_MS} ms.`);
+    process.exitCode = EXIT_MISSED_TARGET;
+  }
 }
