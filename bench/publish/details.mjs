@@ -71,13 +71,15 @@ export function details(mainRun) {
     .map(({ name }) => readRow(name))
     .map((result) => ({ ...result, method: [...noteOn(result), ...conditionsOf(result.machine)].join("\n") }));
   const memory = MEMORY_ROWS.filter(hasRow).map(readRow);
-  const sleepingBytes = figureOf(readSuite("steps"), "1,000,000", "Bytes per job");
+  const steps = readSuite("steps");
+  const sleepingBytes = figureOf(steps, "1,000,000", "Bytes per job");
   return [
     `Unless they name another run, the figures are for ${mainRun}.`,
     "### Jobs",
     ...Object.entries(groupBy(timed, "method")).flatMap(([method, results]) => [method, tableOf(results)]),
     "### Memory",
     ...memory.flatMap((result) => [...noteOn(result), tableOf([result])]),
+    ...noteOn(steps),
     `A sleeping workflow with an empty payload and one step takes ${shown(sleepingBytes)} bytes, in the suite \`steps\`.\n[Capacity planning](../docs/operate/sizing.md) has estimates for other jobs.`,
     "### Footprint",
     "These counts are the baseline of `guard --commands`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
