@@ -3,7 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { badSettlement } from "../../logic/finish/settlement-syntax.ts";
+import { badSettlement } from "../../logic/turn/settlement-syntax.ts";
 import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.TURN`. Returns the error, or an empty string. */

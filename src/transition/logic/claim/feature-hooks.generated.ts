@@ -5,16 +5,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readFields } from "../../store/jobs/job.ts";
-import { emitActive, noteAlias } from "../event/claim-event.ts";
-import { delayJobs, noteDelayed } from "../lane/delayed-job.ts";
-import { chargeJob, roomUnderRate, saveQueueUsage } from "../rate-limit/claim-limits.ts";
-import { roomUnderCeiling } from "../rate-limit/concurrency-limit.ts";
-import { untilCooldownEnds } from "../rate-limit/lane-cooldown.ts";
-import { noteRouted, routeJobs } from "../rate-limit/name-limit.ts";
-import { roomAfterCooldown } from "../rate-limit/queue-cooldown.ts";
-import type { Claim } from "./claim-state.ts";
-import { endTtls, holdExpired, noteStart } from "./claim-ttl.ts";
-import type { Features } from "./features.generated.ts";
+import type { Claim } from "../claim-state/claim-state.ts";
+import type { Features } from "../claim-state/features.generated.ts";
 import {
   META_CONCURRENCY,
   META_TENANCY,
@@ -24,8 +16,16 @@ import {
   WAITING_DUE,
   WAITING_EXPIRES,
   WAITING_STALLED,
-} from "./features.generated.ts";
-import type { Pass } from "./pass.generated.ts";
+} from "../claim-state/features.generated.ts";
+import type { Pass } from "../claim-state/pass.generated.ts";
+import { chargeJob, roomUnderRate, saveQueueUsage } from "../rate-limit/claim-limits.ts";
+import { roomUnderCeiling } from "../rate-limit/concurrency-limit.ts";
+import { untilCooldownEnds } from "../rate-limit/lane-cooldown.ts";
+import { noteRouted, routeJobs } from "../rate-limit/name-limit.ts";
+import { roomAfterCooldown } from "../rate-limit/queue-cooldown.ts";
+import { emitActive, noteAlias } from "./claim-event.ts";
+import { endTtls, holdExpired, noteStart } from "./claim-ttl.ts";
+import { delayJobs, noteDelayed } from "./delayed-job.ts";
 import { roomWhilePaused } from "./pause.ts";
 import { recallTokens } from "./recall-tokens.ts";
 

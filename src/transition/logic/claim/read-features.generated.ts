@@ -6,11 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { countFeatureKeys, hasRestKey, hasTokensKey, hasTtlKey } from "../../store/feature-keys.generated.ts";
 import { readAllSettings } from "../../store/settings.ts";
-import { readListeners } from "../event/claim-event.ts";
-import { readPosition, readRingLength } from "../lane/lane-detection.ts";
-import { keepTenancy } from "../lane/tenancy.ts";
-import { readLaneRates, readQueueUsage } from "../rate-limit/claim-limits.ts";
-import type { Features } from "./features.generated.ts";
+import type { Features } from "../claim-state/features.generated.ts";
 import {
   META_CONCURRENCY,
   META_EVENT_STREAM,
@@ -22,8 +18,12 @@ import {
   META_RATE_DURATION,
   META_RATE_MAX,
   META_TENANCY,
-} from "./features.generated.ts";
+} from "../claim-state/features.generated.ts";
+import { readLaneRates, readQueueUsage } from "../rate-limit/claim-limits.ts";
+import { readListeners } from "./claim-event.ts";
+import { readPosition, readRingLength } from "./lane-detection.ts";
 import { readSchedule } from "./schedule-head.ts";
+import { keepTenancy } from "./tenancy.ts";
 
 /** Returns the position of a field of `meta` in `Features.settings`, or -1 if no claim needs it. */
 function positionOf(field: Bytes): number {

@@ -3,7 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Overdue } from "./ttl.ts";
+import type { Overdue } from "../retry/ttl.ts";
 
 /** The jobs that one read of a waiting set takes out of it. */
 export interface Pass {
