@@ -14,6 +14,7 @@ import { dirname, join } from "node:path";
 const INPUTS = [
   "spec",
   "src/transition",
+  "src/protocol/shared-values.ts",
   "src/storage/valkey/call/link-script.ts",
   "tools/generate.mjs",
   "tools/claim",

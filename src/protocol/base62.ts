@@ -5,18 +5,17 @@
  * on this. Digits are looked up in pairs, and no bigint is needed below 2^53.
  */
 
-/** The digits 0 to 61, in rising byte order. */
-const ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+import { ID_DIGITS } from "./shared-values.ts";
 
-const BASE = ALPHABET.length;
+const BASE = ID_DIGITS.length;
 const PAIR_BASE = BASE * BASE;
 
 /** All two-digit strings, indexed by value. */
-const PAIRS: readonly string[] = [...ALPHABET].flatMap((high) => [...ALPHABET].map((low) => high + low));
+const PAIRS: readonly string[] = [...ID_DIGITS].flatMap((high) => [...ID_DIGITS].map((low) => high + low));
 
 /** Digit values by ASCII code; -1 for other characters. */
 const DIGIT_OF = new Int8Array(128).fill(-1);
-for (let digit = 0; digit < BASE; digit++) DIGIT_OF[ALPHABET.charCodeAt(digit)] = digit;
+for (let digit = 0; digit < BASE; digit++) DIGIT_OF[ID_DIGITS.charCodeAt(digit)] = digit;
 
 /** Encodes `value` in exactly `count` digits. It must be a non-negative safe integer below 62^`count`. */
 export function base62(value: number, count: number): string {
@@ -29,7 +28,7 @@ export function base62(value: number, count: number): string {
     text = `${PAIRS[low]}${text}`;
     left = (left - low) / PAIR_BASE;
   }
-  return missing === 1 ? ALPHABET.charAt(left) + text : text;
+  return missing === 1 ? ID_DIGITS.charAt(left) + text : text;
 }
 
 /** Decodes up to 8 digits in the range [`from`, `to`). Returns -1 for an invalid digit. */
@@ -48,7 +47,7 @@ export function addBase62(codes: Uint8Array, amount: number): void {
   for (let at = codes.length - 1, carry = amount; carry > 0; at--) {
     const sum = carry + (DIGIT_OF[codes[at] ?? 0] ?? 0);
     const digit = sum % BASE;
-    codes[at] = ALPHABET.charCodeAt(digit);
+    codes[at] = ID_DIGITS.charCodeAt(digit);
     carry = (sum - digit) / BASE;
   }
 }

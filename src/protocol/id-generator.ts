@@ -10,8 +10,9 @@
 
 import { addBase62 } from "./base62.ts";
 import { EchoMQError } from "./errors.ts";
-import { encodeId, ID_EPOCH_MS, isNamespace, NODE_BITS, SEQUENCE_BITS } from "./id.ts";
+import { encodeId, isNamespace, NODE_BITS, SEQUENCE_BITS } from "./id.ts";
 import { quote } from "./quote.ts";
+import { ID_BYTES, ID_EPOCH_MS } from "./shared-values.ts";
 
 /** The maximum node number (10 bits). */
 export const NODE_MAX = 2 ** NODE_BITS - 1;
@@ -27,8 +28,6 @@ const SUFFIXES = 2 ** (NODE_BITS + SEQUENCE_BITS);
 
 /** The IDs of a longer pause, about 12 days, might not fit in a safe integer. */
 const STEP_MS_MAX = 2 ** 30;
-
-const ID_BYTES = 14;
 
 /** Returns the next ID. Throws `invalid_id` unless the namespace is three capitals A-Z. */
 export type IdGenerator = (namespace: string) => string;

@@ -14,15 +14,12 @@ import { base62, fromBase62 } from "./base62.ts";
 import { bytesFrom, bytesOf } from "./bytes.ts";
 import { EchoMQError } from "./errors.ts";
 import { quote } from "./quote.ts";
-
-/** The ID epoch in Unix ms: 2024-01-01T00:00:00Z. */
-export const ID_EPOCH_MS = 1_704_067_200_000;
+import { ID_BYTES, ID_EPOCH_MS } from "./shared-values.ts";
 
 export const NODE_BITS = 10;
 export const SEQUENCE_BITS = 12;
 const TIMESTAMP_SHIFT = BigInt(NODE_BITS + SEQUENCE_BITS);
 
-const ID_BYTES = 14;
 const NAMESPACE_BYTES = 3;
 
 /** The maximum ID value, which fits a signed 64-bit integer. */

@@ -8,10 +8,10 @@
 
 import { isValidId } from "./id.ts";
 import { baseKey, splitQueueKey } from "./key.ts";
+import { ID_BYTES } from "./shared-values.ts";
 import { type KeyShape, VERBS, type Verb, type VerbShape } from "./verbs.generated.ts";
 
 const ROW = "job:<id>";
-const ID_BYTES = 14;
 
 /**
  * Returns the server's error text for a call with the wrong shape or key layout, or `undefined` if it is valid.

@@ -10,19 +10,14 @@
  */
 
 import { EchoMQError } from "./errors.ts";
-import { assertValidId, decodeId, encodeId, ID_EPOCH_MS, NODE_BITS, SEQUENCE_BITS } from "./id.ts";
+import { assertValidId, decodeId, encodeId, NODE_BITS, SEQUENCE_BITS } from "./id.ts";
 import { quote } from "./quote.ts";
-
-/** The only ID namespace that streams accept. */
-export const RECORD_NAMESPACE = "EVT";
+import { ID_EPOCH_MS, RECORD_MS_MAX, RECORD_NAMESPACE, RECORD_TAILS } from "./shared-values.ts";
 
 const TAIL_BITS = BigInt(NODE_BITS + SEQUENCE_BITS);
 
 /** The maximum second part of an entry ID derived from a generated ID. */
-export const ENTRY_TAIL_MAX = 2 ** (NODE_BITS + SEQUENCE_BITS) - 1;
-
-/** The latest Unix time that an ID can encode, in ms. */
-const MS_MAX = 2 ** 41 - 1 + ID_EPOCH_MS;
+export const ENTRY_TAIL_MAX = RECORD_TAILS - 1;
 
 const ENTRY_ID = /^(\d{1,16})-(\d{1,16})$/;
 
@@ -43,7 +38,7 @@ export function recordIdOf(entryId: string): string | undefined {
   const match = ENTRY_ID.exec(entryId);
   const ms = Number(match?.[1]);
   const tail = Number(match?.[2]);
-  if (match === null || ms < ID_EPOCH_MS || ms > MS_MAX || tail > ENTRY_TAIL_MAX) return undefined;
+  if (match === null || ms < ID_EPOCH_MS || ms > RECORD_MS_MAX || tail > ENTRY_TAIL_MAX) return undefined;
   return encodeId(RECORD_NAMESPACE, (BigInt(ms - ID_EPOCH_MS) << TAIL_BITS) | BigInt(tail));
 }
 
@@ -55,7 +50,8 @@ export function recordIdOf(entryId: string): string | undefined {
  */
 export function firstRecordIdAt(at: Date | number): string {
   const ms = Math.floor(Number(at));
-  if (ms >= ID_EPOCH_MS && ms <= MS_MAX) return encodeId(RECORD_NAMESPACE, BigInt(ms - ID_EPOCH_MS) << TAIL_BITS);
+  if (ms >= ID_EPOCH_MS && ms <= RECORD_MS_MAX)
+    return encodeId(RECORD_NAMESPACE, BigInt(ms - ID_EPOCH_MS) << TAIL_BITS);
   throw new EchoMQError("invalid_option", `${quote(at)} is not a timestamp from 2024-01-01 to 2093-09-06`);
 }
 

@@ -2,6 +2,3 @@
 
 /** The maximum priority value, 2^21. A waiting job's score is its priority, and 0 runs first. */
 export const PRIORITY_MAX = 2 ** 21;
-
-/** The `schedule` score of a job that waits for another: a timestamp that is never reached. */
-export const PARKED_AT = Number.MAX_SAFE_INTEGER;

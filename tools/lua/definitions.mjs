@@ -36,7 +36,7 @@ function parse(text) {
   let lines = [];
   const flat = text.replace(/^\S.* = \{\n[\s\S]*?^\}$/gm, (list) => list.replaceAll("\n", " "));
   for (const line of flat.replaceAll("____exports.", "").split("\n")) {
-    const required = /^local (\w+) = require\("transition\.(.*)"\)/.exec(line);
+    const required = /^local (\w+) = require\("(?:transition|protocol)\.(.*)"\)/.exec(line);
     const imported = /^local (\w+) = (____\w+)\.(\w+)$/.exec(line);
     const constant = /^(?:local )?(\w+) = (.*)$/.exec(line);
     if (required) paths.set(required[1], required[2].replaceAll(".", "/").replace(/_generated$/, ".generated"));

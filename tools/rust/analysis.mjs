@@ -25,7 +25,8 @@ export function analyse(root, specs) {
   };
   const program = ts.createProgram(entries, options, numberingHost(ts, options, specs));
   const checker = program.getTypeChecker();
-  const pathOf = (source) => relative(folder, source.fileName);
+  // The one file outside the folder that has values for transitions becomes a module beside them.
+  const pathOf = (source) => relative(folder, source.fileName).replace(/^\.\.\/protocol\/(?=shared-values)/, "");
   const sources = new Map(
     program
       .getSourceFiles()

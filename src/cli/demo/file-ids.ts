@@ -9,7 +9,8 @@
  */
 
 import { createHash } from "node:crypto";
-import { encodeId, ID_EPOCH_MS, NODE_BITS, SEQUENCE_BITS } from "../../protocol/id.ts";
+import { encodeId, NODE_BITS, SEQUENCE_BITS } from "../../protocol/id.ts";
+import { ID_EPOCH_MS } from "../../protocol/shared-values.ts";
 
 const PATH_BITS = BigInt(NODE_BITS + SEQUENCE_BITS);
 

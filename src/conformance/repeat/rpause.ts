@@ -1,6 +1,6 @@
 /** `RPAUSE` scenarios: a paused scheduler is never due, even after an update. */
 
-import { ENDED_AT } from "../../features/scheduler/repeat-commands.ts";
+import { ENDED_AT } from "../../protocol/shared-values.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import type { Trial } from "../trial.ts";

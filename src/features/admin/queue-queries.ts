@@ -1,9 +1,10 @@
 /** Read-only queries over a whole queue: pages of IDs, the oldest job, throughput and queue names. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { THROUGHPUT_MINUTES_DEFAULT, THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
+import { THROUGHPUT_MINUTES_DEFAULT } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { THROUGHPUT_MINUTES_MAX } from "../../protocol/shared-values.ts";
 import { laneKey } from "../../transition/store/keys.ts";
 import { type IdPage, readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";

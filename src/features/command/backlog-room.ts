@@ -5,6 +5,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { EXEMPT_BACKLOG } from "../../protocol/shared-values.ts";
 import {
   ADMIT_LETTER_ALIAS,
   ADMIT_LETTER_DEDUP,
@@ -17,9 +18,6 @@ import { bytesReply, listOf } from "./command-reply.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
 type Letters = Pick<AdmitBytesRow, "shape" | "values">;
-
-/** The flag in `gexempt` (docs/protocol/lanes.md) that lifts the default cap. */
-const EXEMPT_FROM_CAP = 8;
 
 /** The lanes of job names and schedulers, which inherit no cap. The empty name stands for no lane. */
 const UNCAPPED_LANE = /^(?:@|repeat:|$)/;
@@ -70,7 +68,7 @@ export async function readBacklogRoom(engine: Engine, keys: QueueKeys, lanes: It
       read("ZSCORE", "gexempt", lane),
       read("ZCARD", `g:${lane}:pending`),
     ]);
-    const laneCap = own || (flags & EXEMPT_FROM_CAP || UNCAPPED_LANE.test(lane) ? 0 : defaultCap);
+    const laneCap = own || (flags & EXEMPT_BACKLOG || UNCAPPED_LANE.test(lane) ? 0 : defaultCap);
     return [lane, laneCap > 0 ? laneCap - depth - (await countDelayed(engine, keys, lane)) : Infinity];
   };
   const ofLanes = new Map(await Promise.all([...new Set(lanes)].map(roomOf)));

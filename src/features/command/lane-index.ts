@@ -6,6 +6,7 @@ import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { laneIndexKey } from "../../protocol/key-names.ts";
+import { UNINDEXED_LANES_MAX } from "../../protocol/shared-values.ts";
 import {
   laneDepthsKey,
   laneLimitsKey,
@@ -21,9 +22,6 @@ import { decodeGindexReply } from "./reply/lane/gindex.generated.ts";
 /** Calls before giving up on an index that keeps being deleted. They cover about three million lanes. */
 const CALLS_MAX = 60_000;
 
-/** Up to this many lanes, reading all of them is cheap enough. `COUNTS` has the same limit. */
-const UNINDEXED_MAX = 1000;
-
 /** Whether a queue has enough lanes to need the index. */
 export async function hasManyLanes(engine: Engine, { base }: QueueKeys): Promise<boolean> {
   const sizes = await Promise.all([
@@ -32,7 +30,7 @@ export async function hasManyLanes(engine: Engine, { base }: QueueKeys): Promise
     engine.command(["HLEN", laneLimitsKey(base)]),
     engine.command(["ZCARD", restKey(base)]),
   ]);
-  return sizes.reduce<number>((sum, size) => sum + Number(size), 0) > UNINDEXED_MAX;
+  return sizes.reduce<number>((sum, size) => sum + Number(size), 0) > UNINDEXED_LANES_MAX;
 }
 
 /**
@@ -77,7 +75,7 @@ export async function* indexedLanes(
   engine: Engine,
   keys: QueueKeys,
   lane: Bytes,
-  limit = UNINDEXED_MAX,
+  limit = UNINDEXED_LANES_MAX,
 ): AsyncGenerator<Bytes[], boolean> {
   if (!(await hasManyLanes(engine, keys)) || (await refreshLaneIndex(engine, keys)) === undefined) return false;
   const key = laneNamesKey(keys.base);

@@ -7,12 +7,13 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
-import { DEAD_KEPT_DEFAULT, MS_MAX } from "../../core/support/defaults.ts";
+import { MS_MAX } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { DEAD_KEPT_BY_CHOICE, DEAD_KEPT_DEFAULT, KEEP_ALL } from "../../protocol/shared-values.ts";
 
 /**
  * Which finished jobs to keep: none (`true`), all (`false`), the newest N, or `{ count, age }`. The count applies to
@@ -29,9 +30,6 @@ export interface Keep {
   /** Set if nobody chose this count, so that it spares the jobs that were asked to stay. */
   readonly isDefault?: true;
 }
-
-/** The number that keeps all jobs. */
-export const KEEP_ALL: number = Number.MAX_SAFE_INTEGER;
 
 /** The default dead job retention. */
 export const DEAD_KEEP_DEFAULT: Keep = { count: DEAD_KEPT_DEFAULT, ms: 0, isDefault: true };
@@ -132,5 +130,5 @@ export function keepArguments({ count, ms }: Keep): Bytes[] {
 
 /** Encodes the retention of dead jobs. The protocol reserves a value for a chosen count that equals the default. */
 export function keepDeadArguments({ count, ms, isDefault }: Keep): Bytes[] {
-  return keepArguments({ count: count === DEAD_KEPT_DEFAULT && !isDefault ? KEEP_ALL - 1 : count, ms });
+  return keepArguments({ count: count === DEAD_KEPT_DEFAULT && !isDefault ? DEAD_KEPT_BY_CHOICE : count, ms });
 }

@@ -6,15 +6,15 @@
  * after `%id:`.
  */
 
-import { JOB_ID_BYTES_MAX, NAME_BYTES_MAX } from "../../core/support/defaults.ts";
+import { JOB_ID_BYTES_MAX } from "../../core/support/defaults.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
+import { ALIAS_PREFIX, NAME_BYTES_MAX } from "../../protocol/shared-values.ts";
 import { SSEND_ASK_PREFIX } from "../../transition/spec-names.generated.ts";
 
 const DEDUP_PREFIX = "%de:";
-const ALIAS_PREFIX = "%id:";
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: NUL is one of the characters that no name may hold.
 const ESCAPED = /[%{}\u0000]/g;

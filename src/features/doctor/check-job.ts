@@ -6,13 +6,11 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { JOB_STATES, RECORD_FIELDS } from "../../protocol/registry.generated.ts";
-import { PARKED_AT, PRIORITY_MAX } from "../../protocol/score.ts";
+import { PRIORITY_MAX } from "../../protocol/score.ts";
+import { BEGUN_SCORE, PARKED_AT } from "../../protocol/shared-values.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
 import { type JobEvidence, laneSuffix } from "./evidence.ts";
 import type { Fault, FindingCode, RepairSubject } from "./finding.ts";
-
-/** The score of a previously started job waiting at the head of an ordered lane. */
-const BEGUN_SCORE = -1;
 
 /** The states of a job that may have a time to live. */
 const WAITING_STATES: ReadonlySet<string> = new Set(["pending", "scheduled", "awaiting_children"]);

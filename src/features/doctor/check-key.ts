@@ -1,6 +1,7 @@
 /** Checks singleton and deduplication keys. Each check uses one atomic read, so it never sees a partial update. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { TOKENS_KEPT_MAX, WORKER_ENTRIES_MAX } from "../../protocol/shared-values.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { ShowScheduler } from "../command/reply/repeat/show.generated.ts";
 import type { DedupEvidence } from "./evidence.ts";
@@ -8,12 +9,6 @@ import type { Fault } from "./finding.ts";
 
 /** Maximum wake-up signals when lanes or other client implementations push them. */
 export const TOKENS_MAX = 64;
-
-/** Maximum fencing tokens retained for removed jobs. */
-const TOKENS_KEPT_MAX = 10_000;
-
-/** Maximum registry entries: 1000 workers plus the last-pruned timestamp. */
-const WORKERS_MAX = 1001;
 
 /** The numeric settings in `meta`. */
 export const NUMBER_SETTINGS = [
@@ -82,7 +77,7 @@ export function judgeLimiter(count: Bytes | undefined, lifeMs: number): Fault[] 
 
 /** Checks a bounded key's size and, where required, its expiry. `lifeMs` is -1 if it never expires. */
 export function judgeSize(kind: "tokens" | "workers", size: number, lifeMs: number): Fault[] {
-  const most = kind === "tokens" ? TOKENS_KEPT_MAX : WORKERS_MAX;
+  const most = kind === "tokens" ? TOKENS_KEPT_MAX : WORKER_ENTRIES_MAX;
   const staysForEver = kind === "tokens" && lifeMs === -1;
   if (size <= most && !staysForEver) return [];
   const detail = size > most ? `has ${size} entries; the limit is ${most}` : "never expires";

@@ -8,6 +8,7 @@ import { MS_MAX } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { EVENT_STORAGE_BYTES_MIN } from "../../protocol/shared-values.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { RetentionPlace } from "../retention/queue-retention.ts";
@@ -31,14 +32,13 @@ export interface EventsOption extends EventKeeping {
 }
 
 const BYTES_DEFAULT = 10_000_000;
-const BYTES_MIN = 65_536;
 const AGE_MS_DEFAULT = 7 * 86_400_000;
 
 /** Converts the limits to their stored form. Throws `invalid_option` or `unknown_option`. */
 function boundsOf(keeping: EventKeeping): { readonly bytes: number; readonly ms: number } {
   assertKnownOptions(keeping, { owner: "keepEvents", known: ["maxBytes", "maxAge"] });
   const { maxBytes = BYTES_DEFAULT, maxAge = AGE_MS_DEFAULT } = keeping;
-  assertWhole(maxBytes, "maxBytes", { min: BYTES_MIN, max: MS_MAX });
+  assertWhole(maxBytes, "maxBytes", { min: EVENT_STORAGE_BYTES_MIN, max: MS_MAX });
   return { bytes: maxBytes, ms: durationMs(maxAge, "maxAge") };
 }
 
@@ -79,6 +79,6 @@ export async function setEventKeeping({ engine, queue }: RetentionPlace, keeping
 export async function readEventKeeping({ engine, queue }: RetentionPlace): Promise<EventKeeping | undefined> {
   const fields = listOf(await engine.command(["HMGET", new QueueKeys(queue).meta, "events_bytes", "events_ms"]));
   const [bytes, ms] = fields.map((field) => (field === null ? Number.NaN : Number(bytesReply(field))));
-  if (bytes === undefined || !Number.isSafeInteger(bytes) || bytes < BYTES_MIN) return undefined;
+  if (bytes === undefined || !Number.isSafeInteger(bytes) || bytes < EVENT_STORAGE_BYTES_MIN) return undefined;
   return { maxBytes: bytes, maxAge: ms !== undefined && Number.isSafeInteger(ms) ? ms : 0 };
 }

@@ -1,6 +1,7 @@
 /** What to do about blocked and dead jobs. test/unit/cli/scenarios/ runs each of these commands as it is printed. */
 
 import { quote } from "../../protocol/quote.ts";
+import { EXPIRED_ERROR } from "../../protocol/shared-values.ts";
 import { type JobPlace, readEach, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readCaller } from "../flow/read/flow-parents.ts";
@@ -66,7 +67,7 @@ async function retryNameText(check: QueueCheck, name: string, dead: JobSummary[]
   if (caller !== undefined)
     return `A workflow called ${quote(name)}, and may have undone or replaced that work. Start from each job's parent, as with ${explainText(check, caller)}.`;
   const expired = await readEach(jobs, async (job) => {
-    return job.error === "expired" && job.attempts <= Number((await readFields(engine, job, "deferred"))[0] ?? 0);
+    return job.error === EXPIRED_ERROR && job.attempts <= Number((await readFields(engine, job, "deferred"))[0] ?? 0);
   });
   if (expired.includes(true))
     return `Jobs named ${quote(name)} expired before they started, so a retry would run them late. Add workers, or raise their expireIn.`;

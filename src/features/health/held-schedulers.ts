@@ -8,7 +8,7 @@
 import { spanText } from "../../core/support/duration-text.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
-import { PARKED_AT } from "../../protocol/score.ts";
+import { PARKED_AT } from "../../protocol/shared-values.ts";
 import { cronKey, schedulerKey } from "../../transition/store/keys.ts";
 import { listOf, numberReply } from "../command/command-reply.ts";
 import { readEach, readFields } from "../command/job-place.ts";

@@ -2,6 +2,8 @@
  * Reads the `clean_up` field of a job hash.
  */
 
+import { CRASHED_ERROR } from "../../protocol/shared-values.ts";
+
 /** How far a job's clean-up is. */
 export type CleanUpState = "running" | "done" | "failed";
 
@@ -12,7 +14,9 @@ export function cleanUpOf(state: string | undefined, field: string | undefined):
   return field === "declared" || state === "completed" ? undefined : "running";
 }
 
+const CRASH = new RegExp(`^(?:Clean-up failed: (?:.*\\nThe job ended because of: )?)?${CRASHED_ERROR}$`, "s");
+
 /** Whether a `lastError` says that the job reached the crash limit, before or during its clean-up. */
 export function isCrashError(error: string | undefined): boolean {
-  return /^(?:Clean-up failed: (?:.*\nThe job ended because of: )?)?stalled$/s.test(error ?? "");
+  return CRASH.test(error ?? "");
 }

@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { bytesFrom, textOf } from "../../protocol/bytes.ts";
+import { LOG_STAMPS_MAX } from "../../protocol/shared-values.ts";
 import { listOf } from "../command/command-reply.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -15,9 +16,6 @@ export interface LogEntry {
   readonly attempt: number | undefined;
 }
 
-/** The size of the ring of `log:<n>` fields. */
-const STAMPS_MAX = 1000;
-
 /** Maximum read attempts while a log keeps growing. The last result is used. */
 const READS_MAX = 3;
 
@@ -29,8 +27,11 @@ export async function readLogEntries(engine: Engine, queue: string, id: string):
     const [next, lines, after] = await Promise.all([readNext(), new Jobs(engine).getLogs(queue, id), readNext()]);
     if (lines === "gone") return lines;
     if (next !== after && read < READS_MAX) continue;
-    const length = next === null ? 0 : Math.min(lines.length, STAMPS_MAX);
-    const fields = Array.from({ length }, (_, at) => `log:${(Number(next) - length + at + STAMPS_MAX) % STAMPS_MAX}`);
+    const length = next === null ? 0 : Math.min(lines.length, LOG_STAMPS_MAX);
+    const fields = Array.from(
+      { length },
+      (_, at) => `log:${(Number(next) - length + at + LOG_STAMPS_MAX) % LOG_STAMPS_MAX}`,
+    );
     const stamps = length === 0 ? [] : listOf(await engine.command(["HMGET", row, ...fields]));
     return joinStamps(
       lines,

@@ -2,6 +2,7 @@
 
 import { invalidOption } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { CHECKED_OUTPUT_BYTES } from "../../protocol/shared-values.ts";
 
 /** How much of an output a watcher has received. */
 export interface Position {
@@ -18,17 +19,12 @@ const CURSOR = /^([0-9a-z]{0,16})-(\d{1,15})(-end)?$/;
 
 /** A cursor's number is the checksum times this, plus the length. */
 const CHECKSUM_UNIT = 10_000_000;
-/**
- * An entry starts with the size of all chunks so far, so its first bytes are enough to tell it from another. `OTRIM`
- * keeps them.
- */
-const CHECKED_BYTES_MAX = 128;
 
 /** Returns a number from 1 to 999,983. A trimmed entry keeps its checksum, so that a cursor at it stays valid. */
 export function checksumOf(stored: Bytes): number {
   const entry = stored.startsWith("d") ? `o${stored.slice(1)}` : stored;
   let sum = 0;
-  for (let at = Math.min(entry.length, CHECKED_BYTES_MAX) - 1; at >= 0; at--)
+  for (let at = Math.min(entry.length, CHECKED_OUTPUT_BYTES) - 1; at >= 0; at--)
     sum = (sum * 257 + entry.charCodeAt(at)) % 999_983;
   return sum + 1;
 }

@@ -5,6 +5,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { ONLY_MESSAGES } from "../../protocol/shared-values.ts";
 import { stepsKey, withdrawnIndexKey } from "../../transition/store/keys.ts";
 import { type JobPlace, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -57,7 +58,7 @@ export function marksOf(row: ReadonlyMap<string, Bytes | undefined>): JobMarks {
   const [state, steps, stopReason, userReason, abandoned, cleanUp] = MARK_FIELDS.map((field) => row.get(field));
   const marks = {
     state,
-    hasSteps: steps !== undefined && steps !== "messages",
+    hasSteps: steps !== undefined && steps !== ONLY_MESSAGES,
     stopReason,
     userReason,
     isAbandoned: abandoned !== undefined,

@@ -10,10 +10,11 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { ENDED_AT, SCHEDULERS_MAX } from "../../protocol/shared-values.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { recurrenceOf } from "./recurrence.ts";
-import { ENDED_AT, Repeats, wholeOf } from "./repeat-commands.ts";
+import { Repeats, wholeOf } from "./repeat-commands.ts";
 import { readRecords, type StoredScheduler } from "./stored-schedulers.ts";
 
 /** Smaller steps, such as the skew between a primary and its replica, only delay schedulers. */
@@ -24,9 +25,6 @@ const FREQUENT_MS_MAX = 3_600_000;
 const REPEAT_STEP_MS_MIN = 3 * 3_600_000;
 
 const PAGE = 100;
-
-/** The most that a set holds. */
-const SCHEDULERS_MAX = 100_000;
 
 /** Watches the server's clock for one queue. */
 export class ClockCorrection {

@@ -5,8 +5,9 @@
  * `all` the newest `n` (oldest first), and `skip` none. Only the record and server time are used, so all clients agree.
  */
 
+import { ENDED_AT } from "../../protocol/shared-values.ts";
 import type { Recurrence } from "./recurrence.ts";
-import { type DueRepeat, ENDED_AT, type Skipped } from "./repeat-commands.ts";
+import type { DueRepeat, Skipped } from "./repeat-commands.ts";
 
 /** Lateness that `skip` tolerates, to allow for a failover or worker startup. */
 export const LATE_MS_MAX = 60_000;

@@ -2,9 +2,10 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { ENDED_AT } from "../../protocol/shared-values.ts";
 import { cursorAfter, readScoredPage } from "../command/id-page.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { ENDED_AT, type RepeatSet, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
+import { type RepeatSet, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
 
 /** In lookup order, for a name that is in both. */
 const SETS = ["cron", "repeat"] as const;

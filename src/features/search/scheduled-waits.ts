@@ -1,7 +1,7 @@
 /** Tells what scheduled jobs wait for. It reads none of their steps. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { PARKED_AT } from "../../protocol/score.ts";
+import { PARKED_AT } from "../../protocol/shared-values.ts";
 import { stepsKey } from "../../transition/store/keys.ts";
 import { numberReply } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";

@@ -6,11 +6,12 @@
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
-import { RECORD_BYTES_MAX, RECORD_FIELDS_MAX } from "../../core/support/defaults.ts";
+import { RECORD_BYTES_MAX } from "../../core/support/defaults.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { recordIdOf } from "../../protocol/record-id.ts";
+import { RECORD_FIELDS_MAX } from "../../protocol/shared-values.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 
 /** A record's string fields. */

@@ -3,9 +3,10 @@
  * full text stays in the job's options, and in an expiring key for events and parents that outlive the job.
  */
 
-import { JOB_ID_BYTES_MAX, NAME_BYTES_MAX } from "../../core/support/defaults.ts";
+import { JOB_ID_BYTES_MAX } from "../../core/support/defaults.ts";
 import { aliasName } from "../../features/deduplication/dedup-name.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { ALIAS_PREFIX, NAME_BYTES_MAX } from "../../protocol/shared-values.ts";
 import { sha256 } from "../../runtime/platform/sha256.ts";
 import type { QueueStore } from "./queue-store.ts";
 
@@ -38,7 +39,7 @@ export function shortDedupId(id: string): string {
 
 export const isShortened = (id: string): boolean => id.length > 64 && SHORTENED.test(id);
 
-const keyOf = (short: string) => `de:%of:%id:${SHORTENED.exec(short)?.[1]}`;
+const keyOf = (short: string) => `de:%of:${ALIAS_PREFIX}${SHORTENED.exec(short)?.[1]}`;
 
 /** Call this before a job is added or may be deleted. If it fails, later events show the shortened ID. */
 export function rememberLongId(store: QueueStore, id: string | undefined, { isChild = false } = {}): void {

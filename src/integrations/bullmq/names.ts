@@ -3,6 +3,7 @@
 import type { JobState } from "bullmq";
 import { aliasName, aliasText, isJobId } from "../../features/deduplication/dedup-name.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { ALIAS_PREFIX } from "../../protocol/shared-values.ts";
 import { shortJobId } from "./long-ids.ts";
 
 export const DEFAULT_PREFIX = "bull";
@@ -27,7 +28,7 @@ export function aliasOf(jobId: string): Bytes {
 /** A job's alias, or its EchoMQ ID if it has none. An ID that no job can have gives a reference to no job. */
 export function refOf(jobId: string | undefined): Bytes {
   const id = String(jobId);
-  if (/^\d{1,16}$/.test(id)) return `%id:${id}`;
+  if (/^\d{1,16}$/.test(id)) return ALIAS_PREFIX + id;
   if (isJobId(id)) return id;
   try {
     return aliasOf(id);

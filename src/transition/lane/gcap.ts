@@ -3,10 +3,11 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { EXEMPT_BACKLOG } from "../../protocol/shared-values.ts";
 import { checkGcap } from "../check/lane/gcap.generated.ts";
 import { GCAP_ARG, GCAP_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { EXEMPT_BACKLOG, isExemptionFull, markTenancy, setFlag } from "../store/lanes/lane-defaults.ts";
+import { isExemptionFull, markTenancy, setFlag } from "../store/lanes/lane-defaults.ts";
 import {
   countLaneCaps,
   hasLaneCap,

@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { DEDUPLICATION_LANE, EXEMPT_CONCURRENCY } from "../../protocol/shared-values.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import { GLIMIT_ARG, GLIMIT_KEY } from "../positions.generated.ts";
@@ -10,7 +11,7 @@ import type { Server, TransitionReply } from "../server.ts";
 import { isLimitImplicit, keepLimit } from "../store/lanes/implicit-lanes.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
 import { readLanes, setLimit } from "../store/lanes/lane.ts";
-import { DEDUPLICATION_LANE, EXEMPT_CONCURRENCY, isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
+import { isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { hasOwnOrder, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 

@@ -5,13 +5,14 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { EXEMPT_ORDER } from "../../protocol/shared-values.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
 import { reviewLimit } from "../logic/lane/lane-review.ts";
 import { GORDER_ARG, GORDER_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
 import { readLanes, setLimit } from "../store/lanes/lane.ts";
-import { EXEMPT_ORDER, hasFlag, isExemptionFull, setFlag, storedFlags } from "../store/lanes/lane-defaults.ts";
+import { hasFlag, isExemptionFull, setFlag, storedFlags } from "../store/lanes/lane-defaults.ts";
 import { isListedAsHeld, reopenLane, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
 import {
   countOrderedLanes,

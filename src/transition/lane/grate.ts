@@ -6,12 +6,13 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { EXEMPT_RATE, NAME_LANE_PREFIX } from "../../protocol/shared-values.ts";
 import { checkGrate } from "../check/lane/grate.generated.ts";
 import { endLaneCooldown } from "../logic/lane/lane-review.ts";
 import { GRATE_ARG, GRATE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { readLanes } from "../store/lanes/lane.ts";
-import { EXEMPT_RATE, isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
+import { isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { typeCheckBackoffs } from "../store/limits/cooldowns.ts";
 import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
@@ -47,7 +48,7 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (isAnew || before[MAX] !== args[GRATE_ARG.max]) endLaneCooldown(s, base, lane);
   if (isAnew) forgetSpent(s, base, lane);
   setLaneRate(s, base, lane, args[GRATE_ARG.max], args[GRATE_ARG.duration], burst);
-  if (s.char(lane, 0) === "@" && isWanted !== (before[DURATION] !== false)) {
+  if (s.char(lane, 0) === NAME_LANE_PREFIX && isWanted !== (before[DURATION] !== false)) {
     countRoutedName(s, base, isWanted ? 1 : -1);
   }
   setFlag(s, base, lane, EXEMPT_RATE, isExempt);

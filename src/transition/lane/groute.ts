@@ -6,6 +6,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { NAME_LANE_PREFIX } from "../../protocol/shared-values.ts";
 import { checkGroute } from "../check/lane/groute.generated.ts";
 import { GROUTE_ARG, GROUTE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -18,7 +19,7 @@ export function groute(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (rejection !== "") return s.error(rejection);
   const base = keys[GROUTE_KEY.rate].slice(0, -4);
   const lane = args[GROUTE_ARG.group];
-  if (s.char(lane, 0) !== "@") return 0;
+  if (s.char(lane, 0) !== NAME_LANE_PREFIX) return 0;
   const hasLimit = hasLaneLimit(s, base, lane);
   const hasWeight = hasLaneWeight(s, base, lane);
   const isRouted = isLanePaused(s, base, lane) || hasLimit || hasWeight;

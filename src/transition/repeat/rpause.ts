@@ -5,6 +5,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { ENDED_AT } from "../../protocol/shared-values.ts";
 import { checkRpause } from "../check/repeat/rpause.generated.ts";
 import { RPAUSE_ARG, RPAUSE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -12,7 +13,6 @@ import { RPAUSE_CHANGED, RPAUSE_DONE, RPAUSE_GONE } from "../spec-names.generate
 import { notifyWorkers } from "../store/events/events.ts";
 import {
   clearRecordFields,
-  ENDED_AT,
   FIRED_FIELD,
   isOfRevision,
   moveNextRun,

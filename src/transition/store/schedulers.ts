@@ -6,11 +6,9 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { ENDED_AT } from "../../protocol/shared-values.ts";
 import type { Argument, Server } from "../server.ts";
 import { cronKey, queueKey, repeatsKey, schedulerKey } from "./keys.ts";
-
-/** The score of an ended scheduler, which is never due. */
-export const ENDED_AT = 9007199254740991;
 
 /** Fields in the order in which {@link readRecord} reads them. */
 export const EVERY_FIELD = 0;

@@ -1,8 +1,9 @@
 /** The ID generator: its ordering rules, and every option that it rejects. */
 
 import { describe, expect, it } from "vitest";
-import { ID_EPOCH_MS, idParts, isValidId } from "../../../src/protocol/id.ts";
+import { idParts, isValidId } from "../../../src/protocol/id.ts";
 import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
+import { ID_EPOCH_MS } from "../../../src/protocol/shared-values.ts";
 import { rejectionOf } from "./rejection.ts";
 
 const NOW = 1769526697641;

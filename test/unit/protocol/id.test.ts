@@ -6,12 +6,12 @@ import {
   decodeId,
   encodeId,
   hash32,
-  ID_EPOCH_MS,
   idParts,
   idTime,
   isValidId,
   parseId,
 } from "../../../src/protocol/id.ts";
+import { ID_EPOCH_MS } from "../../../src/protocol/shared-values.ts";
 import { rejectionOf } from "./rejection.ts";
 import { createXorshift } from "./xorshift.ts";
 

@@ -16,10 +16,11 @@
 
 import { isOutage, isUncertain, partlySent } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
-import { FLOW_CALL_BYTES_MAX, FLOW_CALL_CHILDREN_MAX, FLOW_CALLS_AT_ONCE } from "../../../core/support/defaults.ts";
+import { FLOW_CALL_BYTES_MAX, FLOW_CALLS_AT_ONCE } from "../../../core/support/defaults.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { FLOW_CALL_CHILDREN_MAX } from "../../../protocol/shared-values.ts";
 import {
   ADMIT_LETTER_COST,
   ADMIT_LETTER_DELAY,

@@ -8,6 +8,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
+import { UNINDEXED_CHILDREN_MAX } from "../../../protocol/shared-values.ts";
 import { childrenKey, jobPartKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import type { JobPlace } from "../../command/job-place.ts";
@@ -16,9 +17,6 @@ import { decodeFpageReply } from "../../command/reply/flow/fpage.generated.ts";
 import { type Child, childOf, readChildStates } from "./flow-children.ts";
 
 type ChildState = Child["state"];
-
-/** A parent with more children than this has an index. */
-export const UNINDEXED_MAX = 200;
 
 /** The most children in one `FPAGE` reply. */
 const PAGE_MAX = 500;
@@ -102,7 +100,7 @@ export async function readFirstChildren(
   limits: ChildLimits,
 ): Promise<{ children: Child[]; total: number }> {
   const total = await countChildren(engine, parent);
-  const indexed = total > UNINDEXED_MAX ? await readByIndex(engine, parent, limits) : undefined;
+  const indexed = total > UNINDEXED_CHILDREN_MAX ? await readByIndex(engine, parent, limits) : undefined;
   if (indexed !== undefined) return { children: indexed, total };
   const all = await readChildStates(engine, parent.queueName, parent.id);
   const left = { ...limits };

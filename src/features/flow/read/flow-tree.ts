@@ -15,6 +15,7 @@ import {
 import { assertKnownOptions, assertWhole } from "../../../core/support/option-check.ts";
 import { assertQueueName } from "../../../protocol/key.ts";
 import type { StateAnswer } from "../../../protocol/registry.generated.ts";
+import { ALIAS_PREFIX } from "../../../protocol/shared-values.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import type { StoredJob } from "../../job/job.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
@@ -131,7 +132,7 @@ class Reading {
       id,
       queueName: place.queueName,
       // A batch stores the child's reference as its key (docs/protocol/batches.md), which is not a name to show.
-      key: child?.key?.startsWith(`${place.queueName}:%id:`) ? undefined : child?.key,
+      key: child?.key?.startsWith(`${place.queueName}:${ALIAS_PREFIX}`) ? undefined : child?.key,
       state,
       job,
       policy: child?.policy,

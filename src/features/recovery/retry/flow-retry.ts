@@ -8,6 +8,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { assertValidId } from "../../../protocol/id.ts";
+import { REMOVED_ERROR } from "../../../protocol/shared-values.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { decodeFeditRetry, type FeditRetry } from "../../command/reply/flow/fedit.generated.ts";
 import { POLICY_WORDS } from "../../flow/commands/flow-commands.ts";
@@ -90,7 +91,7 @@ async function prepare(engine: Engine, { id, queueName, height, skipped }: Plann
   for (let at = 0; at < skipped.length; at += JOBS_PER_CALL) {
     const pairs = skipped
       .slice(at, at + JOBS_PER_CALL)
-      .flatMap((child) => [child.id, bytesOf(child.error ?? "removed")]);
+      .flatMap((child) => [child.id, bytesOf(child.error ?? REMOVED_ERROR)]);
     await editFlow(engine, queueName, ["skip", id, ...pairs]);
   }
   if (height > 0) await linkChildren(engine, { id, queueName });

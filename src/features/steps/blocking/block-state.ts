@@ -4,7 +4,7 @@
  */
 
 import { bytesOf } from "../../../protocol/bytes.ts";
-import { PARKED_AT } from "../../../protocol/score.ts";
+import { PARKED_AT } from "../../../protocol/shared-values.ts";
 import { type BlockedState, blockedOf, type Mismatch, type TriesStopped } from "../../job/blocked-state.ts";
 import { type Change, type Journal, setFields } from "../journal/journal.ts";
 import { FIELD, type JournalField } from "../journal/journal-fields.ts";

@@ -7,12 +7,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { RESULT_BYTES_MAX } from "../../../protocol/shared-values.ts";
 import type { Change } from "../journal/journal.ts";
 import { PREFIX } from "../journal/journal-fields.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
-
-/** The server stores no larger reply. */
-const REPLY_BYTES_MAX = 2 ** 20;
 
 /** The messages that the waits of one run have returned. A number means nothing in another job. */
 export class Replies {
@@ -41,5 +39,5 @@ export class Replies {
 
 function outcomeOf(reply: Bytes | undefined): Bytes {
   if (reply === undefined) return "c";
-  return reply.length > REPLY_BYTES_MAX ? "l" : `r${reply}`;
+  return reply.length > RESULT_BYTES_MAX ? "l" : `r${reply}`;
 }

@@ -1,6 +1,7 @@
 /** Turns the message that a wait has received back into mail, for a retry that discards the wait. */
 
 import { bytesOf } from "../../../protocol/bytes.ts";
+import { PASSIVE_SIGN } from "../../../protocol/shared-values.ts";
 import type { Change, Journal } from "./journal.ts";
 import { FIELD, PREFIX } from "./journal-fields.ts";
 import type { StepEntry } from "./step-entry.ts";
@@ -12,7 +13,7 @@ export function arrivalOf({ sentAt, finishedAt = 0, dueAt = finishedAt }: StepEn
 
 /** A wait's message in the mailbox's format. The `+` keeps it from starting a successor. */
 export function storedMessageOf(wait: StepEntry): string {
-  return `+${arrivalOf(wait)}\0${bytesOf(wait.message ?? "")}\0${wait.result ?? ""}`;
+  return `${PASSIVE_SIGN}${arrivalOf(wait)}\0${bytesOf(wait.message ?? "")}\0${wait.result ?? ""}`;
 }
 
 /** The change that returns a discarded step's message to the mailbox, if it has one and the retry asked for that. */

@@ -7,6 +7,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { ALIAS_JOBS_MAX } from "../../../protocol/shared-values.ts";
 import { deduplicationKey } from "../../../transition/store/keys.ts";
 import { readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
@@ -14,9 +15,6 @@ import { hasMailbox } from "../../job/stored-options.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
 import { counterOf, type Journal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-
-/** The most retried jobs of a key that the server keeps in order. */
-const LINE_JOBS_MAX = 1000;
 
 /** How often a key's holder is looked up, if it keeps changing. */
 const LOOKUPS_MAX = 5;
@@ -85,7 +83,7 @@ export class MessageOrder {
     return jobs.flatMap(([id, { hasMessages, steps, laterSteps, last, distance }]) => {
       if (!hasMessages) return id;
       if (owner?.last !== last || laterSteps > steps) return [];
-      if (owner.distance - distance >= LINE_JOBS_MAX) this.#full.add(last);
+      if (owner.distance - distance >= ALIAS_JOBS_MAX) this.#full.add(last);
       return this.#full.has(last) ? [] : id;
     });
   }

@@ -7,8 +7,9 @@
 
 import type { Clock, Logger } from "../../../core/engine/ports.ts";
 import { beforeTimeout } from "../../../core/support/timeout-after.ts";
+import { KEEP_ALL } from "../../../protocol/shared-values.ts";
 import type { Jobs } from "../../command/job-commands.ts";
-import { KEEP_ALL, type Keep } from "../../command/retention-policy.ts";
+import type { Keep } from "../../command/retention-policy.ts";
 import { isCrashError } from "../../job/clean-up-state.ts";
 import { type JobReader, storedJob } from "../../job/job.ts";
 import type { Attempt } from "../attempt/attempt.ts";

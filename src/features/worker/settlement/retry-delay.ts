@@ -1,9 +1,10 @@
 /** Computes how long a failed job or step waits before its retry. */
 
 import type { Ports } from "../../../core/engine/ports.ts";
-import { BACKOFF_MS_DEFAULT, MS_MAX } from "../../../core/support/defaults.ts";
+import { MS_MAX } from "../../../core/support/defaults.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { BACKOFF_MS_DEFAULT } from "../../../protocol/shared-values.ts";
 import { backoffDelayMs } from "../../retry/backoff.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { WorkerSettings } from "../settings/worker-settings.ts";

@@ -3,7 +3,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { escapeGlob } from "../../../protocol/escape-glob.ts";
-import { PARKED_AT } from "../../../protocol/score.ts";
+import { PARKED_AT } from "../../../protocol/shared-values.ts";
 import { orderedLanesKey, pendingKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import { judgeJob } from "../../doctor/check-job.ts";

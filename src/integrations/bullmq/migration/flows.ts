@@ -3,8 +3,9 @@
  * apply failure policies a second time and move parents.
  */
 
-import { CHILD_STATES, UNINDEXED_MAX } from "../../../features/flow/read/child-pages.ts";
+import { CHILD_STATES } from "../../../features/flow/read/child-pages.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { UNINDEXED_CHILDREN_MAX } from "../../../protocol/shared-values.ts";
 import { childrenKey, childStatesKey, dependenciesKey, jobPartKey } from "../../../transition/store/keys.ts";
 import { jobJsonOf, policyOf } from "../job-record.ts";
 import { queueNameOf, refOf, splitJobKey } from "../names.ts";
@@ -70,7 +71,7 @@ async function linkChildren(
       const added = await store.command<number>("HSET", childrenKey(row), id, `${policy}\0${queue}\0\0${key}`);
       if (set.side !== undefined)
         await store.command("HSET", jobPartKey(row, set.side), id, set.side === "failed" ? "failed" : value);
-      if (parent.childCount > UNINDEXED_MAX) await store.command("ZADD", childStatesKey(row), score, id);
+      if (parent.childCount > UNINDEXED_CHILDREN_MAX) await store.command("ZADD", childStatesKey(row), score, id);
       if (set.blocks) open += added;
     };
     for await (const page of source.scan(set.scan, `${parent.key}:${set.key}`)) await Promise.all(page.map(link));

@@ -1,6 +1,7 @@
 /** The `w` or `v` run, with which a worker registers or deregisters (store/workers.ts). */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { HANDLED_NAMES_BYTES_MAX, LONG_HANDLED_NAMES_BYTES_MAX } from "../../../protocol/shared-values.ts";
 import { TURN_REGISTER_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { TURN_LETTER_REGISTER, TURN_LETTER_REGISTER_LONG } from "../../spec-names.generated.ts";
@@ -8,10 +9,6 @@ import { deregisterWorker, registerWorker } from "../../store/workers.ts";
 
 /** The run's arguments: its letter, `1`, heartbeat interval in ms, concurrency (0 deregisters), names. */
 export const PRESENCE_WIDTH = 5;
-
-/** Maximum bytes of job names in a `w` run and in a `v` run. A registry of 1000 workers thus stays near 16 MiB. */
-const NAMES_MAX = 1024;
-const LONG_NAMES_MAX = 16384;
 
 /** Whether a letter begins that run. @inline */
 export function isPresence(letter: Bytes): boolean {
@@ -28,7 +25,9 @@ export function badPresence(s: Server, args: Bytes[], at: number, isLong: boolea
   if (args[at + TURN_REGISTER_RUN.count] !== "1") return "count";
   if (!s.int(args[at + TURN_REGISTER_RUN.heartbeatMs], 1, 3600000)) return "beat_ms";
   if (!s.int(args[at + TURN_REGISTER_RUN.concurrency], 0, 1000000)) return "concurrency";
-  return args[at + TURN_REGISTER_RUN.names].length > (isLong ? LONG_NAMES_MAX : NAMES_MAX) ? "names" : "";
+  return args[at + TURN_REGISTER_RUN.names].length > (isLong ? LONG_HANDLED_NAMES_BYTES_MAX : HANDLED_NAMES_BYTES_MAX)
+    ? "names"
+    : "";
 }
 
 /** Applies the run at position `at`. Returns 1 if the worker is paused, otherwise 0. @cold */

@@ -6,9 +6,10 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { EXEMPT_RATE } from "../../../protocol/shared-values.ts";
 import type { Server } from "../../server.ts";
 import { isServable } from "../../store/lanes/lane.ts";
-import { EXEMPT_RATE, exemptionsOf, hasFlag, type LaneDefaults } from "../../store/lanes/lane-defaults.ts";
+import { exemptionsOf, hasFlag, type LaneDefaults } from "../../store/lanes/lane-defaults.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { leaveRing } from "../../store/lanes/ring.ts";
 import { startBackoff, typeCheckBackoffs } from "../../store/limits/cooldowns.ts";

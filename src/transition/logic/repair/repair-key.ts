@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { WORKER_ENTRIES_MAX } from "../../../protocol/shared-values.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { isLimited } from "../../store/blocked.generated.ts";
@@ -28,9 +29,6 @@ import { clearInvalidSignals, countSignals } from "../../store/wake.ts";
 import { clearWorkers, countWorkerEntries } from "../../store/workers.ts";
 import { LEFT, REPAIRED, RIGHT } from "./repair-job.ts";
 
-/** Maximum fields in `workers`: 1000 workers plus the pruning timestamp. */
-const WORKERS_MAX = 1001;
-
 /** Enforces the size limit and expiry of saved fencing tokens. */
 export function repairTokens(s: Server, base: Bytes): number {
   return boundTokens(s, base) ? REPAIRED : RIGHT;
@@ -38,7 +36,7 @@ export function repairTokens(s: Server, base: Bytes): number {
 
 /** Clears an oversized registry. Live workers register again at their next heartbeat. */
 export function repairWorkers(s: Server, base: Bytes): number {
-  if (countWorkerEntries(s, base) <= WORKERS_MAX) return RIGHT;
+  if (countWorkerEntries(s, base) <= WORKER_ENTRIES_MAX) return RIGHT;
   clearWorkers(s, base);
   return REPAIRED;
 }

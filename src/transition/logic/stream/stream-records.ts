@@ -3,6 +3,14 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import {
+  ID_DIGITS,
+  ID_EPOCH_MS,
+  RECORD_FIELDS_MAX,
+  RECORD_MS_MAX,
+  RECORD_NAMESPACE,
+  RECORD_TAILS,
+} from "../../../protocol/shared-values.ts";
 import type { Server } from "../../server.ts";
 
 /** Positions within a record. Names and values start at `RECORD_FIELDS_AT`. */
@@ -11,18 +19,8 @@ export const RECORD_TAIL = 2;
 export const RECORD_COUNT = 3;
 export const RECORD_FIELDS_AT = 4;
 
-/** The times that a record ID can encode, in Unix ms. */
-export const RECORD_MS_MIN = 1704067200000;
-export const RECORD_MS_MAX = 3903090455551;
-
-/** The node and sequence of an ID have 22 bits. */
-export const RECORD_TAILS = 4194304;
-
 /** Maximum records per call, and fields per record. A record's 2000 values still fit on the Lua stack. */
 const RECORDS_MAX = 1000;
-const FIELDS_MAX = 1000;
-
-const DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 /** The name of the first invalid argument from position `from` on, or an empty string. */
 export function badRecords(s: Server, args: Bytes[], from: number): Bytes {
@@ -31,10 +29,10 @@ export function badRecords(s: Server, args: Bytes[], from: number): Bytes {
   while (at < args.length) {
     count += 1;
     if (count > RECORDS_MAX || at + RECORD_FIELDS_AT > args.length) return "record";
-    if (!s.branded(args[at]) || args[at].slice(0, 3) !== "EVT") return "id";
-    if (!s.int(args[at + RECORD_MS], RECORD_MS_MIN, RECORD_MS_MAX)) return "ms";
+    if (!s.branded(args[at]) || args[at].slice(0, 3) !== RECORD_NAMESPACE) return "id";
+    if (!s.int(args[at + RECORD_MS], ID_EPOCH_MS, RECORD_MS_MAX)) return "ms";
     if (!s.int(args[at + RECORD_TAIL], 0, RECORD_TAILS - 1)) return "tail";
-    if (!s.int(args[at + RECORD_COUNT], 0, FIELDS_MAX)) return "count";
+    if (!s.int(args[at + RECORD_COUNT], 0, RECORD_FIELDS_MAX)) return "count";
     at += RECORD_FIELDS_AT + 2 * s.num(args[at + RECORD_COUNT]);
   }
   return at > args.length ? "count" : "";
@@ -46,7 +44,7 @@ export function badRecords(s: Server, args: Bytes[], from: number): Bytes {
  * @cold
  */
 export function recordIdAt(s: Server, ms: number, tail: number): Bytes {
-  let high = ms - RECORD_MS_MIN;
+  let high = ms - ID_EPOCH_MS;
   let low = tail;
   let digits = "";
   for (let i = 0; i < 11; i += 1) {
@@ -54,7 +52,7 @@ export function recordIdAt(s: Server, ms: number, tail: number): Bytes {
     const rest = (high - quotient * 62) * RECORD_TAILS + low;
     high = quotient;
     low = Math.floor(rest / 62);
-    digits = `${s.char(DIGITS, rest - low * 62)}${digits}`;
+    digits = `${s.char(ID_DIGITS, rest - low * 62)}${digits}`;
   }
   return `EVT${digits}`;
 }

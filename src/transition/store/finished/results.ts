@@ -8,14 +8,12 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { ALIAS_PREFIX, RESULT_BYTES_MAX } from "../../../protocol/shared-values.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { OBSERVED_DIGITS } from "../events/watchers.ts";
 import { readField, writeFields } from "../jobs/job.ts";
 import { jobKey, resultKey, resultNameKey, resultsChannel } from "../keys.ts";
-
-/** Maximum stored result size. Larger results are recorded only as too large. */
-export const RESULT_BYTES_MAX = 1048576;
 
 /** Maximum outcome size in a message. Every process that waits for a result of the queue receives it. */
 const PUBLISHED_BYTES_MAX = 4096;
@@ -83,7 +81,7 @@ export function doneOutcome(result: Bytes | false): Bytes {
  * alias itself ends with the job, so that the ID can be added again.
  */
 export function resultAliasKey(base: Bytes, alias: Bytes | false): Bytes {
-  return alias !== false && alias.slice(0, 4) === "%id:" ? resultNameKey(base, alias.slice(4)) : "";
+  return alias !== false && alias.slice(0, 4) === ALIAS_PREFIX ? resultNameKey(base, alias.slice(4)) : "";
 }
 
 /** Stores a finished job's outcome. */

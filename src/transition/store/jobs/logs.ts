@@ -1,11 +1,10 @@
 /** A job's log: a list of lines, and their times in the ring of fields `log:0` to `log:999`. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { LOG_STAMPS_MAX } from "../../../protocol/shared-values.ts";
 import type { Server } from "../../server.ts";
 import { logsKey } from "../keys.ts";
 import { writeFields } from "./job.ts";
-
-const LOG_STAMPS_MAX = 1000;
 
 /** Stores a line's time, attempt and length in the job hash, so that the list stays readable for every client. */
 export function stampLine(s: Server, row: Bytes, next: Bytes | false, attempts: Bytes, line: Bytes): void {

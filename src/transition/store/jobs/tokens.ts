@@ -11,13 +11,11 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { TOKENS_KEPT_MAX } from "../../../protocol/shared-values.ts";
 import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
 import { tokensKey } from "../keys.ts";
-
-/** Maximum entries that are kept. */
-const TOKENS_MAX = 10000;
 
 /** The set's TTL after its last entry, in ms. A removed job's worker is assumed not to return after a day. */
 const TOKENS_MS = 86400000;
@@ -34,7 +32,7 @@ const MINUTE_MS = 60000;
 export function boundTokens(s: Server, base: Bytes): boolean {
   const call = s.call;
   const key = tokensKey(base);
-  const over = call("ZCARD", key) - TOKENS_MAX;
+  const over = call("ZCARD", key) - TOKENS_KEPT_MAX;
   if (over <= 0 && call("PTTL", key) !== -1) return false;
   // A very large set is trimmed over several calls.
   if (over > 0) removeMembers(s, key, call("ZRANGE", key, 0, Math.min(over, TOKENS_TRIM_MAX) - 1));
@@ -65,7 +63,7 @@ export function rememberTokens(s: Server, base: Bytes, ids: Bytes[], tokens: num
     }
   }
   if (kept === 0) return;
-  const over = call("ZCARD", key) - TOKENS_MAX;
+  const over = call("ZCARD", key) - TOKENS_KEPT_MAX;
   if (over > 0) call("ZREMRANGEBYRANK", key, 0, over - 1);
   call("PEXPIRE", key, TOKENS_MS);
 }

@@ -33,9 +33,6 @@ import {
 import { leaveOverflow } from "./overflow.ts";
 import { joinRing, leaveRing, typeCheckRing } from "./ring.ts";
 
-/** The score of a started job in an ordered lane, which sorts before priority 0. */
-export const BEGUN_SCORE = -1;
-
 /** Whether a lane is unpaused, under its concurrency limit, and neither rate-limited nor in the overflow. */
 export function isServable(s: Server, base: Bytes, lane: Bytes): boolean {
   return isUnderLimit(s, base, lane) && !isThrottled(s, base, lane);

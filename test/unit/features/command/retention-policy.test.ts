@@ -2,11 +2,11 @@ import { describe, expect, it } from "vitest";
 import {
   checkedRetention,
   DEAD_KEEP_DEFAULT,
-  KEEP_ALL,
   type Retention,
   RetentionPolicy,
   storedRetention,
 } from "../../../../src/features/command/retention-policy.ts";
+import { KEEP_ALL } from "../../../../src/protocol/shared-values.ts";
 
 describe("checkedRetention", () => {
   it.each([

@@ -13,7 +13,7 @@ import { searchRetryIndex } from "../../../../src/features/search/search-jobs.ts
 import { UnfinishedJobs } from "../../../../src/features/search/unfinished-jobs.ts";
 import { countWaits } from "../../../../src/features/search/wait-counts.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { PARKED_AT } from "../../../../src/protocol/score.ts";
+import { PARKED_AT } from "../../../../src/protocol/shared-values.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { Patient } from "../doctor/damage.ts";
 

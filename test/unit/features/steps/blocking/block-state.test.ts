@@ -8,7 +8,7 @@ import {
   readBlock,
 } from "../../../../../src/features/steps/blocking/block-state.ts";
 import { parseJournal } from "../../../../../src/features/steps/journal/journal.ts";
-import { PARKED_AT } from "../../../../../src/protocol/score.ts";
+import { PARKED_AT } from "../../../../../src/protocol/shared-values.ts";
 
 const DAY = 22 * 3_600_000;
 

@@ -16,7 +16,7 @@ import { endedCall } from "../../../../../src/features/steps/execution/child-out
 import { parseJournal } from "../../../../../src/features/steps/journal/journal.ts";
 import type { StepEntry } from "../../../../../src/features/steps/journal/step-entry.ts";
 import { resultTooLarge } from "../../../../../src/features/steps/journal/step-errors.ts";
-import { PARKED_AT } from "../../../../../src/protocol/score.ts";
+import { PARKED_AT } from "../../../../../src/protocol/shared-values.ts";
 
 const NOW = 1000;
 const FAILING = '{"of":"step","since":0,"until":5000}';
