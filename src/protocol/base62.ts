@@ -5,17 +5,17 @@
  * on this. Digits are looked up in pairs, and no bigint is needed below 2^53.
  */
 
-import { ID_DIGITS } from "./shared-values.ts";
+import { BASE62_DIGITS } from "./shared-values.ts";
 
-const BASE = ID_DIGITS.length;
+const BASE = BASE62_DIGITS.length;
 const PAIR_BASE = BASE * BASE;
 
 /** All two-digit strings, indexed by value. */
-const PAIRS: readonly string[] = [...ID_DIGITS].flatMap((high) => [...ID_DIGITS].map((low) => high + low));
+const PAIRS: readonly string[] = [...BASE62_DIGITS].flatMap((high) => [...BASE62_DIGITS].map((low) => high + low));
 
 /** Digit values by ASCII code; -1 for other characters. */
 const DIGIT_OF = new Int8Array(128).fill(-1);
-for (let digit = 0; digit < BASE; digit++) DIGIT_OF[ID_DIGITS.charCodeAt(digit)] = digit;
+for (let digit = 0; digit < BASE; digit++) DIGIT_OF[BASE62_DIGITS.charCodeAt(digit)] = digit;
 
 /** Encodes `value` in exactly `count` digits. It must be a non-negative safe integer below 62^`count`. */
 export function base62(value: number, count: number): string {
@@ -28,7 +28,7 @@ export function base62(value: number, count: number): string {
     text = `${PAIRS[low]}${text}`;
     left = (left - low) / PAIR_BASE;
   }
-  return missing === 1 ? ID_DIGITS.charAt(left) + text : text;
+  return missing === 1 ? BASE62_DIGITS.charAt(left) + text : text;
 }
 
 /** Decodes up to 8 digits in the range [`from`, `to`). Returns -1 for an invalid digit. */
@@ -47,7 +47,7 @@ export function addBase62(codes: Uint8Array, amount: number): void {
   for (let at = codes.length - 1, carry = amount; carry > 0; at--) {
     const sum = carry + (DIGIT_OF[codes[at] ?? 0] ?? 0);
     const digit = sum % BASE;
-    codes[at] = ID_DIGITS.charCodeAt(digit);
+    codes[at] = BASE62_DIGITS.charCodeAt(digit);
     carry = (sum - digit) / BASE;
   }
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../protocol/bytes.ts";
 import type { Server } from "./server.ts";
+import { PRIORITY_PRIORITY_MAX } from "./spec-names.generated.ts";
 
 /** 2^53 - 1, the largest safe integer score. It bounds times, durations and counters. */
 export const NUMBER_MAX = 9007199254740991;
@@ -17,7 +18,7 @@ export function dueIn(s: Server, ms: number): number {
 export const SPREAD_MAX = 400;
 
 /** The largest priority: 2^21. */
-export const PRIORITY_MAX = 2097152;
+export const PRIORITY_MAX = PRIORITY_PRIORITY_MAX;
 
 /** Parses an integer field that another client may have written. Returns `other` if it is invalid. */
 export function numberIn(s: Server, field: Bytes | false, most: number, other: number): number {

@@ -14,6 +14,8 @@ export const CHILD_DEDUPLICATED = 2;
 export const EXPECT_OVER = 0;
 export const EXPECT_GONE = -1;
 
+export const FCLEAR_REST_MAX = 1000;
+
 export const FDELIVER_COUNTED = 1;
 export const FDELIVER_IDLE = 0;
 
@@ -27,10 +29,12 @@ export const FFAIL_COUNTED = 1;
 export const FFAIL_FURTHER = 2;
 export const FFAIL_IDLE = 0;
 
+export const FPAGE_LIMIT_MAX = 500;
 export const FPAGE_NO_INDEX = -1;
 export const FPAGE_ITEM_COUNT = 0;
 export const FPAGE_ITEM_ENTRIES = 1;
 
+export const HOLD_N_MAX = 1000;
 export const HOLD_ADDED = 1;
 export const HOLD_DUPLICATE = 0;
 export const HOLD_TAKEN = -1;
@@ -71,11 +75,15 @@ export const ADMIT_LETTER_RECEIPT = "q";
 export const ADMIT_LETTER_RECEIPT_TTL = "u";
 export const ADMIT_LETTERS = "npgoaidmtwjklxcfeyrqu";
 
+export const BCLAIM_LEASE_MS_MAX = 2147483648;
+export const BCLAIM_SIZE_MAX = 1000;
+
 export const CANCEL_MARKED = 1;
 export const CANCEL_REMOVED = 2;
 export const CANCEL_DEAD = 3;
 export const CANCEL_GONE = -1;
 
+export const CLAIM_LEASE_MS_MAX = 2147483648;
 export const CLAIM_ITEM_ID = 0;
 export const CLAIM_ITEM_PAYLOAD = 1;
 export const CLAIM_ITEM_TOKEN = 2;
@@ -83,6 +91,9 @@ export const CLAIM_ITEM_TOKEN = 2;
 export const COMPLETE_OK = 1;
 export const COMPLETE_GONE = 0;
 
+export const CYCLE_NOW_MAX = 4503599627370495;
+export const CYCLE_LEASE_MS_MAX = 2147483648;
+export const CYCLE_POINTS_MAX = 1000000;
 export const CYCLE_ITEM_HAS_SIGNALLED = 0;
 export const CYCLE_ITEM_VERDICTS = 1;
 export const CYCLE_ITEM_JOBS = 2;
@@ -92,20 +103,28 @@ export const CYCLE_ITEM_NEXT_AT = 4;
 export const DTRIM_ITEM_DELETED = 0;
 export const DTRIM_ITEM_LOST = 1;
 
+export const EDIT_NOW_MAX = 4503599627370495;
 export const EDIT_ITEM_HAS_SIGNALLED = 0;
 export const EDIT_ITEM_GROUPS = 1;
 
 export const ENQUEUE_ENQUEUED = 1;
 export const ENQUEUE_DUPLICATE = 0;
 
+export const EXTEND_LEASE_MS_MAX = 2147483648;
 export const EXTEND_OK = 1;
 export const EXTEND_CANCEL = 2;
 export const EXTEND_GONE = -1;
 
+export const EXTENDM_LEASE_MS_MAX = 2147483648;
 export const EXTENDM_ITEM_FAILED = 0;
 export const EXTENDM_ITEM_CANCELLED = 1;
 
+export const HTRIM_REST_MAX = 1000;
+
+export const LOG_KEEP_MAX = 1000000;
 export const LOG_GONE = -1;
+
+export const MAINTAIN_MAX_STALLED_MAX = 2147483648;
 
 export const OOPEN_NO_OUTPUT = 0;
 export const OOPEN_ITEM_GENERATION = 0;
@@ -113,13 +132,16 @@ export const OOPEN_ITEM_LENGTH = 1;
 export const OOPEN_ITEM_LAST_ENTRY = 2;
 export const OOPEN_ITEM_PARTS = 3;
 
+export const OTRIM_PLACE_MAX = 9999999;
 export const OTRIM_ITEM_PLACE = 0;
 export const OTRIM_ITEM_CHUNKS = 1;
 export const OTRIM_ITEM_BYTES = 2;
 
+export const OVERDUE_REST_MAX = 100;
 export const OVERDUE_ITEM_CANCELLED = 0;
 export const OVERDUE_ITEM_NEXT_IN_MS = 1;
 
+export const OWATCH_COUNT_MAX = 1000;
 export const OWATCH_ITEM_STATE = 0;
 export const OWATCH_ITEM_OUTCOME = 1;
 export const OWATCH_ITEM_NOTICES = 2;
@@ -130,11 +152,22 @@ export const OWATCH_ITEM_FROM = 6;
 export const OWATCH_ITEM_LENGTH = 7;
 export const OWATCH_ITEM_PAGE = 8;
 
+export const OWNED_LEASE_MS_MAX = 2147483648;
+
+export const OWRITE_KEEP_MS_MAX = 2592000000;
+
 export const PROGRESS_OK = 1;
 export const PROGRESS_GONE = -1;
 
+export const PROMOTE_BATCH_MAX = 1000;
+
+export const PUT_NOW_MAX = 4503599627370495;
 export const PUT_ITEM_HAS_SIGNALLED = 0;
 export const PUT_ITEM_GROUPS = 1;
+
+export const REAP_LIMIT_MAX = 1000;
+
+export const RELAY_KEEP_MS_MAX = 31536000000;
 
 export const RELEASE_OK = 1;
 export const RELEASE_GONE = -1;
@@ -145,12 +178,18 @@ export const REMOVE_GONE = -1;
 export const REPROCESS_OK = 1;
 export const REPROCESS_GONE = -1;
 
+export const RESULT_WAIT_MS_MAX = 2147483648;
 export const RESULT_ITEM_STATE = 0;
 export const RESULT_ITEM_OUTCOME = 1;
+
+export const RETRY_MAX_ATTEMPTS_MAX = 2147483648;
 
 export const SCHEDULE_SCHEDULED = 1;
 export const SCHEDULE_DUPLICATE = 0;
 
+export const SWEEP_MAX_STALLED_MAX = 2147483648;
+export const SWEEP_LIMIT_MAX = 1000;
+export const SWEEP_HORIZON_MS_MAX = 2147483648;
 export const SWEEP_ITEM_RECOVERED = 0;
 export const SWEEP_ITEM_DEAD = 1;
 export const SWEEP_ITEM_RETAINED_CHECKED = 2;
@@ -171,6 +210,9 @@ export const SWEEP_ITEM_HAS_LINES = 12;
 export const SWEEP_ITEM_DEATHS = 13;
 export const SWEEP_ITEM_HAS_TAGS = 14;
 
+export const TAKE_LEASE_MS_MAX = 2147483648;
+export const TAKE_WANT_MAX = 1000;
+export const TAKE_CONCURRENCY_MAX = 1000000;
 export const TAKE_ITEM_EXCEPTIONS = 0;
 export const TAKE_ITEM_DUE_MS = 1;
 export const TAKE_ITEM_MOVED = 2;
@@ -181,9 +223,12 @@ export const TAKE_PREFETCH_GRANTED = 1;
 export const TAKE_PREFETCH_BLOCKED = 2;
 export const TAKE_ITEM_PREFETCH = 5;
 
+export const TPRUNE_RUN_LENGTH_MAX = 50;
 export const TPRUNE_ITEM_CHECKED = 0;
 export const TPRUNE_ITEM_DROPPED = 1;
 
+export const TURN_LEASE_MS_MAX = 2147483648;
+export const TURN_WANT_MAX = 1000;
 export const TURN_ITEM_EXCEPTIONS = 0;
 export const TURN_ITEM_DUE_MS = 1;
 export const TURN_ITEM_MOVED = 2;
@@ -230,13 +275,28 @@ export const TURN_LETTERS = "crfmkdabluwvtnseiypqhxgoj";
 export const UPDATE_OK = 1;
 export const UPDATE_GONE = -1;
 
+export const GBCLAIM_LEASE_MS_MAX = 2147483648;
+export const GBCLAIM_SIZE_MAX = 1000;
+
+export const GCAP_CAP_MAX = 2147483648;
+
+export const GCLAIM_LEASE_MS_MAX = 2147483648;
 export const GCLAIM_ITEM_ID = 0;
 export const GCLAIM_ITEM_PAYLOAD = 1;
 export const GCLAIM_ITEM_TOKEN = 2;
 export const GCLAIM_ITEM_LANE = 3;
 
+export const GDEFAULTS_CONCURRENCY_MAX = 2147483648;
+export const GDEFAULTS_MAX_MAX = 1048576;
+export const GDEFAULTS_DURATION_MAX = 2147483648;
+export const GDEFAULTS_BURST_MAX = 1048576;
+export const GDEFAULTS_LANE_MAX_WAITING_MAX = 2147483648;
+export const GDEFAULTS_MAX_WAITING_MAX = 2147483648;
 export const GDEFAULTS_ITEM_LIMITED_LANES = 0;
 export const GDEFAULTS_ITEM_RATE_LIMITED_LANES = 1;
+
+export const GDRAIN_BUDGET_MAX = 1000;
+export const GDRAIN_OFFSET_MAX = 2147483648;
 
 export const GENQUEUE_ENQUEUED = 1;
 export const GENQUEUE_DUPLICATE = 0;
@@ -245,47 +305,99 @@ export const GINDEX_ITEM_TOTAL = 0;
 export const GINDEX_ITEM_IS_READY = 1;
 export const GINDEX_ITEM_PASSES = 2;
 
+export const GLIMIT_LIMIT_MAX = 2147483648;
+
+export const GRATE_MAX_MAX = 1048576;
+export const GRATE_DURATION_MAX = 2147483648;
+export const GRATE_BURST_MAX = 1048576;
+
+export const GREAP_LIMIT_MAX = 1000;
+
 export const GREASSIGN_REASSIGNED = 1;
 export const GREASSIGN_NOOP = 0;
 export const GREASSIGN_NOT_FOUND = -1;
 export const GREASSIGN_NOT_PENDING = -2;
 
+export const GWCLAIM_LEASE_MS_MAX = 2147483648;
+
+export const GWEIGHT_WEIGHT_MAX = 1000000;
+
+export const LANEJOBS_MOST_MAX = 10000;
 export const LANEJOBS_TOO_MANY = -1;
 
+export const LANES_N_MAX = 1000;
 export const LANES_ITEM_SIZE = 0;
 export const LANES_ITEM_LANES = 1;
 
 export const LANESTATUS_ITEM_NOW = 0;
 export const LANESTATUS_ITEM_LANES = 1;
 
+export const ACQUIRE_CONCURRENCY_MAX = 100000;
+export const ACQUIRE_LEASE_MS_MAX = 2147483648;
+export const ACQUIRE_WAIT_MS_MAX = 60000;
+export const ACQUIRE_REST_MAX = 32;
 export const ACQUIRE_ITEM_OUTCOME = 0;
 export const ACQUIRE_ITEM_MS = 1;
 
+export const LINEDUE_OVERDUE_MS_MAX = 2147483648;
 export const LINEDUE_ITEM_DUE_MS = 0;
 export const LINEDUE_ITEM_LINE_COUNT = 1;
 export const LINEDUE_ITEM_LINES = 2;
 
+export const LINEJOIN_LEVEL_MAX = 100;
+export const LINEJOIN_COST_MAX = 1000000000000;
+
+export const LINENEXT_COUNT_MAX = 16;
+export const LINENEXT_CHECK_MS_MAX = 2147483648;
 export const LINENEXT_ITEM_RELEASED = 0;
 export const LINENEXT_ITEM_LENGTH = 1;
 export const LINENEXT_ITEM_NEXT_COST = 2;
 export const LINENEXT_ITEM_IS_CUT_SHORT = 3;
 
+export const PADJUST_PAUSE_MS_MAX = 31622400000;
+export const PADJUST_REFUND_MAX = 1000000000000;
+export const PADJUST_REST_MAX = 32;
+
+export const PERMIT_LEASE_MS_MAX = 2147483648;
+export const PERMIT_HELD_MS_MAX = 2147483648;
+
+export const POFFER_COST_MAX = 1000000000000;
+export const POFFER_CONCURRENCY_MAX = 100000;
+export const POFFER_POLL_MS_MAX = 2147483648;
+export const POFFER_REST_MAX = 32;
 export const POFFER_ITEM_RESERVED = 0;
 export const POFFER_ITEM_ASK_AGAIN_MS = 1;
 export const POFFER_ITEM_ONLY_LANE = 2;
 
+export const PSTATUS_REST_MAX = 32;
 export const PSTATUS_ITEM_HELD = 0;
 export const PSTATUS_ITEM_IN_PLACE = 1;
 export const PSTATUS_ITEM_PAUSED_MS = 2;
 export const PSTATUS_ITEM_REMAINING = 3;
 export const PSTATUS_ITEM_QUEUES = 4;
 
+export const PTAKE_COST_MAX = 1000000000000;
+export const PTAKE_CONCURRENCY_MAX = 100000;
+export const PTAKE_LEASE_MS_MAX = 2147483648;
+export const PTAKE_WAIT_MS_MAX = 2147483648;
+export const PTAKE_REST_MAX = 32;
 export const PTAKE_ITEM_OUTCOME = 0;
 export const PTAKE_ITEM_MS = 1;
 
+export const CLEAN_REST_MAX = 1000;
+
+export const DRAIN_BUDGET_MAX = 1000;
+
+export const LIMITS_CONCURRENCY_MAX = 2147483648;
+export const LIMITS_MAX_MAX = 1048576;
+export const LIMITS_DURATION_MAX = 2147483648;
+export const LIMITS_BURST_MAX = 1048576;
+
+export const OBLITERATE_BUDGET_MAX = 1000;
 export const OBLITERATE_OK = 0;
 export const OBLITERATE_MORE = 1;
 
+export const PRIORITY_PRIORITY_MAX = 2097152;
 export const PRIORITY_OK = 1;
 export const PRIORITY_GONE = -1;
 
@@ -295,6 +407,8 @@ export const REPAIR_LEFT = 2;
 
 export const RESCHEDULE_OK = 1;
 export const RESCHEDULE_GONE = -1;
+
+export const REVIVE_REST_MAX = 1000;
 
 export const WPAUSE_OK = 1;
 export const WPAUSE_UNCHANGED = 0;
@@ -326,10 +440,14 @@ export const EXPLAIN_ITEM_CANCEL = 13;
 export const ADVANCE_ADVANCED = 1;
 export const ADVANCE_ABSENT = 0;
 
+export const DUE_CRON_OFFSET_MAX = 100000;
+export const DUE_REPEAT_OFFSET_MAX = 100000;
+export const DUE_LIMIT_MAX = 1000;
 export const DUE_ITEM_NOW = 0;
 export const DUE_ITEM_NEXT_AT = 1;
 export const DUE_ITEM_ENTRIES = 2;
 
+export const FIRE_SKIPPED_MAX = 1000000000;
 export const FIRE_FIRED = 1;
 export const FIRE_OVERLAPPING = 2;
 export const FIRE_HELD = 3;
@@ -342,6 +460,8 @@ export const FIRENOW_HELD = 3;
 export const FIRENOW_NOT_DUE = 0;
 export const FIRENOW_GONE = -1;
 
+export const IDSUFFIX_SUFFIX_MAX = 1048575;
+
 export const REPEAT_ADDED = 1;
 export const REPEAT_UNCHANGED = 0;
 export const REPEAT_REPLACED = 2;
@@ -350,6 +470,9 @@ export const RPAUSE_DONE = 1;
 export const RPAUSE_CHANGED = 0;
 export const RPAUSE_GONE = -1;
 
+export const SHOW_REST_MAX = 100;
+
+export const SKIP_SKIPPED_MAX = 1000000000;
 export const SKIP_SKIPPED = 1;
 export const SKIP_CHANGED = 0;
 export const SKIP_GONE = -1;
@@ -357,9 +480,13 @@ export const SKIP_GONE = -1;
 export const UNREPEAT_CANCELLED = 1;
 export const UNREPEAT_ABSENT = 0;
 
+export const SASKED_WAIT_MS_MAX = 2147483648;
 export const SASKED_ITEM_JOB_ID = 0;
 export const SASKED_ITEM_OUTCOME = 1;
 
+export const SFINISH_MAX_ATTEMPTS_MAX = 2147483648;
+
+export const SPOLL_REST_MAX = 1000;
 export const SPOLL_GONE = -1;
 export const SPOLL_ITEM_NOW = 0;
 export const SPOLL_ITEM_CANCEL_REASON = 1;

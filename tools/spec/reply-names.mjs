@@ -1,4 +1,4 @@
-/** Writes the names of reply codes, reply items and argument letters: as constants, and as a table of the reference. */
+/** Writes bounds, reply codes, reply items and argument letters as constants, and replies as reference tables. */
 
 import { kindOf, partsOf } from "./reply-schema.mjs";
 import { HEADER } from "./text.mjs";
@@ -14,8 +14,16 @@ ${groups.map((lines) => lines.join("\n")).join("\n\n")}
 `;
 }
 
-function constantsOf({ verb, reply, letters = {}, constants: named = {} }) {
-  const constants = Object.entries(named).map(([name, value]) => [[name], value]);
+/** The upper bound of each argument that has one of its own, and of the number of repeated arguments. */
+function boundsOf({ args, optional = [], rest }) {
+  return [...args, ...optional, { name: "rest", max: rest?.max }]
+    .filter(({ max }) => max > 1 && max < Number.MAX_SAFE_INTEGER)
+    .map(({ name, max }) => [[name, "max"], max]);
+}
+
+function constantsOf(command) {
+  const { verb, reply, letters = {}, constants: named = {} } = command;
+  const constants = [...boundsOf(command), ...Object.entries(named).map(([name, value]) => [[name], value])];
   for (const { schema, path, position } of partsOf(reply)) {
     const codes = Object.entries(schema.codes ?? {});
     // The code that identifies a tuple's form needs no prefix, because it is the outcome of the command.

@@ -3,10 +3,11 @@
  * their bugs.
  */
 
+import { PRIORITY_MAX } from "../../core/support/defaults.ts";
+import { RATE_CLAIMS_MAX } from "../../core/support/rate.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { JOB_STATES, RECORD_FIELDS } from "../../protocol/registry.generated.ts";
-import { PRIORITY_MAX } from "../../protocol/score.ts";
 import { BEGUN_SCORE, PARKED_AT } from "../../protocol/shared-values.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
 import { type JobEvidence, laneSuffix } from "./evidence.ts";
@@ -17,9 +18,6 @@ const WAITING_STATES: ReadonlySet<string> = new Set(["pending", "scheduled", "aw
 
 /** The states of unfinished jobs. */
 const OPEN_STATES: ReadonlySet<string> = new Set(["pending", "active", "scheduled", "awaiting_children"]);
-
-/** Maximum rate limit cost of a claim. */
-const COST_MAX = 1_048_576;
 
 /** The set for each state except `pending`. */
 const SETS: Readonly<Record<string, string>> = {
@@ -40,7 +38,7 @@ const NUMBERS: readonly (readonly [field: string, min: number, max: number])[] =
   ["wait", 0, Number.MAX_SAFE_INTEGER],
   ["due", 0, Number.MAX_SAFE_INTEGER],
   ["expires", 0, Number.MAX_SAFE_INTEGER],
-  ["cost", 1, COST_MAX],
+  ["cost", 1, RATE_CLAIMS_MAX],
 ];
 
 const KNOWN_FIELDS: ReadonlySet<string> = new Set(RECORD_FIELDS);

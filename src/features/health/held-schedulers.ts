@@ -18,7 +18,7 @@ import { withWait } from "../search/scheduled-waits.ts";
 import { ageMsOf, commandText, type Finding, HOUR_MS, type QueueCheck, readEntries } from "./queue-check.ts";
 
 const HELD_MS = 2 * HOUR_MS;
-const SCHEDULERS_MAX = 20_000;
+const CHECKED_MAX = 20_000;
 
 /** The jobs of this many skipping schedulers are examined, oldest first. */
 const JOBS_MAX = 100;
@@ -60,7 +60,7 @@ export async function findHeldSchedulers(check: QueueCheck): Promise<Finding[]> 
 async function readSchedulerIds(check: QueueCheck): Promise<Bytes[]> {
   const { engine, keys } = check;
   const set = cronKey(keys.base);
-  const count = Math.min(SCHEDULERS_MAX, numberReply(await engine.command(["ZCARD", set])));
+  const count = Math.min(CHECKED_MAX, numberReply(await engine.command(["ZCARD", set])));
   if (count === 0) return [];
   const waiting = (await readEach([keys.schedule, keys.awaiting], (key) => readEntries(check, { key, count }))).flat();
   if (waiting.length >= count) return (await readEntries(check, { key: set, count })).map(({ member }) => member);

@@ -6,6 +6,7 @@
  */
 
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { OWRITE_KEEP_MS_MAX } from "../../transition/spec-names.generated.ts";
 import { publicName } from "../steps/journal/journal.ts";
 
 /** The maximum size of an encoded chunk. */
@@ -21,7 +22,7 @@ export const OUTPUT_ENTRIES_MAX = 1_000_000;
 /** How long output stays after its job ends: ten minutes, unless set to between one second and 30 days. */
 export const KEEP_OUTPUT_MS_DEFAULT = 600_000;
 export const KEEP_OUTPUT_MS_MIN = 1000;
-export const KEEP_OUTPUT_MS_MAX = 2_592_000_000;
+export const KEEP_OUTPUT_MS_MAX: number = OWRITE_KEEP_MS_MAX;
 
 /**
  * `b`: the first chunk of a part. `o`: a further one. `r`: the reset of a part. `c`: the start of an empty output. `x`:

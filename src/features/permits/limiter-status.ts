@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { NAME_BYTES_MAX } from "../../protocol/shared-values.ts";
 import { PERMIT_KEY } from "../../transition/positions.generated.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { decodePstatusReply } from "../command/reply/limiter/pstatus.generated.ts";
@@ -28,9 +29,6 @@ export interface LimiterStatus {
 }
 
 const HOLDERS_MAX = 100;
-
-/** The longest name of a permit, in bytes. */
-const NAME_BYTES_MAX = 256;
 
 /** Names a permit after its holder. A very long queue name is cut off. */
 export function permitName(id: string, host: LimiterHost | undefined): Bytes {

@@ -4,6 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { durationText } from "../../core/support/duration-text.ts";
 import type { RateLimitAlgorithm } from "../../core/support/rate.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { RATE_ARGUMENTS } from "../../protocol/shared-values.ts";
 import { limiterKeys, lineOf } from "./limiter-keys.ts";
 
 /** The limits of a `Limiter`, and what is left of them. */
@@ -22,7 +23,6 @@ export interface ReportedLimits {
 
 /** The concurrency, and then four words for each rate limit. */
 const STORED = /^\d+(?: \d+ \d+ (?:window|sliding|bucket) \d+){0,8}$/;
-const RATE_WORDS = 4;
 
 /** Returns the limits as command arguments, or none if they are missing or malformed. */
 export async function readLimitWords(engine: Engine, name: string, key: string | undefined): Promise<Bytes[]> {
@@ -34,7 +34,7 @@ export async function readLimitWords(engine: Engine, name: string, key: string |
 /** Combines the reply of {@link readLimitWords} with the units that are left of each rate limit. */
 export function limitsOf([concurrency, ...words]: readonly Bytes[], left: readonly number[]): ReportedLimits {
   const rates = left.map((remaining, at) => {
-    const [max, duration, way, burst] = words.slice(at * RATE_WORDS);
+    const [max, duration, way, burst] = words.slice(at * RATE_ARGUMENTS);
     const algorithm = way as RateLimitAlgorithm;
     return { max: Number(max), duration: Number(duration), algorithm, burst: Number(burst) || undefined, remaining };
   });

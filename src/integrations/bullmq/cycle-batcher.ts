@@ -6,6 +6,7 @@
 import type { JobJson, WorkerOptions } from "bullmq";
 import { type CycleJob, decodeCycleReply } from "../../features/command/reply/job/cycle.generated.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { CYCLE_LEASE_MS_MAX } from "../../transition/spec-names.generated.ts";
 import type { HeldJobs } from "./held-jobs.ts";
 import { jobJsonOf } from "./job-record.ts";
 import { requeueLostClaims, wasFinished } from "./lost-cycle.ts";
@@ -111,7 +112,7 @@ export class CycleBatcher {
 
   #argsOf(waiters: readonly Waiter[], now: number): Bytes[] {
     const { name = "", lockDuration = LOCK_MS_DEFAULT, limiter, metrics } = this.#opts;
-    const leaseMs = Math.min(Math.max(lockDuration, 1), 2 ** 31);
+    const leaseMs = Math.min(Math.max(lockDuration, 1), CYCLE_LEASE_MS_MAX);
     const points = Math.min(metrics?.maxDataPoints ?? 0, 1_000_000);
     const args = [
       whole(now),

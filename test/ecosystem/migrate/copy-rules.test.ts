@@ -2,13 +2,13 @@
 
 import { describe, expect, it, vi } from "vitest";
 import type { Engine } from "../../../src/core/engine/engine.ts";
+import { PRIORITY_MAX } from "../../../src/core/support/defaults.ts";
 import { assertNoWorkers } from "../../../src/integrations/bullmq/migration/old-workers.ts";
 import { assertFound, type Selection, selectQueues } from "../../../src/integrations/bullmq/migration/selection.ts";
 import { countJobs, storedOptionsOf } from "../../../src/integrations/bullmq/migration/source-jobs.ts";
 import { SourceQueue } from "../../../src/integrations/bullmq/migration/source-queue.ts";
 import { migrateAtStartup } from "../../../src/integrations/bullmq/migration/startup-migration.ts";
 import { EchoMQError } from "../../../src/protocol/errors.ts";
-import { PRIORITY_MAX } from "../../../src/protocol/score.ts";
 import { codeOf } from "../../support/errors.ts";
 import { failCalls } from "../../support/fail-calls.ts";
 import { take } from "../bullmq/application.ts";

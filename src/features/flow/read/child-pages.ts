@@ -9,6 +9,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { UNINDEXED_CHILDREN_MAX } from "../../../protocol/shared-values.ts";
+import { FPAGE_LIMIT_MAX } from "../../../transition/spec-names.generated.ts";
 import { childrenKey, jobPartKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import type { JobPlace } from "../../command/job-place.ts";
@@ -17,9 +18,6 @@ import { decodeFpageReply } from "../../command/reply/flow/fpage.generated.ts";
 import { type Child, childOf, readChildStates } from "./flow-children.ts";
 
 type ChildState = Child["state"];
-
-/** The most children in one `FPAGE` reply. */
-const PAGE_MAX = 500;
 
 /** The states, by their score in the index. Children pass through them in this order, so reads in turn miss none. */
 export const CHILD_STATES: readonly ChildState[] = ["open", "failed", "ignored", "forgotten", "done"];
@@ -37,8 +35,8 @@ export async function readIndexed(
   const keys = new QueueKeys(queueName);
   const entries = new Map<Bytes, Bytes>();
   let count = Number.POSITIVE_INFINITY;
-  for (let at = offset; at < Math.min(count, offset + limit); at += PAGE_MAX) {
-    const args = [id, state, String(at), String(Math.min(PAGE_MAX, offset + limit - at))];
+  for (let at = offset; at < Math.min(count, offset + limit); at += FPAGE_LIMIT_MAX) {
+    const args = [id, state, String(at), String(Math.min(FPAGE_LIMIT_MAX, offset + limit - at))];
     const page = await engine.act("FPAGE", [keys.row(id), keys.base], args).then(decodeFpageReply, ifUnavailable);
     if (page === "no_index") return undefined;
     count = page.count;
@@ -66,7 +64,7 @@ async function readByIndex(engine: Engine, parent: JobPlace, limits: ChildLimits
   const reads = CHILD_STATES.map(async (state): Promise<Child[] | undefined> => {
     const limit = limits[state] ?? 0;
     if (limit === 0) return [];
-    const page = await readIndexed(engine, parent, { state, offset: 0, limit: Math.min(limit, PAGE_MAX) });
+    const page = await readIndexed(engine, parent, { state, offset: 0, limit: Math.min(limit, FPAGE_LIMIT_MAX) });
     // Later pages could skip children, because earlier ones leave the state meanwhile.
     if (page === undefined || page.entries.size < Math.min(limit, page.count)) return undefined;
     return await decode(engine, parent, state, page.entries);

@@ -12,6 +12,7 @@ import { MS_MAX } from "../../../core/support/defaults.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { LINENEXT_COUNT_MAX } from "../../../transition/spec-names.generated.ts";
 import { linesKey } from "../../../transition/store/keys.ts";
 import { bytesReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
@@ -29,9 +30,6 @@ import { WaitingSlots } from "./waiting-slots.ts";
 /** A line is checked at least this often, or less if there are so many that it would exceed 100 checks a second. */
 const CHECK_MS = 1000;
 const CHECK_MS_PER_LINE = 10;
-
-/** The bound of spec/limiter/linenext.json. */
-const RELEASE_MAX = 16;
 
 /** The most jobs that a line of an unknown limiter releases at a time. */
 const PROBE_MAX = 32;
@@ -309,7 +307,7 @@ export class LineKeeper extends PeriodicService {
   async #release(line: Bytes, count: number, cost: number, checkMs: number, onlyLane?: Bytes): Promise<LineState> {
     const { engine, keys, batchSize } = this.#options;
     for (let released = 0; ; ) {
-      const most = Math.min(count - released, RELEASE_MAX);
+      const most = Math.min(count - released, LINENEXT_COUNT_MAX);
       const args = [
         line,
         ...[most, most * cost, batchSize, checkMs].map(String),

@@ -9,6 +9,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { canStall } from "../../../core/support/timer-time.ts";
+import { OVERDUE_REST_MAX } from "../../../transition/spec-names.generated.ts";
 import { deadlinesKey } from "../../../transition/store/keys.ts";
 import { readEach } from "../../command/job-place.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
@@ -16,9 +17,6 @@ import { decodeOverdueReply } from "../../command/reply/job/overdue.generated.ts
 import { type Keep, keepDeadArguments } from "../../command/retention-policy.ts";
 import { cancelChildrenOfOverdue } from "../../recovery/cancel/cancel-workflow.ts";
 import type { Attempt } from "../attempt/attempt.ts";
-
-/** Maximum IDs per command. */
-const IDS_PER_CALL_MAX = 100;
 
 /** A later deadline gets its timer after a later sweep. */
 const TIMER_MS_MAX = 3_600_000;
@@ -120,7 +118,7 @@ export class DeadlineKeeper extends PeriodicService {
     this.#ended = [];
     this.#isSweepDue = false;
     const calls: Promise<unknown>[] = isSweepDue ? [this.#call([])] : [];
-    while (ended.length > 0) calls.push(this.#call(ended.splice(0, IDS_PER_CALL_MAX)));
+    while (ended.length > 0) calls.push(this.#call(ended.splice(0, OVERDUE_REST_MAX)));
     await Promise.all(calls);
   }
 

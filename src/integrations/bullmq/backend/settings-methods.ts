@@ -1,6 +1,7 @@
 /** Queue settings, pauses and rate limits. */
 
 import { assertWhole } from "../../../core/support/option-check.ts";
+import { RATE_CLAIMS_MAX, RATE_DURATION_MS_MAX } from "../../../core/support/rate.ts";
 import { Jobs } from "../../../features/command/job-commands.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { type QueueStore, recordOf, whole } from "../queue-store.ts";
@@ -27,8 +28,8 @@ export class SettingsMethods {
     // EchoMQ would read a value outside these ranges as no limit at all.
     for (const [name, max] of [
       ["concurrency", Number.MAX_SAFE_INTEGER],
-      ["max", 2 ** 20],
-      ["duration", 2 ** 31],
+      ["max", RATE_CLAIMS_MAX],
+      ["duration", RATE_DURATION_MS_MAX],
     ] as const) {
       if (name in values) assertWhole(Math.floor(Number(values[name])), name, { min: 1, max });
     }

@@ -2,6 +2,7 @@
 
 import type { KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts, RetryJobOpts } from "bullmq";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { KEEP_ALL } from "../../../protocol/shared-values.ts";
 import { FINISH_REF, FINISH_TOKEN, type NextJob } from "../cycle-batcher.ts";
 import { CONNECTION_CLOSED, connectionClosed, jobError } from "../errors.ts";
 import type { HeldJobs } from "../held-jobs.ts";
@@ -19,9 +20,9 @@ interface Finished {
   finishedOn: number;
 }
 
-const KEEP_EVERY_JOB = String(Number.MAX_SAFE_INTEGER);
+const KEEP_EVERY_JOB = String(KEEP_ALL);
 const KEEP_NONE = ["keep", "0", "0", "0"];
-const KEEP_ALL = ["keep", KEEP_EVERY_JOB, "0", "0"];
+const KEEP_UNLIMITED = ["keep", KEEP_EVERY_JOB, "0", "0"];
 const NO_ATTEMPT = ["count", "deferred", "1"];
 
 const tokenOf = (token: string | number | undefined): Bytes => bytesOf(String(token ?? "")) || "-";
@@ -156,7 +157,7 @@ export class WorkerMethods {
 
   #keepStep(retention: Retention): readonly Bytes[] {
     if (retention === true) return KEEP_NONE;
-    if (retention === false || retention === undefined) return KEEP_ALL;
+    if (retention === false || retention === undefined) return KEEP_UNLIMITED;
     const rule: { count?: number; age?: number; limit?: number } =
       typeof retention === "number" ? { count: retention } : retention || {};
     const { count = -1, age, limit = 1000 } = rule;

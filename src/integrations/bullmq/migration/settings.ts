@@ -1,5 +1,6 @@
 /** Copies a queue's limits, ID counter, current rate window and metrics. */
 
+import { RATE_CLAIMS_MAX, RATE_DURATION_MS_MAX } from "../../../core/support/rate.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { whole } from "../queue-store.ts";
@@ -9,8 +10,8 @@ import type { SourceQueue } from "./source-queue.ts";
 
 export const SETTINGS = [
   { from: "concurrency", to: "concurrency", min: 1, max: Number.MAX_SAFE_INTEGER },
-  { from: "max", to: "max", min: 1, max: 2 ** 20 },
-  { from: "duration", to: "duration", min: 1, max: 2 ** 31 },
+  { from: "max", to: "max", min: 1, max: RATE_CLAIMS_MAX },
+  { from: "duration", to: "duration", min: 1, max: RATE_DURATION_MS_MAX },
   { from: "opts.maxLenEvents", to: "changes_max", min: 0, max: Number.MAX_SAFE_INTEGER },
 ];
 

@@ -1,10 +1,9 @@
 /** Registered workers. */
 
 import * as v from "valibot";
+import { WORKERS_MAX } from "../../../protocol/shared-values.ts";
 import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, TEXT } from "./endpoint.ts";
 import { samplesOf } from "./overview.ts";
-
-const WORKERS_MAX = 1000;
 
 /** The workers of one queue or of all queues, in a stable order. */
 export const workers = endpoint({ queue: OPTIONAL_TEXT }, async (services, { queue }) => {

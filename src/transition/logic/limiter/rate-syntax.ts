@@ -1,12 +1,13 @@
 /** Validates the trailing rate limits of the limiter commands. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { RATE_ARGUMENTS } from "../../../protocol/shared-values.ts";
 import { PTAKE_RATE } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { QUOTA_MS_MAX, UNITS_MAX } from "../../store/limits/quota.ts";
 
 /** Arguments per rate limit: max, duration, way and burst. */
-export const RATE_WIDTH = 4;
+export const RATE_WIDTH = RATE_ARGUMENTS;
 
 /** Returns `rate` if the arguments from position `from` on are not whole rate limits, otherwise an empty string. */
 export function badRates(s: Server, args: Bytes[], from: number): Bytes {

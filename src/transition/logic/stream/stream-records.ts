@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import {
-  ID_DIGITS,
+  BASE62_DIGITS,
   ID_EPOCH_MS,
   RECORD_FIELDS_MAX,
   RECORD_MS_MAX,
@@ -52,7 +52,7 @@ export function recordIdAt(s: Server, ms: number, tail: number): Bytes {
     const rest = (high - quotient * 62) * RECORD_TAILS + low;
     high = quotient;
     low = Math.floor(rest / 62);
-    digits = `${s.char(ID_DIGITS, rest - low * 62)}${digits}`;
+    digits = `${s.char(BASE62_DIGITS, rest - low * 62)}${digits}`;
   }
   return `EVT${digits}`;
 }

@@ -1,10 +1,10 @@
 /** The doctor accepts each value at the edge of its range, and says exactly what is wrong with one beyond it. */
 
 import { describe, expect, it } from "vitest";
+import { PRIORITY_MAX } from "../../../../src/core/support/defaults.ts";
 import { inspectOptions } from "../../../../src/features/admin/doctor-options.ts";
 import { type InspectOptions, inspectQueue } from "../../../../src/features/doctor/doctor.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { PRIORITY_MAX } from "../../../../src/protocol/score.ts";
 import { PARKED_AT } from "../../../../src/protocol/shared-values.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { rejectionOf } from "../../protocol/rejection.ts";

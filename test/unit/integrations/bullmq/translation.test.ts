@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import type { JobsOptions } from "bullmq";
 import { describe, expect, it } from "vitest";
+import { PRIORITY_MAX } from "../../../../src/core/support/defaults.ts";
 import { warnOfDatabase, warnOfSelect } from "../../../../src/integrations/bullmq/bypass-warnings.ts";
 import { connectionOf, isClientOpen, withTimeouts } from "../../../../src/integrations/bullmq/connection-options.ts";
 import { jobError, translateError } from "../../../../src/integrations/bullmq/errors.ts";
@@ -12,7 +13,6 @@ import { shortDedupId, shortJobId } from "../../../../src/integrations/bullmq/lo
 import * as names from "../../../../src/integrations/bullmq/names.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { PRIORITY_MAX } from "../../../../src/protocol/score.ts";
 import { suiteFolder } from "../../../support/temp-folder.ts";
 
 const ID = "JOB0NgWEfAEJfs";
