@@ -7,9 +7,9 @@
  */
 
 import type { RetryRequest } from "../job/job-arguments.ts";
+import { isEnding, type JobMarks } from "../job/job-marks.ts";
 import { isOver, type Journal, mayNeedUndo, owesUndo } from "../steps/journal/journal.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";
-import { isEnding, type JobMarks } from "./job-marks.ts";
 import { hasFailedCleanUp, mayHaveRolledBack } from "./journal/retry-changes.ts";
 import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath } from "./journal/retry-updates.ts";
 

@@ -14,9 +14,9 @@ import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import type { CleanUpState } from "../job/clean-up-state.ts";
 import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
+import { MARK_FIELDS, marksOf } from "../job/job-marks.ts";
 import { decodeTags } from "../job/job-tags.ts";
 import { isCalled } from "../job/stored-options.ts";
-import { MARK_FIELDS, marksOf } from "../recovery/job-marks.ts";
 import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
 
 /**

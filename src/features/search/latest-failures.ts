@@ -5,7 +5,7 @@ import { readScoredPage } from "../command/id-page.ts";
 import { readEach } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isDeadlineReason } from "../job/job-deadline.ts";
-import { readMarks } from "../recovery/job-marks.ts";
+import { readMarks } from "../job/job-marks.ts";
 import type { ScanSource } from "./job-scan.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
 

@@ -13,7 +13,7 @@ import { signalListKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../../command/command-reply.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { readMarks } from "../../recovery/job-marks.ts";
+import { readMarks } from "../../job/job-marks.ts";
 import { Flows, POLICY_WORDS } from "../commands/flow-commands.ts";
 import { editFlow } from "../commands/flow-steps.ts";
 import { readFirstChildren } from "../read/child-pages.ts";

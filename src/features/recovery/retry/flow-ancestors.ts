@@ -10,9 +10,9 @@ import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { type JobPlace, keyOf, readFields } from "../../command/job-place.ts";
 import { readParents } from "../../flow/read/flow-parents.ts";
+import { type JobMarks, readMarks } from "../../job/job-marks.ts";
 import { isOfWorkflow } from "../../job/stored-options.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import { type JobMarks, readMarks } from "../job-marks.ts";
 import { readGivenUpChildren } from "./abandoned-calls.ts";
 import { childrenAfterRetry } from "./retry-skips.ts";
 

@@ -5,7 +5,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import { memberPages } from "../../command/id-page.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
-import { readMarks } from "../../recovery/job-marks.ts";
+import { readMarks } from "../../job/job-marks.ts";
 
 /** Whether a scheduled job is suspended at a step. */
 export async function isSuspended(engine: Engine, job: JobPlace): Promise<boolean> {

@@ -1,8 +1,8 @@
 /** What a retry does with a job: the tables of docs/internals/recovery.md. */
 
 import { describe, expect, it } from "vitest";
+import { type JobStatus, marksOf, readMarks } from "../../../../src/features/job/job-marks.ts";
 import { decideRetry, type RetryKind } from "../../../../src/features/recovery/decide-retry.ts";
-import { type JobStatus, marksOf, readMarks } from "../../../../src/features/recovery/job-marks.ts";
 import { readIntactJournal } from "../../../../src/features/steps/journal/intact-journal.ts";
 import { type Code, loggedWorld } from "../steps/logged-world.ts";
 

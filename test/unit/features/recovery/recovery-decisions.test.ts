@@ -1,10 +1,10 @@
 /** The corners of retries and cancellations: what each decides from a job's marks, its journal and its relatives. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { marksOf } from "../../../../src/features/job/job-marks.ts";
 import { CancelledTree } from "../../../../src/features/recovery/cancel/cancelled-tree.ts";
 import { mayComplete } from "../../../../src/features/recovery/complete-by-hand.ts";
 import { decideRetry, type RetryKind } from "../../../../src/features/recovery/decide-retry.ts";
-import { marksOf } from "../../../../src/features/recovery/job-marks.ts";
 import { cancelMarksOf } from "../../../../src/features/recovery/journal/cancel-marks.ts";
 import {
   applyOperatorChanges,

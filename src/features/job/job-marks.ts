@@ -9,7 +9,7 @@ import { ONLY_MESSAGES } from "../../protocol/shared-values.ts";
 import { stepsKey, withdrawnIndexKey } from "../../transition/store/keys.ts";
 import { type JobPlace, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { type CleanUpState, cleanUpOf } from "../job/clean-up-state.ts";
+import { type CleanUpState, cleanUpOf } from "./clean-up-state.ts";
 
 /** A job's state as a user would describe it. */
 export type JobStatus =
