@@ -51,7 +51,7 @@ export interface Claim {
   laneBatch: number;
   /** Whether the worker's names must be looked up, for lanes and rate limits to pass over the jobs of other names. */
   needsRouting: boolean;
-  /** Set while the name of the next job that is read decides whether its lane is skipped (routing.ts). */
+  /** Set while the name of the next job that is read decides whether its lane is skipped (claim/routing.ts). */
   routing: Routing | false;
   /** Whether the lane being served is known to be ordered. */
   isLaneOrdered: boolean;
