@@ -5,8 +5,8 @@
 
 import type * as Api from "../../../src/index.ts";
 import type { Build } from "../../servers/upgrade/release.ts";
+import { EventLoop } from "../../support/event-loop.ts";
 import type { Draw } from "./draw.ts";
-import { EventLoop } from "./event-loop.ts";
 import { memoryTarget, type Target } from "./target.ts";
 
 /** The settings of a program whose processes can freeze. */

@@ -4,7 +4,7 @@
  */
 
 import type * as Api from "../../../src/index.ts";
-import type { EventLoop } from "./event-loop.ts";
+import type { EventLoop } from "../../support/event-loop.ts";
 
 type Method = (...args: unknown[]) => unknown;
 

@@ -4,7 +4,7 @@
  * immediates. So a timeout fires before the reply that came in time is read.
  */
 
-import type * as Api from "../../../src/index.ts";
+import type * as Api from "../../src/index.ts";
 
 type Ports = Api.Engine["ports"];
 type Action = () => void;
