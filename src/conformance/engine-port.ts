@@ -5,6 +5,7 @@
 
 import type { Engine, Reply } from "../core/engine/engine.ts";
 import { isUnknownCommand } from "../core/engine/rejection.ts";
+import { sleep } from "../core/support/sleep.ts";
 import { readServerNow } from "../features/command/server-clock.ts";
 import { createIdGenerator, type IdGenerator } from "../protocol/id-generator.ts";
 import { WIRE_VERSION } from "../protocol/wire-version.ts";
@@ -180,5 +181,5 @@ async function subscriberIds(engine: Engine): Promise<Set<string>> {
 
 /** Waits on the client's clock. */
 async function pause({ ports }: Engine, ms: number): Promise<void> {
-  await new Promise<void>((resolve) => ports.clock.after(ms, resolve));
+  await sleep(ports.clock, ms);
 }

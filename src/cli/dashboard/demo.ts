@@ -5,6 +5,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { sleep } from "../../core/support/sleep.ts";
 import { VirtualClock } from "../../integrations/testing/virtual-clock.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
@@ -38,7 +39,7 @@ export async function startDemo(): Promise<{ engine: Engine; close(): Promise<vo
   const ticking = (async () => {
     while (!stopping.signal.aborted) {
       await catchUp();
-      await new Promise<void>((resolve) => real.clock.after(TICK_MS, resolve));
+      await sleep(real.clock, TICK_MS);
     }
   })();
   return {

@@ -1,5 +1,6 @@
 /** The demo's workflow. Its orders wait for a review, sleep, retry a step, call another job or are refunded. */
 
+import { sleep } from "../../core/support/sleep.ts";
 import { type Engine, type Handler, Queue, type StepContext, UnrecoverableError, Worker } from "../../index.ts";
 import type { MailService } from "./mail-service.ts";
 
@@ -18,7 +19,7 @@ interface Order {
  */
 export async function startOrderWorkflow(connection: Engine, mail: MailService): Promise<void> {
   const { clock } = connection.ports;
-  const work = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
+  const work = (ms: number) => sleep(clock, ms);
   const fulfil: Handler = async (job, { step }) => {
     const { order, fate } = job.data as Order;
     await step.version(1);

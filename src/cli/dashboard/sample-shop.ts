@@ -1,5 +1,6 @@
 /** The demo's workload: the background jobs of an online shop, with a few things going wrong. Its memory is bounded. */
 
+import { sleep } from "../../core/support/sleep.ts";
 import {
   type Context,
   type Engine,
@@ -204,7 +205,7 @@ export class SampleShop {
   }
 
   #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#connection.ports.clock.after(Math.round(ms), resolve));
+    return sleep(this.#connection.ports.clock, Math.round(ms));
   }
 
   #every(ms: number, action: () => Promise<unknown>): void {

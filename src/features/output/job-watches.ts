@@ -7,6 +7,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { assertKnownOptions, invalidOption } from "../../core/support/option-check.ts";
 import { isServerTrouble } from "../../core/support/server-trouble.ts";
+import { sleep } from "../../core/support/sleep.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { watchChannel } from "../../transition/store/keys.ts";
@@ -159,7 +160,7 @@ export class JobWatches {
       } catch (error) {
         if (!isServerTrouble(error) && !(isEchoMQError(error) && error.retryable)) throw error;
       }
-      await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve));
+      await sleep(clock, RETRY_MS);
     }
     return undefined;
   }

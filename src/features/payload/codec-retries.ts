@@ -3,6 +3,7 @@
  */
 
 import type { Clock } from "../../core/engine/ports.ts";
+import { sleep } from "../../core/support/sleep.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 
 /** The delay before each retry. */
@@ -24,7 +25,7 @@ export async function withCodecRetries<Value>(
       if (!isRetried(error)) throw error;
     }
     onDelay?.(delayMs);
-    await new Promise<void>((resolve) => clock.after(delayMs, resolve));
+    await sleep(clock, delayMs);
   }
   return await convert();
 }

@@ -2,6 +2,7 @@
  * Acknowledges the records whose handlers succeeded, in batches, and retries until the server confirms them.
  */
 
+import { sleep } from "../../core/support/sleep.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { PAGE, RETRY_MS_MAX, RETRY_MS_MIN, type StreamParts } from "./stream-parts.ts";
 
@@ -44,7 +45,7 @@ export class StreamAcknowledger {
       } catch (error) {
         this.#parts.onError(error);
         if (isEchoMQError(error, "closed")) break;
-        await new Promise<void>((resolve) => this.#parts.engine.ports.clock.after(retryMs, resolve));
+        await sleep(this.#parts.engine.ports.clock, retryMs);
       }
     }
     // Cleared in the same step as the last check, or a record that ends in between would never be acknowledged.

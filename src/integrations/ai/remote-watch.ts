@@ -1,6 +1,7 @@
 /** Reads the events of `watchResponse`. Unlike `EventSource`, it sends headers and continues after a 502. */
 
 import type { SentEvent } from "../../api/watch-response.ts";
+import { sleep } from "../../core/support/sleep.ts";
 import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { parseCursor } from "../../features/output/watch-cursor.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -48,7 +49,7 @@ export async function* remoteWatch<Chunk>(source: Source): AsyncGenerator<SentEv
       yield event;
       if (isLast(event)) return;
     }
-    if (!signal.aborted) await new Promise<void>((resolve) => clock.after(retryMs, resolve));
+    if (!signal.aborted) await sleep(clock, retryMs);
   }
 }
 

@@ -6,6 +6,7 @@
 import { isCut, isOutage, isUncertain } from "../../core/engine/connection-errors.ts";
 import type { ConnectionStatus, Engine } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
+import { sleep } from "../../core/support/sleep.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { connectionClosed } from "./errors.ts";
 
@@ -89,7 +90,7 @@ export class CallSender {
         }
         mayHaveRun ||= isUncertain(error);
         this.troubleAt = clock.now();
-        if (!wasCut) await new Promise<void>((resolve) => clock.after(RETRY_DELAY_MS, resolve));
+        if (!wasCut) await sleep(clock, RETRY_DELAY_MS);
       }
     }
   }

@@ -1,6 +1,7 @@
 /** The relay's SQLite statements. */
 
 import type { Clock } from "../../core/engine/ports.ts";
+import { sleep } from "../../core/support/sleep.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { isInSqliteTransaction, type SqliteClient } from "./clients.ts";
 import {
@@ -117,7 +118,7 @@ export function sqliteStore(database: SqliteClient, clock: Clock): OutboxStore {
       } catch (error) {
         if (!isBusy(error)) throw error;
       }
-      await new Promise<void>((resolve) => clock.after(BUSY_RETRY_MS, resolve));
+      await sleep(clock, BUSY_RETRY_MS);
     }
     throw new EchoMQError(
       "timeout",

@@ -17,6 +17,7 @@
 import { isOutage, isUncertain, partlySent } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { FLOW_CALL_BYTES_MAX, FLOW_CALLS_AT_ONCE } from "../../../core/support/defaults.ts";
+import { sleep } from "../../../core/support/sleep.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
@@ -582,7 +583,7 @@ export class FlowWriter {
         this.#hasLostReply ||= mayBeDone;
         if (!isOutage(error) || clock.now() >= this.#options.retryUntil) throw error;
       }
-      await new Promise<void>((resolve) => clock.after(delayMs, resolve));
+      await sleep(clock, delayMs);
       if (mayBeDone && isNeeded !== undefined && !(await isNeeded())) return undefined;
     }
   }

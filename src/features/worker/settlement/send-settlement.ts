@@ -8,6 +8,7 @@
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import { sleep } from "../../../core/support/sleep.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -82,7 +83,7 @@ async function settleWithMailbox(source: SettlementSource, attempt: Attempt): Pr
       if (hasStopped() || !(isServerTrouble(error) || isEchoMQError(error, "overloaded"))) return causeText(error);
       if (isUncertain(error)) attempt.noteLostReply();
     }
-    await new Promise<void>((resolve) => engine.ports.clock.after(delayMs, resolve, { background: true }));
+    await sleep(engine.ports.clock, delayMs, { background: true });
   }
 }
 

@@ -5,6 +5,7 @@
  * sending well before that, so a process that was frozen does not write after another has taken over.
  */
 
+import { sleep } from "../../../core/support/sleep.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { reserveKey } from "../../../protocol/key.ts";
 import { Heartbeat } from "../heartbeat.ts";
@@ -47,7 +48,7 @@ export class MigrationSession extends Session {
 
   /** Waits between two polls. */
   pause(): Promise<void> {
-    return new Promise((resolve) => this.engine.ports.clock.after(POLL_MS, resolve));
+    return sleep(this.engine.ports.clock, POLL_MS);
   }
 
   async #hold(owner: string, condition: "NX" | "XX"): Promise<boolean> {

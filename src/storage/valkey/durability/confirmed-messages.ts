@@ -7,6 +7,7 @@
 
 import type { Subscription } from "../../../core/engine/engine.ts";
 import type { Clock } from "../../../core/engine/ports.ts";
+import { sleep } from "../../../core/support/sleep.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 
@@ -74,7 +75,7 @@ export class ConfirmedMessages {
       } catch (error) {
         if (!isEchoMQError(error, "not_durable")) return false;
       }
-      await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve, { background: true }));
+      await sleep(clock, RETRY_MS, { background: true });
     }
     return false;
   }
