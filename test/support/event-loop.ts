@@ -11,8 +11,8 @@ type Action = () => void;
 type Phase = "timers" | "input" | "immediates";
 
 export class EventLoop {
-  /** This clock does not claim to be exact, so the product treats it like a real one. */
-  readonly ports: Pick<Ports, "clock" | "later">;
+  /** The ports of the process. Their clock does not claim to be exact, so the product treats it like a real one. */
+  readonly ports: Ports;
   readonly #outside: Ports;
   readonly #onFreeze: (ms: number) => void;
   readonly #held: Record<Phase, Action[]> = { timers: [], input: [], immediates: [] };
@@ -22,10 +22,11 @@ export class EventLoop {
   #isBehind = false;
   #isTurnPlanned = false;
 
-  constructor(outside: Ports, onFreeze: (ms: number) => void) {
+  constructor(outside: Ports, onFreeze: (ms: number) => void = () => {}) {
     this.#outside = outside;
     this.#onFreeze = onFreeze;
     this.ports = {
+      ...outside,
       clock: {
         now: () => outside.clock.now(),
         after: (ms, action, options) => this.#after("timers", ms, action, options?.background),
@@ -54,14 +55,17 @@ export class EventLoop {
   /** An outside service replies after `ms`. */
   readonly replyAfter = (ms: number, action: Action): Api.Timer => this.#after("input", ms, action, true);
 
+  /** Like {@link EventLoop.replyAfter}, for code that awaits the reply. */
+  readonly io = (ms: number): Promise<void> => new Promise((resolve) => this.replyAfter(ms, resolve));
+
   /** Resolves when the process reads input that arrives now. */
   read(): Promise<void> {
     return new Promise((resolve) => this.#run("input", resolve));
   }
 
   /** Makes a call over a socket, which is written to at the end of the tick. */
-  async call(send: () => Promise<unknown>): Promise<unknown> {
-    const reply = new Promise((resolve) => this.#unsent.push(() => resolve(send())));
+  async call<Reply>(send: () => Promise<Reply>): Promise<Reply> {
+    const reply = new Promise<Reply>((resolve) => this.#unsent.push(() => resolve(send())));
     process.nextTick(() => this.#write());
     await Promise.allSettled([reply]);
     await this.read();
@@ -69,6 +73,7 @@ export class EventLoop {
   }
 
   /** Makes a callback, or each method of a listener, wait until the process reads input. Other values pass. */
+  asInput<Listener>(listener: Listener): Listener;
   asInput(listener: unknown): unknown {
     if (typeof listener === "function")
       return (...args: unknown[]) => this.#run("input", () => void Reflect.apply(listener, undefined, args));

@@ -2,17 +2,19 @@ import { mock } from "node:test";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { timeoutAfter } from "../../../../src/core/support/timeout-after.ts";
 import { canStall, timerTime } from "../../../../src/core/support/timer-time.ts";
+import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
-import { stallingProcess } from "../../../support/stalling-process.ts";
+import { EventLoop } from "../../../support/event-loop.ts";
 
 /** Starts a timeout of 10 s. */
 function setup() {
-  const process = stallingProcess();
-  const { time, ports } = process;
+  const world = createTestPorts();
+  const time = world.clock;
+  const { ports, freeze: block } = new EventLoop(world);
   const startedAt = time.now();
   const expiredAt: number[] = [];
   const timer = timeoutAfter(ports.clock, 10_000, () => expiredAt.push(time.now() - startedAt));
-  return { ...process, timer, expiredAt };
+  return { time, block, timer, expiredAt };
 }
 
 test.each([

@@ -2,7 +2,6 @@
 
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import type { Engine } from "../../../../../src/index.ts";
 import { stallingFleet } from "../stalling-fleet.ts";
 
 test.each([1, 2])("a job does not start after a block has outlasted its deadline, with %i workers", async (count) => {
@@ -25,18 +24,12 @@ test.each([1, 2])("a job does not start after a block has outlasted its deadline
 
 test("a sweep does not wait in the socket while a block outlasts the worker's leases", async () => {
   const { time, events, queue, startProcess } = stallingFleet();
-  const { work, block, io, connection } = startProcess();
+  const { work, block, io } = startProcess();
   let blocking: Promise<void> | undefined;
-  // Like a socket, it writes at the end of the tick.
-  const act: Engine["act"] = async (...args) => {
-    await new Promise((resolve) => process.nextTick(resolve));
-    await blocking;
-    return await connection.act(...args);
-  };
   await queue().add("ship", {});
   // These fill a sweep, so that its reply leads to both the next sweep and the listener.
   await queue().addBulk(Array.from({ length: 30 }, () => ({ name: "stale", data: {}, opts: { expireIn: 2000 } })));
-  work(() => io(50_000), { connection: { ...connection, act }, concurrency: 1 }).on("dead", () => {
+  work(() => io(50_000), { concurrency: 1 }).on("dead", () => {
     blocking ??= block(35_000);
   });
   await time.advance("1m");

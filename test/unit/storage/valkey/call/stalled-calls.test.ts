@@ -1,16 +1,18 @@
 /** The deadlines and the sending of calls in a process whose event loop is blocked. */
 
 import { describe, expect, it } from "vitest";
+import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { scriptHead } from "../../../../../src/storage/valkey/call/call.ts";
 import { Dispatcher } from "../../../../../src/storage/valkey/call/dispatch.ts";
 import { FailoverClient } from "../../../../../src/storage/valkey/sentinel/failover-client.ts";
 import { SentinelWatch } from "../../../../../src/storage/valkey/sentinel/sentinel-watch.ts";
-import { stallingProcess } from "../../../../support/stalling-process.ts";
+import { EventLoop } from "../../../../support/event-loop.ts";
 import { FakeSession } from "../fake-session.ts";
 
 function setup() {
-  const process = stallingProcess();
-  const { ports, time, block } = process;
+  const world = createTestPorts();
+  const time = world.clock;
+  const { ports, io, freeze: block } = new EventLoop(world);
   const dispatcher = new Dispatcher({
     ports,
     name: "valkey://here",
@@ -30,7 +32,10 @@ function setup() {
   };
   const session = new FakeSession();
   return {
-    ...process,
+    ports,
+    time,
+    io,
+    block,
     dispatcher,
     call,
     stall,
