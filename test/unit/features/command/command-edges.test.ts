@@ -352,6 +352,16 @@ describe("a standalone service", () => {
     expect(made.map(({ isRunning }) => isRunning)).toEqual([false, false]);
   });
 
+  it("goes on logging failures after the clock moves back", async () => {
+    const { clock, logger, made } = start(["q"]);
+    for (const ms of [0, -3_600_000, 1000]) {
+      clock.shift(ms);
+      made[0]!.kick();
+      await clock.settle();
+    }
+    expect({ rounds: made[0]!.rounds, lines: logger.lines.length }).toEqual({ rounds: 3, lines: 2 });
+  });
+
   it.each([
     [[], 10, "Relay takes the names of 1 to 3 queues"],
     [["a", "b", "c", "d"], 10, "Relay takes the names of 1 to 3 queues"],

@@ -262,6 +262,18 @@ describe("a scheduler that this process cannot fire", () => {
     expect(world.errors).toEqual([]);
   });
 
+  it("is still logged once a minute after this process's clock moves back", async () => {
+    const { world, addUnreadable } = setup();
+    await addUnreadable("broken");
+    const skew = { ms: 0 };
+    const engine = world.skewedEngine(skew);
+    world.keeper(engine);
+    await world.advance(SECOND);
+    skew.ms = -60 * MINUTE;
+    await world.advance(2 * MINUTE);
+    expect(engine.ports.logger.messages("error")).toHaveLength(3);
+  });
+
   it("is tried again every minute, whatever the sweeps report", async () => {
     const { world, addUnreadable, timesOf } = setup();
     await addUnreadable("broken");
