@@ -109,6 +109,18 @@ it.each([
   );
 });
 
+it("goes on logging a failing service after the clock moves back", async () => {
+  const { world, start, fail, logger } = watchedWorker({ heartbeatInterval: "1m", lease: "1h" });
+  fail("OVERDUE", { error: new EchoMQError("permission", "NOPERM"), when: "before" });
+  start(() => {});
+  for (const ms of [0, -600_000]) {
+    world.ports.clock.shift(ms);
+    await world.add({ opts: { deadline: 1 } });
+    await world.advance(1000);
+  }
+  expect(logger.messages("warn")).toEqual(Array(2).fill('worker of queue "mail": checking deadlines failed: NOPERM'));
+});
+
 it("limits what a handler writes by sizeLimit and keepLogs", async () => {
   const { world, start } = watchedWorker({ sizeLimit: 20 });
   await world.add({ opts: { keepLogs: 2 } });
