@@ -66,7 +66,8 @@ export class Outage {
     if (this.#delayMs === 0) this.#beganAt = clock.now();
     const longer = this.#delayMs < OUTAGE_DELAY_MS_MAX;
     this.#delayMs = Math.min(Math.max(this.#delayMs * 2, OUTAGE_DELAY_MS_MIN), OUTAGE_DELAY_MS_MAX);
-    if (longer || clock.now() - this.#loggedAt >= LINE_EVERY_MS) this.#report(error);
+    // A clock that moved back must not suppress the line.
+    if (longer || Math.abs(clock.now() - this.#loggedAt) >= LINE_EVERY_MS) this.#report(error);
     this.#timer = clock.after(this.#delayMs, () => this.retryNow(), { background: true });
   }
 

@@ -41,6 +41,17 @@ test("an outage logs each longer wait, then one line a minute", async () => {
   outage.stop();
 });
 
+test("an outage is still logged once a minute after the clock moves back", async () => {
+  const { clock, outage, logger } = setup();
+  outage.failed(new Error("away"));
+  await clock.advance(10_000);
+  const before = logger.messages("warn").length;
+  clock.shift(-3_600_000);
+  await clock.advance(90_000);
+  expect(logger.messages("warn").length - before).toBe(2);
+  outage.stop();
+});
+
 test("an outage is not logged if a listener handles it", async () => {
   const { clock, outage, logger } = setup(true);
   outage.failed(new Error("away"));
