@@ -11,7 +11,12 @@ const GRACE_MS_MAX = 1000;
 const GRACES_MAX = 3;
 
 /** Like `clock.after`, but a timer that fires late is extended by its lateness, up to three times by 1 s. */
-export function replyTimeout(clock: Clock, ms: number, expire: () => void, options?: { background: boolean }): Timer {
+export function timeoutWithGrace(
+  clock: Clock,
+  ms: number,
+  expire: () => void,
+  options?: { background: boolean },
+): Timer {
   const arm = (delayMs: number, gracesLeft: number): Timer => {
     const dueAt = clock.now() + delayMs;
     const check = (): void => {
