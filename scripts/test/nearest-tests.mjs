@@ -13,7 +13,8 @@ const TRANSITION_TESTS = ["test/unit/transition/", "test/servers/conformance/"];
 
 /** `test/unit/` mirrors `src/`. These folders have many of their tests somewhere else. */
 const TESTED_ELSEWHERE = [
-  ["src/transition/", TRANSITION_TESTS],
+  // The transitions' tests run some rules, such as those for a reused custom ID, that only the job tests assert.
+  ["src/transition/", [...TRANSITION_TESTS, "test/unit/features/job/"]],
   ["src/conformance/", ["test/servers/conformance/"]],
   ["src/integrations/bullmq/", ["test/ecosystem/bullmq/", "test/ecosystem/migrate/"]],
   ["src/integrations/server/", ["test/servers/integration/serve/", "test/checkers/differential/"]],
