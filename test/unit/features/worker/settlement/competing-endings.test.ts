@@ -1,7 +1,7 @@
 /** When several things happen to one attempt, its settlement and its middleware follow the one that matters most. */
 
 import { expect, it } from "vitest";
-import { snooze } from "../../../../../src/features/retry/control-error.ts";
+import { limiterDelay, ParkedError, snooze } from "../../../../../src/features/retry/control-error.ts";
 import { Attempt } from "../../../../../src/features/worker/attempt/attempt.ts";
 import { LeasedAttempts, startUntracked } from "../../../../../src/features/worker/attempt/leased-attempts.ts";
 import { permitOf } from "../../../../../src/features/worker/attempt/permit-state.ts";
@@ -17,6 +17,7 @@ const CANCELLED = new EchoMQError("cancelled", "Cancelled");
 const TIMEOUT = new EchoMQError("job_timeout", "Too slow");
 const CLOSING = new EchoMQError("closing", "Closing");
 const PERMIT = { limiter: "api", line: "api:", level: 0, cost: 1, unusedOffer: undefined };
+const REFUSED = { error: limiterDelay(5, PERMIT) };
 
 const EVENTS = {
   timeout: ({ run }) => run.stop(TIMEOUT),
@@ -41,39 +42,36 @@ function after(events: Events): Attempt {
   return attempt;
 }
 
-it.each<[Events, string, Ending]>([
-  [["children"], "awaiting_children", RETURNED],
-  [["children", "timeout"], "awaiting_children", THREW],
-  [["children", "cancel"], "cancelled", RETURNED],
-  [["children", "loss"], "lease_lost", RETURNED],
-  [["loss"], "completed", RETURNED],
-  [["cancel"], "completed", RETURNED],
-  [["cancel"], "cancelled", { ...THREW, isInvalid: true }],
-  [["timeout"], "failed", SNOOZED],
-  [["workflowCancel"], "cancelled", RETURNED],
-  [["workflowCancel"], "failed", THREW],
-  [["workflowCancel", "timeout"], "failed", RETURNED],
-  [["death", "timeout"], "workflow_died", THREW],
-  [["death", "loss"], "lease_lost", THREW],
-  [["refusal"], "snoozed", SNOOZED],
-  [["refusal", "message"], "permit_refused", THREW],
-  [["refusal", "steps"], "completed", RETURNED],
-])("after %j, an attempt ends as %s", (events, reason, ending) => {
-  expect(decideSettlement(after(events), ending, 0).reason).toBe(reason);
-});
-
-it.each<[Events, Ending, Ending]>([
-  [["death", "timeout"], THREW, THREW],
-  [["refusal", "steps"], RETURNED, RETURNED],
-  [["refusal", "message"], RETURNED, { error: expect.any(Error) }],
-  [["refusal"], SNOOZED, SNOOZED],
-  [["cancel"], RETURNED, RETURNED],
-  [["cancel"], THREW, { error: CANCELLED }],
-  [["loss"], RETURNED, RETURNED],
-  [["shutdown"], RETURNED, { error: CLOSING }],
-])("after %j, middleware sees the ending that counts (%#)", (events, ending, seen) => {
+/** Each row has the events, the settlement's reason, the handler's ending, and what middleware and spans see of it. */
+it.each<[Events, string, Ending, Ending]>([
+  [["children"], "awaiting_children", RETURNED, { error: expect.any(ParkedError) }],
+  [["loss"], "completed", RETURNED, RETURNED],
+  [["cancel"], "completed", RETURNED, RETURNED],
+  [["cancel"], "cancelled", THREW, { error: CANCELLED }],
+  [["cancel"], "cancelled", { ...THREW, isInvalid: true }, { error: CANCELLED }],
+  [["timeout"], "failed", SNOOZED, { error: TIMEOUT }],
+  [["workflowCancel", "timeout"], "failed", RETURNED, { error: TIMEOUT }],
+  [["death", "timeout"], "workflow_died", THREW, THREW],
+  [["refusal"], "snoozed", SNOOZED, SNOOZED],
+  [["refusal", "message"], "permit_refused", THREW, REFUSED],
+  [["refusal", "message"], "permit_refused", RETURNED, REFUSED],
+  [["refusal", "steps"], "completed", RETURNED, RETURNED],
+  // A shutdown settles the attempt itself, so the decision for a late return is not used.
+  [["shutdown"], "completed", RETURNED, { error: CLOSING }],
+  // `decidedEnding` does not read a workflow's cancellation. It leaves that to the step engine.
+  [["workflowCancel"], "cancelled", RETURNED, RETURNED],
+  [["workflowCancel"], "failed", THREW, THREW],
+  // In these, middleware and spans see a different outcome from the one that the job gets.
+  [["children", "timeout"], "awaiting_children", THREW, { error: TIMEOUT }],
+  [["children", "cancel"], "cancelled", RETURNED, RETURNED],
+  [["children", "loss"], "lease_lost", RETURNED, RETURNED],
+  [["death", "loss"], "lease_lost", THREW, THREW],
+])("after %j, an attempt ends as %s (%#)", (events, reason, ending, seen) => {
   const attempt = after(events);
-  expect(decidedEnding(attempt, ending, attempt.run.stopReason)).toEqual(seen);
+  expect({
+    reason: decideSettlement(attempt, ending, 0).reason,
+    seen: decidedEnding(attempt, ending, attempt.run.stopReason),
+  }).toEqual({ reason, seen });
 });
 
 it("an attempt that has ended counts nowhere, and can neither leave nor request a slot", () => {
