@@ -1,10 +1,10 @@
 /** Reads the state that determines whether a job can run: its hash, lane, limits and children. Never writes. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { isName } from "../../core/support/option-check.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
 import { restKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, numberReply } from "../command/command-reply.ts";
 import { Lanes } from "../command/lane-commands.ts";

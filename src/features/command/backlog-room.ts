@@ -5,7 +5,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { EXEMPT_BACKLOG } from "../../protocol/shared-values.ts";
+import { EXEMPT_BACKLOG, NAME_LANE_PREFIX, SCHEDULER_LANE_PREFIX } from "../../protocol/shared-values.ts";
 import {
   ADMIT_LETTER_ALIAS,
   ADMIT_LETTER_DEDUP,
@@ -20,7 +20,7 @@ import type { QueueKeys } from "./queue-keys.ts";
 type Letters = Pick<AdmitBytesRow, "shape" | "values">;
 
 /** The lanes of job names and schedulers, which inherit no cap. The empty name stands for no lane. */
-const UNCAPPED_LANE = /^(?:@|repeat:|$)/;
+const UNCAPPED_LANE = new RegExp(`^(?:${NAME_LANE_PREFIX}|${SCHEDULER_LANE_PREFIX}|$)`);
 
 /** How many more jobs the queue and some of its lanes accept. */
 export class BacklogRoom {

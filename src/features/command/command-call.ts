@@ -7,6 +7,7 @@
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { JOB_GONE_ERROR } from "../../protocol/shared-values.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 
 /** Rejections that can be returned as values. */
@@ -32,7 +33,7 @@ function rejectionOf(error: unknown): Rejection | undefined {
   if (!isEchoMQError(error)) return undefined;
   switch (error.code) {
     case "stale":
-      return error.message.startsWith("EMQSTALE job gone") ? "gone" : "stale";
+      return error.message.startsWith(JOB_GONE_ERROR) ? "gone" : "stale";
     case "kind":
     case "state":
     case "locked":

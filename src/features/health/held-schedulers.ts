@@ -8,7 +8,7 @@
 import { spanText } from "../../core/support/duration-text.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
-import { PARKED_AT } from "../../protocol/shared-values.ts";
+import { ENDED_AT } from "../../protocol/shared-values.ts";
 import { cronKey, schedulerKey } from "../../transition/store/keys.ts";
 import { listOf, numberReply } from "../command/command-reply.ts";
 import { readEach, readFields } from "../command/job-place.ts";
@@ -49,7 +49,7 @@ export async function findHeldSchedulers(check: QueueCheck): Promise<Finding[]> 
     const awaited = kind === "message" || kind === "job" ? kind : job.isRetrying && "retry";
     const keepsSnoozing = kind === "delay" && !job.isSuspended && job.attempts > 1 && now - firedAt > check.maxWaitMs;
     const wait = awaited ? `waits for a ${awaited}` : keepsSnoozing && "snoozes";
-    if (!wait || Number(await engine.command(["ZSCORE", set, scheduler])) >= PARKED_AT) continue;
+    if (!wait || Number(await engine.command(["ZSCORE", set, scheduler])) >= ENDED_AT) continue;
     const cause = `The scheduler ${quote(textOf(scheduler))} skips runs, because its job ${id} of ${spanText(now - firedAt)} ago still ${wait}.`;
     const action = `See ${commandText(check, "explain", id)}. If that wait will not end, run ${commandText(check, "cancel", id)}.`;
     return [{ message: `${cause} ${action}`, jobId: id, explains: (other) => other.id === id }];

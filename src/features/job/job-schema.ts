@@ -1,8 +1,8 @@
 /** Applies the `schemas` option to data that is about to be stored. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { textOf } from "../../protocol/bytes.ts";
+import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
 import { readFields } from "../command/job-place.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas, runSchema, type StandardSchema } from "../payload/schema.ts";

@@ -1,10 +1,11 @@
 /** Replays a queue's unfinished workflows and checks its stored data against new code, before that is deployed. */
 
-import { NAME_DEFAULT, PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
+import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
 import { jobKey } from "../../transition/store/keys.ts";
 import { isUnfinished } from "../command/job-place.ts";
 import { keyPages } from "../command/key-pages.ts";

@@ -1,11 +1,10 @@
 /** Checks stored jobs, unread messages and scheduler templates against new names and schemas. It runs no handler. */
 
-import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { mismatchText } from "../../protocol/mismatch-text.ts";
 import { quote } from "../../protocol/quote.ts";
-import { ENDED_AT } from "../../protocol/shared-values.ts";
+import { ENDED_AT, NAME_DEFAULT } from "../../protocol/shared-values.ts";
 import { readFields } from "../command/job-place.ts";
 import { type StandardSchema, validated } from "../payload/schema.ts";
 import { readSchedulerPage } from "../scheduler/stored-schedulers.ts";

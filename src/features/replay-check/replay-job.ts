@@ -2,8 +2,8 @@
 
 import { runInCleanContext } from "../../core/engine/context-ports.ts";
 import type { Timer } from "../../core/engine/ports.ts";
-import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
 import { isUnfinished, readFields } from "../command/job-place.ts";
 import { TurnJob } from "../command/turn-call.ts";
 import type { Mismatch } from "../job/blocked-state.ts";

@@ -1,11 +1,10 @@
 /** Reads what a list shows of a job, without its payload, result or history. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { headlineOf } from "../../core/support/error-headline.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
-import { PARKED_AT } from "../../protocol/shared-values.ts";
+import { NAME_DEFAULT, PARKED_AT } from "../../protocol/shared-values.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED_STATES, type ListedState } from "../command/state-names.ts";

@@ -1,7 +1,6 @@
 /** Reads the signs of trouble that a queue's counts do not show: retries, failed attempts and jobs that nobody runs. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { isNameHandled, type WorkerInfo } from "../../features/admin/worker-registry.ts";
 import { bytesReply, listOf, numberReply } from "../../features/command/command-reply.ts";
 import { readEach, readFields } from "../../features/command/job-place.ts";
@@ -12,6 +11,7 @@ import { type AttemptCount, readAttempts } from "../../features/stats/recent-att
 import type { QueueOverview } from "../../index.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
 
 const MINUTE_MS = 60_000;
 

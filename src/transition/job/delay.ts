@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { JOB_GONE_ERROR } from "../../protocol/shared-values.ts";
 import { dueIn } from "../bound.ts";
 import { checkDelay } from "../check/job/delay.generated.ts";
 import { defer } from "../logic/retry/requeue.ts";
@@ -20,7 +21,7 @@ export function delay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const base = keys[DELAY_KEY.base];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
   const jobFields = readJobFields(s, keys[DELAY_KEY.row]);
-  const verdict = judge(jobFields, args[DELAY_ARG.token], "EMQSTALE job gone", "EMQSTALE delay token mismatch");
+  const verdict = judge(jobFields, args[DELAY_ARG.token], JOB_GONE_ERROR, "EMQSTALE delay token mismatch");
   if (verdict !== "") return s.error(verdict);
   const ms = s.num(args[DELAY_ARG.ms]);
   const change = beginChange(s, base);

@@ -1,8 +1,10 @@
 /** Tells the children that `step.call` adds from those of `context.children`, by their key. */
 
+import { STEP_KEY_PREFIX } from "../../../protocol/shared-values.ts";
+
 /** The key of a call's child, which is the `count`th that the run with this token added. */
 export function stepChildKey(token: number, count: number): string {
-  return `step:${token}:${count}`;
+  return `${STEP_KEY_PREFIX}${token}:${count}`;
 }
 
 /** Whether a child belongs to a call. */

@@ -9,6 +9,7 @@ import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { mismatchText } from "../../../protocol/mismatch-text.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { NO_REASON } from "../../../protocol/shared-values.ts";
 import { type JobError, parseJobError } from "../../job/job-error.ts";
 import { controlOf, restoreControl } from "../../retry/control-error.ts";
 import { endedByCancel, type Journal, publicName } from "./journal.ts";
@@ -153,7 +154,7 @@ export function isInterruption(thrown: unknown): boolean {
 
 /** The error for a cancelled job. */
 export function cancelledError(reason: string): EchoMQError {
-  const text = reason === "" ? "no reason was given" : reason;
+  const text = reason === "" ? NO_REASON : reason;
   return new EchoMQError("cancelled", `The job was cancelled: ${text}`, { details: { reason: text } });
 }
 

@@ -5,10 +5,9 @@
  * delay grows each time, so a job that no worker handles costs little.
  */
 
-import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
-import { NAME_BYTES_MAX } from "../../../protocol/shared-values.ts";
+import { NAME_BYTES_MAX, NAME_DEFAULT } from "../../../protocol/shared-values.ts";
 import type { WorkerJob } from "../attempt/worker-job.ts";
 import type { Context, JobContext } from "./context.ts";
 import { HandlerHost } from "./handler-host.ts";

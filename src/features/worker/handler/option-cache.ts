@@ -1,6 +1,6 @@
 /** Remembers the last job's parsed options, because `defaultJobOptions` give most jobs of a queue the same ones. */
 
-import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { NAME_DEFAULT } from "../../../protocol/shared-values.ts";
 import { RetentionPolicy } from "../../command/retention-policy.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { type JobOverrides, readOverrides } from "../../job/stored-options.ts";

@@ -1,7 +1,7 @@
 /** The worker option `workflows`: which job names are workflows, which messages each knows, and whether it blocks. */
 
-import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
 import { assertKnownOptions, invalidOption } from "../../../core/support/option-check.ts";
+import { NAME_DEFAULT } from "../../../protocol/shared-values.ts";
 import { KnownNames } from "../../job/job-rules.ts";
 import { checkedSchemas, type StandardSchema } from "../../payload/schema.ts";
 

@@ -14,6 +14,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { createIdGenerator, NODE_MAX } from "../../../protocol/id-generator.ts";
+import { NOT_ACTIVE_ERROR, STALE_COMPLETION_ERROR } from "../../../protocol/shared-values.ts";
 import { actOrRejection } from "../../command/command-call.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { type Keep, keepArguments, type RetentionPolicy } from "../../command/retention-policy.ts";
@@ -41,8 +42,8 @@ export interface SettlementSource {
 /** The verdicts that a `TURN` has for the same outcomes. */
 const VERDICTS: Readonly<Record<string, string>> = {
   gone: JOB_GONE,
-  stale: "EMQSTALE complete token mismatch",
-  state: "EMQSTATE job is not active",
+  stale: STALE_COMPLETION_ERROR,
+  state: NOT_ACTIVE_ERROR,
   clean_up: "clean_up",
 };
 

@@ -8,6 +8,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NOT_ACTIVE_ERROR } from "../../../protocol/shared-values.ts";
 import type { Server } from "../../server.ts";
 import { clearField, clearFields, countOf, readFields, setCount, writeField } from "../jobs/job.ts";
 import { jobKey } from "../keys.ts";
@@ -86,7 +87,7 @@ export function judge(jobFields: (Bytes | false)[], token: Bytes, gone: Bytes, s
   if (token === "0" || attempts !== token) return stale;
   const state = jobFields[JOB_STATE];
   if (state === "active" || (state === "pending" && jobFields[JOB_OWNER] !== false)) return "";
-  return "EMQSTATE job is not active";
+  return NOT_ACTIVE_ERROR;
 }
 
 /** Removes a stalled job from its waiting set and reverts the stall count, since its worker did not crash. */
