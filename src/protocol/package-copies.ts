@@ -4,14 +4,16 @@
  */
 
 import { REVISION } from "./revision.generated.ts";
+import { PACKAGE_VERSION } from "./version.generated.ts";
 
 /**
  * Returns the value that all copies share under `name`, creating it on first use. Copies with different transitions
- * share nothing, because one's engine cannot run the other's commands.
+ * share nothing, because one's engine cannot run the other's commands. Nor do different versions, because the values
+ * are internal objects, which any release may change.
  */
 export function processWide<Value>(name: string, create: () => Value): Value {
   const values = globalThis as unknown as Record<symbol, Value | undefined>;
-  const key = Symbol.for(`echomq.${REVISION}.${name}`);
+  const key = Symbol.for(`echomq.${PACKAGE_VERSION}.${REVISION}.${name}`);
   if (values[key] === undefined) Object.defineProperty(values, key, { value: create(), configurable: true });
   return values[key] as Value;
 }
