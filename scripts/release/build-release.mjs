@@ -17,6 +17,7 @@ export const COMMITS = {
   "0.7.0": "5ff2c0a6a6e2ed66007063ee88acdfb0b5f6430b",
   "0.8.0": "7fb7f2cf17a5840eeab4dded3f74d5fdda3dac55",
   "0.9.0": "ea2a530d2eb75cdd2f1002f23d636d3f716b3498",
+  "0.10.0": "6dd2d621b6c5ddb36c425f242db66a7f7ef145fa",
 };
 
 const root = fileURLToPath(new URL("../..", import.meta.url));

@@ -11,6 +11,7 @@ import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-
 import { expectDefinitionsRun, expectRetryCounted, writeDefinitions } from "./sample-definitions.ts";
 import { expectLinesServed, expectRequeueIsNoFailure, writeLines } from "./sample-lines.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
+import { expectErrorsKeepMarks, expectLastOutcomes, writeOutcomes } from "./sample-outcomes.ts";
 import { expectRecordsUsable, expectStatistics, writeRecords } from "./sample-records.ts";
 import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
 import { expectRepairsHold, writeRepairs } from "./sample-repairs.ts";
@@ -33,6 +34,7 @@ const ADDITIONS = [
   { since: "0.8.0", write: writeBlocking, expectUsable: expectBlockingContinues },
   { since: "0.9.0", write: writeRepairs, expectUsable: expectRepairsHold },
   { since: "0.9.0", write: writeLines, expectUsable: expectLinesServed, expectFresh: expectRequeueIsNoFailure },
+  { since: "0.10.0", write: writeOutcomes, expectUsable: expectErrorsKeepMarks, expectFresh: expectLastOutcomes },
 ] as const;
 
 function additionsOf(release: Release) {
@@ -97,11 +99,12 @@ export async function recordStores(build: Build, target: string, release: Releas
 }
 
 /** Grows the journal past 16 MiB with a write that leaves no key, so that the folder has both kinds of file. */
-async function forceSnapshot({ api }: Build, folder: string): Promise<void> {
+export async function forceSnapshot({ api }: Build, folder: string): Promise<void> {
   const lease = api.connect(`file:${folder}`);
   await lease.engine.command(["SET", "filler", ""]);
+  const journal = readdirSync(folder).findLast((name) => name.startsWith("journal-"));
   await lease.engine.command(["DEL", "filler", "x".repeat(17 * 2 ** 20)]);
-  await expect.poll(() => readdirSync(folder), PATIENCE).not.toContain("journal-000001.emq");
+  await expect.poll(() => readdirSync(folder), PATIENCE).not.toContain(journal);
   await lease.release();
 }
 

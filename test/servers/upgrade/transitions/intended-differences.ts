@@ -36,11 +36,6 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
-  "A job that dies or is removed takes its custom ID away from an earlier job's result": ({ outcomes, stored }) => {
-    const links = stored.filter(({ name }) => name.startsWith("de:%rs:"));
-    const linked = links.flatMap(({ current }) => Object.values(current)).map((id) => `job:${String(id)}:result`);
-    return outcomes.length === 0 && stored.every((key) => links.includes(key) || linked.includes(key.name));
-  },
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
