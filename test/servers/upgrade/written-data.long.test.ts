@@ -2,6 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { loadLibraries } from "../../ecosystem/outbox/libraries.ts";
+import { expectJobsFinish, expectValuesReadable } from "./large-values/checks.ts";
+import { recordLargeValues } from "./large-values/record.ts";
+import { ENDINGS } from "./large-values/values.ts";
 import { expectOutboxRelayed, outboxOf } from "./outbox-tables.ts";
 import { currentBuild, fixturesOf, LATEST_RELEASE, RELEASES, releasedBuild } from "./release.ts";
 import { closing, PATIENCE, startValkey } from "./resources.ts";
@@ -12,6 +15,13 @@ import { expectWrittenDataOpens } from "./written-data.ts";
 
 it(`opens data that ${LATEST_RELEASE} has just written, including keys that expire`, async () => {
   await expectWrittenDataOpens(LATEST_RELEASE);
+});
+
+it.each(ENDINGS)(`takes over a %s folder of ${LATEST_RELEASE}, with its lock and its large values`, async (ending) => {
+  const old = await releasedBuild(LATEST_RELEASE);
+  const folder = await recordLargeValues(old, ending, join(old.folder, "recorded/large-values", ending));
+  await expectValuesReadable(currentBuild(), `file:${folder}`, ending);
+  await expectJobsFinish(currentBuild(), `file:${folder}`);
 });
 
 it(`keeps a new outbox row behind those that a relay of ${LATEST_RELEASE} has deferred at a backlog cap`, async () => {
