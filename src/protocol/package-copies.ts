@@ -12,8 +12,13 @@ import { PACKAGE_VERSION } from "./version.generated.ts";
  * are internal objects, which any release may change.
  */
 export function processWide<Value>(name: string, create: () => Value): Value {
+  return acrossReleases(`${PACKAGE_VERSION}.${REVISION}.${name}`, create);
+}
+
+/** Like {@link processWide}, for a value that copies of all releases share. Its form must never change. */
+export function acrossReleases<Value>(name: string, create: () => Value): Value {
   const values = globalThis as unknown as Record<symbol, Value | undefined>;
-  const key = Symbol.for(`echomq.${PACKAGE_VERSION}.${REVISION}.${name}`);
+  const key = Symbol.for(`echomq.${name}`);
   if (values[key] === undefined) Object.defineProperty(values, key, { value: create(), configurable: true });
   return values[key] as Value;
 }
