@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import * as shared from "../../../src/protocol/shared-values.ts";
+import * as specified from "../../../src/transition/spec-names.generated.ts";
 import { readText, trackedFiles } from "./repository.ts";
 
 /** Conformance scenarios spell out what they expect, so that they notice a changed value. */
@@ -15,8 +16,10 @@ function placesOf(texts: readonly string[]): string[] {
   );
 }
 
-it("no other constant has the name of a shared value", () => {
-  expect(placesOf(Object.keys(shared).flatMap((name) => [`const ${name} =`, `const ${name}:`]))).toEqual([]);
+it("no other constant has the name of a shared value, or of one from the spec", () => {
+  expect(
+    placesOf(Object.keys({ ...shared, ...specified }).flatMap((name) => [`const ${name} =`, `const ${name}:`])),
+  ).toEqual([]);
 });
 
 it("no other file spells out a shared text", () => {

@@ -352,6 +352,13 @@ describe("a standalone service", () => {
     expect(made.map(({ isRunning }) => isRunning)).toEqual([false, false]);
   });
 
+  it("logs the failure of each queue in the same minute", async () => {
+    const { clock, logger, made } = start(["q", "other"]);
+    for (const service of made) service.kick();
+    await clock.settle();
+    expect(logger.lines.map(({ fields }) => fields)).toEqual([{ queue: "q" }, { queue: "other" }]);
+  });
+
   it("goes on logging failures after the clock moves back", async () => {
     const { clock, logger, made } = start(["q"]);
     for (const ms of [0, -3_600_000, 1000]) {

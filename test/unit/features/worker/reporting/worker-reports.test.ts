@@ -109,6 +109,18 @@ it.each([
   );
 });
 
+it("logs only the first of several services that fail in the same minute", async () => {
+  const { world, start, fail, logger } = watchedWorker({ heartbeatInterval: "1s", lease: "1h" });
+  const refusal = { error: new EchoMQError("permission", "NOPERM"), when: "before" };
+  fail("OVERDUE", refusal);
+  start(() => {});
+  await world.add({ opts: { deadline: 1 } });
+  await world.advance(5000);
+  fail("SWEEP", refusal);
+  await world.advance(30_000);
+  expect(logger.messages("warn")).toEqual(['worker of queue "mail": checking deadlines failed: NOPERM']);
+});
+
 it("goes on logging a failing service after the clock moves back", async () => {
   const { world, start, fail, logger } = watchedWorker({ heartbeatInterval: "1m", lease: "1h" });
   fail("OVERDUE", { error: new EchoMQError("permission", "NOPERM"), when: "before" });
