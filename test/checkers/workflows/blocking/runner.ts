@@ -88,7 +88,7 @@ class Runner {
     const { books } = this.#outcome;
     if (hasOrderedLanes) await this.#orders.setLimits({ lanes: { ordered: true } });
     if (this.#sandboxes === undefined) this.#startWorkers();
-    else this.#startSandboxes(this.#sandboxes);
+    else await this.#startSandboxes(this.#sandboxes);
     const times = [
       ...orders.flatMap(({ placedAt, review, cancelAt = 0, deadline = 0 }) => [
         placedAt,
@@ -254,14 +254,17 @@ class Runner {
     this.#members.push({ workers, limiter, process, isOld });
   }
 
-  #startSandboxes(sandboxes: SandboxedShop): void {
+  async #startSandboxes(sandboxes: SandboxedShop): Promise<void> {
     const { api, folder } = this.#builds.current;
     const definitions = defineShop(api, this.#program);
     this.#world.worker("ticks", () => {});
     for (const queue of ["orders", "parts"] as const) {
       const module = sandboxes.write(queue, this.#program, folder);
       const options = { sandbox: "thread", concurrency: 1, logger: SILENT } as const;
-      this.#listen(this.#world.worker(definitions[queue], module as never, options));
+      const worker = this.#world.worker(definitions[queue], module as never, options);
+      this.#listen(worker);
+      // A thread loads in real time, and the world would let hours pass meanwhile.
+      await worker.waitUntilReady();
     }
   }
 
