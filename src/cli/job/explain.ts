@@ -2,7 +2,8 @@
 
 import type { Command } from "commander";
 import { parentWords, wordsOf } from "../../features/admin/explain-text.ts";
-import { assertIdOrJobId, NO_JOB_ID } from "../../features/command/id-lookup.ts";
+import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import { PLACEHOLDER_ID } from "../../protocol/shared-values.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,
@@ -52,5 +53,5 @@ export function explainCommand(context: CommandContext): Command {
 /** The ID followed by the requested jobId, or only the jobId if no job matches. */
 function headOf(requested: string, id: string): string {
   if (requested === id) return id;
-  return id === NO_JOB_ID ? printable(requested) : `${id} (${printable(requested)})`;
+  return id === PLACEHOLDER_ID ? printable(requested) : `${id} (${printable(requested)})`;
 }

@@ -10,8 +10,9 @@ import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { sleep } from "../../core/support/sleep.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { PLACEHOLDER_ID } from "../../protocol/shared-values.ts";
 import { watchChannel } from "../../transition/store/keys.ts";
-import { assertIdOrJobId, findId, NO_JOB_ID } from "../command/id-lookup.ts";
+import { assertIdOrJobId, findId } from "../command/id-lookup.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isJobId, outputAliasName, resultAliasName } from "../deduplication/dedup-name.ts";
@@ -67,7 +68,7 @@ export class JobWatches {
   async idOf(idOrAlias: string): Promise<string> {
     const { jobs, queue } = this.#options;
     const id = await findId(jobs, queue, idOrAlias);
-    if (id !== NO_JOB_ID || id === idOrAlias) return id;
+    if (id !== PLACEHOLDER_ID || id === idOrAlias) return id;
     const names = [outputAliasName(idOrAlias), resultAliasName(idOrAlias)];
     const found = (await Promise.all(names.map((name) => jobs.getNamed(queue, name)))).filter(isJobId);
     // IDs sort by the time of their add.
@@ -100,7 +101,7 @@ export class JobWatches {
     this.#stoppers.add(end);
     signal?.addEventListener("abort", end);
     try {
-      const id = (await this.#retrying(stop, () => this.idOf(name))) ?? NO_JOB_ID;
+      const id = (await this.#retrying(stop, () => this.idOf(name))) ?? PLACEHOLDER_ID;
       while (!stop.isStopped) {
         inbox ??= new WatchInbox(engine, watchChannel(this.#keys.base, id));
         const message = job.isBehind ? undefined : inbox.take();
