@@ -55,7 +55,7 @@ export function memoryLines(report: MemoryReport, out: Output): string[] {
   if (report === null)
     return [paint(out, "faint", "memory: not watched, because the server has no maxmemory or does not allow INFO")];
   const { usedBytes, maxBytes, sizes } = report;
-  const head = `memory: ${sizeText(usedBytes)} of ${sizeText(maxBytes)}`;
+  const head = `${report.isDisk ? "disk" : "memory"}: ${sizeText(usedBytes)} of ${sizeText(maxBytes)}`;
   const rows = sizes.map(
     ({ queue, state, jobs, bytes }) =>
       `  about ${sizeText(bytes).padStart(7)}  ${printable(queue)}: ${jobCount(jobs, state)}`,

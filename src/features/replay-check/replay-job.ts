@@ -2,7 +2,7 @@
 
 import { runInCleanContext } from "../../core/engine/context-ports.ts";
 import type { Timer } from "../../core/engine/ports.ts";
-import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
 import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
 import { isUnfinished, readFields } from "../command/job-place.ts";
 import { TurnJob } from "../command/turn-call.ts";
@@ -11,7 +11,7 @@ import { readOverrides } from "../job/stored-options.ts";
 import { validated } from "../payload/schema.ts";
 import { applyOperatorChanges } from "../recovery/journal/operator-changes.ts";
 import type { RunSlot } from "../steps/host/step-host.ts";
-import { counterOf } from "../steps/journal/journal.ts";
+import { counterOf, isUnreadableJournal } from "../steps/journal/journal.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";
 import { readJournal } from "../steps/journal/journal-reader.ts";
 import { StepCommands, type StoredJournal } from "../steps/journal/step-commands.ts";
@@ -64,7 +64,7 @@ export async function replayJob(
   try {
     stored = await readJournal(new StepCommands(engine, { id: claimed.id, queueName }));
   } catch (error) {
-    if (isEchoMQError(error, "invalid_step")) return { version: 0, mismatch: errorMismatch(error) };
+    if (isUnreadableJournal(error)) return { version: 0, mismatch: errorMismatch(error) };
     throw error;
   }
   if (stored === "gone") return { version: 0 };

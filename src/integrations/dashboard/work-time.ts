@@ -3,13 +3,12 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { JobSummary } from "../../features/search/job-summary.ts";
 import { PAGE_JOURNAL_BYTES_MAX } from "../../features/search/workflow-steps.ts";
-import { counterOf } from "../../features/steps/journal/journal.ts";
+import { counterOf, isUnreadableJournal } from "../../features/steps/journal/journal.ts";
 import { FIELD } from "../../features/steps/journal/journal-fields.ts";
 import { readOutline } from "../../features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../features/steps/journal/step-commands.ts";
 import type { StepEntry } from "../../features/steps/journal/step-entry.ts";
 import type { WorkTimes } from "../../features/steps/journal/step-times.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 
 type Span = readonly [from: number, to: number];
 
@@ -29,7 +28,7 @@ export class WorkTimeReader {
     if (this.#bytesLeft <= 0) return undefined;
     const read = await readOutline(new StepCommands(this.#engine, { id, queueName }), "headers").catch(
       (error: unknown) => {
-        if (isEchoMQError(error, "invalid_step")) return "gone" as const;
+        if (isUnreadableJournal(error)) return "gone" as const;
         throw error;
       },
     );

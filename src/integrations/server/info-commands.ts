@@ -120,7 +120,7 @@ function settings(hub: Hub<Session>): Readonly<Record<string, string>> {
     "client-query-buffer-limit": String(limits.commandBytesMax),
     databases: "1",
     maxclients: String(hub.clientsMax),
-    maxmemory: String(hub.adapter.limit?.maxBytes ?? 0),
+    maxmemory: String(hub.adapter.limit?.info.maxmemory ?? 0),
     "maxmemory-policy": "noeviction",
     "notify-keyspace-events": "",
     port: String(listening.port),

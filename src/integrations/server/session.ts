@@ -302,7 +302,8 @@ export class Session {
     if (error instanceof CommandError) return encodeError(error.text);
     const text = causeText(error);
     // Valkey's error class for a failing disk: nothing changed, and the call can be retried.
-    if (isEchoMQError(error, "not_stored")) return encodeError(bytesOf(`MISCONF ${text}`));
+    if (isEchoMQError(error, "not_stored"))
+      return encodeError(error.cause instanceof CommandError ? error.cause.text : bytesOf(`MISCONF ${text}`));
     if (isEchoMQError(error, "closed")) return encodeError(bytesOf(`ERR ${text}`));
     this.hub.logger.error(`A command failed: ${text}`, { command: this.lastCommand, error });
     return encodeError(bytesOf(`ERR internal server error: ${text}`));

@@ -13,8 +13,9 @@ type Memory = NonNullable<Output<"overview">["lowMemory"]>;
 const POLL_MS = 60_000;
 const ROWS_MAX = 8;
 
-function usageText({ usedBytes, maxBytes }: Memory): string {
-  return `${Math.floor((100 * usedBytes) / maxBytes)}% of ${byteSize(maxBytes)}`;
+function usageText({ usedBytes, maxBytes, isHeap, isDisk }: Memory): string {
+  const share = isDisk ? "its share of the disk, " : isHeap ? "its share of the heap, " : "";
+  return `${Math.floor((100 * usedBytes) / maxBytes)}% of ${share}${byteSize(maxBytes)}`;
 }
 
 function Sizes(input: Input<"sizes">) {
@@ -37,20 +38,31 @@ function Sizes(input: Input<"sizes">) {
   );
 }
 
+function storeText({ isHeap, isDisk }: Memory): string {
+  return isHeap || isDisk ? "The folder" : "The server";
+}
+
+function Cure({ isHeap, isDisk }: Memory) {
+  if (isDisk) return <>free up space on the folder's disk (a folder holds up to 4 GiB), or move to Valkey</>;
+  return (
+    <>
+      raise <code>{isHeap ? "--max-old-space-size" : "maxmemory"}</code>
+      {isHeap && " for the process that has the folder open, or move to Valkey"}
+    </>
+  );
+}
+
 /** The overview's warning. In a cluster, it describes the fullest primary. */
 export function LowMemory(memory: Memory) {
   const isFull = memory.usedBytes >= memory.maxBytes;
+  const state = isFull ? "is full" : `is running out of ${memory.isDisk ? "disk space" : "memory"}`;
   return (
     <>
-      <Notice
-        tone={isFull ? "bad" : "warn"}
-        title={isFull ? "The server is full" : "The server is running out of memory"}
-      >
-        It uses {usageText(memory)}, and refuses new jobs that do not fit. Remove jobs that you no longer need, or raise{" "}
-        <code>{memory.isHeap ? "--max-old-space-size" : "maxmemory"}</code>
-        {memory.isHeap && " for the process that has the folder open, or move to Valkey"}.
+      <Notice tone={isFull ? "bad" : "warn"} title={`${storeText(memory)} ${state}`}>
+        It uses {usageText(memory)}, and refuses new jobs that do not fit. Remove jobs that you no longer need, or{" "}
+        <Cure {...memory} />.
       </Notice>
-      <Card title="What takes the most memory">
+      <Card title={`What takes the most ${memory.isDisk ? "space" : "memory"}`}>
         <Sizes />
       </Card>
     </>
@@ -59,7 +71,16 @@ export function LowMemory(memory: Memory) {
 
 export function QueueMemory({ queue, memory }: { queue: string; memory: Memory | undefined }) {
   return (
-    <Card title="Memory" tools={memory && <span class="muted">The server uses {usageText(memory)}</span>}>
+    <Card
+      title="Memory"
+      tools={
+        memory && (
+          <span class="muted">
+            {storeText(memory)} uses {usageText(memory)}
+          </span>
+        )
+      }
+    >
       {memory ? (
         <Sizes queue={queue} />
       ) : (

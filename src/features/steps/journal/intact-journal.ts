@@ -1,9 +1,8 @@
 /** Reads the journal of a job that is about to be retried. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../command/job-place.ts";
-import type { Journal } from "./journal.ts";
+import { isUnreadableJournal, type Journal } from "./journal.ts";
 import { readEntries } from "./journal-reader.ts";
 import { StepCommands } from "./step-commands.ts";
 
@@ -13,7 +12,7 @@ export async function readIntactJournal(engine: Engine, job: JobPlace): Promise<
     const read = await readEntries(new StepCommands(engine, job));
     return read === "gone" ? undefined : read.journal;
   } catch (error) {
-    if (isEchoMQError(error, "invalid_step")) return undefined;
+    if (isUnreadableJournal(error)) return undefined;
     throw error;
   }
 }

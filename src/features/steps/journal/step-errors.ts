@@ -165,7 +165,7 @@ export function invalidStep(step: string, problem: string): EchoMQError {
 
 /** Finds, in a thrown value or its causes, a step error that every replay would throw again. Never throws. */
 export function finalStepError(thrown: unknown): EchoMQError | undefined {
-  return findError(thrown, ["step_failed", "step_limit", "invalid_step"]);
+  return findError(thrown, ["step_failed", "step_limit", "invalid_step", "folder_damaged"]);
 }
 
 /**

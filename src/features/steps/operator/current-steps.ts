@@ -1,11 +1,10 @@
 /** Reads where workflows are, for lists. That takes all the headers of a journal, so every read has a budget. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
-import { byStart, counterOf, type Journal, publicName } from "../journal/journal.ts";
+import { byStart, counterOf, isUnreadableJournal, type Journal, publicName } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
@@ -66,7 +65,7 @@ export async function readCurrentSteps(
     const { running } = await readActivity(engine, job, read);
     return { steps: runningFirst(currentSteps(journal, state === "dead"), running), retry: nextRetry(journal), bytes };
   } catch (error) {
-    if (isEchoMQError(error, "invalid_step")) return { steps: [], bytes: 0 };
+    if (isUnreadableJournal(error)) return { steps: [], bytes: 0 };
     throw error;
   }
 }
