@@ -22,6 +22,9 @@ const PHASE_MS_MAX = 120_000;
 const NODE_VERSION = "24.22.3";
 const SIDE = fileURLToPath(new URL("../file/side.mjs", import.meta.url));
 
+const LARGE_STEPS = fileURLToPath(new URL("../file/large-steps.mjs", import.meta.url));
+const LARGE = { jobs: values.quick ? 20 : 2000, heapMb: 256 };
+
 const GROUPS = {
   "Waiting jobs": ["EchoMQ", "plainjob", "liteque"],
   "Waiting workflows of five steps": ["EchoMQ workflows", "OpenWorkflow"],
@@ -65,6 +68,16 @@ function runOnCopy(store) {
   return { ...store, ...figures };
 }
 
+function largeStepRows() {
+  const folder = mkdtempSync(join(root, "large-"));
+  const phases = { store: "Store the results, and wait", finish: "Open again, and finish" };
+  return Object.entries(phases).map(([phase, title]) => {
+    const args = [`--max-old-space-size=${LARGE.heapMb}`, LARGE_STEPS, JSON.stringify({ phase, folder, ...LARGE })];
+    const { ms, openMs, rssBytes } = JSON.parse(execFileSync(node, args, { env: {}, timeout: 5 * PHASE_MS_MAX }));
+    return [title, shown(ms / 1000), shown(openMs), shown(rssBytes / 1e6)];
+  });
+}
+
 const versions = ["plainjob", "liteque", "better-sqlite3", "openworkflow"].map(
   (name) => `${name} ${readPackage(`node_modules/${name}`).version}`,
 );
@@ -85,6 +98,8 @@ try {
     }
     console.log(`\n${table([title, "Library", ...Object.keys(FIGURES)], rows, 2)}`);
   }
+  const work = `${whole(LARGE.jobs)} step results of 1 MB, heap of ${LARGE.heapMb} MB`;
+  console.log(`\n${table([work, "Seconds", "Time to open, ms", "Peak memory, MB"], largeStepRows(), 1)}`);
 } finally {
   rmSync(root, { recursive: true });
 }

@@ -6,17 +6,18 @@
  * not know it refuses it as an unknown codec.
  */
 
-import type { Bytes } from "./bytes.ts";
+import { type Bytes, textOf } from "./bytes.ts";
 import { EchoMQError } from "./errors.ts";
 
 const MARK: Bytes = "\u00ffemq\u000eechomq.damaged";
+const MARK_AS_TEXT = textOf(MARK);
 
 /** The start of the marker. Spaces fill it to the length of the lost value, because counters include that length. */
 export const DAMAGED_VALUE: Bytes = `${MARK} This value was damaged on the disk.`;
 
-/** @throws EchoMQError `folder_damaged` if the stored value is the marker. `what` names it in the message. */
-export function assertIntact(stored: Bytes | undefined, what: string): void {
-  if (stored?.startsWith(MARK) !== true) return;
+/** @throws EchoMQError `folder_damaged` if the value is the marker, as bytes or as text. `what` names the value. */
+export function assertIntact(stored: string | undefined, what: string): void {
+  if (stored === undefined || !(stored.startsWith(MARK) || stored.startsWith(MARK_AS_TEXT))) return;
   const advice = "Other values are not affected. Check the disk, and add the job again or restore it from a backup.";
   throw new EchoMQError("folder_damaged", `${what} was damaged on the folder's disk, and is lost. ${advice}`);
 }

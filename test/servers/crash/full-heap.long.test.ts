@@ -22,7 +22,7 @@ async function run(heap: number, ...args: string[]) {
 it.each([
   { heap: 256, kind: "tiny", folders: 1 },
   { heap: 256, kind: "lanes", folders: 1 },
-  { heap: 256, kind: "large", folders: 1 },
+  { heap: 256, kind: "small", folders: 1 },
   { heap: 256, kind: "mixed", folders: 1 },
   { heap: 256, kind: "ordinary", folders: 2 },
   { heap: 512, kind: "ordinary", folders: 1 },
@@ -39,7 +39,31 @@ it.each([
   });
 });
 
-it.each([256, 512])("trims a default history that would outgrow a heap of %i MB", async (heap) => {
+it("survives large jobs up to the limit of the disk, with a heap that stays nearly empty", async () => {
+  const connection = `file:${tempFolder()}`;
+  const filled = await run(256, "fill", "large", connection);
+  expect(filled).toMatchObject({ code: "out_of_memory", maxBytes: Math.floor(0.7 * 256 * MIB), isDisk: true });
+  expect(filled.heapUsed / MIB).toBeLessThan(25);
+  expect(await run(256, "drain", "large", connection)).toMatchObject({
+    completed: filled.added,
+    log: expect.stringContaining("free up space on the folder's disk"),
+  });
+});
+
+it.each(["data", "steps", "children", "messages", "results", "errors", "logs", "progress", "output", "streams"])(
+  "keeps large %s off the heap, also after a restart",
+  async (kind) => {
+    const { before, after } = await run(64, "kinds", kind, `file:${tempFolder()}`);
+    for (const { heapUsed, usedBytes, isDisk } of [before, after]) {
+      expect(heapUsed / MIB).toBeLessThan(25);
+      // Errors are cut to a few KB, so the heap stays the fuller one. They would more than double what it holds.
+      const isCut = kind === "errors";
+      expect(isCut ? !isDisk && usedBytes < 1e6 : isDisk && usedBytes > 60e6, `${usedBytes} bytes`).toBe(true);
+    }
+  },
+);
+
+it.each([256, 512])("trims a default history that would outgrow the limit with a heap of %i MB", async (heap) => {
   const connection = `file:${tempFolder()}`;
   // Each workflow stores 0.8 MB. The second run is a restart on the full folder.
   for (const completed of [1.5 * heap, 50]) {
@@ -48,9 +72,13 @@ it.each([256, 512])("trims a default history that would outgrow a heap of %i MB"
   }
 });
 
-it("survives a workflow that adds jobs up to 75% of the heap", async () => {
+it("survives a workflow that adds jobs up to the end of the reserve", async () => {
   const { usedBytes } = await run(256, "fanOut", "", `file:${tempFolder()}`);
   expect(usedBytes / MIB / 256).toBeCloseTo(0.75, 2);
+});
+
+it("keeps its default cache of steps within a small heap", async () => {
+  expect(await run(64, "resume", "", `file:${tempFolder()}`)).toMatchObject({ resumed: 200 });
 });
 
 it("gives back the heap of deleted jobs", async () => {

@@ -1,9 +1,15 @@
 /** Fills and drains folders for full-heap.long.test.ts. Arguments: a program, its input, and connections. */
 
 import { once } from "node:events";
-import { defineQueue, Queue, Worker } from "echomq";
+import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { defineQueue, EventStream, Queue, Worker } from "echomq";
 
 const [program, input, ...connections] = process.argv.slice(2);
+
+// The limit for large values follows the disk, so this machine's is replaced. With an unknown size, it is the heap's.
+fs.statfsSync = () => (program === "kinds" ? { blocks: 2e9, bavail: 2e9, bsize: 1 } : { blocks: 0 });
+syncBuiltinESMExports();
 
 /** V8 stores this with two bytes for each character, and so also the ASCII text that is cut from it. */
 const DOCUMENT = `“${"x".repeat(900_000)}`;
@@ -11,10 +17,11 @@ const text = (length) => DOCUMENT.slice(1, 1 + length);
 
 const JOBS = {
   tiny: (n) => ({ data: { n } }),
-  ordinary: (n) => ({ data: { n, html: text(5000) } }),
-  // Two of these leave a third of a page of the heap unused.
+  ordinary: (n) => ({ data: { n, html: text(300) } }),
+  // The longest data that stays on the heap.
+  small: () => ({ data: text(253) }),
   large: () => ({ data: { html: text(88_000) } }),
-  mixed: (n) => ({ data: { html: text(n % 200 === 0 ? 900_000 : 10) } }),
+  mixed: (n) => ({ data: { html: text(n % 5000 === 0 ? 900_000 : 10) } }),
   lanes: (n) => ({ data: { n }, opts: { lane: `tenant-${n}`, jobId: `order-${n}` } }),
 };
 
@@ -59,9 +66,71 @@ async function history() {
   return await drain();
 }
 
+/** Stores 60 MB in one kind of value, and returns what stays on the heap, before and after the folder is reopened. */
+async function kinds() {
+  const large = (n) => `${n} ${text(200_000)}`;
+  const connection = connections[0];
+  const queue = new Queue("kinds", { connection });
+  const stream = new EventStream("kinds", "records", { connection });
+  const handle = async (job, { step, output }) => {
+    if (input === "results") return large(job.id);
+    if (input === "errors") throw new Error(large(job.id));
+    if (input === "logs") await job.log(large(job.id));
+    if (input === "progress") await job.updateProgress(large(job.id));
+    if (input === "output") await output(large(job.id));
+    if (input === "steps") await step.run("page", () => large(job.id));
+    if (input === "children") await step.call("page", { queueName: "kinds", name: "child" });
+    await step.wait("never", { timeout: "1d" });
+  };
+  const options = { connection, logger: { debug() {}, info() {}, warn() {}, error() {} } };
+  const worker = new Worker(
+    "kinds",
+    (job, context) => (job.name === "child" ? large(job.id) : handle(job, context)),
+    options,
+  );
+  for (let n = 0; n < 300; n++) {
+    const { id } = await queue.add("job", input === "data" ? large(n) : {}, { attempts: 1, keepResult: "1h" });
+    if (input === "messages") await queue.send(id, "unread", large(n));
+    if (input === "streams") await stream.append({ text: large(n) });
+  }
+  for (let isBusy = true; isBusy; ) {
+    const { pending, active, awaiting_children } = (await queue.getOverview()).counts;
+    isBusy = pending + active + awaiting_children > 0;
+  }
+  const measure = async (open) => {
+    const memory = await open.getMemory();
+    globalThis.gc();
+    return { heapUsed: process.memoryUsage().heapUsed, ...memory };
+  };
+  await worker.close();
+  const before = await measure(queue);
+  await Promise.all([queue, stream, ...queues].map((each) => each.close()));
+  queues.push(new Queue("kinds", { connection }));
+  return { before, after: await measure(queues.at(-1)) };
+}
+
+/** Workflows with 100 MB of results resume and wait again, which fills the worker's cache of steps. */
+async function resume() {
+  const queue = new Queue("agents", { connection: connections[0] });
+  queues.push(queue);
+  await queue.addBulk(Array.from({ length: 200 }, () => ({ name: "answer", data: {} })));
+  let resumed = 0;
+  const answer = async ({ id }, { step }) => {
+    await step.run("draft", () => `${id} ${text(500_000)}`);
+    await step.sleep("pause", "2s");
+    await step.run("count", () => void resumed++);
+    await step.wait("approve", { timeout: "1d" });
+  };
+  const worker = new Worker("agents", answer, { connection: connections[0] });
+  while (resumed < 200) await once(worker, "drained");
+  await worker.close();
+  return { resumed };
+}
+
 /** Deletes the jobs in one call, and returns what stays on the heap. */
 async function remove() {
-  for (let n = 0; n < 100; n++) await queues[0].add("send", { html: text(900_000) });
+  const jobs = Array.from({ length: 1000 }, () => ({ name: "send", data: text(250) }));
+  for (let n = 0; n < 150; n++) await queues[0].addBulk(jobs);
   await queues[0].drain();
   await queues[0].add("send", {});
   globalThis.gc();
@@ -99,5 +168,5 @@ async function fanOut() {
   return await queue.getMemory();
 }
 
-console.log(JSON.stringify(await { fill, drain, history, remove, excerpts, fanOut }[program]()));
+console.log(JSON.stringify(await { fill, drain, history, kinds, resume, remove, excerpts, fanOut }[program]()));
 for (const queue of queues) await queue.close();

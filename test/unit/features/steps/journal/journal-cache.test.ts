@@ -15,13 +15,13 @@ it.each([
   ["forgets a journal that has outgrown it", "a:400 a:1002", ""],
   ["counts a job once, as its newest entry", "a:400 b:400 a:400 c:400", "ac"],
 ])("a cache of 1,000 bytes %s", (_, puts, kept) => {
-  const cache = new JournalCache(1000);
+  const cache = new JournalCache(() => 1000);
   for (const [id, bytes] of puts.split(" ").map((put) => put.split(":"))) cache.put(id!, journalOf(Number(bytes)));
   expect(["a", "b", "c"].filter((id) => cache.take(id) !== undefined).join("")).toBe(kept);
 });
 
 it("hands a journal out once", () => {
-  const cache = new JournalCache(1000);
+  const cache = new JournalCache(() => 1000);
   cache.put("a", journalOf(400));
   expect([cache.take("a"), cache.take("a")]).toEqual([journalOf(400), undefined]);
 });
