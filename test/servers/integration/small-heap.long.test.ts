@@ -32,6 +32,15 @@ it("a Buffer of 40 MB is rejected", async () => {
   expect(await withQueue("buffer", code)).toBe("payload_too_large\n");
 });
 
+it("a step returns three million numbers", async () => {
+  const code = `const { Worker } = await import("echomq");
+    const mask = () => Array.from({ length: 3e6 }, (_, at) => at % 2);
+    const worker = new Worker("masks", async (_, { step }) => (await step.run("mask", mask)).length);
+    console.log(await queue.addAndWait("a", {}));
+    await worker.close()`;
+  expect(await withQueue("masks", code)).toBe("3000000\n");
+});
+
 it("echomq jobs lists 1,000 jobs of 100 KB", async () => {
   await withQueue("large", 'for (let at = 0; at < 1000; at++) await queue.add("a", { text: "x".repeat(100_000) })');
   const list = [bin.echomq, "jobs", "large", "pending", "--limit", "1000"];
