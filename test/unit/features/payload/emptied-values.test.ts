@@ -2,6 +2,7 @@
 
 import { deserialize, serialize } from "node:v8";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { z } from "zod";
 import { type Codec, defineQueue, FlowProducer, type Handler, type Queue } from "../../../../src/index.ts";
 import { json, withCompression } from "../../../../src/integrations/codec/index.ts";
 import { Outbox } from "../../../../src/integrations/outbox/index.ts";
@@ -35,7 +36,7 @@ function setup(handler: Handler = () => {}, options: { codec?: Codec } = {}) {
   world.worker("q", { main: handler, other() {} }, options);
   const reported = async () => {
     await world.drain();
-    return world.logger.messages("warn").flatMap((text) => /an instance of "(.*)"/.exec(text)?.[1] ?? []);
+    return world.logger.messages("warn").flatMap((text) => /an instance of "(.*?)"/.exec(text)?.[1] ?? []);
   };
   return { world, queue: world.queue("q", options), reported };
 }
@@ -51,6 +52,9 @@ describe.each<[string, unknown, string[]]>([
   ["a count in a getter", new Rows(), ["Rows"]],
   ["a count in a getter beside rows", Rows.of({ id: 1 }), ["Rows"]],
   ["a count on a plain array", Object.assign([1], { count: 1 }), ["Array"]],
+  ["a Buffer", { file: Buffer.from("%PDF") }, ["Buffer"]],
+  ["an invalid Date after a valid one", [new Date(0), new Date("soon")], ["Invalid Date"]],
+  ["a Buffer whose toJSON writes text", Object.assign(Buffer.from("a"), { toJSON: () => "YQ==" }), []],
   ["copied rows", [...new Result({ id: 1 })], []],
   ["classes that lose nothing", [new List(), new Filter(), new Date(0), new URL("https://example.com")], []],
 ])("%s", (_, value, classes) => {
@@ -132,6 +136,16 @@ it.each([
   const { queue, reported } = setup(undefined, { codec });
   await queue.add("main", form());
   expect(await reported()).toEqual(classes);
+});
+
+it("a Buffer is reported, and stored as before, when a schema adds a default beside it", async () => {
+  const { world, reported } = setup();
+  const data = z.object({ file: z.unknown(), copies: z.number().default(1) });
+  const queue = world.queue(defineQueue("q", { jobs: { main: { data } } }));
+  const { id } = await queue.add("main", { file: Buffer.of(7) });
+  expect((await queue.getJob(id))?.data).toEqual({ file: { type: "Buffer", data: [7] }, copies: 1 });
+  expect(await reported()).toEqual(["Buffer"]);
+  expect(world.logger.messages("warn").join()).toContain('toString("base64")');
 });
 
 it("a codec may accept a cycle", async () => {

@@ -462,3 +462,9 @@ it("a result that is not kept is not reported", async () => {
   );
   expect([events, warn.mock.calls]).toEqual([["completed"], []]);
 });
+
+it("a Buffer in a kept result is reported, although it leaves the sandbox as a plain object", async () => {
+  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
+  await started(() => ({ file: Buffer.of(1) }), {}, { keepResult: "1m" });
+  expect(warn.mock.calls.map(([, fields]) => fields)).toEqual([{ className: "Buffer" }]);
+});
