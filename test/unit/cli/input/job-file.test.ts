@@ -49,6 +49,7 @@ describe("a CSV file", () => {
     ["windows-1252", Buffer.from(CSV, "latin1")],
     ["starts at row 2", `Customers,\n${CSV}`],
     ["starts at row 3", `Customers\n\n${CSV}`],
+    ["row 4 counts the rows above it", `${CSV}(2 rows)\n`],
     ["repeat the column names", CSV.replace("Ada", "name,zip\nAda")],
   ])("is read with the one warning %j", async (warning, content) => {
     const { err, data } = await add("list.csv", content);
@@ -62,10 +63,53 @@ describe("a CSV file", () => {
     ["row 2 looks like a divider", "| a | b |\n|---|---|\n| 1 | 2 |\n", 2],
     ["row 3 has only 2 of 3 values", "item,size,n\nnut,M4,1\nbolt,M\npin,M", 3],
     ["read as one column", "note\nyes\nno, thanks\nmaybe\n", 3],
-  ])("keeps every row, with the one warning %j", async (warning, content, count) => {
-    const { err, data } = await add("list.csv", content);
+    ["row 2 has a separator", 'email\nada@example.com, Ada, "{""new"": true}\n', 1],
+    ["row 3 looks like a count of rows", "phrase\nSave\n(1 row)\nCancel\n", 3],
+    ["row 1 looks like a title", "Customer report\nemail\nada@example.com\n", 2],
+    ["row 1 looks like a title", "Customers\n\nname\nAda\n", 2, "--format", "tsv"],
+    ["To skip it, pass --from-line", "E-mail\nada@example.com\n", 2, "--columns", "to"],
+    ["To skip it, pass --from-line", "# Exported today\nAda\n", 2, "--columns", "to"],
+    ["row 2 looks like a comment", "name\n# Exported today\nAda\n", 2],
+    ["starts like a web page", "<html>\n<head>\n<body>\n", 3, "--columns", "tag"],
+    ["starts like a web page", "<html><h1>Forbidden</h1></html>\n", 1, "--columns", "to"],
+    ["starts like a web page", "<html><b>Export</b></html>\nname\nAda\n", 1, "--header-line", "2"],
+  ])("keeps every row, with the one warning %j", async (warning, content, count, ...flags) => {
+    const { err, data } = await add("list.csv", content, ...flags);
     expect(data).toHaveLength(count);
     expect(err.trim().split("\n")).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it.each([
+    ["<name>,<text>\nhello,<b>Hi</b>\n", 1],
+    ["<b>Hi</b>\n<b>Bye</b>\n", 2, "--columns", "text"],
+    ["<text>\n<b>Hi</b>\n", 1],
+    ["<table>,<text>\norders,<b>Hi</b>\n", 1],
+    ["<table>\n<b>Hi</b>\n", 1, "--header-line", "1"],
+    ['"<html>"\n</html>\n', 2, "--columns", "tag"],
+    ["colour\n#ff0000\n#00ff00\n", 2],
+    ["email\n\nada@example.com\nbob@example.com\n", 2],
+    ["email\nNULL\nada@example.com\n", 2],
+    ["name\nAda\n\nBob\nCy\n", 3],
+    ["to\nada@example.com\n", 1, "--columns", "to", "--from-line", "2"],
+    ["Customers\n\nAda\nBob\n", 2, "--columns", "to", "--from-line", "3"],
+  ])("finds nothing but values in %j", async (content, count, ...flags) => {
+    const { err, data } = await add("list.csv", content, ...flags);
+    expect({ err, count: data.length }).toEqual({ err: "", count });
+  });
+
+  it.each([
+    ["psql's table", " name \n------\n Ada\n Bob\n(2 rows)\n\n"],
+    ["SQL*Plus's pages", "\nname\n----\nAda\n\nname\n----\nBob\n\n2 rows selected.\n"],
+    ["a resumed file", "name\nAda\nBob\n(2 rows)\n", "--from-line", "3"],
+    ["a file without a header", "Ada\nBob\n\n(2 row(s) affected)\n", "--columns", "name"],
+  ])("skips the count below %s", async (_, content, ...flags) => {
+    const { err, data } = await add("list.csv", content, ...flags);
+    expect({ err, last: data.at(-1) }).toEqual({ err: expect.stringContaining("counts the"), last: { name: "Bob" } });
+  });
+
+  it("keeps a value of a pipe that looks like a count, if a bad row follows it", async () => {
+    const { data } = await run(["-", "--format", "csv"], ['phrase\nSave\n(1 row)\n"x']);
+    expect(data).toEqual([{ phrase: "Save" }, { phrase: "(1 row)" }]);
   });
 
   it("does not take a missing number for a unit", async () => {
@@ -114,6 +158,10 @@ describe("a CSV file", () => {
     ["Markdown code fence", "```csv\na,b\n1,2\n```\n"],
     ["Markdown code fence", "```\nname\nAda\n```\n"],
     ["--encoding", Buffer.from("a\n\xc8\xe2\xe0\xed\n", "latin1")],
+    ["web page or XML", "<html>\r\n<head><title>403 Forbidden</title></head>\r\n</html>\r\n"],
+    ["web page or XML", "<br />\n<b>Fatal error</b>: out of memory\n"],
+    ["web page or XML", "<Error><Code>AccessDenied</Code></Error>"],
+    ["web page or XML", '<?xml version="1.0"?>\n<row id="1"/>\n'],
     ["16384 columns", `a,b\n${",".repeat(20_000)}\n`],
     ["save the sheet as CSV", Buffer.from("504b03040000", "hex")],
   ])("adds nothing and reports %j", async (cause, content) => {
