@@ -161,6 +161,20 @@ describe("dashboard", () => {
   });
 });
 
+it.each(["http --queue mail", "dashboard"])(
+  "%s keeps an idle connection for longer than a load balancer does, until it stops",
+  { tags: "slow" },
+  async (line) => {
+    const { host, stop } = await watchedStore().open(line, { ECHOMQ_HTTP_TOKEN: SECRET });
+    const url = new URL(urlIn(host.stdout()));
+    const socket = connect(Number(url.port), url.hostname);
+    socket.write(`GET /nothing HTTP/1.1\r\nHost: ${url.host}\r\n\r\n`);
+    expect(String(await once(socket, "data"))).toMatch(/^keep-alive: timeout=620\r$/im);
+    const [{ code }] = await Promise.all([stop(), once(socket, "close")]);
+    expect(code).toBe(0);
+  },
+);
+
 it.each([
   ["http", "--queue or --definitions is required"],
   ["http --queue mail", "a token is required"],
