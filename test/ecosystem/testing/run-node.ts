@@ -4,10 +4,18 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { root } from "../../project/tidy/repository.ts";
 import { installPackages } from "../../support/install-packages.ts";
+import { condaProgram } from "../../support/server/conda-server.ts";
 
 export const PACKAGES = join(import.meta.dirname, "packages");
 export const JEST = join(PACKAGES, "node_modules/jest/bin/jest.js");
 export const VITEST = join(root, "node_modules/vitest/vitest.mjs");
+
+export const newestNode = () => condaProgram({ name: "nodejs", version: "26.10.0", program: "node" });
+
+export const NODES = [
+  ["this Node.js", async () => process.execPath],
+  ["Node.js 26", newestNode],
+] as const;
 
 /** Prisma neither reports usage nor downloads its migration engine, which `generate` does not run. */
 const PRISMA = { CHECKPOINT_DISABLE: "1", PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };

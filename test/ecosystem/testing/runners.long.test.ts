@@ -3,17 +3,11 @@
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { startPostgres } from "../../../scripts/server/start-postgres.mjs";
-import { condaProgram } from "../../support/server/conda-server.ts";
-import { installTestingPackages, JEST, outputOf, PACKAGES, VITEST } from "./run-node.ts";
+import { installTestingPackages, JEST, NODES, outputOf, PACKAGES, VITEST } from "./run-node.ts";
 
 const TIMEOUT = "--testTimeout=120000";
 
 beforeAll(installTestingPackages, 600_000);
-
-const NODES = [
-  ["this Node.js", async () => process.execPath],
-  ["Node.js 26", () => condaProgram({ name: "nodejs", version: "26.10.0", program: "node" })],
-] as const;
 
 describe.for(NODES)("%s", ([, findNode]) => {
   it.for([

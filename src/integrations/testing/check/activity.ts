@@ -30,6 +30,8 @@ export interface Frame {
   readonly place: string;
   readonly label: string;
   readonly owner: string;
+  /** Fails the trial that it belongs to. */
+  readonly fail: (error: unknown) => void;
   callCount: number;
   pendingCalls: number;
   /** While it has virtual timers, its own or a limiter's, it waits for time and not for I/O. */
@@ -43,6 +45,9 @@ export interface Frame {
 const GRACE_SHARE = 1 / 30;
 
 const current = createContextSlot<Frame>();
+
+/** The function that is running, in any trial. */
+export const currentFrame = (): Frame | undefined => current.getStore();
 
 /** Identifies a function across its attempts. */
 export function ownerOf(id: string, { step, isUndo }: { step: string | undefined; isUndo: boolean }): string {
