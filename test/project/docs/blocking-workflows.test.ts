@@ -59,10 +59,11 @@ it("every sample with an undo marks its commit", () => {
   expect(withUndo.filter(({ code }) => !code.includes("commit: true")).map(({ place }) => place)).toEqual([]);
 });
 
-it("a commit step has an undo for a lost reply, unless it always rejects its order", () => {
+it("a commit step has an undo for a lost reply, unless it is shielded or always rejects its order", () => {
   const isUncovered = ([, work = "", options = ""]: string[]) =>
     options.includes("commit: true") && !/\bundo\b/.test(options) && !work.includes("Promise.reject");
-  const uncovered = samples.filter(({ code }) => itemsAfter(/step\.(?:run|call)\(/g, code).some(isUncovered));
+  const unshielded = /(?<!step\.shield\(\(step\) => )step\.(?:run|call)\(/g;
+  const uncovered = samples.filter(({ code }) => itemsAfter(unshielded, code).some(isUncovered));
   expect(uncovered.map(({ place }) => place)).toEqual([]);
 });
 

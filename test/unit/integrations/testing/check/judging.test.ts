@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, expect, it } from "vitest";
-import { defineQueue } from "../../../../../src/index.ts";
+import { defineQueue, type Step } from "../../../../../src/index.ts";
 import { checkFaults, type FaultScenario, VIRTUAL_EPOCH_MS } from "../../../../../src/integrations/testing/index.ts";
 import { billing, createFakes, failureOf, jobs, ordering, shop } from "./scenarios.ts";
 
@@ -107,6 +107,22 @@ describe("the hint", () => {
       ({ paid }) => assert.equal(paid(), 30),
     );
     expect(await hintOf(scenario, "cancel at order/pay")).toMatch(/^Hint: The cancellation ran undos.*commit: true/);
+  });
+
+  it("for a commit step without an undo names the shield, which passes", async () => {
+    const payingOut = (isShielded: boolean) =>
+      ordering(
+        async ({ pay, db, rows }, step) => {
+          await step.run("reserve", () => db.set("reserved", true), { undo: () => rows.clear() });
+          const payOut = (step: Pick<Step, "run">) =>
+            step.run("pay", ({ key }) => pay.charge(30, key), { commit: true });
+          await (isShielded ? step.shield(payOut) : payOut(step));
+        },
+        ({ paid, rows }) => assert.equal(paid(), rows.has("reserved") ? 30 : 0),
+      );
+    const only = "lost-reply at order/pay/pay.charge, then cancel at order/pay";
+    expect(await hintOf(payingOut(false), only)).toMatch(/^Hint: A commit step .*step\.shield/);
+    await checkFaults(payingOut(true), { only });
   });
 
   it("after a slow call names the timeout that it caused", async () => {
