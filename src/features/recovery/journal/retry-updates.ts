@@ -6,6 +6,16 @@ import type { StepEntry } from "../../steps/journal/step-entry.ts";
 /** The `order` of a step that has not ended. */
 export const NEVER: number = Number.POSITIVE_INFINITY;
 
+/** Makes a function due at once, with all its attempts and a new day of tries. */
+export const FRESH_TRIES = {
+  failed: undefined,
+  crashes: undefined,
+  dueAt: undefined,
+  exhausted: undefined,
+  triesUntil: undefined,
+  stopped: undefined,
+} as const;
+
 export type Named = readonly [name: string, entry: StepEntry];
 
 /** New entries by name; `undefined` discards a step. */
@@ -118,13 +128,10 @@ export function reopened(journal: Journal, name: string, entry: StepEntry): Step
     stopBy: undefined,
     abandoned: undefined,
     childError: undefined,
-    exhausted: undefined,
-    triesUntil: undefined,
     stopped: undefined,
   };
   const open = { ...entry, ...ending, state: "waiting", result: undefined, childCompleted: undefined } as const;
-  if (entry.kind === "run" || entry.kind === "undo")
-    return { ...open, failed: undefined, crashes: undefined, dueAt: undefined };
+  if (entry.kind === "run" || entry.kind === "undo") return { ...open, ...FRESH_TRIES };
   // Its `failures` tell the next run to retry the child.
   if (open.kind === "call" && open.child !== undefined)
     return { ...open, failed: undefined, dueAt: undefined, failures: entry.failures ?? [] };

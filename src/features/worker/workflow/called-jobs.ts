@@ -42,6 +42,13 @@ export async function wakeFailingJobs(engine: Engine, parent: JobPlace, how: Res
   });
 }
 
+/** Has the cancelled workflows among the descendants try their failing undos now, even if those tries have stopped. */
+export async function wakeCancelledJobs(engine: Engine, parent: JobPlace): Promise<void> {
+  await readEach(await readFailingJobs(engine, parent, Infinity), async ({ child, job }) => {
+    if (job.isCancelled === true) await tryBlockedJob(engine, child);
+  });
+}
+
 async function readFailingJobs(engine: Engine, parent: JobPlace, most: number): Promise<FailingJob[]> {
   const found: FailingJob[] = [];
   const parents: { readonly job: JobPlace; readonly root?: Child }[] = [{ job: parent }];

@@ -49,6 +49,8 @@ export interface Program {
   readonly sandbox: "runs" | "crashes" | undefined;
   /** The one thing that the operator does afterwards, and only if some tries have stopped. */
   readonly action: "resume all" | "retry each";
+  /** Instead, the operator cancels by force each order that is blocked at an undo, and retries its clean-up. */
+  readonly forcesUndos: boolean;
 }
 
 export function generateProgram(seed: number, isSandboxed: boolean): Program {
@@ -87,6 +89,7 @@ export function generateProgram(seed: number, isSandboxed: boolean): Program {
     oldWorker: inProcess && chance(0.35) ? oneOf("joins", "replaces") : undefined,
     sandbox: inProcess ? undefined : oneOf("runs", "crashes"),
     action: oneOf("resume all", "retry each"),
+    forcesUndos: chance(),
   };
 }
 
@@ -111,6 +114,7 @@ export function smallerPrograms(program: Program): Program[] {
     { hasAsyncCodec: false },
     { hasOrderedLanes: false },
     { crashes: [] },
+    { forcesUndos: false },
     { oldWorker: undefined },
     ...orders.flatMap((order, at) => plain.map((part) => ({ orders: orders.with(at, { ...order, ...part }) }))),
   ];

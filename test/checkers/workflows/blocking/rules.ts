@@ -37,10 +37,15 @@ const RULES = {
   /** Refunding everyone would keep the rules above. */
   onlyDecisionsEndAnOrder({ order, ending, isDelivered, count }) {
     if (ending === "cancelled" || ending === "removed") return order.cancelAt !== undefined;
+    if (ending === "forced")
+      return (order.cancelAt ?? order.deadline) !== undefined || order.hasBadAddress || order.review?.name === "reject";
     if (ending === "deadline") return order.deadline !== undefined;
     if (ending === "failed") return order.hasBadAddress;
     return ending === "completed" && (order.review?.name === "reject" || (isDelivered && count("invoice") === 1));
   },
+
+  /** A new key would count as a second effect, which `nothingHappensTwice` finds. */
+  cleanUpRetriesRunOwedUndos: ({ order, stillOwed }) => !stillOwed.includes(order.id),
 
   /** The invoice follows the commit. */
   commitsHold: ({ books, order, isDelivered }) =>

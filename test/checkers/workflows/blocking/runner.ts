@@ -16,7 +16,7 @@ const TICK = 20;
 /** What the rules judge. */
 export interface Outcome {
   readonly books: Books;
-  /** How each order has ended: `completed`, its `deathReason`, or else what `explain` says. */
+  /** How each order has ended: `completed`, `forced` by the operator, its `deathReason`, or else what `explain` says. */
   readonly endings: Map<string, string>;
   /** The jobs that are left in either queue. */
   readonly unfinished: string[];
@@ -25,6 +25,8 @@ export interface Outcome {
   /** The orders whose tries had stopped when the operator came. */
   readonly stopped: string[];
   actedAt: number | undefined;
+  /** The orders that were not dead with their clean-up done, a minute after a forced cancellation and its retry. */
+  readonly stillOwed: string[];
   /** The situations that the program has met. */
   readonly seen: Set<string>;
 }
@@ -65,8 +67,10 @@ class Runner {
     notices: [],
     stopped: [],
     actedAt: undefined,
+    stillOwed: [],
     seen: new Set(),
   };
+  readonly #forced = new Map<string, string>();
   #members: Member[] = [];
   #ticks: Api.Queue | undefined;
   #processCount = 0;
@@ -110,6 +114,10 @@ class Runner {
     if (this.#members.every(({ isOld }) => isOld) && this.#sandboxes === undefined) this.#startWorkers();
     await this.#pass(TICK);
     await this.#pass(1, () => this.#recover());
+    for (const [order, id] of this.#forced) {
+      const { state, cleanUp } = (await this.#orders.getJob(id)) ?? {};
+      if (state !== "dead" || cleanUp !== "done") this.#outcome.stillOwed.push(order);
+    }
     for (let hours = 0; hours < 24 && (await this.#unfinished()).length > 0; hours++) await this.#pass(HOUR);
     return await this.#conclude();
   }
@@ -206,9 +214,20 @@ class Runner {
     outcome.seen.add(action);
     for (const [order, id] of this.#ids)
       if (orders.some((job) => job.id === id && job.blocked?.stopped !== undefined)) outcome.stopped.push(order);
+    if (this.#program.forcesUndos && !isMixed) await this.#forceUndos(orders);
     if (action === "resume all") await this.#orders.promoteJobs({ blocked: true });
-    else for (const { id } of orders) await this.#orders.retry(id);
+    else for (const { id } of orders) if (![...this.#forced.values()].includes(id)) await this.#orders.retry(id);
     for (const { id } of orphans) await this.#parts.retry(id);
+  }
+
+  async #forceUndos(blocked: readonly Api.JobSummary[]): Promise<void> {
+    for (const [order, id] of this.#ids) {
+      if (!blocked.some((job) => job.id === id && job.blocked?.message.startsWith("The undo"))) continue;
+      await this.#orders.cancel(id, "stuck", { force: true });
+      await this.#orders.retry(id, { cleanUp: true });
+      this.#forced.set(order, id);
+      this.#outcome.seen.add("a forced undo");
+    }
   }
 
   async #unfinished(): Promise<string[]> {
@@ -225,7 +244,7 @@ class Runner {
     outcome.unfinished.push(...(await this.#unfinished()));
     for (const [order, id] of this.#ids) {
       const job = await this.#orders.getJob(id);
-      outcome.endings.set(order, job?.deathReason ?? job?.state ?? "removed");
+      outcome.endings.set(order, this.#forced.has(order) ? "forced" : (job?.deathReason ?? job?.state ?? "removed"));
     }
     return outcome;
   }

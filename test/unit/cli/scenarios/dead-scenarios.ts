@@ -257,7 +257,7 @@ export const DEAD: Scenario[] = [
   {
     name: "a forced cancellation leaves its refund to a later clean-up",
     covers: ["was stopped without", "some of its work may not be undone", "the undo of step … has not"],
-    async run({ world, ledger, down, start, add, advance, cli }) {
+    async run({ world, ledger, down, start, add, cli }) {
       down.add("ship").add("refund");
       start();
       const id = await add("order");
@@ -271,8 +271,6 @@ export const DEAD: Scenario[] = [
       await cli("retry", id, "--from-step", SHIP);
       expect(ledger).toEqual(["charge"]);
       await cli("retry", id, "--clean-up");
-      // The undo keeps the time of its next automatic retry.
-      await advance("10m");
       expect(ledger).toEqual(["charge", "refund"]);
     },
   },
