@@ -1,6 +1,7 @@
 /** A current client recovers from an outage beside the workers and the `echomq serve` of the latest release. */
 
 import { beforeAll, expect, it } from "vitest";
+import { liftBackOffs } from "../../../src/features/rate-limit/back-off.ts";
 import type { Handler } from "../../../src/index.ts";
 import { BUILD_MS_MAX, type Build, currentBuild, LATEST_RELEASE, releasedBuild } from "./release.ts";
 import { closing, PATIENCE, startServe, startValkey } from "./resources.ts";
@@ -44,3 +45,32 @@ it("the old serve redelivers a message, and skips the cancelled job", async () =
   expect(await queue.retryJobs({}, { messages: "redeliver" })).toBe(1);
   expect([await queue.result("wanted"), await queue.getState("cancelled")]).toEqual(["yes", "dead"]);
 });
+
+it.each([
+  ["a current worker", true],
+  ["an old worker", false],
+])(
+  "the other release finishes a step that has waited for a rate limit in %s, with its key",
+  async (_, isCurrentFirst) => {
+    const { url: connection } = await startValkey();
+    const [first, second] = isCurrentFirst ? [currentBuild(), old] : [old, currentBuild()];
+    const keys: string[] = [];
+    const start = ({ api }: Build) => {
+      const call = ({ key }: { key: string }) =>
+        keys.push(key) === 1 ? Promise.reject(new api.RateLimitError("1h")) : "sent";
+      const order: Handler = (_job, { step }) => step.version(1).then(() => step.run("call", call));
+      return closing(new api.Worker("orders", order, { connection, logger, attempts: 1, removeOnComplete: false }));
+    };
+    const queue = closing(new (currentBuild().api.Queue)("orders", { connection, logger }));
+    const { id } = await queue.add("order", {});
+    const worker = start(first);
+    await expect.poll(() => keys, PATIENCE).toHaveLength(1);
+    await worker.close();
+    const lease = currentBuild().api.connect(connection);
+    await liftBackOffs(lease.engine, "orders");
+    await lease.release();
+    start(second);
+    expect(await queue.result(id)).toBe("sent");
+    expect(keys).toEqual([`${id}:0:call`, `${id}:0:call`]);
+  },
+);

@@ -18,6 +18,7 @@ export const PHASES = {
   untimed: "Work or waiting",
   child: "Child job",
   permit: "Waiting for a permit",
+  limited: "Waiting for a rate limit",
   backoff: "Backoff",
   message: "Waiting for a message",
   sleep: "Sleeping",
@@ -118,10 +119,14 @@ function attemptsOf(step: Step, { run, end }: Setting): Attempt[] {
 }
 
 function functionSegments(step: Step, setting: Setting): Segment[] {
-  const { state, due, snoozed, failed = 0, failures = [] } = step;
+  const { state, due, snoozed, rateLimit, failed = 0, failures = [] } = step;
   const track = new Track(setting.run, step.from);
   const hasLimiter = (step.limiter ?? step.via) !== undefined;
   let previous: Attempt | undefined;
+  const waitUntil = (to: number) => {
+    if (snoozed !== undefined && (snoozed <= to || to === setting.end)) track.until(Math.min(snoozed, to), "sleep");
+    track.until(to, hasLimiter ? "permit" : "queued");
+  };
   const idleUntil = (to: number, isRecorded: boolean) => {
     if (previous?.backoffMs !== undefined) track.until(Math.min(to, previous.to + previous.backoffMs), "backoff");
     // Only the latest five failures are stored, and an earlier release did not store their backoffs.
@@ -129,8 +134,11 @@ function functionSegments(step: Step, setting: Setting): Segment[] {
     const wasRetried = !hasDropped && track.untilRetry(to);
     const lacksBackoff = previous?.phase === "failed" && previous.backoffMs === undefined && !wasRetried;
     if (hasDropped || lacksBackoff || !isRecorded) return track.until(to, "unknown");
-    if (snoozed !== undefined && (snoozed <= to || to === setting.end)) track.until(Math.min(snoozed, to), "sleep");
-    track.until(to, hasLimiter ? "permit" : "queued");
+    if (rateLimit !== undefined && rateLimit.from < to) {
+      waitUntil(rateLimit.from);
+      track.until(Math.min(rateLimit.to, to), "limited");
+    }
+    waitUntil(to);
   };
   for (const attempt of attemptsOf(step, setting)) {
     const { to, work, untimedFrom, phase } = attempt;
@@ -151,7 +159,8 @@ function functionSegments(step: Step, setting: Setting): Segment[] {
     previous = { ...previous, backoffMs: Math.min(due - previous.to, previous.backoffMs ?? due - previous.to) };
   if (step.isStopped) track.until(setting.end, "operator");
   // Without a due time or a limiter, it was stored when it started. It may be running, or its worker may have crashed.
-  else if (previous?.phase !== "stopped") idleUntil(setting.end, step.limiter !== undefined || due !== undefined);
+  else if (previous?.phase !== "stopped" || (rateLimit?.to ?? 0) > previous.to)
+    idleUntil(setting.end, step.limiter !== undefined || due !== undefined);
   return track.segments;
 }
 

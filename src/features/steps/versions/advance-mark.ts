@@ -8,6 +8,7 @@
 
 import { type Change, entryField, isEntryField, type Journal, parseEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
 
 /** Watches the writes of one run. */
 export class AdvanceMark {
@@ -18,7 +19,9 @@ export class AdvanceMark {
 
   constructor({ entries, fields }: Journal, token: number) {
     this.#token = token;
-    this.#storedSteps = new Set(Array.from(entries.keys(), entryField));
+    this.#storedSteps = new Set(
+      [...entries].flatMap(([name, entry]) => (isOnlyRefused(entry) ? [] : entryField(name))),
+    );
     this.#isVersioned = fields.has(FIELD.startedOn);
   }
 
@@ -32,4 +35,11 @@ export class AdvanceMark {
     });
     return this.#isMarked ? [...changes, [FIELD.advancedBy, String(this.#token)]] : changes;
   }
+}
+
+/**
+ * Whether a step is stored only to show its wait for a rate limit. That run did not suspend, so the step is still new.
+ */
+function isOnlyRefused({ kind, rateLimit, dueAt, failed, undo }: StepEntry): boolean {
+  return kind === "run" && rateLimit !== undefined && (dueAt ?? failed ?? undo) === undefined;
 }

@@ -11,7 +11,7 @@ import { generateProgram } from "./generator.ts";
 const SITUATIONS = [
   ["a failing step", "a failing child", "a failing handler", "expired", "resume all", "retry each", "crash"],
   ["the old worker joins", "the old worker replaces", "completed", "cancelled", "deadline", "failed"],
-  ["refund", "void", "invoice", "notice", "a forced undo"],
+  ["refund", "void", "invoice", "notice", "a forced undo", "a rate limit"],
 ].flat();
 
 async function run(count: number, isSandboxed: boolean): Promise<string[]> {

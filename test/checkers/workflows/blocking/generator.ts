@@ -39,6 +39,8 @@ export interface Program {
   readonly outages: readonly Outage[];
   /** Every provider also loses the first reply for each key. */
   readonly losesFirstReplies: boolean;
+  /** Every provider refuses a step's first call with a rate limit, whose wait a crash or an old worker would lose. */
+  readonly limitsFirstCalls: boolean;
   readonly hasAsyncCodec: boolean;
   readonly hasOrderedLanes: boolean;
   /** A worker dies after this many more commands. */
@@ -78,7 +80,7 @@ export function generateProgram(seed: number, isSandboxed: boolean): Program {
     };
   });
   const inProcess = !isSandboxed;
-  return {
+  const program: Program = {
     seed,
     orders,
     outages,
@@ -90,7 +92,9 @@ export function generateProgram(seed: number, isSandboxed: boolean): Program {
     sandbox: inProcess ? undefined : oneOf("runs", "crashes"),
     action: oneOf("resume all", "retry each"),
     forcesUndos: chance(),
+    limitsFirstCalls: false,
   };
+  return { ...program, limitsFirstCalls: program.crashes.length === 0 && program.oldWorker === undefined && chance() };
 }
 
 /** The programs with one part or feature less. */
@@ -113,6 +117,7 @@ export function smallerPrograms(program: Program): Program[] {
     { losesFirstReplies: false },
     { hasAsyncCodec: false },
     { hasOrderedLanes: false },
+    { limitsFirstCalls: false },
     { crashes: [] },
     { forcesUndos: false },
     { oldWorker: undefined },

@@ -90,6 +90,7 @@ export function violationsOf(program: Program, outcome: Outcome): Violation[] {
   const mismatches = [...outcome.seen].filter((situation) => situation.startsWith("mismatch"));
   return [
     ...outcome.unfinished.map((text) => ({ rule: "everyJobEnds", text })),
+    ...outcome.unrecordedWaits.map((text) => ({ rule: "rateLimitWaitsAreRecorded", text })),
     ...mismatches.map((text) => ({ rule: "unchangedCodeMatches", text })),
     ...broken,
   ];

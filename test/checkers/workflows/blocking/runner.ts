@@ -16,7 +16,9 @@ const TICK = 20;
 /** What the rules judge. */
 export interface Outcome {
   readonly books: Books;
-  /** How each order has ended: `completed`, `forced` by the operator, its `deathReason`, or else what `explain` says. */
+  /**
+   * How each order has ended: `completed`, `forced` by the operator, its `deathReason`, or else what `explain` says.
+   */
   readonly endings: Map<string, string>;
   /** The jobs that are left in either queue. */
   readonly unfinished: string[];
@@ -27,6 +29,8 @@ export interface Outcome {
   actedAt: number | undefined;
   /** The orders that were not dead with their clean-up done, a minute after a forced cancellation and its retry. */
   readonly stillOwed: string[];
+  /** The keys of the steps and undos whose stored times leave out their wait for a rate limit. */
+  readonly unrecordedWaits: string[];
   /** The situations that the program has met. */
   readonly seen: Set<string>;
 }
@@ -61,13 +65,14 @@ class Runner {
   readonly #sandboxes: SandboxedShop | undefined;
   readonly #ids = new Map<string, string>();
   readonly #outcome: Outcome = {
-    books: { now: 0, outages: [], effects: [], keys: {} },
+    books: { now: 0, outages: [], effects: [], keys: {}, refusals: {} },
     endings: new Map(),
     unfinished: [],
     notices: [],
     stopped: [],
     actedAt: undefined,
     stillOwed: [],
+    unrecordedWaits: [],
     seen: new Set(),
   };
   readonly #forced = new Map<string, string>();
@@ -246,7 +251,19 @@ class Runner {
       const job = await this.#orders.getJob(id);
       outcome.endings.set(order, this.#forced.has(order) ? "forced" : (job?.deathReason ?? job?.state ?? "removed"));
     }
+    for (const [key, waitMs] of Object.entries(outcome.books.refusals))
+      if (!(await this.#showsWait(key, waitMs))) outcome.unrecordedWaits.push(key);
     return outcome;
+  }
+
+  /** Only a step that has completed must have waited to the end. */
+  async #showsWait(key: string, waitMs: number): Promise<boolean> {
+    const [, id = "", undo, name] = /^(\w+):(undo:)?\d+:(.*)$/.exec(key) ?? [];
+    const steps = await ([...this.#ids.values()].includes(id) ? this.#orders : this.#parts).getSteps(id);
+    if (steps === "gone") return true;
+    this.#outcome.seen.add("a rate limit");
+    const step = steps.find((each) => each.name === name && each.kind === (undo === undefined ? "run" : "undo"));
+    return step !== undefined && (step.state !== "completed" || step.finishedAt! - step.startedAt >= waitMs);
   }
 
   /** The old release serves only the orders, because called jobs have no fence. */

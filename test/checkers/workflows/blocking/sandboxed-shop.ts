@@ -50,8 +50,10 @@ export class SandboxedShop {
   async #exchange(books: Books): Promise<void> {
     const lock = `${this.#path}.lock`;
     while ((await mkdir(lock).catch(() => false)) === false) await setImmediate();
-    const { effects, keys } = existsSync(this.#path) ? (JSON.parse(readFileSync(this.#path, "utf8")) as Books) : books;
-    writeFileSync(this.#path, JSON.stringify(Object.assign(books, { effects, keys })));
+    const { effects, keys, refusals } = existsSync(this.#path)
+      ? (JSON.parse(readFileSync(this.#path, "utf8")) as Books)
+      : books;
+    writeFileSync(this.#path, JSON.stringify(Object.assign(books, { effects, keys, refusals })));
     await rmdir(lock);
   }
 

@@ -16,7 +16,11 @@ export interface Books {
   readonly effects: { readonly order: string; readonly effect: Effect; readonly key: string; readonly at: number }[];
   /** When each key was first and last sent, whether or not its provider was up. */
   readonly keys: Record<string, { order: string; effect: Effect; firstAt: number; lastAt: number }>;
+  /** The keys of the steps and undos that were refused with a rate limit, and the ms that each had to wait. */
+  readonly refusals: Record<string, number>;
 }
+
+const RATE_LIMIT_MS = 5000;
 
 /** Changes the books. It throws once its process has crashed, so that leftover code has no effects. */
 export type WithBooks = (change: (books: Books) => void) => void;
@@ -54,6 +58,12 @@ function callProvider(books: Books, program: Program, call: { order: string; eff
     effects.push({ ...call, at: now });
   if (outage !== undefined) throw new Error(`The ${outage.service} service is down`);
   if (isFirst && program.losesFirstReplies) throw new Error("ECONNRESET");
+}
+
+function refuseOnce(api: typeof Api, { refusals }: Books, key: string): void {
+  if (key in refusals) return;
+  refusals[key] = RATE_LIMIT_MS;
+  throw new api.RateLimitError(RATE_LIMIT_MS);
 }
 
 /** `isOld` gives the release of the shop that was written against 0.7.0. */
@@ -94,6 +104,8 @@ export function shopHandlers({ api, program, withBooks, limiter, isOld = false }
     (effect: Effect, { id, hasBadAddress }: Order) =>
     ({ key }: { readonly key: string }): void => {
       if (effect === "ship" && hasBadAddress) throw new api.UnrecoverableError("No such address");
+      // The key of a plain job is its ID.
+      if (program.limitsFirstCalls && key.includes(":")) withBooks((books) => refuseOnce(api, books, key));
       try {
         withBooks((books) => callProvider(books, program, { order: id, effect, key }));
       } catch (error) {

@@ -2,7 +2,13 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
-import { type Handler, type StepInfo, UnrecoverableError, type WorkerOptions } from "../../../../src/index.ts";
+import {
+  type Handler,
+  RateLimitError,
+  type StepInfo,
+  UnrecoverableError,
+  type WorkerOptions,
+} from "../../../../src/index.ts";
 import { writeModule } from "../../../servers/integration/sandbox/sandboxed.ts";
 import { until } from "../../../support/until.ts";
 import { setupStore } from "../store.ts";
@@ -50,6 +56,21 @@ it("steps shows results, failures and waits, with control characters escaped", a
     steps: [{ result: { paid: 30 } }, { state: "failed" }, { for: ["yes", "no"], dueAt: LATER.getTime() }],
   });
   expect(await runJson(["steps", "mail", "other"])).toMatchObject({ code: 1, json: { state: "absent" } });
+});
+
+it("steps shows a wait for a rate limit, while it lasts and afterwards", async () => {
+  const model = vi.fn(() => "answer").mockRejectedValueOnce(new RateLimitError("1h"));
+  const { run, queue, id } = await workflow("go", (_, { step }) =>
+    step.wait("go").then(() => step.run("model", model)),
+  );
+  await queue.send(id, "go");
+  await until(async () => model.mock.calls.length === 1 && (await queue.getState(id)) === "pending");
+  expect((await run(["steps", "mail", id])).out).toMatch(
+    /model +run +waiting +\w+ {2}for a rate limit {2}retries at 2/,
+  );
+  await run(["resume", "mail", "--lift-rate-limit"]);
+  await queue.result(id);
+  expect((await run(["steps", "mail", id])).out).toMatch(/completed +\w+ {2}waited for a rate limit {2}"answer"\n/);
 });
 
 it("steps shows the size of a result that needs a codec", async () => {

@@ -1,7 +1,8 @@
 /** What the run view says that a step's time was spent on. Each test runs a real workflow on virtual time. */
 
 import { expect, it } from "vitest";
-import { DelayedError, UnrecoverableError } from "../../../../src/index.ts";
+import { liftBackOffs } from "../../../../src/features/rate-limit/back-off.ts";
+import { DelayedError, RateLimitError, UnrecoverableError } from "../../../../src/index.ts";
 import { answerOf } from "../../../../ui/dashboard/run/line.ts";
 import { isBusy, lanesOf, lengthOf } from "../../../../ui/dashboard/run/segments.ts";
 import { failing, untilAborted } from "../../features/steps/step-world.ts";
@@ -71,6 +72,47 @@ it("draws the suspension of a refused step as a wait for its permit", async () =
   expect((await view(id)).times("call")).toEqual(["permit 20000"]);
   await clock.advance(70_000);
   expect((await view(id)).times("call")).toEqual([expect.stringMatching(/^permit 40\d{3}$/), "work 40000"]);
+});
+
+/** A step whose function throws these errors in turn, and then works for 400 ms. */
+function refusedStep(errors: Error[], options: { undo?: () => void } = {}) {
+  return runWorld(({ work }) => async (_, { step }) => {
+    await step.run("load", () => work(100));
+    const call = () => (errors.length > 0 ? Promise.reject(errors.shift()!) : work(400));
+    await step.run("model", call, { attempts: 3, backoff: 2000, ...options });
+  });
+}
+
+it.each<[string, Error[], string[]]>([
+  ["the queue's rate limit", [new RateLimitError(7000)], ["limited 7000"]],
+  ["a lane's rate limit", [new RateLimitError(7000, { scope: "lane" })], ["limited 7000"]],
+  ["several rate limits in a row", [new RateLimitError(3000), new RateLimitError(4000)], ["limited 7000"]],
+  [
+    "a rate limit after a failure",
+    [new Error("503"), new RateLimitError(7000)],
+    ["failed 0", "backoff 2000", "limited 7000"],
+  ],
+  [
+    "a rate limit before a failure",
+    [new RateLimitError(7000), new Error("503")],
+    ["limited 7000", "failed 0", "backoff 2000"],
+  ],
+  ["a rate limit after a delay", [new DelayedError(3000), new RateLimitError(7000)], ["sleep 3000", "limited 7000"]],
+  ["a rate limit before a delay", [new RateLimitError(7000), new DelayedError(3000)], ["limited 7000", "sleep 3000"]],
+])("shows the wait for %s", async (_, errors, waits) => {
+  const { after, view } = refusedStep(errors);
+  const { times, root } = await view(await after(20_000));
+  expect(times("model")).toEqual([...waits, "work 400"]);
+  expect(root.segments.map(({ phase }) => phase)).not.toContain("unknown");
+});
+
+it.each([{}, { undo() {} }])("shows a rate limit while it lasts, and only until it is lifted (%o)", async (options) => {
+  const { after, view, connection, clock } = refusedStep([new RateLimitError("1h")], options);
+  const id = await after(5100);
+  expect((await view(id)).times("model")).toEqual(["limited 5000"]);
+  await liftBackOffs(connection, "q");
+  await clock.advance("1m");
+  expect((await view(id)).times("model")).toEqual(["limited 5000", "work 400"]);
 });
 
 it("separates failed attempts, backoffs and a requested delay from the successful attempt", async () => {
