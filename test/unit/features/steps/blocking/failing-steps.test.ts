@@ -361,3 +361,17 @@ it("of two steps that block a job, it shows the one that needs an operator", asy
   );
   expect((await read(await place())).blocked).toMatchObject({ expected: "label", stopped: "unstorable" });
 });
+
+it.each([
+  [1, "failed once, and could not be retried within 22 hours, so its automatic retries have stopped"],
+  [2, "failed 2 times before its automatic retries stopped"],
+])("after a day's pause, a block says how often the step had failed: %i", async (failures, text) => {
+  const t = blockingWorld(chargeAndShip);
+  const { id } = await t.queue.add("order", {});
+  await t.clock.advance(failures === 1 ? 0 : "1m");
+  await t.queue.pause();
+  await t.skip(24);
+  await t.after(t.queue.resume());
+  expect(t.triesOf("ship")).toBe(failures);
+  expect((await t.queue.explain(id)).text).toContain(`Step "ship" ${text}: Error: ship is down`);
+});

@@ -97,6 +97,7 @@ describe("the cause of a block", () => {
       error: expect.stringMatching(/^Error: no bank/),
       expected: "charge",
       stopped: "expired",
+      failed: 1,
     });
   });
 
@@ -110,7 +111,7 @@ describe("the cause of a block", () => {
 
   it.each([
     [undefined, "keeps failing"],
-    ["expired", "kept failing until its automatic retries stopped"],
+    ["expired", "has failed, and its automatic retries have stopped"],
     ["crashed", "has crashed repeatedly, so its automatic retries have stopped"],
     ["unstorable", "has done its work, but its result cannot be stored"],
   ] as const)("with tries stopped as %s reads: %s", (stopped, text) => {
