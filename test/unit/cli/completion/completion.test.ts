@@ -40,6 +40,7 @@ describe("completion bash", () => {
       "--all",
       "--flow",
       "--from-step",
+      "--completed",
       "--dry-run",
       "--clean-up",
       "--skip-failed-children",

@@ -146,6 +146,36 @@ it("retry --from-step reruns that step", async () => {
   expect(await queue.result(id)).toBe(2);
 });
 
+it("retry reruns a completed job only with --completed, from a step or from the start", async () => {
+  const [load, answer] = [vi.fn(), vi.fn()];
+  const { run, runJson, queue, id } = await workflow("go", async (_, { step }) => {
+    await step.wait("go");
+    await step.run("load", load);
+    await step.run("answer", answer);
+  });
+  const retry = (...flags: string[]) => run(["retry", "mail", id, ...flags]);
+  expect(await retry("--completed")).toMatchObject({ code: 1, out: expect.stringMatching(/^not_completed/) });
+  await queue.send(id, "go");
+  await queue.result(id);
+  const fromAnswer = ["--from-step", "answer"];
+  for (const flags of [[], fromAnswer, [...fromAnswer, "--dry-run"]]) {
+    expect(await retry(...flags)).toMatchObject({ code: 1, err: expect.stringContaining("use --completed") });
+  }
+  expect((await runJson(["retry", "mail", id])).json).toEqual({ queue: "mail", id, outcome: "not_dead" });
+  for (const flag of ["--flow", "--clean-up"]) expect((await retry("--completed", flag)).code).toBe(2);
+  expect((await run(["retry", "mail", "--all", "--completed"])).code).toBe(2);
+  expect((await retry("--completed", ...fromAnswer, "--dry-run")).out).toMatch(/would run again.*\n {2}answer\n$/);
+  expect(await retry("--completed", ...fromAnswer)).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/answer\nok/),
+  });
+  await queue.result(id);
+  expect({ load: load.mock.calls.length, answer: answer.mock.calls.length }).toEqual({ load: 1, answer: 2 });
+  expect((await retry("--completed", "--messages", "redeliver")).code).toBe(0);
+  await queue.result(id);
+  expect({ load: load.mock.calls.length, answer: answer.mock.calls.length }).toEqual({ load: 2, answer: 3 });
+});
+
 it("a refused retry --from-step names the step that is in the way, and announces no rerun", async () => {
   const fail = (message: string) => () => Promise.reject(new UnrecoverableError(message));
   const { run, queue, id } = await workflow("ship", async (_, { step }) => {

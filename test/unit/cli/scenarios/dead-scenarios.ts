@@ -24,6 +24,20 @@ export const DEAD: Scenario[] = [
     },
   },
   {
+    name: "a completed job runs again only with --completed",
+    covers: ["use --completed", "has not completed, so"],
+    async run({ ledger, start, add, cli }) {
+      const id = await add(MAIL);
+      await cli("retry", id, "--completed");
+      start({}, { removeOnComplete: false });
+      await cli("result", id);
+      await cli("retry", id);
+      expect(ledger).toEqual(["mail"]);
+      await cli("retry", id, "--completed");
+      expect(ledger).toEqual(["mail", "mail"]);
+    },
+  },
+  {
     name: "an old alert does not run a dead job that was cancelled since",
     covers: [],
     async run({ ledger, down, start, add, cli, status, follow }) {
