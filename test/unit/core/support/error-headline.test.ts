@@ -32,7 +32,14 @@ it.each([
 
 it("is bounded, and names the first issues of a list that was cut short", () => {
   const line = errorLine(errorText(z.array(z.string()).safeParse(Array.from({ length: 500 })).error));
-  expect([line.slice(0, 26), line.length]).toEqual(["ZodError: 0: Invalid input", 500]);
+  expect([line.slice(0, 26), line.length]).toEqual(["ZodError: 0: Invalid input", 493]);
+});
+
+it.each([
+  ["between two words", "abcdef ".repeat(100), "abcdef ".repeat(71).trimEnd()],
+  ["within a word that is too long to leave out", `a ${"b".repeat(600)}`, `a ${"b".repeat(498)}`],
+])("shortens a long line %s", (_, text, line) => {
+  expect(errorLine(text)).toBe(line);
 });
 
 it("is in the log, the job list and the explanation", async () => {

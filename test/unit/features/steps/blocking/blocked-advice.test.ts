@@ -84,3 +84,27 @@ it.each(["reserve", "mail", "charge", "ship"])(
     expect(named).toEqual(done);
   },
 );
+
+it("explain gives the whole message of a job that a deploy has blocked", async () => {
+  const { queue, job } = await blockedSubscription();
+  const { blocked } = (await queue.getJob(job.id))!;
+  expect((await queue.explain(job.id)).text).toContain(blocked!.message);
+});
+
+it("a replay's long error is shortened between two words", async () => {
+  let isBroken = false;
+  const { queue, world, started } = stepWorld(
+    async (_, { step }) => {
+      await step.version(1);
+      if (isBroken) throw new Error("unavailable ".repeat(100));
+      await step.wait("go");
+    },
+    { worker: { attempts: 1 } },
+  );
+  const { id } = await started();
+  isBroken = true;
+  await queue.send(id, "go");
+  await world.drain();
+  expect((await queue.getJob(id))?.blocked?.message).toContain(" unavailable…");
+  expect((await queue.explain(id)).text).toMatch(/ unavailable\.(?: |$)/);
+});
