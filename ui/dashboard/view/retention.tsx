@@ -15,13 +15,18 @@ function limitsOf(retention: Status["retention"]) {
   return typeof retention === "object" ? retention : { count: undefined, age: undefined };
 }
 
-export function retentionText(retention: Status["retention"] = true): string {
+function retentionText(retention: Status["retention"] = true): string {
   if (retention === true) return "None";
   const { count, age } = limitsOf(retention);
   return (
     (count === undefined ? "All" : `The latest ${number(count)}`) +
     (age ? ` for ${typeof age === "number" ? duration(age) : age}` : "")
   );
+}
+
+/** The queue's own setting is only a fallback, and the dashboard cannot see the options that precede it. */
+export function keptText(retention: Status["retention"]): string {
+  return retention === undefined ? "As the definition, job or worker sets" : `${retentionText(retention)} by default`;
 }
 
 export function RetentionForm({ status }: { status: Status }) {
@@ -76,21 +81,22 @@ export function RetentionHint({ queue }: { queue: string }) {
       title="It may have completed without being kept"
       tools={<Action opens={<RetentionForm status={status} />}>Keep completed jobs</Action>}
     >
-      Of its completed jobs, this queue keeps {retentionText(status.retention).toLowerCase()} by default. <KeepAdvice />
+      This queue keeps only some of its completed jobs. <KeepAdvice />
     </Notice>
   );
 }
 
-/** Shown only for a queue that keeps no completed jobs. */
+/** Shown only for a queue that has no completed jobs, and no setting of its own that keeps them. */
 export function NotKeptNotice({ status }: { status: Status | undefined }) {
   if (status === undefined || !keepsNone(status)) return null;
   return (
     <Notice
       tone="active"
-      title="Completed jobs are not kept"
+      title="No completed jobs are stored"
       tools={<Action opens={<RetentionForm status={status} />}>Keep completed jobs</Action>}
     >
-      By default, a job is deleted with its steps and logs when it completes. <KeepAdvice />
+      Unless its definition or options keep it, a job is deleted with its steps and logs when it completes.{" "}
+      <KeepAdvice />
     </Notice>
   );
 }

@@ -185,7 +185,7 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       await eventually(() => count("pending")).toBe(1);
       await press("Remove");
       await submit("Remove job");
-      for (const text of ["This job is not stored", "Completed jobs are not kept"]) await see(text);
+      for (const text of ["This job is not stored", "No completed jobs are stored"]) await see(text);
       await open("job", { id });
       await see(`root ${HOSTILE}`);
       await press("Edit and retry");
@@ -271,6 +271,7 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       const { open, see, press, submit, queue, connection, count } = await setup();
       await queue.add("a", {}, { lane: HOSTILE });
       await open("lanes");
+      await see("As the definition, job or worker sets");
       await press("Edit");
       await submit("Save", { concurrency: "3", weight: "2", max: "5", duration: "90s" });
       await see("5 per 90s");
@@ -352,6 +353,7 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       await press("Retention");
       await page.getByLabel("Number of jobs to keep").fill("1");
       await submit("Save and delete 1 job");
+      await see("The latest 1 by default");
       expect(await queue.retention()).toMatchObject({ removeOnComplete: 1 });
     });
 
