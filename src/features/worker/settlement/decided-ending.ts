@@ -22,18 +22,22 @@ export interface DecidesEnding {
 export function decidedEnding(attempt: Attempt, ending: Ending, stopReason: EchoMQError | undefined): Ending {
   const { run, workflow, permit } = attempt;
   if (workflow?.death !== undefined) return ending;
+  // The job waits for its children, even if the handler has swallowed or replaced that error, or has timed out since.
+  if (awaitsChildren(attempt) && (stopReason === undefined || stopReason.code === "job_timeout"))
+    return "error" in ending && ending.error instanceof ParkedError ? ending : { error: new ParkedError() };
   if (stopReason?.code === "job_timeout" && run.hasWaitedForServer)
     return { error: new EchoMQError("timeout", "The run timed out waiting for the server", { cause: stopReason }) };
   if (stopReason !== undefined && ("error" in ending || !mayComplete(attempt, stopReason)))
     return { error: stopReason };
   if ("error" in ending && controlOfThrown(ending.error) !== undefined) return ending;
-  // The handler has swallowed or replaced an error that makes its job wait anyway.
-  if (awaitsChildren(attempt)) return { error: new ParkedError() };
+  // The handler has swallowed or replaced a limiter's refusal, which makes its job wait anyway.
   const refusal = workflow?.usesSteps === true ? undefined : permit?.refusal;
   return refusal === undefined ? ending : { error: limiterDelay(refusal.ms, refusal.permit) };
 }
 
 /** Whether a handler that returns after this abort has done its job. After `stopGrace`, it is too late. */
 function mayComplete({ phase, run }: Attempt, { code }: EchoMQError): boolean {
-  return phase === "running" && (code === "cancelled" || (code === "lease_lost" && run.context?.isWatched !== true));
+  // One that has swallowed the error of `children.run` has skipped the rest of its work.
+  if (phase !== "running" || run.suspend !== undefined) return false;
+  return code === "cancelled" || (code === "lease_lost" && run.context?.isWatched !== true);
 }

@@ -1,7 +1,12 @@
 /** When several things happen to one attempt, its settlement and its middleware follow the one that matters most. */
 
 import { expect, it } from "vitest";
-import { limiterDelay, ParkedError, snooze } from "../../../../../src/features/retry/control-error.ts";
+import {
+  limiterDelay,
+  ParkedError,
+  snooze,
+  UnrecoverableError,
+} from "../../../../../src/features/retry/control-error.ts";
 import { Attempt } from "../../../../../src/features/worker/attempt/attempt.ts";
 import { LeasedAttempts, startUntracked } from "../../../../../src/features/worker/attempt/leased-attempts.ts";
 import { permitOf } from "../../../../../src/features/worker/attempt/permit-state.ts";
@@ -16,6 +21,8 @@ const SNOOZED = { error: snooze(9) };
 const CANCELLED = new EchoMQError("cancelled", "Cancelled");
 const TIMEOUT = new EchoMQError("job_timeout", "Too slow");
 const CLOSING = new EchoMQError("closing", "Closing");
+const LOST = new EchoMQError("lease_lost", "Lost");
+const PARKED = { error: expect.any(ParkedError) };
 const PERMIT = { limiter: "api", line: "api:", level: 0, cost: 1, unusedOffer: undefined };
 const REFUSED = { error: limiterDelay(5, PERMIT) };
 
@@ -23,7 +30,7 @@ const EVENTS = {
   timeout: ({ run }) => run.stop(TIMEOUT),
   cancel: ({ run }) => run.stop(CANCELLED),
   shutdown: ({ run }) => run.stop(CLOSING),
-  loss: ({ lease, run }) => lease.lose() && run.stop(new EchoMQError("lease_lost", "Lost")),
+  loss: ({ lease, run }) => lease.lose() && run.stop(LOST),
   children: ({ run }) => run.setSuspend(async () => {}),
   refusal: (attempt) => permitOf(attempt).noteRefusal("api", { ms: 5, permit: PERMIT }),
   message: (attempt) => workflowOf(attempt).noteMessage(),
@@ -44,7 +51,7 @@ function after(events: Events): Attempt {
 
 /** Each row has the events, the settlement's reason, the handler's ending, and what middleware and spans see of it. */
 it.each<[Events, string, Ending, Ending]>([
-  [["children"], "awaiting_children", RETURNED, { error: expect.any(ParkedError) }],
+  [["children"], "awaiting_children", RETURNED, PARKED],
   [["loss"], "completed", RETURNED, RETURNED],
   [["cancel"], "completed", RETURNED, RETURNED],
   [["cancel"], "cancelled", THREW, { error: CANCELLED }],
@@ -61,10 +68,11 @@ it.each<[Events, string, Ending, Ending]>([
   // `decidedEnding` does not read a workflow's cancellation. It leaves that to the step engine.
   [["workflowCancel"], "cancelled", RETURNED, RETURNED],
   [["workflowCancel"], "failed", THREW, THREW],
-  // In these, middleware and spans see a different outcome from the one that the job gets.
-  [["children", "timeout"], "awaiting_children", THREW, { error: TIMEOUT }],
-  [["children", "cancel"], "cancelled", RETURNED, RETURNED],
-  [["children", "loss"], "lease_lost", RETURNED, RETURNED],
+  [["children", "timeout"], "awaiting_children", THREW, PARKED],
+  [["children"], "awaiting_children", { error: new UnrecoverableError() }, PARKED],
+  [["children", "cancel"], "cancelled", RETURNED, { error: CANCELLED }],
+  [["children", "loss"], "lease_lost", RETURNED, { error: LOST }],
+  // Middleware and spans see the error that the workflow dies of, although another worker must store its death.
   [["death", "loss"], "lease_lost", THREW, THREW],
 ])("after %j, an attempt ends as %s (%#)", (events, reason, ending, seen) => {
   const attempt = after(events);
