@@ -296,7 +296,7 @@ class Runner {
     this.#world.worker("ticks", () => {});
     for (const queue of ["orders", "parts"] as const) {
       const module = sandboxes.write(queue, this.#program, folder);
-      const options = { sandbox: "thread", concurrency: 1, logger: SILENT } as const;
+      const options = { sandbox: "thread", concurrency: 1, logger: SILENT, queues: [definitions.parts] } as const;
       const worker = this.#world.worker(definitions[queue], module as never, options);
       this.#listen(worker);
       // A thread loads in real time, and the world would let hours pass meanwhile.
