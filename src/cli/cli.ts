@@ -10,6 +10,7 @@ import { CliError } from "./cli-error.ts";
 import type { CommandContext } from "./command-context.ts";
 import { type OpenEngine, openServer } from "./connection/open-server.ts";
 import { writeJson } from "./connection/server-command.ts";
+import { urlReminder } from "./connection/url-reminder.ts";
 import { EXIT } from "./exit-codes.ts";
 import { type Host, paint, processHost } from "./host.ts";
 import { createProgram } from "./program.ts";
@@ -29,12 +30,13 @@ export function runProcess(): Promise<number> {
 /** Runs one command line and returns its exit code. Never rejects. */
 export async function runCli(
   args: readonly string[],
-  host: Host,
+  givenHost: Host,
   openEngine: OpenEngine = openServer,
 ): Promise<number> {
   const isJson = wantsJson(args);
   let exitCode: number = EXIT.ok;
   let hasUserCode = false;
+  const { host, watch } = urlReminder(givenHost);
   const context: CommandContext = {
     host,
     openEngine,
@@ -46,7 +48,9 @@ export async function runCli(
     },
   };
   try {
-    await createProgram(context, { isJson }).parseAsync([...args], { from: "user" });
+    await createProgram(context, { isJson })
+      .hook("preAction", watch)
+      .parseAsync([...args], { from: "user" });
   } catch (error) {
     exitCode = reportFailure(error, host, isJson);
   }

@@ -54,6 +54,7 @@ describe.skipIf(whyNoChromium())(withReason("the overview", whyNoChromium()), ()
     expect(await page.locator(".problem code:visible").count()).toBe(0);
     await page.locator("summary", { hasText: "An error blocks 1 workflow." }).click();
     await see(`echomq explain orders ${id}`);
+    await see("If this dashboard shows another one, add --url");
     await expectAccessible(page, SCREENS);
     for (const [name, target] of [
       ["billing: No workers", "#/workers?queue=billing"],
