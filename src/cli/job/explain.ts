@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { parentWords, wordsOf } from "../../features/admin/explain-text.ts";
+import { readPausedChildren } from "../../features/admin/pauses.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { PLACEHOLDER_ID } from "../../protocol/shared-values.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -36,11 +37,21 @@ export function explainCommand(context: CommandContext): Command {
     .action(async (queue: string, id: string, options: ServerOptions) => {
       assertIdOrJobId(id);
       const { host } = context;
-      const explanation = await withQueue({ context, spec: EXPLAIN, options, queue }, (core) => core.explain(id));
+      const [explanation, paused] = await withQueue(
+        { context, spec: EXPLAIN, options, queue },
+        async (core, engine) => {
+          const found = await core.explain(id);
+          return [found, await readPausedChildren(engine, { id: found.id, queueName: queue }, found.reasons)] as const;
+        },
+      );
       if (options.json === true) {
         writeJson(host, { queue, ...explanation });
       } else {
-        const sentences = [...explanation.reasons.map(wordsOf), ...parentWords(explanation.parents.slice(0, 1))];
+        const sentences = [
+          ...explanation.reasons.map(wordsOf),
+          ...paused.map(({ text }) => text),
+          ...parentWords(explanation.parents.slice(0, 1)),
+        ];
         const lines = sentences.map((text) => `  ${printable(text)}`);
         host.out.write(
           `${paint(host.out, "strong", headOf(id, explanation.id))}  ${explanation.state}\n${lines.join("\n")}\n`,
