@@ -1,6 +1,7 @@
 /** `echomq complete-step` and `complete-undo`: record that an operator has done the work that blocks a workflow. */
 
 import type { Command } from "commander";
+import { jobPauseWarnings } from "../../features/queue/change-warnings.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } from "../input/definition-module.ts";
@@ -29,6 +30,7 @@ const UNDO: ServerCommandSpec = {
 };
 
 const meanings = { ok: { isGood: true, text: "goes on without calling that function again" } };
+const warnings = { on: "ok", read: jobPauseWarnings } as const;
 
 type Target = [queue: string, id: string, step: string];
 
@@ -43,7 +45,7 @@ export function completeStepCommand(context: CommandContext): Command {
         const source = queueIn(await loadDefinitions(options, context), queue);
         await reportOutcome<"ok">(
           { context, spec: STEP, options, queue, source },
-          { id, change: (core) => core.completeStep(id, step, result).then(() => "ok"), meanings },
+          { id, change: (core) => core.completeStep(id, step, result).then(() => "ok"), meanings, warnings },
         );
       },
     );
@@ -54,7 +56,7 @@ export function completeUndoCommand(context: CommandContext): Command {
   return commandOf(UNDO).action((...[queue, id, step, options]: [...Target, ServerOptions]) =>
     reportOutcome<"ok">(
       { context, spec: UNDO, options, queue },
-      { id, change: (core) => core.completeUndo(id, step).then(() => "ok"), meanings },
+      { id, change: (core) => core.completeUndo(id, step).then(() => "ok"), meanings, warnings },
     ),
   );
 }

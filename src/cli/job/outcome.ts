@@ -8,6 +8,7 @@ import type { QueueCore } from "../../features/queue/queue.ts";
 import { type QueueCall, withQueue, writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
+import { printWarning } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
 
 /** How to report an outcome. */
@@ -36,6 +37,11 @@ export interface OutcomeRequest<Outcome extends string> {
   readonly id: string;
   readonly change: (queue: QueueCore, engine: Engine) => Promise<Outcome>;
   readonly meanings: Readonly<Record<Outcome, OutcomeMeaning>>;
+  /** Warnings that are read before the change, and printed if it has the outcome `on`. */
+  readonly warnings?: {
+    readonly on: NoInfer<Outcome>;
+    readonly read: (queue: QueueCore, id: string) => Promise<string[]>;
+  };
 }
 
 /** Runs the operation, prints the outcome and sets the exit code. A malformed ID throws before any call. */
@@ -44,12 +50,16 @@ export async function reportOutcome<Outcome extends string>(
   request: OutcomeRequest<Outcome>,
 ): Promise<void> {
   const { context, options, queue } = call;
-  const { id, change, meanings } = request;
+  const { id, change, meanings, warnings } = request;
   assertIdOrJobId(id);
-  const outcome = await withQueue(call, change);
+  const [found = [], outcome] = await withQueue(
+    call,
+    async (core, engine) => [await warnings?.read(core, id), await change(core, engine)] as const,
+  );
   const { isGood, text } = meanings[outcome];
   const { out } = context.host;
   if (options.json === true) writeJson(context.host, { queue, id, outcome });
   else out.write(`${paint(out, isGood ? "good" : "bad", outcome)}  ${printable(id)} ${text}\n`);
+  if (outcome === warnings?.on) printWarning(context.host, ...found);
   context.setExitCode(isGood ? EXIT.ok : EXIT.failed);
 }

@@ -1,6 +1,7 @@
 /** `echomq promote`: makes a scheduled job ready to run now. */
 
 import type { Command } from "commander";
+import { promoteWarnings } from "../../features/queue/change-warnings.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { GONE, reportOutcome } from "./outcome.ts";
@@ -27,6 +28,7 @@ export function promoteCommand(context: CommandContext): Command {
           id,
           // This is the same for a blocked job, but warns if its tries had stopped.
           change: async (core) => ((await core.promoteJobs({ id, blocked: true })) > 0 ? "ok" : await core.promote(id)),
+          warnings: { on: "ok", read: promoteWarnings },
           meanings: {
             ok: { isGood: true, text: "is now pending" },
             gone: GONE,

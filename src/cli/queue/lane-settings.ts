@@ -3,6 +3,7 @@
 import { Argument, type Command, InvalidArgumentError } from "commander";
 import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX } from "../../core/support/defaults.ts";
 import type { Lane } from "../../features/lane/lane.ts";
+import { nameLaneWarnings } from "../../features/queue/change-warnings.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import { warnOfUnusedLane } from "../connection/mistyped-names.ts";
@@ -82,6 +83,7 @@ export function orderCommand(context: CommandContext): Command {
         const after = await target.status();
         if (!before.isOrdered && before.own.limit && before.limit !== after.limit)
           printWarning(context.host, `this removed the lane's concurrency limit of ${before.limit}`);
+        if (mode === "on") printWarning(context.host, ...(await nameLaneWarnings(core, lane)));
         return after;
       });
       const unordered = `not ordered; ${limit === undefined ? "no concurrency limit" : `limit ${limit}`}`;
@@ -111,6 +113,10 @@ function numberCommand(context: CommandContext, spec: ServerCommandSpec, setting
         const target = core.lane(lane);
         await warnOfUnusedLane(context.host, target);
         await (exempt !== undefined && given === UNLIMITED ? exempt(target) : set(target, value));
+        if (value !== null) return printWarning(context.host, ...(await nameLaneWarnings(core, lane)));
+        const limit = exempt && (await target.status().catch(() => undefined))?.limit;
+        if (limit !== undefined)
+          printWarning(context.host, `the lane still has a limit of ${limit}, from the queue's lane defaults`);
       });
       if (options.json === true) writeJson(context.host, { queue, lane, [spec.name]: value });
       else context.host.out.write(value === null ? `no ${spec.name}\n` : `${spec.name} ${value}\n`);

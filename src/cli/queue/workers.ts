@@ -5,6 +5,7 @@
 import { type Command, Option } from "commander";
 import { assertWorkerId } from "../../features/admin/control-arguments.ts";
 import type { WorkerInfo } from "../../features/admin/worker-registry.ts";
+import { queuePauseWarnings } from "../../features/queue/change-warnings.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,
@@ -70,6 +71,7 @@ async function setWorkerPaused(context: CommandContext, pause: Pause, options: S
     {
       id: worker,
       change: async ({ jobs }) => await jobs.pauseWorker(queue, worker, isPaused),
+      ...(!isPaused && { warnings: { on: "ok", read: queuePauseWarnings } }),
       meanings: {
         ok: { isGood: true, text: isPaused ? "is paused" : "was resumed" },
         unchanged: { isGood: true, text: isPaused ? "was already paused" : "was not paused" },

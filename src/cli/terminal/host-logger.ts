@@ -26,9 +26,9 @@ export function consequenceLogger(host: Host): Logger {
   return { ...SILENT_LOGGER, warn };
 }
 
-/** Prints a warning to stderr, where it disturbs neither a pipe nor `--json`. */
-export function printWarning({ error }: Host, text: string): void {
-  error.write(`warning: ${printable(text)}\n`);
+/** Prints warnings to stderr, where they disturb neither a pipe nor `--json`. */
+export function printWarning({ error }: Host, ...texts: readonly string[]): void {
+  for (const text of texts) error.write(`warning: ${printable(text)}\n`);
 }
 
 /** Logs one line per message to stderr, omitting `debug`. */

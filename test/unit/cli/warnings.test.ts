@@ -70,7 +70,7 @@ describe("a mistyped name", () => {
     await queue.add("welcome", {}, { lane: "acme" });
     await new Lanes(engine).claim("mail", 30_000);
     expect(await queue.lane("acme").status()).toMatchObject({ depth: 0, active: 1 });
-    expect(await warningsOf("pause mail --lane acme")).toBe("");
+    expect(await warningsOf("pause mail --lane acme")).toMatch(/^warning: still active: 1 job\..*\n$/);
   });
 
   it("of a stream is noticed", async () => {
