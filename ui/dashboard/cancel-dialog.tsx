@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
 import { Scope } from "./bulk-dialog.tsx";
-import { Action, closeDialog, Modal, report } from "./dialog.tsx";
+import { Action, closeDialog, Modal, report, withWarnings } from "./dialog.tsx";
 import { plural } from "./format.ts";
 
 export function CancelAction({ everything, ...input }: Input<"cancelJobs"> & { everything: string }) {
@@ -27,9 +27,9 @@ export function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
   const total = (target?.count ?? 0) + marked;
   async function run() {
     setStatus("busy");
-    const { count } = await perform("cancelJobs", { ...filter, ids, until: target?.until });
+    const reply = await perform("cancelJobs", { ...filter, ids, until: target?.until });
     closeDialog();
-    report(`Cancelled ${plural(count + marked, "job")}.`);
+    report(withWarnings(`Cancelled ${plural(reply.count + marked, "job")}.`, reply));
   }
   const label = `Cancel ${plural(total, "job")}`;
   return (

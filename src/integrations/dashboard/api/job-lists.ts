@@ -9,6 +9,7 @@ import { CLEANED_STATES } from "../../../features/command/operator-commands.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
 import { Consequences } from "../../../features/job/consequences.ts";
+import { cancelWarnings } from "../../../features/queue/change-warnings.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../../../features/queue/queue-context.ts";
 import type { RetrySkip, RetrySkipReason } from "../../../features/recovery/retry/retry-skips.ts";
@@ -35,6 +36,7 @@ import {
   type Services,
   TEXT,
   WHOLE,
+  warned,
 } from "./endpoint.ts";
 
 const PAGE_JOBS = 50;
@@ -230,7 +232,7 @@ export const cancelJobs = queueEndpoint(
     const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
     for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)])
       cancelled += (await cancelMatches(contextOf(queue), each, options, isMatch)).cancelled;
-    return { count: cancelled };
+    return { count: cancelled, ...warned(await cancelWarnings(queue, filter.lane)) };
   },
 );
 

@@ -1,8 +1,9 @@
 /** Registered workers. */
 
 import * as v from "valibot";
+import { queuePauseWarnings } from "../../../features/queue/change-warnings.ts";
 import { WORKERS_MAX } from "../../../protocol/shared-values.ts";
-import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, TEXT } from "./endpoint.ts";
+import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, TEXT, warned } from "./endpoint.ts";
 import { samplesOf } from "./overview.ts";
 
 /** The workers of one queue or of all queues, in a stable order. */
@@ -17,5 +18,8 @@ export const workers = endpoint({ queue: OPTIONAL_TEXT }, async (services, { que
 /** Pauses or resumes one worker. */
 export const changeWorker = queueEndpoint(
   { id: TEXT, change: v.picklist(["pause", "resume"]) },
-  async (queue, { id, change }) => assertApplied(await queue[`${change}Worker`](id)),
+  async (queue, { id, change }) => {
+    assertApplied(await queue[`${change}Worker`](id));
+    return warned(change === "resume" ? await queuePauseWarnings(queue) : []);
+  },
 );

@@ -482,6 +482,25 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       for (const text of ["Expected review", `Called ${HOSTILE}`, "Not called by this code"]) await see(text);
     });
 
+    it("names the pause that holds a called job, and warns when an action does not hold work", async () => {
+      const { page, open, see, press, submit, queue, connection, own } = await setup();
+      await own(new Queue("refunds", { connection })).lane(HOSTILE).pause();
+      const refund = { queueName: "refunds", name: "pay", opts: { lane: HOSTILE } };
+      own(new Worker(NAME, (_, { step }) => step.call("refund", refund), { connection }));
+      const { id } = await queue.add("ticket", {}, { lane: "acme" });
+      await open("job", { id });
+      await see(`the lane ${JSON.stringify(HOSTILE)} of the queue "refunds" is paused`);
+      await expectAccessible(page);
+      await open("lanes");
+      await press("Add a limit");
+      await submit("Save", { name: "ticket", max: "1" });
+      await see('Warning: this will not hold or limit "ticket" jobs that have a lane');
+      await queue.lane("acme").pause();
+      await press("Pause queue");
+      await press("Resume queue");
+      await see("Warning: still paused: 1 lane");
+    });
+
     it("previews and downloads a 16 MiB payload", async () => {
       const { page, open, see, press, queue } = await setup();
       await open("job", { id: (await queue.add("large", "x".repeat(2 ** 24 - 2), { sizeLimit: 2 ** 24 })).id });
