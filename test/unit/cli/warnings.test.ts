@@ -41,6 +41,8 @@ describe("a mistyped name", () => {
       const ended = runCli(line.split(" "), host, openEngine);
       const isListening = async () => (await engine.command(["EXISTS", "emq:{mial}:listeners"])) === 1;
       await until(async () => host.stdout() !== "" || (await isListening()));
+      // A server does not wait for this check before it listens.
+      await until(() => host.stderr() !== "");
       host.interrupt();
       expect([await ended, host.stderr()]).toEqual([130, expect.stringContaining('did you mean "mail"?')]);
     },
