@@ -40,7 +40,7 @@ export class BacklogEstimate {
     this.#mayHaveJobs = true;
   }
 
-  /** The last claim says nothing about the present, because the worker was paused or its concurrency has changed. */
+  /** The last claim says nothing about the present, after a pause, a new concurrency or jobs that were handed back. */
   reset(): void {
     this.#mayHaveJobs = true;
   }

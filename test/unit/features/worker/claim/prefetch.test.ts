@@ -153,3 +153,19 @@ test.each(["before", "after"] as const)("an undo lost %s it is applied is not re
   expect(world.engine.sent("TURN").filter(({ args }) => args.includes("u"))).toHaveLength(1);
   expect(started.sort((a, b) => a - b)).toEqual(upTo(10));
 });
+
+test("does not report a drained queue while it hands back the last jobs after a stall", async () => {
+  const count = 300;
+  const seen: number[] = [];
+  for (let blocker = count - 90; blocker < count; blocker += 40) {
+    await world.addMany(count);
+    let started = 0;
+    const worker = world.workerOn(world.otherEngine(), () => void (++started === blocker && world.block(300)), {
+      concurrency: 10,
+    });
+    worker.once("drained", () => seen.push(started));
+    await world.advance(1000);
+    await Promise.all([worker.close(), world.advance(100)]);
+  }
+  expect(seen).toEqual([count, count, count]);
+});
