@@ -9,15 +9,26 @@ import { isEchoMQError } from "../../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 import { HEARTBEAT_MS, SILENCE_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import type { FsyncMode } from "../../../../../src/storage/embedded/journal/journal-start.ts";
+import { STORED_FROM_BYTES } from "../../../../../src/storage/embedded/store/stored-text.ts";
 import { type Choose, type DiskFault, type DiskOperation, everyWay, TornDisk } from "./torn-disk.ts";
 import { follow, historyOf, type Step, textOf } from "./workload.ts";
 
 const FOLDER = "/store";
 
-/** The options of a run. */
-export interface RunPlan {
-  readonly workload: readonly Step[];
+export interface StoreMode {
   readonly fsync: FsyncMode;
+  /** The length from which a value stays on disk. */
+  readonly storedFromBytes?: number;
+}
+
+/** Each fsync mode, with the workload's values in memory and with all of them on disk. */
+export const STORE_MODES: readonly StoreMode[] = [STORED_FROM_BYTES, 1].flatMap((storedFromBytes) =>
+  (["always", "everysec", "no"] as const).map((fsync) => ({ fsync, storedFromBytes })),
+);
+
+/** The options of a run. */
+export interface RunPlan extends StoreMode {
+  readonly workload: readonly Step[];
   /** The journal size in bytes that triggers a snapshot. */
   readonly compactBytesMin: number;
   /** Power cuts that are tried at each operation, at most. */
@@ -41,6 +52,7 @@ interface Image {
 export interface RunReport {
   readonly operations: number;
   readonly images: number;
+  readonly snapshots: number;
   /** Whether every possible power cut was tried at every operation. */
   readonly isExhaustive: boolean;
 }
@@ -51,11 +63,11 @@ export interface RunReport {
  */
 export async function openOn(
   disk: TornDisk,
-  plan: Pick<RunPlan, "fsync" | "compactBytesMin">,
+  plan: StoreMode & Pick<RunPlan, "compactBytesMin">,
   ports: TestPorts,
 ): Promise<EmbeddedEngine> {
-  const { fsync, compactBytesMin } = plan;
-  const store = { layer: disk.layer(), folder: FOLDER, fsync, compactBytesMin };
+  const { fsync, compactBytesMin, storedFromBytes = STORED_FROM_BYTES } = plan;
+  const store = { layer: disk.layer(), folder: FOLDER, fsync, compactBytesMin, storedFromBytes };
   let isOver = false;
   const opening = EmbeddedEngine.open({ ports, store }).finally(() => {
     isOver = true;
@@ -115,7 +127,8 @@ async function gather(plan: RunPlan, images: Map<string, Image>): Promise<Omit<R
     replied += 1;
   });
   await engine.close();
-  return { operations: disk.operations - opened, isExhaustive };
+  expect(disk.movedWhileOpen).toEqual([]);
+  return { operations: disk.operations - opened, snapshots: disk.snapshots, isExhaustive };
 }
 
 async function judge(
@@ -145,19 +158,25 @@ async function judge(
     await killed.close();
   }
   await engine.close();
+  expect(disk.movedWhileOpen, how).toEqual([]);
 }
 
 /** A disk on which some operations fail. */
-export interface FaultyPlan extends Pick<RunPlan, "workload" | "fsync" | "compactBytesMin"> {
+export interface FaultyPlan extends StoreMode, Pick<RunPlan, "workload" | "compactBytesMin"> {
   /** The outcome of an operation, by its number since the store was opened. */
   readonly fault: (operation: number, what: DiskOperation, bytes: number) => DiskFault;
 }
 
+export interface FaultyReport extends Pick<RunReport, "operations" | "snapshots"> {
+  /** The number of rejected calls. */
+  readonly refused: number;
+}
+
 /**
  * Runs the workload on a disk on which some operations fail. The store must hold the result of the accepted calls: in
- * memory, after a kill, and after a power cut once it is closed. Returns the numbers of operations and rejected calls.
+ * memory, after a kill, and after a power cut once it is closed.
  */
-export async function followWithFaults(plan: FaultyPlan): Promise<{ operations: number; refused: number }> {
+export async function followWithFaults(plan: FaultyPlan): Promise<FaultyReport> {
   const disk = new TornDisk();
   const ports = createTestPorts();
   const engine = await openOn(disk, plan, ports);
@@ -184,7 +203,8 @@ export async function followWithFaults(plan: FaultyPlan): Promise<{ operations: 
     const choose: Choose = (count) => Math.min(way, count - 1);
     await expectAfter(disk.afterPowerCut(choose), plan, { wanted: further, how: "closed, and cut off", now });
   }
-  return { operations: disk.operations - opened, refused: rejected.size };
+  expect(disk.movedWhileOpen).toEqual([]);
+  return { operations: disk.operations - opened, snapshots: disk.snapshots, refused: rejected.size };
 }
 
 async function expectAfter(

@@ -2,13 +2,16 @@ import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import type { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 import { sortNames, storeFileName } from "../../../../../src/storage/embedded/journal/folder-name.ts";
+import type { FsyncMode } from "../../../../../src/storage/embedded/journal/journal-start.ts";
 import { HEADER_BYTES } from "../../../../../src/storage/embedded/journal/record-format.ts";
 import { SLICE_KEYS } from "../../../../../src/storage/embedded/journal/snapshot-run.ts";
+import { STORED_FROM_BYTES } from "../../../../../src/storage/embedded/store/stored-text.ts";
 import { errorOf } from "../../../../support/errors.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
 import { everything, FOLDER, openStore } from "./open-store.ts";
 
-const SMALL = { compactBytesMin: 4096 } as const;
+/** Frequent snapshots, with nearly all values in memory and with all of them on disk. */
+const STORES = [STORED_FROM_BYTES, 1].map((storedFromBytes) => ({ compactBytesMin: 4096, storedFromBytes }));
 
 /** Lets tasks run in which snapshots are written. */
 async function tasks(count: number): Promise<void> {
@@ -56,9 +59,9 @@ async function run(engine: EmbeddedEngine, from: number, to: number): Promise<vo
   for (let at = from; at < to; at++) for (const command of load(at)) await engine.command(command);
 }
 
-describe("a snapshot", () => {
+describe.each(STORES)("a snapshot, with values on disk from $storedFromBytes bytes", (store) => {
   it("is not accepted alone if its journal is unreadable or missing", async () => {
-    const { engine, files } = await openStore(undefined, SMALL);
+    const { engine, files } = await openStore(undefined, store);
     for (let at = 0; at < 200; at++) {
       await run(engine, at, at + 1);
       await tasks(1);
@@ -80,7 +83,7 @@ describe("a snapshot", () => {
   });
 
   it("replaces earlier journals while commands continue, so that the folder stays small", async () => {
-    const { engine, files, ports } = await openStore(undefined, SMALL);
+    const { engine, files, ports } = await openStore(undefined, store);
     for (let at = 0; at < 400; at++) {
       await run(engine, at, at + 1);
       await tasks(1);
@@ -92,14 +95,14 @@ describe("a snapshot", () => {
     const bytes = names.reduce((sum, name) => sum + files.bytes(name).length, 0);
     expect(bytes).toBeLessThan(100_000);
     for (const disk of [files.afterKill(), await closed(engine, files)]) {
-      const again = await openStore(disk, SMALL, ports);
+      const again = await openStore(disk, store, ports);
       expect(await everything(again.engine)).toEqual(before);
     }
     expect(ports.logger.messages("warn")).toEqual([]);
   });
 
   it("deletes the files that it replaces in the background", async () => {
-    const { engine, files } = await openStore(undefined, SMALL);
+    const { engine, files } = await openStore(undefined, store);
     const removals: string[] = [];
     files.plan = (operation) => {
       if (operation === "remove" || operation === "removeNow") removals.push(operation);
@@ -119,7 +122,7 @@ describe("a snapshot", () => {
       turns++;
       setImmediate(action);
     };
-    const { engine, files } = await openStore(undefined, SMALL, { ...createTestPorts(), later });
+    const { engine, files } = await openStore(undefined, store, { ...createTestPorts(), later });
     const slices = 10;
     const rows = Array.from({ length: slices * SLICE_KEYS }, (_, at) => `row${at}`);
     await Promise.all(rows.map(async (key) => await engine.command(["HSET", key, "a", "1"])));
@@ -131,7 +134,7 @@ describe("a snapshot", () => {
 
   it("holds the state at its start, despite concurrent writes", async () => {
     const ports = { ...createTestPorts(), later: (action: () => void) => void setImmediate(action) };
-    const { engine, files } = await openStore(undefined, SMALL, ports);
+    const { engine, files } = await openStore(undefined, store, ports);
     await engine.command(["HSET", "large", ...Array.from({ length: 4000 }, (_, at) => [`f${at}`, "v"]).flat()]);
     const rows = Array.from({ length: 6000 }, (_, at) => `row${at}`);
     await Promise.all(rows.map(async (key) => await engine.command(["HSET", key, "a", "1"])));
@@ -150,14 +153,14 @@ describe("a snapshot", () => {
       await engine.command(["HDEL", "large", `f${at}`]);
       if (at % 20 === 0) await tasks(1);
     }
-    const again = await openStore(files.afterKill(), SMALL, ports);
+    const again = await openStore(files.afterKill(), store, ports);
     expect(await everything(again.engine)).toEqual(await everything(engine));
     expect(duringCount).toBeGreaterThan(20);
   });
 
   it("holds large values as they were at its start, although it writes them in slices", async () => {
     const ports = { ...createTestPorts(), later: (action: () => void) => void setImmediate(action) };
-    const { engine, files } = await openStore(undefined, SMALL, ports);
+    const { engine, files } = await openStore(undefined, store, ports);
     for (let at = 0; at < LARGE; at += 1000) {
       const some = Array.from({ length: 1000 }, (_, index) => at + index);
       await engine.command(["ZADD", "pending", ...some.flatMap((each) => [String(each % 5), `m${each}`])]);
@@ -167,7 +170,9 @@ describe("a snapshot", () => {
     }
     await tasks(300);
     const last = files.names().filter((name) => name.startsWith("snapshot"));
+    // A value on disk counts as waste only once it is deleted.
     await engine.command(["SET", "ballast", "x".repeat(1_500_000)]);
+    await engine.command(["DEL", "ballast"]);
     let duringCount = 0;
     for (let at = 0; last.some((name) => files.names().includes(name)); at++) {
       if (files.names().some((name) => name.endsWith(".new"))) duringCount++;
@@ -175,13 +180,13 @@ describe("a snapshot", () => {
       if (at % 10 === 0) await tasks(1);
     }
     expect(duringCount).toBeGreaterThan(40);
-    const again = await openStore(files.afterKill(), SMALL, ports);
+    const again = await openStore(files.afterKill(), store, ports);
     expect(await everything(again.engine)).toEqual(await everything(engine));
     expect(ports.logger.messages("warn")).toEqual([]);
   });
 
   it("is abandoned with a warning on a full disk, and retried later", async () => {
-    const { engine, files, ports } = await openStore(undefined, SMALL);
+    const { engine, files, ports } = await openStore(undefined, store);
     files.plan = (operation, path) =>
       operation === "write" && path.endsWith(".new") ? systemError("ENOSPC") : undefined;
     await run(engine, 0, 40);
@@ -192,12 +197,12 @@ describe("a snapshot", () => {
     await run(engine, 40, 200);
     await tasks(30);
     expect(files.names().some((name) => name.startsWith("snapshot"))).toBe(true);
-    const again = await openStore(files.afterKill(), SMALL, ports);
+    const again = await openStore(files.afterKill(), store, ports);
     expect(await everything(again.engine)).toEqual(await everything(engine));
   });
 
   it("does not contain rolled-back writes", async () => {
-    const { engine, files, ports } = await openStore(undefined, { ...SMALL, fsync: "always" });
+    const { engine, files, ports } = await openStore(undefined, { ...store, fsync: "always" });
     await run(engine, 0, 30);
     files.plan = (operation, path) =>
       operation === "sync" && path.includes("journal") ? systemError("EIO") : undefined;
@@ -208,7 +213,7 @@ describe("a snapshot", () => {
     await ports.clock.advance(2000);
     await run(engine, 30, 60);
     await tasks(20);
-    const again = await openStore(files.afterKill(), SMALL, ports);
+    const again = await openStore(files.afterKill(), store, ports);
     expect(await everything(again.engine)).toEqual(await everything(engine));
     expect(await again.engine.command(["EXISTS", "late"])).toBe(0);
   });
@@ -219,14 +224,14 @@ async function closed(engine: EmbeddedEngine, files: MemoryFiles): Promise<Memor
   return files.afterPowerCut();
 }
 
-describe("a crash at any file operation", () => {
+describe.each(STORES)("a crash at any file operation, with values on disk from $storedFromBytes bytes", (store) => {
   /**
    * Runs a load that compacts several times, and fails every operation from a given one. Returns what was acknowledged.
    */
-  async function playUntil(operations: number, fsync: "always" | "everysec") {
+  async function playUntil(operations: number, fsync: FsyncMode) {
     const files = new MemoryFiles();
     const acknowledged: string[] = [];
-    const { engine, ports } = await openStore(files, { ...SMALL, fsync });
+    const { engine, ports } = await openStore(files, { ...store, fsync });
     const limit = files.operations + operations;
     let disk: { killed: MemoryFiles; cut: MemoryFiles } | undefined;
     files.plan = (operation) => {
@@ -246,23 +251,26 @@ describe("a crash at any file operation", () => {
     return { disk, acknowledged, ports };
   }
 
-  for (const fsync of ["always", "everysec"] as const) {
+  for (const fsync of ["always", "everysec", "no"] as const) {
     it(`loses nothing that was acknowledged (${fsync})`, async () => {
       let isOver = false;
+      let crashesWithSnapshot = 0;
       for (let operations = 1; !isOver; operations += fsync === "always" ? 61 : 23) {
         const { disk, acknowledged, ports } = await playUntil(operations, fsync);
         if (disk === undefined) isOver = true;
         else {
-          const killed = await openStore(disk.killed, SMALL, ports);
+          if (disk.killed.names().some((name) => name.startsWith("snapshot"))) crashesWithSnapshot++;
+          const killed = await openStore(disk.killed, store, ports);
           const kept = Object.keys(await everything(killed.engine));
           expect([operations, acknowledged.filter((key) => !kept.includes(key))]).toEqual([operations, []]);
-          const cut = await openStore(disk.cut, SMALL, ports);
+          const cut = await openStore(disk.cut, store, ports);
           const safe = Object.keys(await everything(cut.engine));
           if (fsync === "always") {
             expect([operations, acknowledged.filter((key) => !safe.includes(key))]).toEqual([operations, []]);
           }
         }
       }
+      expect(crashesWithSnapshot).toBeGreaterThan(5);
     });
   }
 });

@@ -5,27 +5,30 @@
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
 import { rounds } from "../../../../support/random/rounds.ts";
-import { breakEverywhere } from "./broken-runs.ts";
+import { breakEverywhere, STORE_MODES } from "./broken-runs.ts";
 import { DISK_FAULTS, sweepFaults } from "./fault-sweep.ts";
 import { WORKLOAD } from "./workload.ts";
 
-describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
+describe.each(STORE_MODES)("with fsync $fsync, and values on disk from $storedFromBytes bytes", (mode) => {
   it.each(DISK_FAULTS)(
     "%s at any operation, or at several in a row, keeps memory and disk consistent",
     async (_, reject) => {
       const rows = [1, 2, 3, 7, 20].map((length) => ({ length, step: length < 4 ? 1 : 2 }));
-      await sweepFaults(fsync, reject, rows);
+      await sweepFaults(mode, reject, rows);
     },
     600_000,
   );
 
   it("loses nothing in random power cuts during snapshots", async () => {
+    let snapshots = 0;
     for (let seed = 1; seed <= rounds(10); seed++) {
       const random = createRandom(seed);
       const workload = [...WORKLOAD, ...WORKLOAD.slice(2)];
-      const report = await breakEverywhere({ workload, fsync, compactBytesMin: 300 * seed, cutsMax: 20, random });
+      const report = await breakEverywhere({ ...mode, workload, compactBytesMin: 300 * seed, cutsMax: 20, random });
       expect(report.operations, `seed ${seed}`).toBeGreaterThan(30);
+      snapshots += report.snapshots;
     }
+    expect(snapshots).toBeGreaterThan(10);
   }, 600_000);
 });
 

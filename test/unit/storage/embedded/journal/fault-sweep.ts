@@ -1,8 +1,7 @@
 /** Injects a disk error at every operation of one workload. */
 
 import { expect } from "vitest";
-import type { FsyncMode } from "../../../../../src/storage/embedded/journal/journal-start.ts";
-import { followWithFaults } from "./broken-runs.ts";
+import { followWithFaults, type StoreMode } from "./broken-runs.ts";
 import { type DiskFault, type DiskOperation, diskError } from "./torn-disk.ts";
 import { WORKLOAD } from "./workload.ts";
 
@@ -20,13 +19,14 @@ export const DISK_FAULTS: readonly (readonly [string, Rejection])[] = [
 
 /** Repeats the workload with `length` consecutive failing operations, starting at every `step`th. */
 export async function sweepFaults(
-  fsync: FsyncMode,
+  mode: StoreMode,
   reject: Rejection,
   rows: readonly { readonly length: number; readonly step: number }[],
 ): Promise<void> {
-  const base = { workload: WORKLOAD, fsync, compactBytesMin: OFTEN };
-  const { operations, refused } = await followWithFaults({ ...base, fault: () => undefined });
+  const base = { ...mode, workload: WORKLOAD, compactBytesMin: OFTEN };
+  const { operations, refused, snapshots } = await followWithFaults({ ...base, fault: () => undefined });
   expect(refused).toBe(0);
+  expect(snapshots).toBeGreaterThan(1);
   let hits = 0;
   for (const { length, step } of rows) {
     for (let first = 1; first <= operations; first += step) {

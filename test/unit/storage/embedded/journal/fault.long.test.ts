@@ -4,13 +4,14 @@
  */
 
 import { describe, it } from "vitest";
+import { STORE_MODES } from "./broken-runs.ts";
 import { DISK_FAULTS, sweepFaults } from "./fault-sweep.ts";
 
-describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
+describe.each(STORE_MODES)("with fsync $fsync, and values on disk from $storedFromBytes bytes", (mode) => {
   it.each(DISK_FAULTS)(
     "%s at single operations, or at several in a row, keeps memory and disk consistent",
     async (_, reject) => {
-      await sweepFaults(fsync, reject, [
+      await sweepFaults(mode, reject, [
         { length: 1, step: 9 },
         { length: 3, step: 4 },
         { length: 7, step: 20 },

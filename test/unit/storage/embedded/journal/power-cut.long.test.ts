@@ -5,7 +5,7 @@
 
 import { expect, it } from "vitest";
 import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
-import { breakEverywhere } from "./broken-runs.ts";
+import { breakEverywhere, STORE_MODES } from "./broken-runs.ts";
 import { WORKLOAD } from "./workload.ts";
 
 /** A snapshot is never written, or all the time. */
@@ -19,12 +19,13 @@ it("loses no acknowledged write with fsync always, for any outcome of a power cu
   expect(report.images).toBeGreaterThan(100);
 }, 60_000);
 
-it.each(["always", "everysec", "no"] as const)(
-  "loses nothing while a snapshot replaces journals, with %s",
-  async (fsync) => {
+it.each(STORE_MODES)(
+  "loses nothing while a snapshot replaces journals, with fsync $fsync and values on disk from $storedFromBytes bytes",
+  async (mode) => {
     const random = createRandom(7);
-    const report = await breakEverywhere({ workload: WORKLOAD, fsync, compactBytesMin: OFTEN, cutsMax: 5, random });
+    const report = await breakEverywhere({ ...mode, workload: WORKLOAD, compactBytesMin: OFTEN, cutsMax: 5, random });
     expect(report.operations).toBeGreaterThan(40);
+    expect(report.snapshots).toBeGreaterThan(1);
   },
   60_000,
 );
