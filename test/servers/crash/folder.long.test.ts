@@ -1,5 +1,5 @@
 /**
- * Processes that work on a folder with `fsync: always` are killed at random instants, and nothing acknowledged is lost.
+ * Processes that work on a folder are killed at random times, and nothing acknowledged is lost.
  */
 
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -15,14 +15,25 @@ beforeAll(async () => {
 afterAll(() => child?.remove());
 
 it("folders survive three hundred kills during writes", async () => {
-  const { killed, killedOpening, added, ended } = await liveAndDie({ child, lives: 300, seed: 11 });
+  const { killed, killedOpening, killedCompacting, added, ended } = await liveAndDie({ child, lives: 300, seed: 11 });
   expect(killed).toBe(300);
   // Most of them got to work, and not all.
   expect(killedOpening).toBeGreaterThan(0);
   expect(killedOpening).toBeLessThan(100);
+  expect(killedCompacting).toBeGreaterThan(0);
   expect(added).toBeGreaterThan(2000);
   expect(ended).toBeGreaterThan(1000);
 }, 600_000);
+
+it.each(["always", "everysec", "no"] as const)(
+  "folders that keep every value on disk survive kills during snapshots, with fsync %s",
+  async (fsync) => {
+    const { killedCompacting, ended } = await liveAndDie({ child, lives: 50, seed: 23, fsync, storedFromBytes: 1 });
+    expect(killedCompacting).toBeGreaterThan(0);
+    expect(ended).toBeGreaterThan(100);
+  },
+  600_000,
+);
 
 it("the kill test detects a store that acknowledges before it writes", async () => {
   await expect(liveAndDie({ child, lives: 30, seed: 5, lies: true })).rejects.toThrow(/fault JOB\w+ is \w+, not/u);
