@@ -128,6 +128,7 @@ function start(current: Run): { ending: Promise<Ending>; finish: (ending: Ending
 async function perform(current: Run): Promise<Ending> {
   const { run, job, context, host } = current;
   const { isParent, checkpoints, ms = 0, misstep, spawns = [] } = job.data;
+  if (/[^.]/.test(job.data.filler ?? "")) host.report({ type: "wrong value", run, of: "payload" });
   if (isParent) {
     const ids = (await context.children.results()).map(({ result }) => String(result));
     host.report({ type: "results", run, of: "children", ids });
@@ -170,8 +171,19 @@ async function followSteps({ run, context, host }: Run, workflow: NonNullable<Jo
     return run;
   };
   host.report({ type: "end", run, outcome: "suspended" });
-  const { paddingBytes, hasHook } = workflow;
-  if (hasHook === true) await step.onFailure("notice", () => {});
+  const { paddingBytes, resultBytes, hasHook } = workflow;
+  const cleanUp = (of: "undo" | "failure hook") => () => host.report({ type: "clean-up", run, of });
+  if (hasHook === true) await step.onFailure("notice", cleanUp("failure hook"));
+  if (resultBytes !== undefined) {
+    const large = ({ key }: Api.StepContext) => {
+      host.report({ type: "step ran", run, step: "large", key });
+      return `result of ${run} `.padEnd(resultBytes, ".");
+    };
+    const text = await step.run("large", large, hasHook === true ? { undo: cleanUp("undo") } : {});
+    const author = text.length === resultBytes ? /^result of (\w+) \.+$/.exec(text)?.[1] : undefined;
+    if (author === undefined) host.report({ type: "wrong value", run, of: "step result" });
+    received("large", author);
+  }
   if (paddingBytes !== undefined) await step.run("padding", () => "x".repeat(paddingBytes));
   const [result] = await Promise.all([step.run("work", work, workflow.run), step.sleep("rest", workflow.sleepMs)]);
   received("work", result);
@@ -239,7 +251,9 @@ function outcomeOf(error: unknown, signal: AbortSignal): Outcome {
   if ((error as Error).name === "ParkedError") return "suspended";
   if ((error as Error).name === "DelayedError") return "postponed";
   if (signal.aborted && error === signal.reason) return "aborted";
-  return /^(?:disconnected|timeout|server_busy|not_durable|lease_lost|closed)$/.test(codeOf(error) ?? "")
+  return /^(?:disconnected|timeout|server_busy|not_durable|lease_lost|closed|out_of_memory|not_stored)$/.test(
+    codeOf(error) ?? "",
+  )
     ? "trouble"
     : "threw";
 }

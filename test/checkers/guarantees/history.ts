@@ -1,5 +1,6 @@
 /** What handlers and callers saw while a program ran. The runner writes it, and the oracle reads nothing else. */
 
+import type { FolderReport } from "./folder/folder-plan.ts";
 import type { FreezeReport } from "./freezes.ts";
 import type { Options, Step } from "./program.ts";
 
@@ -58,6 +59,8 @@ export interface Sighting {
   readonly label?: string | undefined;
   readonly failures?: number | undefined;
   readonly deathReason?: string | undefined;
+  /** Its `data` cannot be read, or an attempt has ended with the `error` `folder_damaged`. */
+  readonly damage?: "data" | "error";
   /** Those of its tags by which a search finds it. */
   readonly foundBy?: readonly string[];
 }
@@ -68,10 +71,13 @@ export type Report =
   | ReplyEvent
   | StoredEvent
   | FreezeReport
+  | FolderReport
   | { readonly type: "permit" | "release"; readonly run: string; readonly key: string }
   /** A durable step's function started, or the handler received a step's value. */
   | { readonly type: "step ran"; readonly run: string; readonly step: string; readonly key: string }
   | { readonly type: "step value"; readonly run: string; readonly step: string; readonly value: string }
+  | { readonly type: "wrong value"; readonly run: string; readonly of: "payload" | "step result" }
+  | { readonly type: "clean-up"; readonly run: string; readonly of: "undo" | "failure hook" }
   | { readonly type: "abort"; readonly run: string; readonly code: string }
   | { readonly type: "end"; readonly run: string; readonly outcome: Outcome; readonly code?: string | undefined }
   /** The IDs of the children whose results the handler received. */

@@ -7,6 +7,7 @@ import * as accounting from "./rules/accounting.ts";
 import * as deadlines from "./rules/deadlines.ts";
 import * as dependencies from "./rules/dependencies.ts";
 import * as exclusivity from "./rules/exclusivity.ts";
+import * as folder from "./rules/folder.ts";
 import * as freezes from "./rules/freezes.ts";
 import * as identity from "./rules/identity.ts";
 import * as output from "./rules/output.ts";
@@ -17,7 +18,7 @@ import * as tags from "./rules/tags.ts";
 
 /**
  * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, 12 in
- * live-output.md, and 13 in stall-rules.md.
+ * live-output.md, 13 in stall-rules.md, and 14 in file-storage.md.
  */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
@@ -62,6 +63,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   ],
   12: [output.outputHasNoGapOrRepeat],
   13: Object.values(freezes),
+  14: Object.values(folder),
 };
 
 export interface Violation {

@@ -3,6 +3,7 @@
  * every part must make sense without the others.
  */
 
+import type { FolderPlan } from "./folder/folder-plan.ts";
 import type { Freezing, OwnFreeze } from "./freezes.ts";
 
 export type Options = Record<string, unknown>;
@@ -39,6 +40,8 @@ export interface JobSpec {
   readonly writes?: boolean;
   /** The handler works under a permit of the program's limiter, optionally of one key's copy. */
   readonly permit?: { readonly key?: string; readonly cost?: number };
+  /** Dots that make the data large. The handler reports any other character. */
+  readonly filler?: string;
   /** The data violates the queue's schema. */
   readonly isInvalid?: boolean;
   /** Children that are added with the job. */
@@ -52,6 +55,8 @@ export interface JobSpec {
     readonly run: Options;
     /** The size of an earlier step's result. */
     readonly paddingBytes?: number;
+    /** The size of the result of the step `large`, which the handler checks. With `hasHook`, it has an undo. */
+    readonly resultBytes?: number;
     /** It begins with `step.onFailure`. */
     readonly hasHook?: boolean;
     /** The `runs` that follow its first one wait for `ms` before their steps. */
@@ -156,6 +161,7 @@ export interface Program {
   /** The features that shaped the two settings above. */
   readonly features?: readonly string[];
   readonly freezing?: Freezing;
+  readonly folder?: FolderPlan;
   /** These finish, in order, before the first step. */
   readonly setup: readonly Step[];
   readonly steps: readonly Step[];

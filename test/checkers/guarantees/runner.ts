@@ -4,6 +4,7 @@
  */
 
 import { Caller } from "./caller.ts";
+import { damagedSighting, onlyIfDamaged, untilDamaged } from "./folder/damaged-jobs.ts";
 import type { JobData } from "./handler.ts";
 import type { Event, History, Sighting } from "./history.ts";
 import { type CallStep, jobsOf, type Program, QUEUES, type QueueName, type Step } from "./program.ts";
@@ -24,6 +25,7 @@ const OWNED_KEY =
   /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held|inherited|exempt|cap)$|(?:ttl|deadlines|awaiting|expiry|ring|flow:outbox)$)/;
 
 export async function runProgram(program: Program, target: Target): Promise<History> {
+  await target.prepare?.(program);
   const session = new Session(program, target);
   const fleet = new WorkerFleet(session);
   let fromSandboxes: Event[] = [];
@@ -66,6 +68,7 @@ class Run {
     const { program, stage } = this.#session;
     for (const step of program.setup) await this.#caller.perform(step);
     await stage.onSetUp?.();
+    stage.onStart?.(this.#session);
     const [calls, waits]: [Promise<unknown>[], Promise<unknown>[]] = [[], []];
     for (const step of program.steps) {
       if (step.afterMs) await this.#session.sleep(step.afterMs);
@@ -164,8 +167,9 @@ class Run {
       for (const { id } of await this.#session.list(queue, `${UNFINISHED} dead completed`)) known.set(id, queue);
     }
     const sightings = [...known].map(async ([id, queue]) => {
-      const job = await this.#session.observers[queue].getJob(id);
+      const job = await this.#session.observers[queue].getJob(id).catch(onlyIfDamaged);
       if (job === undefined) return [];
+      if (job === "damaged") return [await damagedSighting(this.#session, queue, id)];
       const { state, failures, deathReason } = job;
       const foundBy: string[] = [];
       for (const tag of job.tags ?? []) {
@@ -175,7 +179,8 @@ class Run {
       // Retention may have deleted it during the search.
       if (foundBy.length < (job.tags?.length ?? 0) && !(await this.#session.observers[queue].getJob(id))) return [];
       const { label } = job.data as JobData;
-      return [{ id, queue, state, failures, deathReason, label, ...(job.tags && { foundBy }) }];
+      const damage = job.history.some(({ error }) => error?.code === "folder_damaged") && { damage: "error" as const };
+      return [{ id, queue, state, failures, deathReason, label, ...damage, ...(job.tags && { foundBy }) }];
     });
     return (await Promise.all(sightings)).flat();
   }
@@ -184,7 +189,7 @@ class Run {
     if (!this.#session.program.steps.some((step) => JSON.stringify(step).includes('"writes":true'))) return;
     for (const [id, queue] of this.#knownJobs()) {
       let chunks: { data: string; part: string }[] = [];
-      for await (const event of this.#session.observers[queue].watch<string>(id)) {
+      for await (const event of untilDamaged(this.#session.observers[queue].watch<string>(id), this.#session, id)) {
         if (event.type === "output") chunks.push(event);
         if (event.type === "reset")
           chunks = chunks.filter(({ part }) => event.part !== undefined && part !== event.part);

@@ -1,7 +1,9 @@
 /** Where programs run: a build of the package, an engine and a clock. */
 
 import type * as Api from "../../../src/index.ts";
+import type { VirtualClock } from "../../../src/integrations/testing/virtual-clock.ts";
 import type { Build } from "../../servers/upgrade/release.ts";
+import type { FolderSession, FolderSettings } from "./folder/folder-plan.ts";
 
 /** The store and the clock of one program. */
 export interface Stage {
@@ -11,6 +13,8 @@ export interface Stage {
   readonly now: () => number;
   /** Lets time pass until `work` settles. */
   readonly drive: (work: Promise<void>) => Promise<void>;
+  /** Called before the first step. Unlike `onSetUp`, it does not mark the program as disrupted. */
+  readonly onStart?: (session: FolderSession) => void;
   /** Awaited after the program's setup, and after its last step. */
   readonly onSetUp?: () => Promise<void>;
   readonly onLastStep?: () => Promise<void>;
@@ -25,11 +29,23 @@ export interface Target {
   readonly parallel: number;
   /** How long the queues may make no progress before their jobs count as stuck. */
   readonly patienceMs: number;
+  /** Awaited before `open`, for a store that takes time to open. */
+  readonly prepare?: (program: FolderSettings) => Promise<void>;
   readonly open: (seed: number) => Stage;
 }
 
 /** A program that takes longer has a call that never returns. */
 const VIRTUAL_MS_MAX = 3_600_000;
+
+/** Lets virtual time pass until `work` settles. */
+export async function driveUntilEnd(clock: VirtualClock, work: Promise<void>): Promise<void> {
+  let isOver = false;
+  const over = () => (isOver = true);
+  work.then(over, over);
+  await clock.advanceUntil(clock.now() + VIRTUAL_MS_MAX, () => isOver);
+  if (!isOver) throw new Error("The program did not end");
+  await work;
+}
 
 /** The engine behind `memory:`, under virtual time. Each seed always gives the same history. */
 export function memoryTarget(build: Build): Target {
@@ -38,12 +54,7 @@ export function memoryTarget(build: Build): Target {
     const { clock } = ports;
     const engine = new build.testing.EmbeddedEngine({ ports });
     const drive = async (work: Promise<void>) => {
-      let isOver = false;
-      const over = () => (isOver = true);
-      work.then(over, over);
-      await clock.advanceUntil(clock.now() + VIRTUAL_MS_MAX, () => isOver);
-      if (!isOver) throw new Error("The program did not end");
-      await work;
+      await driveUntilEnd(clock, work);
       await engine.close();
     };
     return { engine, prefix: "", now: () => clock.now(), drive };

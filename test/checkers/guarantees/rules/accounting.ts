@@ -1,6 +1,7 @@
 /** Guarantees 5, 6 and 8: every call and every job is accounted for, and nothing else stays behind. */
 
 import { type Call, type Facts, mayHaveCompleted, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
+import { isAboutDamagedJob, isRefusedWhileFull } from "../folder/folder-facts.ts";
 import { type JobSpec, jobsOf, type Options } from "../program.ts";
 import { tagsOf } from "./tags.ts";
 
@@ -25,8 +26,10 @@ export function* rejectedCallsStoreNothing(facts: Facts): Iterable<string> {
 
 /** The operator's calls have valid arguments, so only the connection, a schema or a cap can make them throw. */
 export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
-  for (const { step, method, error } of facts.calls) {
+  for (const call of facts.calls) {
+    const { step, method, error } = call;
     if (error === undefined || jobsOf(step).length > 0) continue;
+    if (isRefusedWhileFull(facts, call) || isAboutDamagedJob(facts, call)) continue;
     const isExpected = UNCERTAIN.test(error.code)
       ? facts.hasLostReplies || !facts.history.isVirtual
       : /^invalid_(?:step|payload)$/.test(error.code) ||
@@ -98,7 +101,7 @@ function reasonsReported(facts: Facts, id: string): string[] {
 
 export function* deathsAreReportedOnce(facts: Facts): Iterable<string> {
   if (!reportsEveryDeath(facts) || facts.eventsOf("leftovers").length === 0) return;
-  for (const job of facts.final) {
+  for (const job of facts.final.filter(({ damage }) => damage !== "data")) {
     const reasons = reasonsReported(facts, job.id).map((reason) => (reason === "child" ? "failed" : reason));
     const isRight = facts.mayHaveRetried(job.id, undefined, NEVER)
       ? job.deathReason === undefined || reasons.includes(job.deathReason)

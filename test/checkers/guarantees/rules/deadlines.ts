@@ -1,6 +1,7 @@
 /** Guarantee 3: timeouts, attempts and expiry refer to the handler's real start. */
 
 import { type Facts, type Moment, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
+import { isDamaged } from "../folder/folder-facts.ts";
 import { EXTENSIONS_MAX } from "../freezes.ts";
 import type { Options } from "../program.ts";
 
@@ -59,6 +60,7 @@ export function* onlyHandlersUseAttempts(facts: Facts): Iterable<string> {
     ...facts.final.map((job) => ({ ...job, seen: NEVER })),
   ];
   for (const { id, label, failures = 0, seen, ...rest } of counts) {
+    if (isDamaged(facts, id)) continue;
     const failed = failedBefore(id, seen);
     // A child's failure, a cancellation or an expiry ends a job without a handler.
     const isParent = facts.edges.some(({ parent }) => parent.label === label);

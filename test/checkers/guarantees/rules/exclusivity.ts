@@ -1,6 +1,7 @@
 /** Guarantee 2: order and exclusivity last until a job is finished, and no operator action gets around them. */
 
 import { type Add, type Call, type Facts, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
+import { isDamaged } from "../folder/folder-facts.ts";
 import { type JobSpec, type Options, takesDefinition } from "../program.ts";
 
 /** The groups of which only one job may be under way, among those that this run belongs to. */
@@ -60,6 +61,8 @@ function* rivalsOf(facts: Facts, run: Run): Iterable<[rival: Run, group: string]
 
 /** A handler whose job was taken from it, or that has suspended its job, learns of that a moment later. */
 export function isSurelyRunning(facts: Facts, run: Run): boolean {
+  // A job whose steps are lost fails as soon as the worker reads them, which can be before its handler has ended.
+  if (isDamaged(facts, run.id)) return false;
   const isTaken = facts.callsTo("remove removeFlow drain", undefined, run.stop).length > 0;
   // A sandbox can be terminated before it reports the end of its run.
   const hasUnknownEnd = run.stop === NEVER && facts.worker(run.worker)?.options?.["sandbox"] !== undefined;

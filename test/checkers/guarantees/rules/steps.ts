@@ -1,6 +1,7 @@
 /** The promises of docs/guide/steps.md: a stored step never runs again or changes, and a message arrives once. */
 
 import { type Facts, type Moment, nameOf, type Run } from "../facts.ts";
+import { isUndone } from "../folder/folder-facts.ts";
 import { mayBeResent } from "./exclusivity.ts";
 
 /** The step events of each run that was not cut off before them, in pairs of an earlier and a later one of a job. */
@@ -21,9 +22,10 @@ function* pairsOf(facts: Facts) {
   }
 }
 
-/** A plain retry keeps every result. */
+/** A plain retry keeps every result, unless an undo has run. */
 function mayBeDiscarded(facts: Facts, run: Run, until: Moment): boolean {
   const isRewound = facts.callsTo("retry", run.start, until).some(({ id, args }) => id === run.id && args.length > 1);
+  if (isUndone(facts, run, until) && facts.mayHaveRetried(run.id, run.start, until)) return true;
   return isRewound || facts.history.isDisrupted === true || mayBeResent(facts, run);
 }
 
@@ -37,7 +39,7 @@ export function* storedStepsAreFinal(facts: Facts): Iterable<string> {
 
 export function* stepKeysAreConstant(facts: Facts): Iterable<string> {
   for (const { earlier, later, job } of pairsOf(facts)) {
-    const isRerun = earlier.type === "step ran" && later.type === "step ran";
+    const isRerun = earlier.type === "step ran" && later.type === "step ran" && earlier.step === later.step;
     if (isRerun && earlier.key !== later.key) yield `step ${later.step} of ${job} had two keys`;
   }
 }
@@ -45,6 +47,8 @@ export function* stepKeysAreConstant(facts: Facts): Iterable<string> {
 export function* messagesArriveOnce(facts: Facts): Iterable<string> {
   for (const { earlier, later, job } of pairsOf(facts)) {
     if (earlier.type !== "step value" || later.type !== "step value" || earlier.step === later.step) continue;
+    // Its value names its run, like that of the step `work`.
+    if (earlier.step === "large" || later.step === "large") continue;
     if (later.value === earlier.value && later.value !== "null") yield `${job} received ${later.value} twice`;
   }
 }
@@ -53,6 +57,8 @@ export function* messagesArriveOnce(facts: Facts): Iterable<string> {
 export function* addingSendsLoseNothing(facts: Facts): Iterable<string> {
   const mayLose =
     facts.history.isDisrupted === true ||
+    // A job whose data was lost before its first run has no label, so it may be the one.
+    facts.final.some(({ damage, label }) => damage === "data" && label === undefined) ||
     /"isBatch":true|"removeOnFail"/.test(JSON.stringify(facts.program)) ||
     facts.callsTo("remove removeFlow cancel cancelJobs removeJobs drain clean updateData").length > 0;
   const received = facts.eventsOf("step value").map(({ value }) => value);

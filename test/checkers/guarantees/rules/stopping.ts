@@ -1,6 +1,7 @@
 /** Guarantees 4 and 7: pausing, closing and cancelling take effect at once. */
 
 import { type Facts, NEVER, nameOf, type Run } from "../facts.ts";
+import { wasHeldUp } from "../folder/folder-facts.ts";
 
 /** A job that was sent to a sandbox before the call starts there a moment after it. */
 const SANDBOX_LAG_MS = 1000;
@@ -45,6 +46,8 @@ export function* cancellationIsImmediate(facts: Facts): Iterable<string> {
       if (
         result === "marked" &&
         !isResumed &&
+        // A replay that waits for disk space learns of the cancellation when it tries its write again.
+        !(run.token > 1 && wasHeldUp(facts, run)) &&
         run.start.order < end.order &&
         lateMs > facts.slackMs &&
         !facts.hasLostReplies

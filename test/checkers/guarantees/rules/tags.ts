@@ -11,7 +11,8 @@ export function tagsOf(job: JobSpec | undefined): readonly string[] {
 }
 
 export function* tagsFindTheirJobs(facts: Facts): Iterable<string> {
-  for (const job of facts.final) {
+  // Without its data, the label that names its tags is unknown.
+  for (const job of facts.final.filter(({ damage }) => damage !== "data")) {
     const [wanted, found] = [tagsOf(facts.jobs.get(job.label ?? "")), job.foundBy ?? []];
     if (wanted.join() !== found.join()) yield `${nameOf(job)} is found by [${found.join()}], not [${wanted.join()}]`;
   }
