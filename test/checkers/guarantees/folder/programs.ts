@@ -21,6 +21,8 @@ export function folderProgram(target: Target, seed: number, trouble: Trouble): P
     // With `no`, values are read from memory until the next snapshot, so damage would seldom show.
     fsync: trouble === "damage" ? oneOf("always", "everysec") : oneOf("always", "everysec", "no"),
     storedFromBytes: oneOf(1, 64, 256),
+    // Frequent snapshots would hide it if damage itself started none.
+    compactBytesMin: trouble === "damage" && seed % 2 === 1 ? 1_000_000 : 8000,
     afterMs: ms(3, 20),
     // The caller resumes an interrupted flow for 100 units.
     forMs: ms(30, 80),
