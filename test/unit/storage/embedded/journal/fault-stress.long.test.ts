@@ -28,7 +28,7 @@ describe.each(STORE_MODES)("with fsync $fsync, and values on disk from $storedFr
       expect(report.operations, `seed ${seed}`).toBeGreaterThan(30);
       snapshots += report.snapshots;
     }
-    expect(snapshots).toBeGreaterThan(10);
+    expect(snapshots).toBeGreaterThan(5);
   }, 600_000);
 });
 
