@@ -114,17 +114,17 @@ async function resume() {
   const queue = new Queue("agents", { connection: connections[0] });
   queues.push(queue);
   await queue.addBulk(Array.from({ length: 200 }, () => ({ name: "answer", data: {} })));
-  let resumed = 0;
+  const seen = { resumed: 0 };
   const answer = async ({ id }, { step }) => {
     await step.run("draft", () => `${id} ${text(500_000)}`);
     await step.sleep("pause", "2s");
-    await step.run("count", () => void resumed++);
+    await step.run("count", () => void seen.resumed++);
     await step.wait("approve", { timeout: "1d" });
   };
   const worker = new Worker("agents", answer, { connection: connections[0] });
-  while (resumed < 200) await once(worker, "drained");
+  while (seen.resumed < 200) await once(worker, "drained");
   await worker.close();
-  return { resumed };
+  return seen;
 }
 
 /** Deletes the jobs in one call, and returns what stays on the heap. */

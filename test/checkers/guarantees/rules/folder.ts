@@ -28,11 +28,9 @@ export function* waitingStepsRunOnce(facts: Facts): Iterable<string> {
   }
 }
 
-/** Whether its worker crashed, was closed or lost a reply. Then a result that is not stored yet can be lost. */
+/** Whether its worker crashed or was closed. Then a result that is not stored yet can be lost. */
 function isInterrupted(facts: Facts, { worker }: Run, until: Moment): boolean {
-  const faults = facts.calls.filter(
-    ({ method, begin }) => /^(?:close|lose reply)$/.test(method) && begin.order < until.order,
-  );
+  const faults = facts.calls.filter(({ method, begin }) => method === "close" && begin.order < until.order);
   return (
     faults.some(({ step }) => "worker" in step && step.worker === worker) ||
     facts.eventsOf("crash").some((crash) => crash.worker === worker && crash.order < until.order)

@@ -19,6 +19,29 @@ const SHOP = `const worker = new Worker("orders", async (job, { step }) => {
 describe.skipIf(whyNot)(withReason("the dashboard on a folder", whyNot), () => {
   const newPage = useBrowser();
 
+  it("says that the disk is running out, and how to make room", async () => {
+    const folder = tempFolder();
+    const application = startProgram(
+      folder,
+      `const [{ default: fs }, { syncBuiltinESMExports }] = [await import("node:fs"), await import("node:module")];
+      const disk = { blocks: 1, bsize: 1, bavail: 1e9 };
+      fs.statfsSync = () => disk;
+      syncBuiltinESMExports();
+      const queue = new Queue("scans", { connection });
+      for (let n = 0; n < 10; n++) await queue.add("read", "x".repeat(500_000));
+      disk.bavail = 1_000_000;
+      setInterval(() => {}, 1000);
+      console.log("filled");`,
+    );
+    await application.prints(/filled/);
+    const page = await newPage();
+    await page.goto(await startCommand(folder, "dashboard", "--port", "0").prints(/http:\S+/));
+    const { see } = controls(page);
+    await see("The folder is running out of disk space");
+    await see("free up space on the folder's disk");
+    expect(await page.locator("body").innerText()).not.toMatch(/maxmemory|max-old-space|[Ll]ow memory/);
+  });
+
   it("follows a restart of the application, and repairs its blocked order", async () => {
     const folder = tempFolder();
     const first = startProgram(
