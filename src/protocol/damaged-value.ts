@@ -15,9 +15,14 @@ const MARK_AS_TEXT = textOf(MARK);
 /** The start of the marker. Spaces fill it to the length of the lost value, because counters include that length. */
 export const DAMAGED_VALUE: Bytes = `${MARK} This value was damaged on the disk.`;
 
-/** @throws EchoMQError `folder_damaged` if the value is the marker, as bytes or as text. `what` names the value. */
+/** Whether a stored value is the marker, as bytes or as text. */
+export function isDamaged(stored: string | undefined): boolean {
+  return stored !== undefined && (stored.startsWith(MARK) || stored.startsWith(MARK_AS_TEXT));
+}
+
+/** @throws EchoMQError `folder_damaged` if the value is the marker. `what` names the value. */
 export function assertIntact(stored: string | undefined, what: string): void {
-  if (stored === undefined || !(stored.startsWith(MARK) || stored.startsWith(MARK_AS_TEXT))) return;
+  if (!isDamaged(stored)) return;
   const advice = "Other values are not affected. Check the disk, and add the job again or restore it from a backup.";
   throw new EchoMQError("folder_damaged", `${what} was damaged on the folder's disk, and is lost. ${advice}`);
 }

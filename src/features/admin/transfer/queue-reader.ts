@@ -59,6 +59,8 @@ export class QueueReader {
    * @throws EchoMQError `queue_unsound` for a key that the protocol does not define.
    */
   async *read(part: QueuePart): AsyncGenerator<KeyRecord> {
+    // A folder's values need not fit in the heap together, and reading it takes no round trips that a batch would save.
+    const batch = this.#engine.kind === "embedded" && this.#engine.isInMemory === false ? 1 : KEYS_AT_ONCE;
     for await (const page of keyPages(this.#engine, this.#base)) {
       const rows: Bytes[] = [];
       const others: [Bytes, KeyKind][] = [];
@@ -69,11 +71,8 @@ export class QueueReader {
         if (kind.type === "job:<id>") rows.push(suffix);
         else others.push([suffix, kind]);
       }
-      for (let at = 0; at < rows.length; at += KEYS_AT_ONCE) {
-        yield* await this.#readRows(rows.slice(at, at + KEYS_AT_ONCE));
-      }
-      for (let at = 0; at < others.length; at += KEYS_AT_ONCE)
-        yield* this.#readKeys(others.slice(at, at + KEYS_AT_ONCE));
+      for (let at = 0; at < rows.length; at += batch) yield* await this.#readRows(rows.slice(at, at + batch));
+      for (let at = 0; at < others.length; at += batch) yield* this.#readKeys(others.slice(at, at + batch));
     }
   }
 

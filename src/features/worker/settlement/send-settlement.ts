@@ -19,6 +19,9 @@ import { actOrRejection } from "../../command/command-call.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { type Keep, keepArguments, type RetentionPolicy } from "../../command/retention-policy.ts";
 import { hasMailbox } from "../../job/stored-options.ts";
+import { dropDamagedMessages } from "../../steps/journal/damaged-messages.ts";
+import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { finalStepError } from "../../steps/journal/step-errors.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import { JOB_GONE } from "../attempt/verdict.ts";
 import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
@@ -29,6 +32,7 @@ export interface SettlementSource {
   readonly loop: TurnLoop;
   readonly engine: Engine;
   readonly keys: QueueKeys;
+  readonly worker: Bytes;
   readonly log: ThrottledLog;
   /** The worker's retention. */
   readonly retention: RetentionPolicy;
@@ -76,6 +80,10 @@ async function settleWithMailbox(source: SettlementSource, attempt: Attempt): Pr
   for (let delayMs = OUTAGE_DELAY_MS_MIN; ; delayMs = Math.min(delayMs * 2, OUTAGE_DELAY_MS_MAX)) {
     try {
       if (attempt.outputRepair !== undefined) await attempt.outputRepair;
+      if (hasMetDamage(attempt)) {
+        const commands = new StepCommands(engine, { id: attempt.id, queueName: source.keys.queue });
+        await dropDamagedMessages(commands, attempt.claimed.token, source.worker);
+      }
       const reply = await send(source, attempt);
       const { id } = attempt;
       if (reply === "unread") log.warn("unread-messages", `job ${id} ended without reading its messages.`, { id });
@@ -86,6 +94,11 @@ async function settleWithMailbox(source: SettlementSource, attempt: Attempt): Pr
     }
     await sleep(engine.ports.clock, delayMs, { background: true });
   }
+}
+
+function hasMetDamage({ op, settlement }: Attempt): boolean {
+  const error = settlement !== undefined && "error" in settlement ? settlement.error : undefined;
+  return op === "kill" && finalStepError(error)?.code === "folder_damaged";
 }
 
 /** Generates an ID only once the server asks for one, because most jobs need no successor. */

@@ -12,6 +12,7 @@ import { addStep, jobJsonOf, priorityOf } from "../../../../src/integrations/bul
 import { shortDedupId, shortJobId } from "../../../../src/integrations/bullmq/long-ids.ts";
 import * as names from "../../../../src/integrations/bullmq/names.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
+import { DAMAGED_VALUE } from "../../../../src/protocol/damaged-value.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { suiteFolder } from "../../../support/temp-folder.ts";
 
@@ -275,4 +276,9 @@ describe("the options of migrateFromBullMQ", () => {
     for (const options of given) await expect(start(options)).rejects.toBe("valid");
     await expect(start({ queue: "a" })).rejects.toThrow("migrateFromBullMQ");
   });
+});
+
+it.each(["payload", "opts"])("gives a job whose %s a folder has lost to BullMQ as one that must fail", (field) => {
+  const job = { id: "JOB04s4VZLyESn", payload: '{"amount":5}', opts: '{"bullmq":[1]}', [field]: DAMAGED_VALUE };
+  expect(jobJsonOf(job, "mail")).toMatchObject({ data: "{}", deferredFailure: expect.stringContaining("damaged") });
 });

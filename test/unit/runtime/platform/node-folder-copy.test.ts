@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { exportChunks } from "../../../../src/features/admin/transfer/export-queues.ts";
 import { importChunks } from "../../../../src/features/admin/transfer/import-queues.ts";
 import { Queue } from "../../../../src/index.ts";
@@ -37,4 +37,27 @@ it("a folder without a store is reported, and none is created", async () => {
   const folder = join(tempFolder(), "absent");
   expect(await errorOf(() => openFolderCopy({ ports, folder }))).toMatchObject({ code: "invalid_folder" });
   expect(readdirSync(join(folder, ".."))).toEqual([]);
+});
+
+it("exports a folder one job at a time, so that its values need not fit in the heap together", async () => {
+  const folder = tempFolder();
+  const ports = nodePorts();
+  const engine = await openFileEngine({ ports, folder, fsync: "everysec" });
+  const queue = new Queue("scans", { connection: engine });
+  for (let n = 0; n < 10; n++) await queue.add("read", "x".repeat(2_000_000));
+  await queue.close();
+  await engine.close();
+  const copy = await openFolderCopy({ ports, folder });
+  onTestFinished(() => copy.close());
+  const command = copy.command.bind(copy);
+  const reads = { open: 0, most: 0 };
+  vi.spyOn(copy, "command").mockImplementation(async (parts) => {
+    if (parts[0] !== "HGETALL" || !parts[1]?.includes(":job:")) return await command(parts);
+    reads.most = Math.max(reads.most, ++reads.open);
+    return await command(parts).finally(() => reads.open--);
+  });
+  let written = 0;
+  for await (const chunk of exportChunks(copy)) written += chunk.length;
+  expect(reads.most).toBe(1);
+  expect(written).toBeGreaterThan(20_000_000);
 });
