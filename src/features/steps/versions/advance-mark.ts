@@ -8,7 +8,6 @@
 
 import { type Change, entryField, isEntryField, type Journal, parseEntry } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import type { StepEntry } from "../journal/step-entry.ts";
 
 /** Watches the writes of one run. */
 export class AdvanceMark {
@@ -19,9 +18,7 @@ export class AdvanceMark {
 
   constructor({ entries, fields }: Journal, token: number) {
     this.#token = token;
-    this.#storedSteps = new Set(
-      [...entries].flatMap(([name, entry]) => (isOnlyRefused(entry) ? [] : entryField(name))),
-    );
+    this.#storedSteps = new Set(Array.from(entries.keys(), entryField));
     this.#isVersioned = fields.has(FIELD.startedOn);
   }
 
@@ -35,11 +32,4 @@ export class AdvanceMark {
     });
     return this.#isMarked ? [...changes, [FIELD.advancedBy, String(this.#token)]] : changes;
   }
-}
-
-/**
- * Whether a step is stored only to show its wait for a rate limit. That run did not suspend, so the step is still new.
- */
-function isOnlyRefused({ kind, rateLimit, dueAt, failed, undo }: StepEntry): boolean {
-  return kind === "run" && rateLimit !== undefined && (dueAt ?? failed ?? undo) === undefined;
 }

@@ -2,7 +2,8 @@
 
 import { expect, it } from "vitest";
 import { liftBackOffs } from "../../../../../src/features/rate-limit/back-off.ts";
-import { RateLimitError } from "../../../../../src/index.ts";
+import { RateLimitError, snooze } from "../../../../../src/index.ts";
+import { blockingWorld } from "../blocking/blocking-world.ts";
 import { type Flow, tracedFlow } from "../traced-flow.ts";
 
 /** Returns a function that is refused once, and then calls `next`. */
@@ -53,4 +54,67 @@ it("creates no journal, so a job that has stored nothing can still be drained", 
   const t = await tracedFlow(({ step }) => step.run("model", call), { version: 0 });
   await t.queue.drain();
   expect(await t.steps()).toBe("gone");
+});
+
+it.each([
+  ["removes", ["load", "mail"]],
+  ["renames", ["load", "other model"]],
+  ["puts a step before", ["load", "check", "model"]],
+])("lets a deploy that %s the refused step go on, as if that step had not started", async (_, names) => {
+  const t = await tracedFlow(({ step, act }) => act("load").then(() => step.run("model", refusedOnce())));
+  await t.deploy(async ({ act }) => {
+    for (const name of names) await act(name);
+  });
+  await t.pass(60_000);
+  expect((await t.stored()).state).toBe("completed");
+  expect(await t.steps()).toMatchObject(names.map((name) => ({ name, state: "completed" })));
+});
+
+it("does not make step.has true, so a removed step does not run", async () => {
+  const t = await tracedFlow(({ step }) => step.run("model", refusedOnce()));
+  await t.deploy(({ step, act }) => act(step.has("model") ? "model" : "other model"), 2);
+  expect(await t.traceAfter(60_000)).toMatch(/^other model@\d+$/);
+});
+
+it("starts no new step of a cancelled job on the way to the refused one", async () => {
+  const t = await tracedFlow(({ step, act }) => act("load").then(() => step.run("model", refusedOnce())), {
+    version: 0,
+  });
+  await t.deploy(async ({ act }) => {
+    for (const name of ["load", "charge", "model"]) await act(name);
+  });
+  await t.cancel();
+  expect(await t.traceAfter(60_000)).toBe("load@0");
+});
+
+it("keeps the wait of a step that is refused again before its sibling ends", async () => {
+  let calls = 0;
+  const refusedTwice = () => (++calls <= 2 ? Promise.reject(new RateLimitError(1000)) : "done");
+  const sibling = refusedOnce(() => new Promise<void>((resolve) => t.world.clock.after(100, resolve)));
+  const flow: Flow = ({ step }) => Promise.all([step.run("model", refusedTwice), step.run("other", sibling)]);
+  const t = await tracedFlow(flow);
+  await t.pass(3000);
+  expect(await t.steps()).toMatchObject([{ name: "model", state: "completed", startedAt: t.origin }, {}]);
+});
+
+it("shows the end of a later snooze, not that of the rate limit", async () => {
+  const call = refusedOnce(() => Promise.reject(snooze(5000)));
+  const t = await tracedFlow(({ step }) => step.run("model", call));
+  await t.pass(300);
+  await liftBackOffs(t.world.connection, "q");
+  await t.pass(0);
+  await t.queue.changeDelay(t.id, 100);
+  expect(await t.steps()).toMatchObject([{ dueAt: t.origin + 400 }]);
+});
+
+it("leaves a refused commit step in doubt, as its start has stored it", async () => {
+  const t = blockingWorld(async (step, { charge }) => {
+    await charge();
+    await step.run("pay-out", refusedOnce(), { commit: true });
+  });
+  const { id } = await t.queue.add("order", {});
+  await t.clock.advance(0);
+  await t.queue.cancel(id, "stop");
+  await t.clock.advance("5s");
+  expect(await t.read(id)).toMatchObject({ state: "dead", cleanUp: "failed" });
 });
