@@ -141,6 +141,17 @@ describe.each([
     expect(ledger).toEqual(["paid"]);
   });
 
+  it("a retried clean-up does not refund yet", async () => {
+    const { queue, ledger, start, add, advance, warningsOf } = setup();
+    start();
+    const id = await add("undo", { lane: "t4" });
+    await queue.cancel(id, "stuck", { force: true });
+    await warningsOf("pause", ...flags);
+    expect(await warningsOf("retry", id, "--clean-up")).toContain(`warning: still paused: ${pause}.`);
+    await advance("1m");
+    expect(ledger).toEqual([]);
+  });
+
   it("a step that is completed by hand does not let its workflow go on", async () => {
     const { queue, start, add, advance, warningsOf } = setup();
     start();

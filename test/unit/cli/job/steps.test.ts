@@ -162,6 +162,7 @@ it("retry reruns a completed job only with --completed, from a step or from the 
     expect(await retry(...flags)).toMatchObject({ code: 1, err: expect.stringContaining("use --completed") });
   }
   expect((await runJson(["retry", "mail", id])).json).toEqual({ queue: "mail", id, outcome: "not_dead" });
+  expect((await retry("--clean-up")).err).not.toContain("--completed");
   for (const flag of ["--flow", "--clean-up"]) expect((await retry("--completed", flag)).code).toBe(2);
   expect((await run(["retry", "mail", "--all", "--completed"])).code).toBe(2);
   expect((await retry("--completed", ...fromAnswer, "--dry-run")).out).toMatch(/would run again.*\n {2}answer\n$/);
