@@ -82,6 +82,7 @@ describe("a CSV file", () => {
   it.each([
     ["<name>,<text>\nhello,<b>Hi</b>\n", 1],
     ["<b>Hi</b>\n<b>Bye</b>\n", 2, "--columns", "text"],
+    ["<title>,<url>\n<title>Home</title>,/home\n", 1],
     ["<text>\n<b>Hi</b>\n", 1],
     ["<table>,<text>\norders,<b>Hi</b>\n", 1],
     ["<table>\n<b>Hi</b>\n", 1, "--header-line", "1"],
