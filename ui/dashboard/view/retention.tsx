@@ -41,12 +41,13 @@ export function RetentionForm({ status }: { status: Status }) {
       title="Keep completed jobs"
       danger={excess > 0}
       submit={excess > 0 ? `Save and delete ${plural(excess, "job")}` : "Save"}
-      done="The retention setting was saved."
+      done="The default was saved. A definition, job or worker that sets removeOnComplete overrides it."
       run={({ count }) => perform("keepCompleted", { queue: name, count: Number(count) })}
     >
       <p class="full muted">
         Keeping jobs uses memory and lowers peak throughput. The oldest jobs beyond this number are deleted as new ones
-        complete. This replaces the current setting: {retentionText(retention).toLowerCase()}.
+        complete. This replaces the current default: {retentionText(retention).toLowerCase()}. It has no effect where a
+        definition, job or worker sets <code>removeOnComplete</code>.
       </p>
       <Field
         label="Number of jobs to keep"
