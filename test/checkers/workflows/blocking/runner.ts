@@ -263,7 +263,9 @@ class Runner {
     if (steps === "gone") return true;
     this.#outcome.seen.add("a rate limit");
     const step = steps.find((each) => each.name === name && each.kind === (undo === undefined ? "run" : "undo"));
-    return step !== undefined && (step.state !== "completed" || step.finishedAt! - step.startedAt >= waitMs);
+    // A sandbox mixes its real clock with the server's virtual one, so its times cannot be compared.
+    const isTimed = step?.state === "completed" && this.#sandboxes === undefined;
+    return step !== undefined && (!isTimed || step.finishedAt! - step.startedAt >= waitMs);
   }
 
   /** The old release serves only the orders, because called jobs have no fence. */
