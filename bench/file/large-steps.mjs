@@ -8,7 +8,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineQueue, Queue, typed, Worker } from "../../dist/entry/index.js";
 
-const { phase, folder, jobs } = JSON.parse(process.argv[2]);
+const { phase, folder, jobs, concurrency } = JSON.parse(process.argv[2]);
 
 const RESULT_BYTES = 1e6;
 const NOISE = randomBytes(RESULT_BYTES / 2).toString("hex");
@@ -35,7 +35,7 @@ async function read({ jobId }, { step }) {
 
 if (phase === "store") await queue.addBulk(ids.map((jobId) => ({ name: "read", data: {}, opts: { jobId } })));
 else for (const id of ids) await queue.send(id, "approve", {});
-const worker = new Worker(documents, { read }, { connection, concurrency: 10 });
+const worker = new Worker(documents, { read }, { connection, concurrency });
 for (let done = 0; done < jobs; await sleep(50)) {
   const { counts, completedTotal } = await queue.getOverview();
   done = phase === "store" ? counts.scheduled : completedTotal;

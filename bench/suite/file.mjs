@@ -68,14 +68,17 @@ function runOnCopy(store) {
   return { ...store, ...figures };
 }
 
-function largeStepRows() {
+function largeStepRows(concurrency) {
   const folder = mkdtempSync(join(root, "large-"));
   const phases = { store: "Store the results, and wait", finish: "Open again, and finish" };
-  return Object.entries(phases).map(([phase, title]) => {
-    const args = [`--max-old-space-size=${LARGE.heapMb}`, LARGE_STEPS, JSON.stringify({ phase, folder, ...LARGE })];
+  const rows = Object.entries(phases).map(([phase, title]) => {
+    const input = JSON.stringify({ phase, folder, jobs: LARGE.jobs, concurrency });
+    const args = [`--max-old-space-size=${LARGE.heapMb}`, LARGE_STEPS, input];
     const { ms, openMs, rssBytes } = JSON.parse(execFileSync(node, args, { env: {}, timeout: 5 * PHASE_MS_MAX }));
-    return [title, shown(ms / 1000), shown(openMs), shown(rssBytes / 1e6)];
+    return [title, String(concurrency), shown(ms / 1000), shown(openMs), shown(rssBytes / 1e6)];
   });
+  rmSync(folder, { recursive: true });
+  return rows;
 }
 
 const versions = ["plainjob", "liteque", "better-sqlite3", "openworkflow"].map(
@@ -99,7 +102,8 @@ try {
     console.log(`\n${table([title, "Library", ...Object.keys(FIGURES)], rows, 2)}`);
   }
   const work = `${whole(LARGE.jobs)} step results of 1 MB, heap of ${LARGE.heapMb} MB`;
-  console.log(`\n${table([work, "Seconds", "Time to open, ms", "Peak memory, MB"], largeStepRows(), 1)}`);
+  const heads = [work, "Concurrency", "Seconds", "Time to open, ms", "Peak memory, MB"];
+  console.log(`\n${table(heads, [1, 10].flatMap(largeStepRows), 1)}`);
 } finally {
   rmSync(root, { recursive: true });
 }
