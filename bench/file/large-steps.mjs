@@ -17,6 +17,10 @@ const documents = defineQueue("documents", {
   workflows: { read: { ifExhausted: "block", messages: { approve: typed() } } },
 });
 
+// The system's own peak would include that of the parent, from before this program replaced it.
+let rssBytes = 0;
+setInterval(() => (rssBytes = Math.max(rssBytes, process.memoryUsage.rss())), 10).unref();
+
 const startedAt = performance.now();
 const connection = `file:${folder}`;
 const queue = new Queue(documents, { connection });
@@ -41,5 +45,4 @@ for (let done = 0; done < jobs; await sleep(50)) {
   done = phase === "store" ? counts.scheduled : completedTotal;
 }
 await Promise.all([worker.close(), queue.close()]);
-const rssBytes = process.resourceUsage().maxRSS * 1024;
 console.log(JSON.stringify({ openMs, ms: performance.now() - startedAt, rssBytes }));
