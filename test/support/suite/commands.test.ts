@@ -123,7 +123,8 @@ it("npm test prints its progress into a pipe, and names a file that runs for lon
   const { cwd, env, edit } = setup();
   edit("scripts/test/progress-reporter.mjs", "10_000", "50");
   edit("scripts/test/progress-reporter.mjs", "120_000", "0");
-  const waiting = 'it("waits", () => expect.poll(() => existsSync("seen")).toBe(true))';
+  // The other files can take more than the poll's default second on a busy machine.
+  const waiting = 'it("waits", () => expect.poll(() => existsSync("seen"), { timeout: 20_000 }).toBe(true), 30_000)';
   edit("test/servers/far.test.ts", 'it.skip("is skipped")', `import { existsSync } from "node:fs";\n${waiting}`);
   const child = spawn(process.execPath, ["scripts/test.mjs", "--only=vitest"], { cwd, env });
   createInterface(child.stdout).on("line", (line) => {
