@@ -22,6 +22,8 @@ export interface Workflows {
   takeDeclined(attempt: Attempt, carryOn: (attempt: Attempt) => void): boolean;
   /** Takes a failed attempt of a job that must not die of it: a workflow that errors block, or a job that one calls. */
   takeFailure(attempt: Attempt, failure: Failure): boolean;
+  /** Keeps the messages that a folder has lost from the successor of a job that dies of that. */
+  dropDamagedMessages(attempt: Attempt): Promise<void>;
   /** Creates the worker's side of the steps that a sandbox runs. */
   hostOf(attempt: Attempt): StepHost;
 }

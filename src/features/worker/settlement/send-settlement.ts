@@ -19,9 +19,6 @@ import { actOrRejection } from "../../command/command-call.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { type Keep, keepArguments, type RetentionPolicy } from "../../command/retention-policy.ts";
 import { hasMailbox } from "../../job/stored-options.ts";
-import { dropDamagedMessages } from "../../steps/journal/damaged-messages.ts";
-import { StepCommands } from "../../steps/journal/step-commands.ts";
-import { finalStepError } from "../../steps/journal/step-errors.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import { JOB_GONE } from "../attempt/verdict.ts";
 import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
@@ -32,7 +29,6 @@ export interface SettlementSource {
   readonly loop: TurnLoop;
   readonly engine: Engine;
   readonly keys: QueueKeys;
-  readonly worker: Bytes;
   readonly log: ThrottledLog;
   /** The worker's retention. */
   readonly retention: RetentionPolicy;
@@ -40,6 +36,7 @@ export interface SettlementSource {
   readonly generateId: () => Promise<string>;
   /** Whether the worker has closed, so that an outage is not worth waiting for. */
   readonly hasStopped: () => boolean;
+  readonly dropDamagedMessages: (attempt: Attempt) => Promise<void>;
   readonly warnOfUnread: (attempt: Attempt) => void;
 }
 
@@ -80,10 +77,7 @@ async function settleWithMailbox(source: SettlementSource, attempt: Attempt): Pr
   for (let delayMs = OUTAGE_DELAY_MS_MIN; ; delayMs = Math.min(delayMs * 2, OUTAGE_DELAY_MS_MAX)) {
     try {
       if (attempt.outputRepair !== undefined) await attempt.outputRepair;
-      if (hasMetDamage(attempt)) {
-        const commands = new StepCommands(engine, { id: attempt.id, queueName: source.keys.queue });
-        await dropDamagedMessages(commands, attempt.claimed.token, source.worker);
-      }
+      if (attempt.op === "kill") await source.dropDamagedMessages(attempt);
       const reply = await send(source, attempt);
       const { id } = attempt;
       if (reply === "unread") log.warn("unread-messages", `job ${id} ended without reading its messages.`, { id });
@@ -94,11 +88,6 @@ async function settleWithMailbox(source: SettlementSource, attempt: Attempt): Pr
     }
     await sleep(engine.ports.clock, delayMs, { background: true });
   }
-}
-
-function hasMetDamage({ op, settlement }: Attempt): boolean {
-  const error = settlement !== undefined && "error" in settlement ? settlement.error : undefined;
-  return op === "kill" && finalStepError(error)?.code === "folder_damaged";
 }
 
 /** Generates an ID only once the server asks for one, because most jobs need no successor. */

@@ -39,7 +39,7 @@ describe.skipIf(whyNot)(withReason("the dashboard on a folder", whyNot), () => {
     const { see } = controls(page);
     await see("The folder is running out of disk space");
     await see("free up space on the folder's disk");
-    expect(await page.locator("body").innerText()).not.toMatch(/maxmemory|max-old-space|[Ll]ow memory/);
+    expect(await page.locator("body").textContent()).not.toMatch(/maxmemory|max-old-space|[Ll]ow memory/);
   });
 
   it("follows a restart of the application, and repairs its blocked order", async () => {
