@@ -50,14 +50,15 @@ describe("a server with a folder", () => {
     const queue = new Queue("mail", { connection: url });
     onTestFinished(() => queue.close());
     const fill = async () => {
-      for (;;) await queue.add("send", "x".repeat(100_000));
+      // Larger data would stay on disk.
+      for (;;) await Promise.all(Array.from({ length: 500 }, () => queue.add("send", "x".repeat(250))));
     };
     const message = expect.stringMatching(
       /--max-old-space-size for the process that has the folder open, or move to Valkey\.$/,
     );
     await expect(fill()).rejects.toMatchObject({ code: "out_of_memory", message });
     expect(await queue.getProblems()).toMatchObject([{ code: "low_memory", message }]);
-    const worker = new Worker("mail", () => {}, { connection: url });
+    const worker = new Worker("mail", () => {}, { connection: url, concurrency: 100 });
     await once(worker, "drained");
     await worker.close();
     expect(await queue.count()).toBe(0);
