@@ -2,6 +2,7 @@
 
 import { stepArguments } from "../../features/flow/commands/flow-steps.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { OVERDRAWING } from "../../protocol/overdrawing.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import { callKeys } from "../call-keys.ts";
 import { holds, same } from "../expectation.ts";
@@ -10,33 +11,44 @@ import type { ScenarioDraft } from "../scenario.ts";
 
 const NEVER = String(Number.MAX_SAFE_INTEGER);
 
+/** Sends each command late and then in time. `keywordOf` gives the word before its time limit. */
+function lateThenInTime(keywordOf: (command: Verb) => string): ScenarioDraft["run"] {
+  return async (t) => {
+    const [parent, first, second, third] = t.ids(4);
+    const calls: [Verb, Bytes[], unknown][] = [
+      ["HOLD", ["1", "", parent, "work", "", "", "", "c", second, "", "id", ""], 1],
+      ["EXPECT", [parent, "", first, "", "id", "", ""], [first]],
+      ["CHILD", [parent, "", "id", "", first, "work"], 1],
+      ["FADD", stepArguments(["child", parent, "", "id", "", second, "work"]), [1]],
+      ["FEDIT", stepArguments(["resume", parent]), [1]],
+      ["FFAIL", [first, "boom", "id", parent], 1],
+      ["CANCEL", [first, "stop"], 2],
+      ["CLEAN", ["pending", second], 1],
+      ["ADMIT", ["", "1", third, "work"], []],
+      ["SSEND", [third, "paid", "", ""], "sent"],
+    ];
+    for (const [command, args, reply] of calls) {
+      const keys = callKeys(command, args, { base: t.base });
+      const before = await t.snapshot();
+      const error = await t.rejection(command, keys, [keywordOf(command), "1", ...args]);
+      holds(error.startsWith("EMQSTALE the call arrived too late"), `a late ${command} failed with ${error}`);
+      same(await t.snapshot(), before, `the keys after a late ${command}`);
+      const inTime = await t.engine.act(command, keys, [keywordOf(command), NEVER, ...args]);
+      same(inTime, reply, `the reply of ${command} in time`);
+    }
+  };
+}
+
 export const timeLimitScenarios: readonly ScenarioDraft[] = [
   {
     name: "time_limit",
     contract: "A call that arrives after its time limit changes nothing. One that arrives in time runs as usual.",
-    async run(t) {
-      const [parent, first, second, third] = t.ids(4);
-      const calls: [Verb, Bytes[], unknown][] = [
-        ["HOLD", ["1", "", parent, "work", "", "", "", "c", second, "", "id", ""], 1],
-        ["EXPECT", [parent, "", first, "", "id", "", ""], [first]],
-        ["CHILD", [parent, "", "id", "", first, "work"], 1],
-        ["FADD", stepArguments(["child", parent, "", "id", "", second, "work"]), [1]],
-        ["FEDIT", stepArguments(["resume", parent]), [1]],
-        ["FFAIL", [first, "boom", "id", parent], 1],
-        ["CANCEL", [first, "stop"], 2],
-        ["CLEAN", ["pending", second], 1],
-        ["ADMIT", ["", "1", third, "work"], []],
-        ["SSEND", [third, "paid", "", ""], "sent"],
-      ];
-      for (const [command, args, reply] of calls) {
-        const keys = callKeys(command, args, { base: t.base });
-        const before = await t.snapshot();
-        const error = await t.rejection(command, keys, ["until", "1", ...args]);
-        holds(error.startsWith("EMQSTALE the call arrived too late"), `a late ${command} failed with ${error}`);
-        same(await t.snapshot(), before, `the keys after a late ${command}`);
-        same(await t.engine.act(command, keys, ["until", NEVER, ...args]), reply, `the reply of ${command} in time`);
-      }
-    },
+    run: lateThenInTime(() => "until"),
+  },
+  {
+    name: "overdraw_time_limit",
+    contract: "A call that may exceed maxmemory has the same time limit, and the same effect.",
+    run: lateThenInTime((command) => (OVERDRAWING.has(command) ? "overdraw" : "until")),
   },
   {
     name: "fedit_forget",

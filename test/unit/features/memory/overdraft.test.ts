@@ -1,0 +1,140 @@
+/** Which writes of a running job a full server accepts. test/servers/integration/memory fills real servers. */
+
+import { describe, expect, it } from "vitest";
+import type { Handler } from "../../../../src/index.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
+import { fullWorld } from "./full-world.ts";
+
+const job = (queueName: string, data: unknown = 0) => ({ queueName, name: "follow-up", data });
+
+/** A handler that adds this many jobs at once with `step.add`. */
+const adding =
+  (count: number, queueName = "next", data: unknown = 0): Handler =>
+  async ({ name }, { step }) => {
+    if (name !== "send") return;
+    await Promise.all(Array.from({ length: count }, (_, at) => step.add(`add ${at}`, job(queueName, data))));
+  };
+
+const WRITES: Record<string, Handler> = {
+  "step.add to the job's own queue": adding(1, "q"),
+  "step.send": ({ id }, { step }) => step.send("tell", "q", id, "done", 1),
+  children: ({ name }, { children }) => name === "send" && children.run({ a: job("q"), b: job("q") }),
+  "a child with children": ({ name }, { children }) =>
+    name === "send" && children.run({ a: { ...job("q"), children: [job("q")] } }),
+};
+
+describe.each(Object.entries(WRITES))("%s", (_name, handler) => {
+  it("is accepted below 110%", async () => {
+    const { run, added, queue } = await fullWorld(handler, { share: 1.09 });
+    await run(10);
+    expect(await queue.getState(added[0]!.id)).toBe("completed");
+  });
+
+  it("waits above 110% without using an attempt, and goes on when there is room", async () => {
+    const { run, added, queue, memory } = await fullWorld(handler, { share: 1.11, worker: { attempts: 1 } });
+    await run(600_000);
+    expect(memory.overdrafts).toEqual([]);
+    expect(await queue.getState(added[0]!.id)).not.toMatch(/completed|dead/);
+    memory.share = 0.5;
+    await run(70_000);
+    expect(await queue.getState(added[0]!.id)).toBe("completed");
+  });
+});
+
+it("a server that refuses nothing is not asked for its memory, also at 85%", async () => {
+  const { run, memory, followUps } = await fullWorld(adding(3), { jobs: 20, share: 0.85 });
+  await run(10);
+  expect(await followUps()).toBe(60);
+  expect(memory).toMatchObject({ infoReads: 0, overdrafts: [] });
+});
+
+it("parallel writes together stay below the ceiling", async () => {
+  const { run, memory } = await fullWorld(adding(20, "q", "x".repeat(30_000)), { jobs: 5, worker: { concurrency: 5 } });
+  memory.grows = true;
+  await run(10_000);
+  expect(memory.overdrafts).toHaveLength(3);
+  expect(memory.share).toBeLessThan(1.1);
+});
+
+it("an overdraft that fails does not hold up the next", async () => {
+  const { run, world, followUps } = await fullWorld(adding(2));
+  const only = (_command: string, _keys: unknown, args: readonly string[]) => args[0] === "overdraw";
+  failCalls(world.connection, "act", { error: new Error("cut"), only, times: 1 });
+  await run(10);
+  expect(await followUps()).toBe(1);
+});
+
+it("queue.add is refused while a handler's step.add is accepted", async () => {
+  const { run, next, followUps } = await fullWorld(adding(1));
+  await run(10);
+  await expect(next.add("follow-up", 0)).rejects.toMatchObject({ code: "out_of_memory" });
+  expect(await followUps()).toBe(1);
+});
+
+describe("above the ceiling", () => {
+  it("a run adds ten jobs to another queue, and later runs add the rest", async () => {
+    const { run, followUps, counts } = await fullWorld(adding(25), { share: 1.5 });
+    await run(10);
+    expect(await followUps()).toBe(10);
+    await run(60_000);
+    expect(await followUps()).toBe(25);
+    expect(await counts()).toMatchObject({ completed: 1 });
+  });
+
+  it("that stops while the other queue has 100 unfinished jobs", async () => {
+    const { run, followUps, next, counts } = await fullWorld(adding(1), { jobs: 120, share: 1.5 });
+    await run(5000);
+    expect(await followUps()).toBe(100);
+    await next.drain();
+    await run(10_000);
+    expect(await counts()).toMatchObject({ completed: 120 });
+  });
+
+  it("delayed jobs count as unfinished", async () => {
+    const handler: Handler = (_job, { step }) => step.add("remind", { ...job("next"), opts: { delay: "1d" } });
+    const { run, memory } = await fullWorld(handler, { jobs: 120, share: 1.5 });
+    await run(5000);
+    expect(memory.overdrafts).toHaveLength(100);
+  });
+});
+
+it.each([
+  ["has no figures", ""],
+  ["reports plenty of room", "used_memory:300\nmaxmemory:1000000"],
+])("a full server that %s counts as above the ceiling", async (_name, info) => {
+  const handler: Handler = async (_job, { step }) => {
+    await step.add("other", job("next"));
+    await step.add("own", job("q"));
+  };
+  const { run, memory } = await fullWorld(handler);
+  memory.info = info;
+  await run(5000);
+  expect(memory.overdrafts).toMatchObject([{ queue: "next" }]);
+});
+
+it.each(["echomq_heap", "echomq_disk"])("a folder that reports %s gets no overdraft", async (field) => {
+  const { run, memory } = await fullWorld(adding(1));
+  memory.info = `used_memory:1080000\nmaxmemory:1000000\n${field}:1`;
+  await run(5000);
+  expect(memory.overdrafts).toEqual([]);
+  expect(memory.refusedAtShares).toContain(1);
+});
+
+it.each(["step", "undo"])("a refused %s waits twice as long each time, up to a minute", async (kind) => {
+  const times: number[] = [];
+  const add = async () => {
+    times.push(world.clock.now());
+    await next.add("follow-up", 0).catch((cause: unknown) => Promise.reject(new Error("not archived", { cause })));
+  };
+  const handler: Handler = async (_job, { step }) => {
+    await step.run("work", kind === "step" ? add : () => {}, { undo: add });
+    if (kind === "undo") throw new Error("rejected");
+  };
+  const { run, world, next, memory, followUps } = await fullWorld(handler, { worker: { attempts: 1 } });
+  await run(250_000);
+  const gaps = times.slice(1).map((time, at) => Math.round((time - times[at]!) / 1000));
+  expect(gaps).toEqual([1, 1, 2, 4, 8, 16, 32, 60, 60, 60]);
+  memory.share = 0.5;
+  await run(60_000);
+  expect(await followUps()).toBe(1);
+});
