@@ -176,7 +176,7 @@ describe.skipIf(why !== undefined)(withReason("the site", why), () => {
   });
 
   it("opens the sidebar on a phone", async () => {
-    const page = await open("docs/concepts/lanes.md", 375);
+    const page = await open("docs/concepts/replay.md", 375);
     await page.getByRole("button", { name: "Menu" }).click();
     await page.locator("aside").getByRole("link", { name: "Leases" }).click();
     await page.getByRole("heading", { name: "Leases", level: 1 }).waitFor();
