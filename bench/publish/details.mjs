@@ -64,17 +64,36 @@ function footprintTable() {
   return table(["With Lua", "Count"], rows);
 }
 
-/** Returns the Markdown. It names `mainRun` once, and any other run beside its figures. */
+/** Names each run once. Returns that note, and a function that gives a result's mark, if it is from another run. */
+function runNotes(mainRun, results) {
+  const others = [...new Set(results.map(({ run }) => run))].filter((run) => run !== mainRun);
+  const markOf = (run) => `Run ${String.fromCharCode("B".charCodeAt(0) + others.indexOf(run))}`;
+  const list = others.map((run) => `- *${markOf(run)}:* ${run}.`).join("\n");
+  return {
+    legend: [
+      `Figures without a mark are for ${mainRun}.`,
+      ...(others.length === 0
+        ? []
+        : ["The others are marked with their run. Compare figures only within one run.", list]),
+    ],
+    noteOn: ({ run }) => (run === mainRun ? [] : [`*[${markOf(run)}](#measured).*`]),
+  };
+}
+
+/** Returns the Markdown. */
 export function details(mainRun) {
-  const noteOn = ({ run }) => (run === mainRun ? [] : [`**From another run:** ${run}.`]);
-  const timed = ROWS.filter(({ name }) => !MEMORY_ROWS.includes(name) && hasRow(name))
-    .map(({ name }) => readRow(name))
-    .map((result) => ({ ...result, method: [...noteOn(result), ...conditionsOf(result.machine)].join("\n") }));
+  const rows = ROWS.filter(({ name }) => !MEMORY_ROWS.includes(name) && hasRow(name)).map(({ name }) => readRow(name));
   const memory = MEMORY_ROWS.filter(hasRow).map(readRow);
+  const suites = readSuites();
+  const { legend, noteOn } = runNotes(mainRun, [...rows, ...memory, ...suites]);
+  const timed = rows.map((result) => ({
+    ...result,
+    method: [...noteOn(result), ...conditionsOf(result.machine)].join("\n"),
+  }));
   const steps = readSuite("steps");
   const sleepingBytes = figureOf(steps, "1,000,000", "Bytes per job");
   return [
-    `Unless they name another run, the figures are for ${mainRun}.`,
+    ...legend,
     "### Jobs",
     ...Object.entries(groupBy(timed, "method")).flatMap(([method, results]) => [method, tableOf(results)]),
     "### Memory",
@@ -84,6 +103,6 @@ export function details(mainRun) {
     "### Footprint",
     "These counts are the baseline of `guard --commands`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
     footprintTable(),
-    ...readSuites().flatMap((suite) => [`### \`npm run bench -- ${suite.name}\``, ...noteOn(suite), suite.text]),
+    ...suites.flatMap((suite) => [`### \`npm run bench -- ${suite.name}\``, ...noteOn(suite), suite.text]),
   ].join("\n\n");
 }
