@@ -1,5 +1,5 @@
 # Pushing a version tag publishes the npm packages, the Python client and the site. A manual run is a dry run: it builds
-# and tries everything, and publishes nothing. CONTRIBUTING.md lists the settings that the owner makes once.
+# and tries everything, and publishes nothing. docs/internals/releasing.md lists the owner's one-time settings.
 name: Release
 
 on:
@@ -95,7 +95,7 @@ jobs:
             version=$(jq -r .version <<<"$manifest")
             if [ -n "$(npm view "$name@$version" version 2>/dev/null)" ]; then continue; fi
             if ! npm publish "$file" --provenance --access public; then
-              echo "::error::Could not publish $name. For a new package, see 'The first release' in CONTRIBUTING.md."
+              echo "::error::Could not publish $name. For a new package, see 'The first release' in docs/internals/releasing.md."
               exit 1
             fi
           done
