@@ -7,6 +7,7 @@ import { RECIPE_CHECKS } from "./recipe-checks.ts";
 
 /** The samples whose checks need more than fakes, with their test files. */
 const CHECKED_IN: Readonly<Record<string, string>> = {
+  "docs/recipes/agent.md": "docs/recipes/agent.md", // agent.long.test.ts runs it.
   "docs/recipes/archive.md": "test/project/docs/faults/samples.long.test.ts",
   "docs/recipes/stripe.md": "test/ecosystem/providers/stripe.long.test.ts",
   "examples/project": "examples/project/test/faults.test.ts",
