@@ -38,7 +38,7 @@ describe.each(PATHS)("$title", ({ items, pages, later }) => {
 
   it("stops only at headings that its pages have", () => {
     const stops = items.flatMap((item) => {
-      const heading = /through "(.+?)"/.exec(item.replaceAll(/\s+/g, " "))?.[1];
+      const heading = /to the end of "(.+?)"/.exec(item.replaceAll(/\s+/g, " "))?.[1];
       return heading === undefined ? [] : [{ page: pagesIn(item)[0]!, heading }];
     });
     expect(stops).not.toEqual([]);
