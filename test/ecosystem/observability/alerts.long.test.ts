@@ -46,7 +46,11 @@ const TROUBLES: Readonly<Record<string, Metrics>> = {
   EchoMQWorkflowsFailing: { blocked_jobs: () => 1, "blocked_jobs_by_cause:failing": () => 1 },
   EchoMQWorkflowsStopped: { blocked_jobs: () => 1, "blocked_jobs_by_cause:stopped": () => 1 },
   EchoMQMemoryHigh: { memory_used_bytes: () => 80 },
+  EchoMQMemoryFull: { memory_used_bytes: () => 98 },
 };
+
+/** The alerts that an alert's trouble fires. */
+const firedWith = (alert: string) => (alert === "EchoMQMemoryFull" ? [alert, "EchoMQMemoryHigh"] : [alert]);
 
 let promtool: string;
 
@@ -102,12 +106,15 @@ describe.each(Object.entries(TROUBLES))("%s", (alert, trouble) => {
     ]);
     expectFiring(
       series,
-      ["mail", "orders"].map((queue) => [alert, queue]),
+      ["mail", "orders"].flatMap((queue) => firedWith(alert).map((name) => [name, queue] as const)),
     );
   });
 
   it("keeps firing while the only pod is replaced", () => {
-    expectFiring(replacedPod(trouble), [[alert, "mail"]]);
+    expectFiring(
+      replacedPod(trouble),
+      firedWith(alert).map((name) => [name, "mail"]),
+    );
   });
 });
 

@@ -53,8 +53,7 @@ function Cure({ isHeap, isDisk }: Memory) {
 }
 
 /** The overview's warning. In a cluster, it describes the fullest primary. */
-export function LowMemory(memory: Memory) {
-  const isFull = memory.usedBytes >= memory.maxBytes;
+export function LowMemory({ memory, isFull }: { memory: Memory; isFull: boolean }) {
   const state = isFull ? "is full" : `is running out of ${memory.isDisk ? "disk space" : "memory"}`;
   return (
     <>

@@ -57,7 +57,10 @@ describe("a server with a folder", () => {
       /--max-old-space-size for the process that has the folder open, or move to Valkey\.$/,
     );
     await expect(fill()).rejects.toMatchObject({ code: "out_of_memory", message });
-    expect(await queue.getProblems()).toMatchObject([{ code: "low_memory", message }]);
+    expect(await queue.getProblems()).toMatchObject([
+      { code: "memory_full", message: expect.stringContaining("--max-old-space-size") },
+      { code: "low_memory", message },
+    ]);
     const worker = new Worker("mail", () => {}, { connection: url, concurrency: 100 });
     await once(worker, "drained");
     await worker.close();

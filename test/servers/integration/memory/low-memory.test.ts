@@ -155,6 +155,19 @@ describe("an operator", () => {
     }
   });
 
+  it("sees a full server once among the dashboard's problems", { tags: "slow" }, async () => {
+    const { server } = await setup([10]);
+    await closing(new Queue("mail", { connection: server.url })).add("send", {});
+    await fillTo(server, 1.05);
+    const dashboard = closing(createDashboard({ connection: server.url, authorize: () => true }));
+    const overview = async () =>
+      (await dashboard.fetch(new Request("http://localhost/_api/overview?input={}"))).json() as Promise<
+        Record<string, unknown>
+      >;
+    await until(() => overview().then(({ isPartial, isChecking }) => !isPartial && !isChecking));
+    expect(await overview()).toMatchObject({ problems: [{ code: "memory_full" }], problemCount: 1 });
+  });
+
   it("frees a full server by following the error of another queue", { tags: "slow" }, async () => {
     const { server } = await setup(Array(8).fill(LARGE));
     const mail = closing(new Queue("mail", { connection: server.url })).on("error", () => {});

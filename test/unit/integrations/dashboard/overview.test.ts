@@ -60,8 +60,8 @@ it.each<[string, Record<string, unknown>]>([
   ["none", { counts: { pending: 201 }, minutes: [ago(1, { completed: 200, failed: 1 })] }],
   ["backlog", { counts: { pending: 202 }, minutes: [ago(1, { completed: 200, failed: 1 })] }],
   ["none", using(79)],
-  ["low-memory", using(99)],
-  ["server-full", using(100)],
+  ["low-memory", using(97)],
+  ["server-full", using(98)],
 ])("the concern is %s for a queue with %j", (concern, facts) => {
   expect(summaryOf(sampleOf("q", facts), NOW).concern).toBe(concern);
 });
