@@ -30,6 +30,11 @@ export async function* keyPagesEverywhere(engine: Engine, pattern: Bytes): Async
   for (const send of servers) yield* pages(send, pattern);
 }
 
+/** Yields all keys of the server that holds `key`, in pages of about 1000. */
+export function keyPagesBeside(engine: Engine, key: Bytes): AsyncGenerator<Bytes[]> {
+  return pages((parts) => engine.command(parts, key), "*");
+}
+
 async function* pages(send: RunCommand, pattern: Bytes): AsyncGenerator<Bytes[]> {
   let cursor = "0";
   do {

@@ -53,12 +53,14 @@ function hashesOf(row: Bytes): Bytes[] {
   return [row, stepsKey(row), processedKey(row)];
 }
 
-async function measureList(engine: Engine, key: Bytes, readOf: (at: Bytes) => Bytes[]): Promise<number> {
+/** Estimates a list from a few entries, which it reads with the command that `readOf` returns. */
+export async function measureList(engine: Engine, key: Bytes, readOf: (at: Bytes) => Bytes[]): Promise<number> {
   const count = numberReply(await engine.command(["LLEN", key]));
   return await sampledTotal(count, SAMPLED_ENTRIES, async (at) => lengthOf(await engine.command(readOf(String(at)))));
 }
 
-function lengthOf(reply: Reply): number {
+/** The length of all the text in a reply. */
+export function lengthOf(reply: Reply): number {
   return Array.isArray(reply) ? sum(reply.map(lengthOf)) : String(reply ?? "").length;
 }
 

@@ -25,7 +25,7 @@ function Sizes(input: Input<"sizes">) {
         <Table
           rows={sizes.slice(0, ROWS_MAX)}
           keyOf={({ queue, state }) => `${state} ${queue}`}
-          empty={<Empty title="No jobs to measure">Streams and other applications' keys are not counted.</Empty>}
+          empty={<Empty title="No jobs to measure">Only jobs are counted here.</Empty>}
           columns={[
             input.queue === undefined && ["Queue", ({ queue }) => <QueueLink queue={queue} />],
             ["State", ({ state }) => <StateBadge state={state} />],
@@ -58,8 +58,9 @@ export function LowMemory({ memory, isFull }: { memory: Memory; isFull: boolean 
   return (
     <>
       <Notice tone={isFull ? "bad" : "warn"} title={`${storeText(memory)} ${state}`}>
-        It uses {usageText(memory)}, and refuses new jobs that do not fit. Remove jobs that you no longer need, or{" "}
-        <Cure {...memory} />.
+        It uses {usageText(memory)}, and refuses new jobs that do not fit. To make room, <Cure {...memory} />. You can
+        also remove any jobs below that you no longer need. <code>echomq doctor</code> shows what else takes the space,
+        such as live output.
       </Notice>
       <Card title={`What takes the most ${memory.isDisk ? "space" : "memory"}`}>
         <Sizes />

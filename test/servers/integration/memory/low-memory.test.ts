@@ -188,7 +188,8 @@ describe("an operator", () => {
     const report = async () => (await run(["doctor", "documents", "--url", server.url])).out;
     expect(await report()).toContain("echomq clean documents --state dead");
     await queue.remove(ids[0]!);
-    expect(await report()).toContain("raise maxmemory, or let workers drain");
+    expect(await report()).not.toMatch(/drain|echomq clean/);
+    expect(await report()).toContain("raise maxmemory");
   });
 
   it("finds one large job among many queues with more jobs", { tags: "slow" }, async () => {
@@ -200,7 +201,7 @@ describe("an operator", () => {
     await fillTo(server, 0.95);
     const { out } = await run(["doctor", "tenant-0", "--url", server.url]);
     expect(out).toContain("documents: one completed job");
-    expect(out.match(/^ {2}about /gm)).toHaveLength(50);
+    expect(out.match(/^ {2}about .* jobs?$/gm)).toHaveLength(50);
   });
 
   it("is told that nothing is watched without a limit or without INFO", { tags: "slow" }, async () => {
