@@ -18,7 +18,7 @@ const PAGE = readText("docs/operate/sizing.md");
 const rowOf = (title: string) => new RegExp(`^\\| ${title} \\| (.*) \\|$`, "m").exec(PAGE)![1]!.split(" | ");
 
 /** The constant terms of a row of the page's formula. */
-const allowance = (title: string, at = 0) => Number(rowOf(title)[0]!.match(/(?<=^|\+ )\d{3,}/g)![at]);
+const allowance = (title: string, at = 0) => Number(rowOf(title)[0]!.match(/(?<=^|\+ )\d{2,}/g)![at]);
 
 const rounded = (bytes: number) => 1.25 * bytes;
 const suspension = allowance("A suspended workflow");
@@ -31,8 +31,10 @@ interface Example {
   /** What the formula adds to the size of every job. */
   readonly extraBytes?: number;
   readonly opts?: (at: number) => JobOptions;
-  /** Runs the jobs until all are in the given set. */
-  readonly work?: { readonly handler: (context: Context) => unknown; readonly set: string };
+  /**
+   * Runs the jobs until all are in the given set. Without a set, until all are deleted and only `extraBytes` remain.
+   */
+  readonly work?: { readonly handler: (context: Context) => unknown; readonly set?: string };
 }
 
 function suspendedAfter(steps: number): Example {
@@ -42,6 +44,12 @@ function suspendedAfter(steps: number): Example {
   };
   const extraBytes = suspension + steps * (rounded(100) + allowance("A suspended workflow", 1));
   return { extraBytes, work: { handler, set: "schedule" } };
+}
+
+function outputOf(chunks: number, bytes: number): Example {
+  const handler = ({ output }: Context) => Promise.all(Array.from({ length: chunks }, () => output(sized(bytes))));
+  const extraBytes = allowance("Live output") + chunks * (rounded(bytes) + allowance("Live output", 1));
+  return { extraBytes, opts: () => ({ removeOnComplete: true }), work: { handler } };
 }
 
 function fail(): never {
@@ -70,6 +78,13 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
   },
   "Suspended before its first step": suspendedAfter(0),
   "Suspended after 3 steps, 100-byte results": suspendedAfter(3),
+  "Deleted, with one 1030-byte chunk of output": outputOf(1, 1030),
+  "Deleted, with 100 chunks of 20 bytes": outputOf(100, 20),
+  "Deleted, with the receipt of one `step.add`": {
+    extraBytes: allowance("The receipt of a `step.add`"),
+    opts: () => ({ removeOnComplete: true }),
+    work: { handler: ({ step }) => step.add("mail", { queueName: "mail", name: "send", data: {} }) },
+  },
 };
 
 /** Returns the bytes per job that deleting the example's jobs frees. */
@@ -82,8 +97,13 @@ async function measure(server: TestServer, { payloadBytes = 100, opts, work }: E
     const worker = closing(
       new Worker("invoices", (_, context) => work.handler(context), { ...options, concurrency: 100 }),
     );
-    await until(async () => (await server.command("ZCARD", `emq:{invoices}:${work.set}`)) === JOBS);
+    const count = async () =>
+      work.set === undefined
+        ? (await queue.getOverview()).completedTotal
+        : await server.command("ZCARD", `emq:{invoices}:${work.set}`);
+    await until(async () => (await count()) === JOBS);
     await worker.close();
+    await closing(new Queue("mail", options)).drain();
   }
   await queue.close();
   const client = await server.client();
@@ -105,7 +125,8 @@ it.for([
   for (const [title, example] of Object.entries(EXAMPLES)) {
     const listed = rowOf(title).map((cell) => Number(cell.replace(",", "")));
     const { payloadBytes = 100, extraBytes = 0 } = example;
-    const estimate = Math.ceil(rounded(payloadBytes) + allowance("Every job") + extraBytes);
+    const isDeleted = example.work !== undefined && example.work.set === undefined;
+    const estimate = Math.ceil((isDeleted ? 0 : rounded(payloadBytes) + allowance("Every job")) + extraBytes);
     const bytes = await measure(server, example);
     console.info(`measured: ${name}, ${listpackBytes} | ${title} | ${estimate} | ${bytes}`);
     expect.soft(listed[0], title).toBe(estimate);
