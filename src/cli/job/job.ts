@@ -50,7 +50,9 @@ export function jobCommand(context: CommandContext): Command {
       else if (report === undefined) host.error.write(notStoredText(id));
       else host.out.write(jobPage(report, host.out, { isFull: options.full === true }));
       if (options.json !== true && report?.isWorkflow) {
-        host.out.write(`${paint(host.out, "faint", `all steps: echomq steps ${shellWord(queue)} ${report.id}`)}\n`);
+        host.out.write(
+          `${paint(host.out, "faint", `all steps: echomq steps ${shellWord(queue)} ${shellWord(report.id)}`)}\n`,
+        );
       }
       context.setExitCode(report === undefined ? EXIT.failed : EXIT.ok);
     });

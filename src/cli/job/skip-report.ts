@@ -38,8 +38,8 @@ export class SkipReport {
     const lines = [...this.#byReason].flatMap(([reason, { count, examples }]) => [
       `skipped ${jobCount(count)}, because ${REASONS[reason][0]}; decide for each:`,
       ...examples.map(({ id, cause = { id, queueName: queue } }) => {
-        const command = `  ${REASONS[reason][1](`${shellWord(cause.queueName)} ${cause.id}`)}`;
-        return cause.id === id ? command : `${command}  # related to ${id}`;
+        const command = REASONS[reason][1](`${shellWord(cause.queueName)} ${shellWord(cause.id)}`);
+        return cause.id === id ? `  ${command}` : `  for ${shellWord(id)}: ${command}`;
       }),
       ...(count > examples.length ? [`  and ${count - examples.length} more`] : []),
     ]);

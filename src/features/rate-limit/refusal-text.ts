@@ -6,6 +6,6 @@ import { shellWord } from "../../protocol/printable.ts";
 export function refusalText(queue: string, id: string): string {
   return (
     `Either your quota is used up, or the provider refuses job ${id} alone, as it may if a request is too large. ` +
-    `In that case it holds up the other jobs until you run \`echomq cancel ${shellWord(queue)} ${id}\`.`
+    `In that case it holds up the other jobs until you run \`echomq cancel ${shellWord(queue)} ${shellWord(id)}\`.`
   );
 }

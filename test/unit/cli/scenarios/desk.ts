@@ -19,7 +19,7 @@ export interface Scenario {
 export type Desk = ReturnType<typeof openDesk>;
 
 export function commandsIn(text: string): string[] {
-  return text.match(/\bechomq [a-z…].*?(?=`|[,.](?: |$)| {2}#| \[\w+\]$| (?:to include|and connect|frees)|$)/gm) ?? [];
+  return text.match(/\bechomq [a-z…].*?(?=`|[,.](?: |$)| \[\w+\]$| (?:to include|and connect|frees)|$)/gm) ?? [];
 }
 
 /** The arguments that bash passes for a pasted line. */
