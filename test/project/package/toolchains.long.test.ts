@@ -6,7 +6,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync } from "node:fs";
+import { cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { packedOf } from "../../../scripts/release/npm-pack.mjs";
@@ -52,6 +52,16 @@ beforeAll(async () => {
   await full.run("npm", "install", "--no-save", tarball);
 }, 600_000);
 
+/** The path is too long for a socket file, so the command needs a link to reach the folder's owner. */
+async function expectFolderToWork(runtime: string, ...flags: string[]): Promise<void> {
+  const jobs = join(uniqueFolder(folder), "jobs".repeat(25));
+  const run = (...command: string[]) => full.json(runtime, ...flags, "folder.mjs", jobs, ...command);
+  const cli = "node_modules/echomq/dist/cli/main.js";
+  expect(await run()).toEqual({ isJournalReplaced: true });
+  expect(await run(node, cli)).toEqual(["stored", "attached"]);
+  expect(await run(runtime, ...flags, cli)).toEqual(["attached"]);
+}
+
 describe("npm", () => {
   it.for(["app.mjs", "app.cjs"])("runs %s", async (file) => {
     expect(await bare.json(node, "--no-experimental-require-module", file)).toEqual(RESULTS);
@@ -92,6 +102,10 @@ describe("Bun", () => {
     expect(await full.json(full.bin("bun"), "peers.mjs")).toEqual(WITH_PEERS);
   });
 
+  it("keeps a folder through a snapshot and a restart, and lets commands attach", async () => {
+    await expectFolderToWork(full.bin("bun"));
+  });
+
   it("times out a sandboxed handler that never yields", async () => {
     expect(await full.json(full.bin("bun"), "looping-sandbox.mjs")).toEqual(TIMED_OUT);
   });
@@ -104,6 +118,22 @@ describe("Bun", () => {
 describe("Deno", () => {
   it("runs jobs", async () => {
     expect(await full.json(full.bin("deno"), "run", "--allow-all", "peers.mjs")).toEqual(WITH_PEERS);
+  });
+
+  it("keeps a folder through a snapshot and a restart, and lets commands attach", async () => {
+    await expectFolderToWork(full.bin("deno"), "run", "--allow-all");
+  });
+
+  it("asks for no permission beyond those in the guide to write to a folder", async () => {
+    const [flags = ""] = /--allow-read.*(?= main\.ts)/.exec(readText("docs/operate/compatibility.md")) ?? [];
+    const audit = join(uniqueFolder(folder), "audit");
+    // In a terminal, Deno stops at a prompt for any other permission, even if the program could do without it.
+    const deno = [`DENO_AUDIT_PERMISSIONS=${audit}`, full.bin("deno"), "run", "--no-prompt", ...flags.split(" ")];
+    expect(await full.json("env", ...deno, "folder.mjs", uniqueFolder(folder))).toEqual({ isJournalReplaced: true });
+    const asked = readFileSync(audit, "utf8").matchAll(/"permission":"sys","value":"(\w+)"/g);
+    const names = new Set([...asked].map(([, name]) => name!));
+    expect(names).toContain("hostname");
+    expect([...names].filter((name) => !flags.includes(name))).toEqual([]);
   });
 
   it("times out a sandboxed handler that never yields", async () => {
