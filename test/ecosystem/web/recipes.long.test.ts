@@ -8,7 +8,7 @@ import { tempFolder } from "../../support/temp-folder.ts";
 import { installFrameworks } from "./frameworks.ts";
 import { startProgram } from "./start-program.ts";
 
-function startRecipe(name: string, nodeArguments: readonly string[]) {
+function saveRecipe(name: string, nodeArguments: readonly string[]) {
   const [folder, packages] = [tempFolder(), join(installFrameworks(), "node_modules")];
   const code = /^```(?:ts|typescript)\n(.*?)^```/ms.exec(readText(`docs/recipes/${name}.md`))![1]!;
   const save = (text: string) => writeFileSync(join(folder, "main.mts"), text);
@@ -18,24 +18,34 @@ function startRecipe(name: string, nodeArguments: readonly string[]) {
     symlinkSync(join(packages, one), join(folder, "node_modules", one));
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions: { experimentalDecorators: true } }));
   save(code);
-  return {
-    code,
-    save,
-    ...startProgram([process.execPath, ...nodeArguments, "main.mts"], { ECHOMQ_URL: "file:.echomq" }, folder),
-  };
+  const start = () =>
+    startProgram([process.execPath, ...nodeArguments, "main.mts"], { ECHOMQ_URL: "file:.echomq" }, folder);
+  return { code, save, start };
 }
 
 describe("recipes", { timeout: 240_000 }, () => {
   it("NestJS finishes a running job before it closes the job's service", async () => {
-    const { prints, stop } = startRecipe("nestjs", ["--import", "tsx"]);
+    const { prints, stop } = saveRecipe("nestjs", ["--import", "tsx"]).start();
     await prints(/sending to ada@example.com\n/);
     expect([await stop("SIGTERM"), await prints(/.*/s)]).toEqual([0, "sent\nmailer closed\n"]);
   });
 
   it("tsx watch continues a job with the saved code, without waiting for its lease", async () => {
-    const { code, save, prints } = startRecipe("dev-loop", ["node_modules/tsx/dist/cli.mjs", "watch"]);
+    const { code, save, start } = saveRecipe("dev-loop", ["node_modules/tsx/dist/cli.mjs", "watch"]);
+    const { prints } = start();
     await prints(/loaded\nrendering in blue.*/);
     save(code.replace("blue", "green"));
     expect(await prints(/loaded|rendering in green.*/)).toBe("rendering in green, after 0 crashes");
+  });
+
+  // With the default options, the first two kills alone would cost more than this test's time.
+  it("the dev loop's options for Windows continue a job after every kill", { timeout: 120_000 }, async () => {
+    const { code, save, start } = saveRecipe("dev-loop", ["--import", "tsx"]);
+    save(code.replace('"win32"', "process.platform"));
+    for (let crashes = 0; crashes <= 3; crashes++) {
+      const { prints, stop } = start();
+      expect(await prints(/rendering.*\n/)).toBe(`rendering in blue, after ${crashes} crashes\n`);
+      await stop("SIGKILL");
+    }
   });
 });

@@ -7,6 +7,7 @@ import { delimiter, join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { shellWord } from "../../../src/protocol/printable.ts";
+import { readText } from "../../project/tidy/repository.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { HOSTILE, ORDINARY, oddText } from "./shell-texts.ts";
@@ -51,8 +52,10 @@ const zsh = posix("zsh", "-f", "-i", "+o", "zle");
 // dash would discard the remaining input after a syntax error.
 const dash = posix("dash", "-c", 'while read -r line; do (eval "$line"); done');
 
-function powerShell(lines: readonly string[]): string {
-  const script = "foreach ($line in Get-Content lines) { try { Invoke-Expression $line } catch { 'rejected' } }";
+/** `Legacy` passes arguments as the versions before 7.3 do. */
+function powerShell(lines: readonly string[], passing: "Standard" | "Legacy" = "Standard"): string {
+  const script = `$PSNativeCommandArgumentPassing = "${passing}"
+    foreach ($line in Get-Content lines) { try { Invoke-Expression $line } catch { "rejected" } }`;
   const files = { show: SHOW, lines: lines.map((line) => `sh show ${line}\n`).join("") };
   return run(["pwsh", "-NoProfile", "-NonInteractive", "-Command", script], files);
 }
@@ -119,5 +122,17 @@ describe.for(SHELLS)("$name", { timeout: 240_000 }, ({ reason, paste, isExact, c
     const output = paste([...lines, "end"]);
     expect(output).not.toMatch(/^RAN/m);
     expect(argumentsIn(output).at(-1)).toEqual(["end"]);
+  });
+});
+
+describe.for([
+  { row: "cmd.exe", reason: noWine, paste: cmd },
+  { row: "PowerShell 7.3", reason: missing("pwsh"), paste: powerShell },
+  { row: "Earlier PowerShell", reason: missing("pwsh"), paste: (lines: string[]) => powerShell(lines, "Legacy") },
+])("the page on Windows", { timeout: 240_000 }, ({ row, reason, paste }) => {
+  it.skipIf(reason)(withReason(`quotes JSON for ${row}`, reason), () => {
+    const [, section = ""] = readText("docs/operate/windows.md").split("## JSON arguments");
+    const [, argument = ""] = section.slice(section.indexOf(`| ${row}`)).split("`");
+    expect(argumentsIn(paste([argument]))).toEqual([['{"seller":"globex"}']]);
   });
 });
