@@ -30,7 +30,7 @@ const DAY_MS = 86_400_000;
 async function follow(block: string, cwd: string, env: Record<string, string>): Promise<string> {
   const PATH = `${dirname(findServer().client ?? "")}${delimiter}${process.env["PATH"]}`;
   let printed = "";
-  for (const line of block.replaceAll(/ +#.*/g, "").trim().split("\n")) {
+  for (const line of block.trim().split("\n")) {
     const [program, ...args] = line
       .trim()
       .split(" ")
