@@ -5,7 +5,7 @@
  * because a program may watch only for `low_memory`.
  */
 
-import { isMemoryFull, isMemoryLow, raiseText, usageText } from "../memory/server-memory.ts";
+import { isMemoryFull, isMemoryLow, raiseText, stuckText, usageText } from "../memory/server-memory.ts";
 import { commandText, type Finding, type QueueCheck } from "./queue-check.ts";
 
 export function findFullMemory(check: QueueCheck): Finding[] {
@@ -13,10 +13,7 @@ export function findFullMemory(check: QueueCheck): Finding[] {
   if (memory === undefined || !isMemoryFull(memory)) return [];
   const state = `${memory.isDisk ? "The folder" : "Memory"} is full: ${usageText(memory)}.`;
   const cure = `To make room, ${raiseText(memory)}. ${commandText(check, "doctor")} shows what takes the space.`;
-  const stuck = "A handler whose queue.add is refused cannot finish until there is room.";
-  // The reserve on a small disk can refuse `step.add` as well.
-  const step = memory.isDisk ? "" : " Use step.add there, which may go a little beyond the limit.";
-  return [{ message: `${state} ${cure} ${stuck}${step}` }];
+  return [{ message: `${state} ${cure} ${stuckText(memory)}` }];
 }
 
 export function findLowMemory({ memory }: QueueCheck): Finding[] {

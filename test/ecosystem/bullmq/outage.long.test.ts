@@ -212,3 +212,15 @@ it("rejects adds at maxmemory, and still finishes jobs", async () => {
   await Promise.all([emitted(worker, "completed", 3), emitted(worker, "failed", 2)]);
   expect(await app.queue.getJobCounts()).toMatchObject({ waiting: 0, completed: 3, failed: 1 });
 });
+
+it("fails a job whose handler's add is refused at maxmemory, as BullMQ does", async () => {
+  const { app, quiet } = await open("refused");
+  await app.queue.add("invoice", {}, { attempts: 2 });
+  const worker = quiet(app.worker(() => app.queue.add("archive", {}), { autorun: false }));
+  await worker.waitUntilReady();
+  await server().command("CONFIG", "SET", "maxmemory", "1");
+  onTestFinished(async () => void (await server().command("CONFIG", "SET", "maxmemory", "0")));
+  void worker.run();
+  await emitted(worker, "failed", 2);
+  expect(await app.queue.getFailed()).toMatchObject([{ failedReason: expect.stringContaining("maxmemory") }]);
+});

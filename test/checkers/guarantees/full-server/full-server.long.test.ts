@@ -1,0 +1,49 @@
+/** A full server drains where it can, and no refusal undoes or kills a job. */
+
+import { expect, it } from "vitest";
+import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { rounds } from "../../../support/random/rounds.ts";
+import { checkAll } from "../checker.ts";
+import { randomPrograms, randomSeeds } from "../current-build.ts";
+import { memoryTarget } from "../target.ts";
+import { fullTarget } from "./full-target.ts";
+import { generateProgram } from "./program.ts";
+import { violationsOf } from "./rules.ts";
+import { runProgram } from "./runner.ts";
+
+const PATIENT = { timeout: 7_200_000 };
+
+it.for(["below the ceiling", "above the ceiling"] as const)(
+  "random programs keep the guarantees %s",
+  PATIENT,
+  async (level) => {
+    const target = fullTarget(currentBuild(), level);
+    await checkAll(randomPrograms(target, rounds(150)), target);
+    expect(target.met).toEqual({ overdraft: true, refusalAboveCeiling: level === "above the ceiling" });
+  },
+);
+
+it("backlogs whose jobs add others keep the rules of a full server", PATIENT, async () => {
+  const target = memoryTarget(currentBuild());
+  const seen = new Set<unknown>();
+  for (const seed of randomSeeds(rounds(80))) {
+    const program = generateProgram(seed);
+    const ledger = await runProgram(program, target);
+    expect(violationsOf(program, ledger), JSON.stringify(program)).toEqual([]);
+    for (const code of ledger.warnings) seen.add(code);
+    for (const { command, share } of ledger.overdrafts) seen.add(share > 1.1 ? "above the ceiling" : command);
+    if (program.share > 1.1 && ledger.waitingFollowUps >= 100) seen.add("a long queue");
+  }
+  const situations = ["JOBS_POSTPONED", "ADMIT", "SSEND", "EXPECT", "CHILD", "above the ceiling", "a long queue"];
+  expect([...seen]).toEqual(expect.arrayContaining(situations));
+});
+
+it("the checker finds that 0.10.0 stands still and repeats work", PATIENT, async () => {
+  const target = memoryTarget(await releasedBuild("0.10.0"));
+  const backlog = { jobs: 10, workMs: 0, hasLanes: false, isLimited: false };
+  const backlogs = (["step.add", "queue.add"] as const).map((shape) => ({ ...backlog, shape }));
+  const program = { ...generateProgram(1), backlogs, share: 1, fullMs: 300_000, workers: 1, deploysAt: [] };
+  const report = violationsOf(program, await runProgram(program, target)).join("\n");
+  expect(report).toMatch("on the full server");
+  expect(report).toMatch("refused work ran");
+});

@@ -1,0 +1,47 @@
+/**
+ * The embedded engine as a full server, under virtual time. It refuses only the writes of running jobs, so that any
+ * program can still add its jobs.
+ */
+
+import type { Build } from "../../../servers/upgrade/release.ts";
+import { SimulatedMemory } from "../../../support/simulated-memory.ts";
+import { Draw } from "../draw.ts";
+import { memoryTarget, type Stage, type Target } from "../target.ts";
+
+export interface FullTarget extends Target {
+  /** Whether any program so far had an overdraft, and a call that was refused above the ceiling. */
+  readonly met: { overdraft: boolean; refusalAboveCeiling: boolean };
+}
+
+/**
+ * `below the ceiling` lasts for the whole program, which must not notice it. `above the ceiling` lasts for up to 40 s,
+ * and counts as an outage.
+ */
+export function fullTarget(build: Build, level: "below the ceiling" | "above the ceiling"): FullTarget {
+  const base = memoryTarget(build);
+  const met = { overdraft: false, refusalAboveCeiling: false };
+  const open = (seed: number): Stage => {
+    const stage = base.open(seed);
+    const memory = Object.assign(new SimulatedMemory(stage.engine, build.api.EchoMQError), { sparesProducers: true });
+    memory.share = 1.05;
+    const drive = async (work: Promise<void>) => {
+      await stage.drive(work);
+      met.overdraft ||= memory.overdrafts.length > 0;
+      met.refusalAboveCeiling ||= memory.refusedAtShares.has(1.2);
+    };
+    if (level === "below the ceiling") return { ...stage, drive };
+    const draw = new Draw(-seed, base.unitMs);
+    const stay = (share: number, ms: number) => {
+      memory.share = share;
+      return new Promise<void>((resolve) => stage.engine.ports.clock.after(ms, resolve));
+    };
+    let over = Promise.resolve();
+    const onSetUp = async () => {
+      over = stay(1.05, draw.ms(0, 5))
+        .then(() => stay(1.2, draw.ms(10, 400)))
+        .then(() => stay(draw.oneOf(0.5, 1.05), 0));
+    };
+    return { ...stage, drive, onSetUp, onLastStep: () => over };
+  };
+  return { ...base, open, met };
+}

@@ -1,0 +1,65 @@
+/** Generates backlogs whose jobs do some work and then add another job, each name in its own way. */
+
+import { Draw } from "../draw.ts";
+
+/** How a job adds its follow-up. The last two are refused by any full server. */
+export const SHAPES = [
+  "nothing",
+  "step.add",
+  "step.add to its own queue",
+  "step.send",
+  "children",
+  "step.add in an undo",
+  "queue.add in a step",
+  "queue.add",
+] as const;
+
+export type Shape = (typeof SHAPES)[number];
+
+/** The jobs of one name, which is also their shape. */
+export interface Backlog {
+  readonly shape: Shape;
+  readonly jobs: number;
+  readonly workMs: number;
+  readonly hasLanes: boolean;
+  readonly isLimited: boolean;
+}
+
+export interface Program {
+  readonly seed: number;
+  readonly backlogs: readonly Backlog[];
+  /** The used share of `maxmemory` until the server has room again. */
+  readonly share: number;
+  readonly fullMs: number;
+  readonly workers: number;
+  readonly concurrency: number;
+  /** Whether the queue of the follow-ups has a worker while the server is full. */
+  readonly isConsumed: boolean;
+  /** When a worker is replaced, and when a job of each name is cancelled. */
+  readonly deploysAt: readonly number[];
+  readonly cancelsAt: readonly number[];
+}
+
+export function generateProgram(seed: number): Program {
+  const { int, ms, chance, oneOf, times } = new Draw(seed, 100);
+  const shapes = new Set(times(1, 3, () => oneOf(...SHAPES, "step.add", "queue.add")));
+  const backlogs = [...shapes].map((shape) => ({
+    shape,
+    jobs: shape === "step.add" && chance() ? 110 : int(1, 25),
+    workMs: oneOf(0, 0, ms(1, 5), ms(10, 80)),
+    hasLanes: chance(0.3),
+    isLimited: chance(0.2),
+  }));
+  const fullMs = ms(3000, 9000);
+  return {
+    seed,
+    backlogs,
+    share: oneOf(1, 1.09, 1.11, 1.7),
+    fullMs,
+    workers: int(1, 3),
+    concurrency: oneOf(1, 2, 8),
+    isConsumed: chance(),
+    deploysAt: times(0, 2, () => int(0, fullMs)),
+    cancelsAt: times(0, 1, () => int(0, 20_000)),
+  };
+}
