@@ -9,6 +9,7 @@ import {
 } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import { errorOf } from "../../../../support/errors.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
+import { openStore } from "./open-store.ts";
 
 const folder = "/store";
 
@@ -398,4 +399,18 @@ describe("the owner of a lock", () => {
     await ports.clock.advance(HEARTBEAT_MS);
     expect([files.operations, ports.clock.timerCount]).toEqual([operations, 0]);
   });
+});
+
+it("opens a folder whose old files another program keeps from being removed, and removes them later", async () => {
+  const { engine, files } = await openStore();
+  await engine.command(["SET", "key", "stored"]);
+  await engine.close();
+  files.put(`${folder}/snapshot-000002.emq.new`, Buffer.from("unfinished"));
+  files.plan = (operation) => (operation.startsWith("remove") ? systemError("EBUSY") : undefined);
+  const next = await openStore(files);
+  expect(await next.engine.command(["GET", "key"])).toBe("stored");
+  await next.engine.close();
+  files.plan = () => undefined;
+  await openStore(files);
+  expect(files.names()).toEqual(["journal-000001.emq", "lock-000003"]);
 });
