@@ -71,6 +71,15 @@ export abstract class OwnerConnection implements ConnectionStatus {
 
   protected abstract onEvent(handle: Bytes, payload: Bytes): void;
 
+  protected get hasCalls(): boolean {
+    return this.#calls.length > 0;
+  }
+
+  /** Leaves the current owner, and waits for the next. */
+  protected disconnect(reason: string): void {
+    if (this.#link !== undefined) this.#lose("disconnected", reason);
+  }
+
   protected call(request: ToolRequest): Promise<Reply> {
     return new Promise((resolve, reject) => {
       if (this.state === "closed") throw closedError();

@@ -51,7 +51,7 @@ export function resultCommand(context: CommandContext): Command {
         throw new CliError("usage", "--timeout requires --wait");
       }
       const timeoutMs = options.wait === true ? (options.timeout ?? RESULT_TIMEOUT_MS_DEFAULT) : 0;
-      const spec: ServerCommandSpec = options.wait === true ? RESULT : { ...RESULT, role: "reader" };
+      const spec: ServerCommandSpec = { ...RESULT, role: options.wait === true ? "waiting" : "reader" };
       const report = await withQueue({ context, spec, options, queue }, async (core, engine) => {
         // A job that is removed during the wait must not get the result of an earlier run.
         const isStored = (await core.getState(id)) !== "absent";

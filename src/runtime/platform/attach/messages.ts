@@ -8,7 +8,7 @@
  * malformed message can parse into millions of objects.
  */
 
-import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -71,7 +71,7 @@ export function encodeMessage(layer: FileLayer, message: Reply, kind: keyof type
 }
 
 /** Returns a function that takes the socket's next message, if all of it has arrived. It throws for a malformed one. */
-export function messageReader(layer: FileLayer, socket: Socket, kind: keyof typeof LIMITS): () => Reply | undefined {
+export function messageReader(layer: FileLayer, socket: Duplex, kind: keyof typeof LIMITS): () => Reply | undefined {
   let size: number | undefined;
   return () => {
     const header = size === undefined ? (socket.read(4) as Uint8Array | null) : null;

@@ -5,7 +5,7 @@
  * socket while the tool has not read enough replies, and a reply is encoded only when the socket has room.
  */
 
-import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import type { Engine, EntryHandle, Reply, Subscription } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -31,7 +31,7 @@ const UNREAD_MS_MAX = 10_000;
 export class ToolSession {
   readonly #engine: Engine;
   readonly #layer: FileLayer;
-  readonly #socket: Socket;
+  readonly #socket: Duplex;
   readonly #nextRequest: () => Reply | undefined;
   readonly #waits = new Map<Bytes, EntryHandle>();
   readonly #subscriptions = new Map<Bytes, Promise<Subscription>>();
@@ -44,10 +44,10 @@ export class ToolSession {
   #isHeldBack = false;
   #isEnding = false;
 
-  constructor(engine: Engine, layer: FileLayer, socket: Socket) {
+  constructor(engine: Engine, layer: FileLayer, socket: Duplex) {
     this.#engine = engine;
     this.#layer = layer;
-    this.#socket = socket.unref();
+    this.#socket = socket;
     this.#nextRequest = messageReader(layer, socket, "request");
     socket.on("readable", () => this.#read()).on("error", () => socket.destroy());
     socket.on("close", () => {
