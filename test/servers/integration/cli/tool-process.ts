@@ -10,6 +10,7 @@ import { onTestFinished } from "vitest";
 import { tempFolder } from "../../../support/temp-folder.ts";
 
 const program = fileURLToPath(new URL("../../../../dist/cli/main.js", import.meta.url));
+const portGuard = fileURLToPath(new URL("../../../support/suite/default-ports.cjs", import.meta.url));
 
 /** Where a {@link ToolProcess} writes: a pipe without a word; the number of a file that is open. */
 interface ToolOutputs {
@@ -34,7 +35,9 @@ export class ToolProcess {
   /** Starts it; it is killed when the test ends. */
   constructor(args: readonly string[], env: Readonly<Record<string, string>>, outputs: ToolOutputs = {}) {
     if (!existsSync(program)) throw new Error("the package is not built: run npm run build");
-    const spawned = spawn(process.execPath, [program, ...args], {
+    // Only these have a default port. The flag would also reach the sandboxes of `work`.
+    const flags = /^(?:serve|dashboard|http|metrics)$/.test(args[0] ?? "") ? ["--require", portGuard] : [];
+    const spawned = spawn(process.execPath, [...flags, program, ...args], {
       stdio: ["ignore", outputs.stdout ?? "pipe", outputs.stderr ?? "pipe"],
       env: { ...process.env, NO_COLOR: "1", ...env },
     });

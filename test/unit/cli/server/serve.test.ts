@@ -9,8 +9,8 @@ it.each([
   [["--password-file", "/dev/null"], 2, "the password, is empty"],
   [["--fsync", "always"], 2, "--fsync requires --file"],
   [["--fsync", "sometimes"], 2, "Allowed choices are always, everysec, no"],
-  [["--file", "/dev/null/store"], 2, "[invalid_folder]"],
-  [["--file", "/proc/store"], 2, "[invalid_folder]"],
+  [["--file", `${import.meta.filename}/store`], 2, "[invalid_folder]"],
+  ...(process.platform === "linux" ? [[["--file", "/proc/store"], 2, "[invalid_folder]"] as const] : []),
   [["--socket", `/tmp/${"long".repeat(30)}`], 1, `can have at most ${process.platform === "linux" ? 107 : 103} bytes`],
   [["--socket", "/nowhere/at/all"], 1, "there is no such folder"],
   [["--file", "/tmp/never-made", "--wire-version", "echomq:3.0.0"], 2, "supports only this package's protocol version"],
@@ -25,7 +25,9 @@ it.each([
   [["--socket", "/tmp/never-made", "--port", "1"], 2, "path cannot be combined with port or host"],
   [["--password", "secret"], 2, "unknown option"],
 ])("rejects invalid serve options: %o", async (args, code, words) => {
-  const outcome = await run(["serve", ...args]);
+  // On another system, options that are invalid here may start a server.
+  const hasPlace = args.some((arg) => arg === "--port" || arg === "--socket");
+  const outcome = await run(["serve", ...args, ...(hasPlace ? [] : ["--port", "0"])]);
   expect(outcome.err).toContain(words);
   expect(outcome.code).toBe(code);
 });
