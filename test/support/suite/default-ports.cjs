@@ -19,4 +19,4 @@ function guarded(listen) {
 
 if (Server.prototype.listen.name !== "listenElsewhere") Server.prototype.listen = guarded(Server.prototype.listen);
 
-module.exports = { DEFAULT_PORTS, guarded };
+module.exports = { guarded };

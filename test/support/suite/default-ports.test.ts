@@ -6,7 +6,10 @@ import { expect, it, vi } from "vitest";
 import { run } from "../../unit/cli/run.ts";
 
 const wasInstalled = Server.prototype.listen.name === "listenElsewhere";
-const { guarded } = createRequire(import.meta.url)("./default-ports.cjs");
+type Listen = (place: unknown) => void;
+const { guarded } = createRequire(import.meta.url)("./default-ports.cjs") as {
+  guarded(this: void, listen: Listen): Listen;
+};
 
 it("is installed before a test file runs", () => {
   expect(wasInstalled).toBe(true);

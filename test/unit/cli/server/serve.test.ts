@@ -10,7 +10,7 @@ it.each([
   [["--fsync", "always"], 2, "--fsync requires --file"],
   [["--fsync", "sometimes"], 2, "Allowed choices are always, everysec, no"],
   [["--file", `${import.meta.filename}/store`], 2, "[invalid_folder]"],
-  ...(process.platform === "linux" ? [[["--file", "/proc/store"], 2, "[invalid_folder]"] as const] : []),
+  [["--file", process.platform === "linux" ? "/proc/store" : import.meta.filename], 2, "[invalid_folder]"],
   [["--socket", `/tmp/${"long".repeat(30)}`], 1, `can have at most ${process.platform === "linux" ? 107 : 103} bytes`],
   [["--socket", "/nowhere/at/all"], 1, "there is no such folder"],
   [["--file", "/tmp/never-made", "--wire-version", "echomq:3.0.0"], 2, "supports only this package's protocol version"],

@@ -49,8 +49,8 @@ export function imitateWindows(): { openError?: "EBUSY" | "EPERM" | undefined } 
     real({ ...options, path: socketOf(options.path) }),
   );
   wrap(net, "connect", (real, path: string) => real(socketOf(path)));
-  wrap(fs, "openSync", (real, path: string, ...rest) => {
-    if (!String(path).startsWith(PIPES)) return real(path, ...rest);
+  wrap(fs, "openSync", (real, path: string | URL, ...rest) => {
+    if (typeof path !== "string" || !path.startsWith(PIPES)) return real(path, ...rest);
     if (!fs.existsSync(socketOf(path))) fail("ENOENT");
     return pipes.openError === undefined ? real("/dev/null", "r") : fail(pipes.openError);
   });
