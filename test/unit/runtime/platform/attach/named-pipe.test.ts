@@ -2,11 +2,11 @@
 
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
-import { connect, createServer } from "node:net";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { connect, createServer, Server } from "node:net";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { encodeMessage } from "../../../../../src/runtime/platform/attach/messages.ts";
 import { pipePath } from "../../../../../src/runtime/platform/kernel-lock.ts";
-import { errorOf } from "../../../../support/errors.ts";
+import { errorOf, throwing } from "../../../../support/errors.ts";
 import { until } from "../../../../support/until.ts";
 import { folderWorld, passTime } from "../../../cli/connection/folder-world.ts";
 import { imitateWindows } from "../other-systems.ts";
@@ -124,6 +124,12 @@ it("a tool waits while the pipe of a paused owner is busy", async () => {
   await toolPorts.clock.advance(2000);
   pipes.openError = undefined;
   expect((await passTime(opening, toolPorts)).isAttached).toBe(true);
+});
+
+it("an application that may not listen on a pipe still opens its folder", async () => {
+  imitateWindows();
+  vi.spyOn(Server.prototype, "listen").mockImplementation(throwing());
+  expect(await (await folderWorld().openOwner()).command(["SET", "key", "stored"])).toBe("OK");
 });
 
 it("the owner serves 32 tools at a time", async () => {
