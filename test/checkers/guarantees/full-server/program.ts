@@ -42,7 +42,10 @@ export interface Program {
 
 export function generateProgram(seed: number): Program {
   const { int, ms, chance, oneOf, times } = new Draw(seed, 100);
-  const shapes = new Set(times(1, 3, () => oneOf(...SHAPES, "step.add", "queue.add")));
+  const shapes = new Set([
+    SHAPES[Math.abs(seed) % SHAPES.length]!,
+    ...times(0, 2, () => oneOf(...SHAPES, "step.add", "queue.add")),
+  ]);
   const backlogs = [...shapes].map((shape) => ({
     shape,
     jobs: shape === "step.add" && chance() ? 110 : int(1, 25),

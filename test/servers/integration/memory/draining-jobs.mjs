@@ -2,8 +2,11 @@
 
 import { Queue, UnrecoverableError } from "echomq";
 
+const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
+
 const followUp = (data) => ({ queueName: "next", name: "note", data: data.at });
 
+// biome-ignore lint/style/noDefaultExport: A sandbox loads the default export.
 export default {
   async workflow({ data }, { step }) {
     await step.run("charge", () => "paid");
@@ -17,7 +20,7 @@ export default {
     throw new UnrecoverableError("out of stock");
   },
   async plain({ data }) {
-    const next = new Queue("next", { connection: data.connection });
+    const next = new Queue("next", { connection: data.connection, logger: SILENT });
     await next.add("note", data.at).finally(() => next.close());
   },
 };
