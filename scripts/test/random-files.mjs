@@ -9,13 +9,20 @@ const SOURCES = /^(?:fast-check$|.*\/random\/seed\.ts$)/;
 
 /** Returns their sorted paths, relative to the root. */
 export function randomFiles(root) {
-  const folder = join(root, "test");
   const known = new Map();
-  return readdirSync(folder, { recursive: true })
-    .map((name) => join(folder, name))
+  return filesIn(join(root, "test"))
     .filter((path) => path.endsWith(".test.ts") && isRandom(path, known))
     .map((path) => relative(root, path).split(sep).join("/"))
     .sort();
+}
+
+/** Leaves out the packages that the long suite installs, which have tests of their own and link back to the root. */
+function filesIn(folder) {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.name === "node_modules") return [];
+    return entry.isDirectory() ? filesIn(path) : [path];
+  });
 }
 
 function isRandom(path, known) {
