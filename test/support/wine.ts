@@ -6,7 +6,7 @@
 
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, onTestFinished } from "vitest";
@@ -16,12 +16,9 @@ import { until } from "./until.ts";
 const NODE_VERSION = "22.22.2";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-const PREFIX = join(ROOT, `node_modules/.cache/echomq/wine-node-${NODE_VERSION}`);
-const NODE_FOLDER = join(PREFIX, "drive_c/nodejs");
 
 const ENV = {
   ...process.env,
-  WINEPREFIX: PREFIX,
   WINEARCH: "win64",
   WINEDEBUG: "-all",
   // No downloads of Mono and Gecko, and no desktop entries.
@@ -33,6 +30,12 @@ const ENV = {
   NODE_OPTIONS: undefined,
 };
 
+/** A Wine prefix: its folder, its `node.exe`, and the environment for `wine`. */
+export function winePrefix(name = "folder") {
+  const path = join(ROOT, `node_modules/.cache/echomq/wine-${name}-${NODE_VERSION}`);
+  return { path, node: join(path, "drive_c/nodejs/node.exe"), env: { ...ENV, WINEPREFIX: path } };
+}
+
 /** Why nothing can run under Wine, for `describe.skipIf`. With `ECHOMQ_WINE=require`, the tests fail instead. */
 export function whyNoWine(): string | undefined {
   if (process.env["ECHOMQ_WINE"] === "require") return undefined;
@@ -41,14 +44,15 @@ export function whyNoWine(): string | undefined {
   return missing && `there is no ${missing}; CONTRIBUTING.md says what to install`;
 }
 
-/** Sets Wine up for the enclosing suite, and stops it afterwards. Only one test file may use it at a time. */
-export function useWine(): void {
+/** Sets Wine up for the enclosing suite, and stops it afterwards. Each test file needs its own prefix. */
+export function useWine(prefix = winePrefix()): void {
+  const { path, env } = prefix;
   beforeAll(async () => {
-    if (!existsSync(join(PREFIX, "ready"))) await createPrefix();
+    if (!existsSync(join(path, "ready"))) await createPrefix(prefix);
     // Otherwise, Wine's server would stop and start again between programs.
-    spawnSync("wineserver", ["--persistent=60"], { env: ENV, stdio: "ignore" });
+    spawnSync("wineserver", ["--persistent=60"], { env, stdio: "ignore" });
   }, 900_000);
-  afterAll(() => void spawnSync("wineserver", ["--kill"], { env: ENV }));
+  afterAll(() => void spawnSync("wineserver", ["--kill"], { env }));
 }
 
 /** The path by which a Windows program reaches a file of this machine. */
@@ -89,9 +93,10 @@ function startNode(args: readonly string[], place: { cwd: string; env: object; l
   const guard = windowsPath(join(ROOT, "test/support/suite/default-ports.cjs"));
   // Node.js cannot write to a Linux pipe under Wine, so the output goes through a file.
   const fd = openSync(log, "a");
-  const child = spawn("wine", [join(NODE_FOLDER, "node.exe"), "--require", guard, ...args], {
+  const prefix = winePrefix();
+  const child = spawn("wine", [prefix.node, "--require", guard, ...args], {
     cwd,
-    env: { ...ENV, ...env },
+    env: { ...prefix.env, ...env },
     stdio: ["ignore", fd, fd],
   });
   closeSync(fd);
@@ -119,14 +124,14 @@ function startNode(args: readonly string[], place: { cwd: string; env: object; l
   };
 }
 
-async function createPrefix(): Promise<void> {
+async function createPrefix({ path, node, env }: ReturnType<typeof winePrefix>): Promise<void> {
   const run = (program: string, ...args: string[]) =>
-    promisify(execFile)(program, args, { env: program === "micromamba" ? process.env : ENV, timeout: 300_000 });
-  rmSync(PREFIX, { recursive: true, force: true });
-  mkdirSync(PREFIX, { recursive: true });
+    promisify(execFile)(program, args, { env: program === "micromamba" ? process.env : env, timeout: 300_000 });
+  rmSync(path, { recursive: true, force: true });
+  mkdirSync(path, { recursive: true });
   await run("wine", "wineboot", "--init");
   await run("wine", "winecfg", "-v", "win10");
   const source = ["-c", "conda-forge", "--override-channels", "--platform", "win-64"];
-  await run("micromamba", "create", "-qy", "-p", NODE_FOLDER, ...source, `nodejs=${NODE_VERSION}`);
-  writeFileSync(join(PREFIX, "ready"), "");
+  await run("micromamba", "create", "-qy", "-p", dirname(node), ...source, `nodejs=${NODE_VERSION}`);
+  writeFileSync(join(path, "ready"), "");
 }

@@ -2,7 +2,6 @@
 
 import { spawnSync } from "node:child_process";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -10,9 +9,10 @@ import { shellWord } from "../../../src/protocol/printable.ts";
 import { readText } from "../../project/tidy/repository.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
+import { useWine, whyNoWine, winePrefix } from "../../support/wine.ts";
 import { HOSTILE, ORDINARY, oddText } from "./shell-texts.ts";
 
-const WINE_PREFIX = join(process.env["WINE_HOME"] ?? join(tmpdir(), "echomq-wine"), "prefix");
+const WINE = winePrefix("shells");
 
 const ENVIRONMENT = {
   PATH: process.env["PATH"],
@@ -20,9 +20,9 @@ const ENVIRONMENT = {
   AMPERSAND: "&",
   POWERSHELL_TELEMETRY_OPTOUT: "1",
   POWERSHELL_UPDATECHECK: "Off",
-  WINEPREFIX: WINE_PREFIX,
-  WINEDEBUG: "-all",
-  WINEDLLOVERRIDES: "mscoree,mshtml=;winemenubuilder.exe=",
+  WINEPREFIX: WINE.path,
+  WINEDEBUG: WINE.env.WINEDEBUG,
+  WINEDLLOVERRIDES: WINE.env.WINEDLLOVERRIDES,
 };
 
 /** Prints each argument in hexadecimal, so that `RAN` in the output can only come from a command that ran. */
@@ -66,7 +66,7 @@ function cmd(lines: readonly string[]): string {
     child_process.spawnSync(process.execPath + " show.cjs " + line, { shell: true, stdio: ["ignore", 1, 2] });
   }`;
   const files = { "show.cjs": SHOW_IN_NODE, "lines.json": JSON.stringify(lines) };
-  return run(["wine", String.raw`C:\nodejs\node.exe`, "-e", main], files);
+  return run(["wine", WINE.node, "-e", main], files);
 }
 
 function missing(program: string): string | false {
@@ -74,8 +74,8 @@ function missing(program: string): string | false {
   return !isFound && `needs ${program}`;
 }
 
-const noWine =
-  missing("wine") || (!existsSync(join(WINE_PREFIX, "drive_c/nodejs")) && "needs Node.js in a Wine prefix");
+const noWine = whyNoWine() ?? false;
+if (!noWine) useWine(WINE);
 
 const SHELLS = [
   { name: "bash", reason: missing("bash"), paste: bash, isExact: true, count: 200 },
