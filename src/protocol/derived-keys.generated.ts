@@ -37,7 +37,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "ttl",
     "wake",
   ],
-  EXPECT: [],
+  EXPECT: ["wake"],
   FADD: [
     "active",
     "awaiting",
@@ -183,7 +183,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "wake",
   ],
   FPAGE: [],
-  HOLD: ["awaiting", "control", "deadlines", "events", "flow:outbox", "listeners", "meta", "ttl"],
+  HOLD: ["awaiting", "control", "deadlines", "events", "flow:outbox", "listeners", "meta", "ttl", "wake"],
   PARK: [
     "active",
     "awaiting",

@@ -285,6 +285,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "job:<id>:processed",
       "job:<id>:states",
       "job:<id>:unsuccessful",
+      "wake",
     ],
   },
   FADD: {
@@ -668,6 +669,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "job:<id>:states",
       "listeners",
       "ttl",
+      "wake",
       "meta",
       "stream:<name>",
     ],

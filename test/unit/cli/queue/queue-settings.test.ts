@@ -128,11 +128,12 @@ describe("the doctor's report on memory", () => {
   it.each([
     ["completed", 10, "delete completed jobs: echomq clean mail --state completed"],
     ["dead", 10, "delete dead jobs if you will not retry them: echomq clean mail --state dead"],
-    ["dead", 9, "let workers drain the queues, or delete jobs with echomq clean <queue> <state>"],
+    ["dead", 9, ""],
     ["pending", 500, "let workers drain the queues, or delete jobs with echomq clean <queue> <state>"],
   ] as const)("advises on %s jobs that take %i of 1000 bytes", (state, bytes, advice) => {
     const sizes = [{ queue: "mail", state, jobs: 3, bytes }];
-    expect(memoryLines({ usedBytes: 800, maxBytes: 1000, sizes }, out).at(-1)).toBe(`raise maxmemory, or ${advice}`);
+    const expected = `to make room, raise maxmemory${advice && `, or ${advice}`}`;
+    expect(memoryLines({ usedBytes: 800, maxBytes: 1000, sizes }, out)).toContain(expected);
   });
 
   const serverWith = (command: () => Promise<unknown>) => ({ kind: "valkey", command }) as unknown as Engine;

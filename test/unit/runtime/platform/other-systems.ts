@@ -35,7 +35,11 @@ function fail(code: string): never {
 /** Neither system has `/proc`. */
 function setPlatform(name: NodeJS.Platform): void {
   const platform = vi.spyOn(process, "platform", "get").mockReturnValue(name);
-  onTestFinished(() => platform.mockRestore());
+  onTestFinished(() => {
+    platform.mockRestore();
+    // Later test files in this process would otherwise import the imitated `platform`.
+    syncBuiltinESMExports();
+  });
   wrap(fs, "readlinkSync", (real, path: string) => (path.startsWith("/proc/") ? fail("ENOENT") : real(path)));
 }
 
@@ -65,7 +69,7 @@ export function imitateMacOs({ dropsFlags = false } = {}): void {
     const flag = typeof flags === "number" ? flags & (O_SHLOCK | O_EXLOCK) : 0;
     if (flag === 0) return real(path, flags, ...rest);
     const isBusy = [...locks.values()].some((lock) => lock.path === path && ((lock.flag | flag) & O_EXLOCK) !== 0);
-    if (isBusy) fail((Number(flags) & fs.constants.O_NONBLOCK) === 0 ? "would block for ever" : "EAGAIN");
+    if (isBusy) fail((Number(flags) & fs.constants.O_NONBLOCK) === 0 ? "would block forever" : "EAGAIN");
     const fd = real(path, Number(flags) & ~flag);
     if (!dropsFlags) locks.set(fd, { path, flag });
     return fd;
