@@ -6,6 +6,7 @@ const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 
 const followUp = (data) => ({ queueName: "next", name: "note", data: data.at });
 
+/* oxlint-disable import/no-default-export -- A sandbox loads the default export. */
 // biome-ignore lint/style/noDefaultExport: A sandbox loads the default export.
 export default {
   async workflow({ data }, { step }) {
@@ -21,6 +22,10 @@ export default {
   },
   async plain({ data }) {
     const next = new Queue("next", { connection: data.connection, logger: SILENT });
-    await next.add("note", data.at).finally(() => next.close());
+    try {
+      await next.add("note", data.at);
+    } finally {
+      await next.close();
+    }
   },
 };

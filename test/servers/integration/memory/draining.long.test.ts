@@ -11,11 +11,11 @@ import { until } from "../../../support/until.ts";
 import { BUILD_MS_MAX, currentBuild, releasedBuild } from "../../upgrade/release.ts";
 import { PASSWORD, rulesWith } from "../connection/access-lines.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
-import handlers from "./draining-jobs.mjs";
 import { memoryField } from "./full-server.ts";
 
 const { Queue, Worker } = currentBuild().api;
 const MODULE = new URL("draining-jobs.mjs", import.meta.url);
+const { default: handlers } = (await import(MODULE.href)) as { default: Record<string, Api.Handler> };
 const SMALL = { config: { maxmemory: "16mb" } };
 const KINDS = ["workflow", "parent", "refunded"] as const;
 const PADDING = "x".repeat(25_000);

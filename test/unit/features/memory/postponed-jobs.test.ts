@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { sleep } from "../../../../src/core/support/sleep.ts";
-import { BatchWorker, Limiter, RateLimitError, type WorkerOptions } from "../../../../src/index.ts";
+import { BatchWorker, Limiter, RateLimitError } from "../../../../src/index.ts";
 import { fullWorld } from "./full-world.ts";
 
 const MINUTE = 60_000;
@@ -11,7 +11,7 @@ const MINUTE = 60_000;
 async function invoices({
   jobs = 20,
   workMs = 0,
-  worker = {} as WorkerOptions,
+  worker = {},
   before = (_data: unknown, _context: never): unknown => {},
 } = {}) {
   const runs: number[] = [];
@@ -143,7 +143,7 @@ it("a closing worker does not wait for a postponed job", async () => {
 it("a postponed job can be cancelled at once", async () => {
   const { run, queue, runs } = await invoices({ workMs: 20_000 });
   await run(201_000);
-  const [{ id }] = await queue.getJobs("active");
+  const { id } = (await queue.getJobs(["active"]))[0]!;
   await queue.cancel(id);
   await run(10);
   expect(await queue.getState(id)).toBe("dead");
