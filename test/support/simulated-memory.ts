@@ -18,7 +18,10 @@ export interface Overdraft {
 }
 
 export class SimulatedMemory {
-  /** The used share of {@link MAX_BYTES}. From 1, adds are refused. Each overdraft raises it, if `grows` is set. */
+  /**
+   * The used share of {@link MAX_BYTES}. From 1, adds are refused. Each overdraft raises it, if `grows` is set, and a
+   * child's record by about 100 bytes.
+   */
   share = 0.5;
   grows = false;
   /** Replaces the reply to `INFO memory`. */
@@ -52,7 +55,7 @@ export class SimulatedMemory {
     if (this.share < 1 || !ADDING.has(command)) return true;
     if (args[0] === "overdraw") {
       this.overdrafts.push({ command, queue: /\{(.*)\}/.exec(keys[0]!)![1]!, share: this.share });
-      if (this.grows) this.share += args.join("").length / MAX_BYTES;
+      if (this.grows) this.share += (args.join("").length + (command === "EXPECT" ? 16 * args.length : 0)) / MAX_BYTES;
       return true;
     }
     if (command === "FADD" && args[2] === "call") return true;

@@ -6,7 +6,7 @@
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { logsKey, outputKey, processedKey, stepsKey } from "../../transition/store/keys.ts";
+import { childrenKey, logsKey, outputKey, processedKey, stepsKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 
 /** The server's overhead for a job's keys and index entries, and for each field of a hash. */
@@ -28,9 +28,9 @@ export async function sampledTotal(
   return length === 0 ? 0 : Math.round((sum(sizes) * count) / length);
 }
 
-/** Returns the size of a job with its steps, children's results, logs and output, under the ACL of a reader. */
+/** Returns the size of a job with its steps, children, their results, logs and output, under the ACL of a reader. */
 export async function measureAsReader(engine: Engine, row: Bytes): Promise<number> {
-  const hashes = hashesOf(row).map(async (key) => {
+  const hashes = [...hashesOf(row), childrenKey(row)].map(async (key) => {
     const fields = listOf(await engine.command(["HKEYS", key])).map((field) => bytesReply(field));
     const sizeAt = async (at: number) => numberReply(await engine.command(["HSTRLEN", key, fields[at] ?? ""]));
     return lengthOf(fields) + fields.length * FIELD_BYTES + (await sampledTotal(fields.length, SAMPLED_FIELDS, sizeAt));
@@ -39,7 +39,7 @@ export async function measureAsReader(engine: Engine, row: Bytes): Promise<numbe
   return JOB_BYTES + sum(await Promise.all([...hashes, ...lists]));
 }
 
-/** The same under the ACL of a worker. It leaves out the output, which outlasts the job. */
+/** The same under the ACL of a worker. It is for finished jobs, and leaves out children and output. */
 export async function measureAsWorker(engine: Engine, row: Bytes): Promise<number> {
   const hashes = hashesOf(row).map(async (key) => {
     const pairs = listOf(await engine.command(["HGETALL", key]));

@@ -135,3 +135,20 @@ it("measures at most 1,000 keys however many queues have them, and none while th
   expect((await report(server.url)).match(/: receipts and message keys$/gm)).toHaveLength(10);
   expect((await reads()) - 2 * usual).toBe(1000);
 });
+
+it("counts message keys with the receipts, and a short stream whole", async () => {
+  const { server, work, report } = await setup();
+  await work(1, () => {});
+  await server.command("SET", "emq:{orders}:de:%mk:order-1", TEXT);
+  await server.command("XADD", "emq:{answers}:stream:audit", "*", "text", TEXT);
+  const out = await report(server.url);
+  expect(out).toMatch(/about +100 kB {2}orders: receipts and message keys\n/);
+  expect(out).toMatch(/about +100 kB {2}answers: streams\n/);
+});
+
+it("counts a parent's records of its children", async () => {
+  const { server, queue, report } = await setup();
+  const { id } = await queue.add("campaign", {});
+  await server.command("HSET", `emq:{answers}:job:${id}:children`, "child", TEXT);
+  expect(await report()).toMatch(/about +10\d kB {2}answers: one pending job/);
+});

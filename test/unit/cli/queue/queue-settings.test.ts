@@ -125,6 +125,13 @@ describe("the doctor's report on memory", () => {
     ]);
   });
 
+  it("does not count the jobs of another primary as this server's memory", () => {
+    const sizes = [{ queue: "mail", state: "dead", jobs: 3, bytes: 500 } as const];
+    const outsideJobs = { sizes: [], foreignKeys: 0, queuesElsewhere: ["mail"] };
+    const lines = memoryLines({ usedBytes: 800, maxBytes: 1000, sizes, outsideJobs }, out);
+    expect(lines).toContain("  about   800 B  not measured");
+  });
+
   it.each([
     ["completed", 10, "delete completed jobs: echomq clean mail --state completed"],
     ["dead", 10, "delete dead jobs if you will not retry them: echomq clean mail --state dead"],

@@ -49,6 +49,12 @@ it("does not say that adds fail only later, because a server counts the request 
   expect(logger.lines[0]?.message).toContain("98% of its maxmemory, and refuses new jobs that do not fit.");
 });
 
+it("calls the server full from 98%, and names both cures", async () => {
+  const { logger, codes } = await setup(98, 100);
+  expect([codes(), (await setup(97, 100)).codes()]).toEqual([["MEMORY_FULL"], ["MEMORY_LOW"]]);
+  expect(logger.lines[0]?.message).toMatch(/raise maxmemory.*step\.add/);
+});
+
 it("names kept results only until they expire", async () => {
   const { server, clock, watch, logger } = await setup(10, 100);
   watch.noteKeptResult(60e6, 300_000);

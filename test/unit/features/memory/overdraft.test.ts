@@ -1,7 +1,7 @@
 /** Which writes of a running job a full server accepts. test/servers/integration/memory fills real servers. */
 
 import { describe, expect, it } from "vitest";
-import type { Handler } from "../../../../src/index.ts";
+import { EchoMQError, type Handler } from "../../../../src/index.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { fullWorld } from "./full-world.ts";
 
@@ -56,6 +56,37 @@ it("parallel writes together stay below the ceiling", async () => {
   expect(memory.share).toBeLessThan(1.1);
 });
 
+it("parents with many children do not use up the room before any child is stored", { tags: "slow" }, async () => {
+  const children = Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`child ${at}`, job("next")]));
+  const handler: Handler = (_job, context) => context.children.run(children);
+  const { run, memory, followUps } = await fullWorld(handler, { jobs: 10, worker: { concurrency: 10 } });
+  memory.grows = true;
+  await run(10);
+  expect(await followUps()).toBeGreaterThanOrEqual(300);
+});
+
+it("above the ceiling, a parent stores the children that it has recorded while their queue keeps up", async () => {
+  const children = Object.fromEntries(Array.from({ length: 250 }, (_, at) => [`child ${at}`, job("next")]));
+  const { run, memory, world, followUps, counts } = await fullWorld((_job, context) => context.children.run(children));
+  const error = new EchoMQError("out_of_memory", "OOM");
+  const allow = failCalls(world.connection, "act", { error, only: (command) => command === "FADD" });
+  await run(10);
+  allow();
+  memory.share = 1.2;
+  await run(5000);
+  expect(await followUps()).toBeLessThan(200);
+  world.worker("next", () => {});
+  await run(60_000);
+  expect(await counts()).toMatchObject({ completed: 1 });
+});
+
+it("a write is refused if the server's memory cannot be read", async () => {
+  const { run, world, memory } = await fullWorld(adding(1));
+  failCalls(world.connection, "command", { error: new Error("cut"), only: ([name]) => name === "INFO" });
+  await run(10);
+  expect(memory).toMatchObject({ overdrafts: [], refusedAtShares: new Set([1]) });
+});
+
 it("an overdraft that fails does not hold up the next", async () => {
   const { run, world, followUps } = await fullWorld(adding(2));
   const only = (_command: string, _keys: unknown, args: readonly string[]) => args[0] === "overdraw";
@@ -90,8 +121,19 @@ describe("above the ceiling", () => {
     expect(await counts()).toMatchObject({ completed: 120 });
   });
 
-  it("delayed jobs count as unfinished", async () => {
-    const handler: Handler = (_job, { step }) => step.add("remind", { ...job("next"), opts: { delay: "1d" } });
+  it("jobs that add each other across queues stop at one add a day for each 1,000 bytes", async () => {
+    const { run, world, memory } = await fullWorld((_job, { step }) => step.add("parse", job("next")), { share: 1.5 });
+    memory.info = "used_memory:30000\nmaxmemory:20000";
+    world.worker("next", (_job, { step }) => step.add("fetch", job("q")));
+    await run(5000);
+    expect(memory.overdrafts).toHaveLength(20);
+    world.clock.shift(86_400_000);
+    await run(61_000);
+    expect(memory.overdrafts).toHaveLength(40);
+  });
+
+  it.each([{ delay: "1d" }, { lane: "tenant" }] as const)("jobs with %o count as unfinished", async (opts) => {
+    const handler: Handler = (_job, { step }) => step.add("remind", { ...job("next"), opts });
     const { run, memory } = await fullWorld(handler, { jobs: 120, share: 1.5 });
     await run(5000);
     expect(memory.overdrafts).toHaveLength(100);
@@ -137,4 +179,12 @@ it.each(["step", "undo"])("a refused %s waits twice as long each time, up to a m
   memory.share = 0.5;
   await run(60_000);
   expect(await followUps()).toBe(1);
+});
+
+it("a step that an outage interrupts is still tried every second", async () => {
+  let tries = 0;
+  const call = () => Promise.reject(new EchoMQError("disconnected", `try ${++tries}`));
+  const { run } = await fullWorld((_job, { step }) => step.run("call", call));
+  await run(20_500);
+  expect(tries).toBe(21);
 });

@@ -2,7 +2,7 @@
 
 import { expect, it } from "vitest";
 import { sleep } from "../../../../src/core/support/sleep.ts";
-import { BatchWorker, Limiter, RateLimitError } from "../../../../src/index.ts";
+import { BatchWorker, type Handler, Limiter, RateLimitError } from "../../../../src/index.ts";
 import { fullWorld } from "./full-world.ts";
 
 const MINUTE = 60_000;
@@ -88,6 +88,41 @@ it("tries go to other jobs than the refused ones, which finds those that add not
   });
   await run(15_000);
   expect(await counts()).toMatchObject({ completed: 1 });
+});
+
+it("a try that goes on to use steps ends the postponing", async () => {
+  const handler: Handler = async ({ data }, { step }) => {
+    await next.add("archive", data);
+    await step.run("charge", () => {});
+  };
+  const { run, next, memory, counts } = await fullWorld(handler, { jobs: 30 });
+  await run(500);
+  memory.share = 0.5;
+  await run(10_000);
+  expect(await counts()).toMatchObject({ completed: 30 });
+});
+
+it.each<[string, (add: () => Promise<unknown>) => Handler]>([
+  [
+    "after a step",
+    (add) =>
+      (_job, { step }) =>
+        step.run("charge", () => {}).then(add),
+  ],
+  [
+    "of children",
+    () =>
+      (_job, { children }) =>
+        children.run({ child: { queueName: "next", name: "part" } }),
+  ],
+])("refusals %s postpone nothing", async (_name, handlerOf) => {
+  const { run, next, world, counts } = await fullWorld(
+    handlerOf(() => next.add("archive", 0)),
+    { jobs: 15, share: 1.2 },
+  );
+  await run(500);
+  expect(await counts()).toMatchObject({ schedule: 15 });
+  expect(world.logger.lines.filter(({ fields }) => fields["code"] === "JOBS_POSTPONED")).toEqual([]);
 });
 
 it("a run that completes starts the count again", async () => {
