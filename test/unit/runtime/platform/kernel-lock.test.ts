@@ -1,7 +1,8 @@
 /** Who gets a folder on Windows and macOS, where a process ID does not show whether its owner lives. */
 
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { Server } from "node:net";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Queue } from "../../../../src/index.ts";
 import { truePath } from "../../../../src/runtime/platform/canonical-path.ts";
 import { SILENCE_MS } from "../../../../src/storage/embedded/journal/folder-lock.ts";
@@ -101,6 +102,12 @@ it.each([
   expect(await openNext().catch((error: unknown) => error)).toMatchObject(outcome);
   await ownerPorts.clock.advance(SILENCE_MS);
   await Promise.allSettled([owner.close()]);
+});
+
+it("an owner on Windows holds its two pipes itself, and not through the primary process of a cluster", async () => {
+  imitateWindows();
+  await setup();
+  expect(vi.mocked(Server.prototype).listen.mock.calls).toMatchObject([[{ exclusive: true }], [{ exclusive: true }]]);
 });
 
 it("an owner on macOS claims no lock that its runtime has not taken", async () => {

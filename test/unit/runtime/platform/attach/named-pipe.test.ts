@@ -23,7 +23,11 @@ async function setup() {
     const socket = connect(path).on("error", () => {});
     onTestFinished(() => void socket.destroy());
     let text = "";
-    socket.on("data", (data) => (text += String(data)));
+    socket.on("data", (data) => {
+      text += String(data);
+      // An owner that answers by mistake would never disconnect.
+      socket.destroy();
+    });
     return { socket, heard: new Promise((resolve) => socket.on("close", () => resolve(text))) };
   };
   return { ...world, pipes, owner, lockPath, attachInfo: attach!, key: attach!.key!, path, knock };
@@ -40,6 +44,14 @@ it("a tool works through the owner, and through the next one, which has another 
   expect(await passTime(tool.command(["GET", "key"]), toolPorts)).toBe("changed");
   expect(lock()?.attach?.key).toMatch(/^[\da-f]{64}$/);
   expect(lock()?.attach?.key).not.toBe(key);
+});
+
+it("a tool that has sent the key stays attached for longer than five seconds", async () => {
+  const { openTool, ownerPorts } = await setup();
+  const tool = await openTool();
+  const nextState = new Promise((resolve) => tool.onState(resolve));
+  await ownerPorts.clock.advance(6000);
+  expect(await Promise.race([nextState, tool.command(["GET", "key"])])).toBe("stored");
 });
 
 describe("the owner runs nothing for, and says nothing to, a client that sends", () => {
