@@ -1,7 +1,8 @@
 /** An application that starts while a tool has its folder. */
 
-import { renameSync, writeFileSync } from "node:fs";
+import { renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { openServer } from "../../../../../src/cli/connection/open-server.ts";
 import type { Tool } from "../../../../../src/cli/connection/owner-search.ts";
 import { sleep } from "../../../../../src/core/support/sleep.ts";
 import { defineQueue, Queue, typed, Worker } from "../../../../../src/index.ts";
@@ -118,6 +119,14 @@ describe("a command that ends by itself", () => {
     const isAbandoned = () => waitedMs() >= 1000;
     expect(await errorOf(() => passTime(start({ isAbandoned }), ports))).toMatchObject({ code: "folder_in_use" });
     expect(waitedMs()).toBeLessThan(2000);
+  });
+
+  it("is not waited for once `echomq work` has been stopped", { tags: "slow" }, async () => {
+    const { folder, ports } = await setup();
+    const request = { url: `file:${folder}`, isReadonly: false, wireVersion: undefined, logger: ports.logger };
+    const startedAt = performance.now();
+    await openServer({ ...request, role: "application" }).close();
+    expect(performance.now() - startedAt).toBeLessThan(8000);
   });
 
   it("is not waited for on virtual time", async () => {
