@@ -9,6 +9,7 @@ import stream from "node:stream";
 import type { Engine } from "../../core/engine/engine.ts";
 import { COMMAND_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { sleep } from "../../core/support/sleep.ts";
+import { BUSY_MS_MAX } from "../../runtime/platform/attach/hand-over.ts";
 import { LOOK_MS } from "../../runtime/platform/attach/socket-file.ts";
 import { ToolSession } from "../../runtime/platform/attach/tool-session.ts";
 import { openFileEngine } from "../../runtime/platform/node-file-engine.ts";
@@ -17,8 +18,8 @@ import { hasStore } from "../../storage/embedded/journal/folder-name.ts";
 import { AttachedEngine } from "./attached-engine.ts";
 import { findOwner, type OwnerLink, type Tool } from "./owner-search.ts";
 
-/** How long a guest that has been asked to leave waits for a moment without calls in progress. */
-const BUSY_MS_MAX = 2000;
+/** The most that a tool that stays takes back, because a restarting application has to wait while it loads. */
+const SMALL_FOLDER_BYTES = 64 * 2 ** 20;
 
 /** The store that a guest has open. */
 interface Stay {
@@ -50,31 +51,34 @@ export class GuestEngine extends AttachedEngine {
   }
 
   async #giveWay(): Promise<void> {
-    const { folder, ports, isWaiting } = this.#tool;
-    for (let stay = await this.#stay; stay !== undefined; stay = isWaiting ? await this.#comeBack() : undefined) {
+    const { folder, ports } = this.#tool;
+    for (let stay = await this.#stay; stay !== undefined; stay = await this.#comeBack()) {
       await stay.wanted;
       // A call that is cut off would leave its command in doubt, and one that has just started has not made its call.
       let looksLeft = BUSY_MS_MAX / LOOK_MS;
       do await sleep(ports.clock, LOOK_MS, { background: true });
       while (this.hasCalls && --looksLeft > 0);
       if (this.state === "closed") return;
-      this.disconnect(`Handed ${folder} over to an application`);
+      this.disconnect(
+        findOwner(this.#tool) ? `Handed ${folder} over to an application` : `${folder} was moved or deleted`,
+      );
       const report = (error: unknown): undefined => void ports.logger.error(`Could not close ${folder}`, { error });
       this.#stay = stay.store.close().then(() => undefined, report);
       await this.#stay;
     }
   }
 
-  /** An application can run the awaited job and end before the tool has attached. The outcome is then in the folder. */
+  /** The application may have been a script that has ended. What it did, such as an awaited job, is in the folder. */
   async #comeBack(): Promise<Stay | undefined> {
     const tool = this.#tool;
     for (let freeMs = 0; this.state !== "closed"; await sleep(tool.ports.clock, LOOK_MS, { background: true })) {
       freeMs = this.state === "down" && findOwner(tool) === undefined ? freeMs + LOOK_MS : 0;
       if (freeMs <= COMMAND_TIMEOUT_MS_DEFAULT || !hasStore(tool.layer, tool.folder)) continue;
+      freeMs = 0;
+      if (!tool.isWaiting && !isSmall(tool)) continue;
       // If another process is faster, the tool attaches to that one.
       this.#stay = enter(tool).catch(() => undefined);
       if ((await this.#stay) !== undefined) return await this.#stay;
-      freeMs = 0;
     }
     return undefined;
   }
@@ -86,6 +90,16 @@ async function enter({ ports, folder, fsync = "everysec", command }: Tool): Prom
     onWanted = resolve;
   });
   return { wanted, store: await openFileEngine({ ports, folder, fsync, command, onWanted }) };
+}
+
+function isSmall({ layer, folder }: Tool): boolean {
+  try {
+    const sizes = layer.list(folder).map((name) => layer.stat?.(`${folder}/${name}`)?.size ?? 0);
+    return sizes.reduce((sum, size) => sum + size, 0) <= SMALL_FOLDER_BYTES;
+  } catch {
+    // The folder has just been deleted.
+    return false;
+  }
 }
 
 /** Needs no socket, so it also works on a file system that has none. */

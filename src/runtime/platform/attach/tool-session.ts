@@ -29,6 +29,8 @@ const UNREAD_MS_MAX = 10_000;
 
 /** The calls, subscriptions and waits of one tool. */
 export class ToolSession {
+  /** Set when the tool attaches or calls. The owner clears it, to see whether the tool is still at work. */
+  isActive = true;
   readonly #engine: Engine;
   readonly #layer: FileLayer;
   readonly #socket: Duplex;
@@ -75,6 +77,7 @@ export class ToolSession {
         if (request === undefined) return;
         if (!isRequest(request)) return void this.#socket.destroy();
         this.#callCount++;
+        this.isActive = true;
         const outcome = this.#run(request).then((reply) => ["reply", reply] as const, errorMessage);
         this.#replied = this.#replied.then(async () => await this.#reply(await outcome));
       }

@@ -6,6 +6,7 @@ import { openServer } from "../../../../../src/cli/connection/open-server.ts";
 import type { Tool } from "../../../../../src/cli/connection/owner-search.ts";
 import { sleep } from "../../../../../src/core/support/sleep.ts";
 import { defineQueue, Queue, typed, Worker } from "../../../../../src/index.ts";
+import { LOOK_MS } from "../../../../../src/runtime/platform/attach/socket-file.ts";
 import type { FileEngineOptions } from "../../../../../src/runtime/platform/node-file-engine.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 import { errorOf } from "../../../../support/errors.ts";
@@ -61,6 +62,43 @@ describe("a tool that stays", () => {
     expect(reply).toBe("late");
   });
 
+  it.each([
+    ["lets an attached command finish", 1500, true],
+    ["does not wait for an attached command that goes on", 4000, false],
+  ])("%s", async (_, workMs, isKept) => {
+    const { openTool, start, ports, toolPorts, lock } = await setup(DASHBOARD);
+    const command = await passTime(openTool(), toolPorts);
+    const starting = start();
+    for (let ms = 0; ms < workMs && command.state === "ready"; ms += LOOK_MS) {
+      await command.command(["PING"]).catch(() => undefined);
+      for (const { clock } of [ports, toolPorts]) await clock.advance(LOOK_MS);
+    }
+    expect(lock()?.attach?.command === "dashboard" && command.state === "ready").toBe(isKept);
+    await passTime(starting, ports, toolPorts);
+  });
+
+  it.each([
+    ["this system", () => {}],
+    ["Windows", imitateWindows],
+  ])("leaves a command that starts during the hand-over to the application, on %s", async (_, imitate) => {
+    imitate();
+    const { openTool, start, ports, toolPorts, sockets } = await setup(DASHBOARD);
+    const starting = start();
+    await until(() => sockets().length > 0);
+    await toolPorts.clock.advance(LOOK_MS);
+    const [command] = await passTime(Promise.all([openTool(), starting]), toolPorts, ports);
+    expect(command.state).toBe("ready");
+    expect(toolPorts.logger.lines.filter(({ message }) => message.startsWith("Lost"))).toEqual([]);
+  });
+
+  it("shows the new folder after the old one has been deleted", async () => {
+    const { tool, start, ports, toolPorts, folder } = await setup(DASHBOARD);
+    rmSync(folder, { recursive: true });
+    await (await start()).command(["SET", "key", "afresh"]);
+    await toolPorts.clock.advance(1000);
+    expect(await passTime(tool.command(["GET", "key"]), ports, toolPorts)).toBe("afresh");
+  });
+
   it("keeps the folder for another tool, and ignores a request for an earlier one", async () => {
     const { openTool, toolPorts, folder, lock, sockets } = await setup(DASHBOARD);
     writeFileSync(`${folder}/.wanted-earlier`, "");
@@ -82,11 +120,14 @@ describe("a tool that stays", () => {
   });
 
   it.each([
-    ["a dashboard leaves the folder free", DASHBOARD, false],
-    ["a command that waits opens the folder again", ADD_AND_WAIT, true],
-  ])("when the application has ended, %s", async (_, options, isBack) => {
-    const { tool, start, ports, toolPorts, lock } = await setup(options);
+    ["a dashboard opens the folder again", DASHBOARD, 63, true],
+    ["a dashboard leaves a large folder free", DASHBOARD, 65, false],
+    ["a command that waits opens even a large folder again", ADD_AND_WAIT, 65, true],
+  ])("when the application has ended, %s", async (_, options, mebibytes, isBack) => {
+    const { tool, start, ports, toolPorts, lock, folder } = await setup(options);
     await (await passTime(start(), ports, toolPorts)).close();
+    writeFileSync(`${folder}/.padding`, "");
+    truncateSync(`${folder}/.padding`, mebibytes * 2 ** 20);
     await toolPorts.clock.advance(4000);
     expect(lock()).toBeUndefined();
     await toolPorts.clock.advance(4000);
