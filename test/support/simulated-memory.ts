@@ -6,8 +6,6 @@
 
 import type { Engine } from "../../src/core/engine/engine.ts";
 
-export const MAX_BYTES = 1_000_000;
-
 const ADDING = new Set(["ADMIT", "CHILD", "EXPECT", "FADD", "FLOW", "HOLD", "SSEND"]);
 
 /** A call that the full server has accepted. `share` is how full the server was before it. */
@@ -15,15 +13,20 @@ export interface Overdraft {
   readonly command: string;
   readonly queue: string;
   readonly share: number;
+  /** The parent of an `EXPECT`. */
+  readonly parent: string | undefined;
 }
 
 export class SimulatedMemory {
+  maxBytes = 1_000_000;
   /**
-   * The used share of {@link MAX_BYTES}. From 1, adds are refused. Each overdraft raises it, if `grows` is set, and a
+   * The used share of `maxBytes`. From 1, adds are refused. Each overdraft raises it, if `grows` is set, and a
    * child's record by about 100 bytes.
    */
   share = 0.5;
   grows = false;
+  /** The share after an `EXPECT` has passed the full server, as if other children's results had arrived. */
+  shareAfterRecord: number | undefined;
   /** Replaces the reply to `INFO memory`. */
   info: string | undefined;
   /** Whether the calls of producers are accepted anyway. Those of running jobs have a time limit, or are `EXPECT`. */
@@ -47,15 +50,20 @@ export class SimulatedMemory {
     engine.command = (words, ...rest) => {
       if (words[0] !== "INFO" || words[1] !== "memory") return command(words, ...rest);
       this.infoReads += 1;
-      return Promise.resolve(this.info ?? `used_memory:${Math.round(this.share * MAX_BYTES)}\nmaxmemory:${MAX_BYTES}`);
+      return Promise.resolve(
+        this.info ?? `used_memory:${Math.round(this.share * this.maxBytes)}\nmaxmemory:${this.maxBytes}`,
+      );
     };
   }
 
   #admits(command: string, keys: readonly string[], args: readonly string[]): boolean {
     if (this.share < 1 || !ADDING.has(command)) return true;
     if (args[0] === "overdraw") {
-      this.overdrafts.push({ command, queue: /\{(.*)\}/.exec(keys[0]!)![1]!, share: this.share });
-      if (this.grows) this.share += (args.join("").length + (command === "EXPECT" ? 16 * args.length : 0)) / MAX_BYTES;
+      const parent = command === "EXPECT" ? args[2] : undefined;
+      this.overdrafts.push({ command, queue: /\{(.*)\}/.exec(keys[0]!)![1]!, share: this.share, parent });
+      if (parent !== undefined) this.share = this.shareAfterRecord ?? this.share;
+      if (this.grows)
+        this.share += (args.join("").length + (command === "EXPECT" ? 16 * args.length : 0)) / this.maxBytes;
       return true;
     }
     if (command === "FADD" && args[2] === "call") return true;

@@ -26,15 +26,18 @@ it.for(["below the ceiling", "above the ceiling"] as const)(
 it("backlogs whose jobs add others keep the rules of a full server", PATIENT, async () => {
   const target = memoryTarget(currentBuild());
   const seen = new Set<unknown>();
-  for (const seed of randomSeeds(rounds(80))) {
+  for (const seed of randomSeeds(rounds(120))) {
     const program = generateProgram(seed);
     const ledger = await runProgram(program, target);
     expect(violationsOf(program, ledger), JSON.stringify(program)).toEqual([]);
     for (const code of ledger.warnings) seen.add(code);
-    for (const { command, share } of ledger.overdrafts) seen.add(share > 1.1 ? "above the ceiling" : command);
+    for (const { command, share } of ledger.overdrafts)
+      seen.add(share > 1.1 ? `${command} above the ceiling` : command);
+    if (ledger.overdrafts.length === program.maxBytes / 1000) seen.add("the daily bound");
     if (program.share > 1.1 && ledger.waitingFollowUps >= 100) seen.add("a long queue");
   }
-  const situations = ["JOBS_POSTPONED", "ADMIT", "SSEND", "EXPECT", "CHILD", "above the ceiling", "a long queue"];
+  const situations = ["JOBS_POSTPONED", "ADMIT", "SSEND", "EXPECT", "CHILD", "a long queue", "the daily bound"];
+  situations.push("ADMIT above the ceiling", "CHILD above the ceiling");
   expect([...seen]).toEqual(expect.arrayContaining(situations));
 });
 
@@ -42,7 +45,15 @@ it("the checker finds that 0.10.0 stands still and repeats work", PATIENT, async
   const target = memoryTarget(await releasedBuild("0.10.0"));
   const backlog = { jobs: 10, workMs: 0, hasLanes: false, isLimited: false };
   const backlogs = (["step.add", "queue.add"] as const).map((shape) => ({ ...backlog, shape }));
-  const program = { ...generateProgram(1), backlogs, share: 1, fullMs: 300_000, workers: 1, deploysAt: [] };
+  const program = {
+    ...generateProgram(1),
+    backlogs,
+    share: 1,
+    laterShare: 1,
+    fullMs: 300_000,
+    workers: 1,
+    deploysAt: [],
+  };
   const report = violationsOf(program, await runProgram(program, target)).join("\n");
   expect(report).toMatch("on the full server");
   expect(report).toMatch("refused work ran");

@@ -30,6 +30,10 @@ export interface Program {
   readonly backlogs: readonly Backlog[];
   /** The used share of `maxmemory` until the server has room again. */
   readonly share: number;
+  /** What that share becomes once a parent has recorded its child. */
+  readonly laterShare: number;
+  /** A small server reaches the daily bound on adds above the ceiling. */
+  readonly maxBytes: number;
   readonly fullMs: number;
   readonly workers: number;
   readonly concurrency: number;
@@ -53,11 +57,14 @@ export function generateProgram(seed: number): Program {
     hasLanes: chance(0.3),
     isLimited: chance(0.2),
   }));
+  const share = oneOf(1, 1.09, 1.11, 1.7);
   const fullMs = ms(3000, 9000);
   return {
     seed,
     backlogs,
-    share: oneOf(1, 1.09, 1.11, 1.7),
+    share,
+    laterShare: shapes.has("children") && chance() ? 1.7 : share,
+    maxBytes: share > 1.1 && chance(0.3) ? 10_000 : 1_000_000,
     fullMs,
     workers: int(1, 3),
     concurrency: oneOf(1, 2, 8),

@@ -32,11 +32,18 @@ const finishedStepsDoNotRepeat: Rule = function* (_, { entries }) {
     if (entry.shape !== "queue.add" && entry.works.length > 1) yield `${nameOf(entry)} repeated its work`;
 };
 
-/** Whether jobs of this shape need no room, given enough time. */
-function drainsWhileFull({ share, isConsumed }: Program, shape: Shape): boolean {
+const dailyAdds = ({ maxBytes }: Program) => maxBytes / 1000;
+
+/** Whether a job needs no room, given enough time. */
+function drainsWhileFull(program: Program, { overdrafts, entries }: Ledger, { shape, id }: Entry): boolean {
+  const { laterShare, isConsumed } = program;
   if (shape === "nothing") return true;
-  if (shape === "step.add" || shape === "step.add in an undo") return share < CEILING || isConsumed;
-  return share < CEILING && (shape === "children" ? isConsumed : !shape.startsWith("queue.add"));
+  if (shape === "children")
+    return isConsumed && (laterShare < CEILING || overdrafts.some(({ parent }) => parent === id));
+  if (laterShare < CEILING) return !shape.startsWith("queue.add");
+  return (
+    (shape === "step.add" || shape === "step.add in an undo") && isConsumed && entries.length <= dailyAdds(program)
+  );
 }
 
 const drainsWhereItCan: Rule = function* (program, ledger) {
@@ -44,18 +51,25 @@ const drainsWhereItCan: Rule = function* (program, ledger) {
   const passMs = program.backlogs.reduce((sum, each) => sum + each.jobs * (each.workMs + 500), 0);
   if (2 * passMs + 120_000 > program.fullMs) return;
   for (const entry of uncancelled(ledger))
-    if (drainsWhileFull(program, entry.shape) && entry.stateWhileFull !== finalState(entry.shape))
+    if (drainsWhileFull(program, ledger, entry) && entry.stateWhileFull !== finalState(entry.shape))
       yield `${nameOf(entry)} was still ${entry.stateWhileFull} on the full server`;
 };
 
-const theCeilingHolds: Rule = function* ({ share }, { overdrafts, waitingFollowUps, entries }) {
+const theCeilingHolds: Rule = function* (program, { overdrafts, waitingFollowUps, entries }) {
   for (const { shape, stateWhileFull } of entries)
     if (shape.startsWith("queue.add") && stateWhileFull === "completed") yield "queue.add was accepted";
-  if (share < CEILING) return;
-  for (const { command, queue } of overdrafts)
-    if (command !== "ADMIT" || queue !== "next") yield `${command} in ${queue} was accepted above the ceiling`;
-  // Each worker can add one job after the same count.
-  if (waitingFollowUps > 103) yield `${waitingFollowUps} follow-ups were accepted although none ran`;
+  const above = overdrafts.filter(({ share }) => share > CEILING);
+  const recorded = overdrafts.filter(({ share }) => share < CEILING).map(({ parent }) => parent);
+  for (const { command, queue, parent } of above) {
+    const isChild = (command === "CHILD" || command === "FADD") && recorded.some(Boolean);
+    const isAllowed =
+      command === "EXPECT" ? recorded.includes(parent) : queue === "next" && (isChild || command === "ADMIT");
+    if (!isAllowed) yield `${command} in ${queue} was accepted above the ceiling`;
+  }
+  const adds = above.filter(({ command }) => command === "ADMIT").length;
+  if (adds > dailyAdds(program)) yield `${adds} jobs were added above the ceiling in one day`;
+  if (program.share > CEILING && waitingFollowUps > 100)
+    yield `${waitingFollowUps} follow-ups were accepted although none ran`;
 };
 
 /** Each worker runs ten jobs, those in its other slots, seven tries at short gaps, and then one a minute. */

@@ -58,11 +58,11 @@ class Run {
   }
 
   async play(): Promise<void> {
-    const { backlogs, share, fullMs, isConsumed, deploysAt, cancelsAt } = this.#program;
+    const { backlogs, share, laterShare, maxBytes, fullMs, isConsumed, deploysAt, cancelsAt } = this.#program;
     const { entries } = this.ledger;
     for (const backlog of backlogs) await this.#addBacklog(backlog);
     await new this.#api.Queue("inbox", this.#options).add("inbox", 0, { jobId: "inbox" });
-    this.#memory.share = share;
+    Object.assign(this.#memory, { share, maxBytes, shareAfterRecord: laterShare });
     const workers = Array.from({ length: this.#program.workers }, () => this.#startWorker());
     const consume = () => new this.#api.Worker("next", ({ data }) => this.#followUp(data), this.#options);
     let consumer = isConsumed ? consume() : undefined;
