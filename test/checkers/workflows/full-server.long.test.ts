@@ -19,7 +19,7 @@ it.for(KINDS.flatMap((kind) => LEVELS.map((level) => ({ ...kind, level }))))(
   { timeout: 7_200_000 },
   async ({ choices, level }) => {
     const target = fullTarget(currentBuild(), level);
-    await checkAll(randomPrograms(target, rounds(60), choices), target);
+    await checkAll(randomPrograms(target, rounds(250), choices), target);
     expect(target.met).toEqual({ overdraft: true, refusalAboveCeiling: level === "above the ceiling" });
   },
 );

@@ -36,10 +36,14 @@ export function fullTarget(build: Build, level: "below the ceiling" | "above the
       return new Promise<void>((resolve) => stage.engine.ports.clock.after(ms, resolve));
     };
     let over = Promise.resolve();
+    const rise = async () => {
+      // Many programs have made all their adds after a few units of time.
+      if (draw.chance()) await stay(1.05, draw.ms(0, 5));
+      await stay(1.2, draw.ms(10, 400));
+      await stay(draw.oneOf(0.5, 1.05), 0);
+    };
     const onSetUp = async () => {
-      over = stay(1.05, draw.ms(0, 5))
-        .then(() => stay(1.2, draw.ms(10, 400)))
-        .then(() => stay(draw.oneOf(0.5, 1.05), 0));
+      over = rise();
     };
     return { ...stage, drive, onSetUp, onLastStep: () => over };
   };

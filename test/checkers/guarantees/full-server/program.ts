@@ -44,15 +44,30 @@ export interface Program {
   readonly cancelsAt: readonly number[];
 }
 
+const BELOW = { share: 1.09, laterShare: 1.09, maxBytes: 1_000_000 };
+const ABOVE = { share: 1.11, laterShare: 1.11, maxBytes: 1_000_000 };
+
+/** Situations that need several choices at once. Every 24 seeds include each, because chance alone can miss one. */
+const SITUATIONS: readonly { readonly shape: Shape; readonly jobs: number; readonly choices: Partial<Program> }[] = [
+  { shape: "step.add", jobs: 5, choices: BELOW },
+  { shape: "step.add", jobs: 110, choices: { ...ABOVE, isConsumed: false } },
+  { shape: "step.add", jobs: 25, choices: { ...ABOVE, maxBytes: 10_000 } },
+  { shape: "step.send", jobs: 5, choices: BELOW },
+  { shape: "children", jobs: 5, choices: BELOW },
+  { shape: "children", jobs: 5, choices: { ...BELOW, laterShare: 1.7 } },
+  { shape: "queue.add", jobs: 25, choices: { workers: 1 } },
+];
+
 export function generateProgram(seed: number): Program {
   const { int, ms, chance, oneOf, times } = new Draw(seed, 100);
+  const situation = SITUATIONS[Math.abs(seed) % 24];
   const shapes = new Set([
-    SHAPES[Math.abs(seed) % SHAPES.length]!,
+    situation?.shape ?? SHAPES[Math.abs(seed) % SHAPES.length]!,
     ...times(0, 2, () => oneOf(...SHAPES, "step.add", "queue.add")),
   ]);
   const backlogs = [...shapes].map((shape) => ({
     shape,
-    jobs: shape === "step.add" && chance() ? 110 : int(1, 25),
+    jobs: shape === situation?.shape ? situation.jobs : shape === "step.add" && chance() ? 110 : int(1, 25),
     workMs: oneOf(0, 0, ms(1, 5), ms(10, 80)),
     hasLanes: chance(0.3),
     isLimited: chance(0.2),
@@ -71,5 +86,6 @@ export function generateProgram(seed: number): Program {
     isConsumed: chance(),
     deploysAt: times(0, 2, () => int(0, fullMs)),
     cancelsAt: times(0, 1, () => int(0, 20_000)),
+    ...situation?.choices,
   };
 }
