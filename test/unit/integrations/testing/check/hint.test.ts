@@ -8,6 +8,7 @@ import {
   Limiter,
   type Step,
   snooze,
+  typed,
   UnrecoverableError,
 } from "../../../../../src/index.ts";
 import { checkFaults, type FaultScenario, VIRTUAL_EPOCH_MS } from "../../../../../src/integrations/testing/index.ts";
@@ -166,6 +167,29 @@ it("numbers the jobs that a repeated handler has added, and says so in the hint"
   };
   const { message } = await failureOf(scenario, { only: "lost-reply at bill" });
   expect(message).toMatch(/bill #2 completes.*bill runs again.*bill #3 runs.*Hint: bill ran again, and more jobs/s);
+});
+
+it("names the repeated call, and no later one, if the scenario fails while its workflow waits", async () => {
+  const reviewed = defineQueue("reviewed", { workflows: { order: { messages: { review: typed() } } } });
+  const scenario: FaultScenario = async (world, tools) => {
+    const { db, pay, paid } = createFakes(tools);
+    const handlers = reviewed.handlers({
+      async order(_job, { step }) {
+        await step.run("charge", () => pay.charge(30), QUICK_RETRY);
+        await step.wait("review");
+        await step.run("record", () => db.set("reviewed", true));
+      },
+    });
+    world.worker(reviewed, handlers);
+    const queue = world.queue(reviewed);
+    const { id } = await queue.add("order", {});
+    await world.drain();
+    assert.equal(paid(), 30);
+    await queue.send(id, "review", {});
+    await world.drain();
+  };
+  const { message } = await failureOf(scenario, { only: "lost-reply at order/charge/pay.charge" });
+  expect(message).toMatch(/^Hint: pay.charge was repeated\./m);
 });
 
 describe("although the assertions hold, a check fails for", () => {
