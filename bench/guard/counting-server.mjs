@@ -40,9 +40,9 @@ export async function withCountingServer({ column, countsInstructions }, use) {
   );
   const exchange = await Exchange.open(server.url);
   const read = async () => {
-    const commands = Number((await infoOf(server.url, "stats")).total_commands_processed);
+    const info = await infoOf(server.url, "default");
     await exchange.ask("CONFIG", "GET", "dir");
-    return commands;
+    return { commands: Number(info.total_commands_processed), scripts: info.number_of_cached_scripts };
   };
   const count = async (phase) => {
     await exchange.ask("EVAL", COLLECT_GARBAGE, "0");
@@ -50,7 +50,9 @@ export async function withCountingServer({ column, countsInstructions }, use) {
     await phase();
     await exchange.ask("CONFIG", "GET", "dir");
     const counted = countsInstructions ? { instructions: lastCount(folder) } : {};
-    return { ...counted, commands: (await read()) - before };
+    const after = await read();
+    if (after.scripts !== before.scripts) throw new Error("A counted phase loaded a script. Load it beforehand.");
+    return { ...counted, commands: after.commands - before.commands };
   };
   try {
     await exchange.ask("SCRIPT", "LOAD", SCRIPTS.TURN.text);
