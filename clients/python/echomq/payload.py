@@ -7,6 +7,7 @@ from .errors import EchoMQError
 
 PAYLOAD_BYTES_MAX = 16 * 2**20
 HEADER_MARK = b"\xffemq"
+LOST_VALUE = "echomq.damaged"
 
 
 def _to_plain(value: Any) -> object:
@@ -32,6 +33,9 @@ def decode(payload: bytes) -> Any:
     if payload.startswith(HEADER_MARK) and len(payload) > 4:
         end = 5 + payload[4]
         codec, payload = payload[5:end].decode(errors="replace"), payload[end:]
+        if codec == LOST_VALUE:
+            message = "The value was damaged on the folder's disk, and is lost: add the job again, or restore a backup"
+            raise EchoMQError("folder_damaged", message)
         if codec != "json":
             message = f"The payload is encoded as {codec!r}, but the Python client reads only JSON: remove the codec"
             raise EchoMQError("unknown_codec", message)

@@ -9,6 +9,7 @@ import { beforeAll, describe, expect, it, type TestContext, vi } from "vitest";
 import ids from "../../../spec/ids.json" with { type: "json" };
 import { bytes } from "../../../src/features/payload/payload-codec.ts";
 import { connect, FlowProducer, type Handler, Queue, Worker } from "../../../src/index.ts";
+import { DAMAGED_VALUE } from "../../../src/protocol/damaged-value.ts";
 import { PACKAGE_VERSION } from "../../../src/protocol/version.generated.ts";
 import { normalizeConnection } from "../../../src/runtime/connection/connection-forms.ts";
 import { parseConnection } from "../../../src/storage/valkey/connection.ts";
@@ -173,6 +174,16 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         expect(await raw.addAndWait("echo", Buffer.from("\xffemq", "latin1")).catch(String)).toContain("unknown_codec");
         closing(new Worker(name, { other: () => "node" }, { connection }));
         expect(await other.result()).toBe("node");
+      });
+
+      it("reports a value that a folder has lost as damaged", async (context) => {
+        const { name, queue, work } = setUp(connection, context);
+        const job = await queue.add("echo", "x".repeat(DAMAGED_VALUE.length - 2), { attempts: 1 });
+        const { engine, release } = connect(connection);
+        context.onTestFinished(release);
+        await engine.command(["HSET", `emq:{${name}}:job:${job.id}`, "payload", DAMAGED_VALUE]);
+        work();
+        await expect(job.result()).rejects.toThrow(/damaged on the folder's disk.*folder_damaged/s);
       });
 
       it("honours lane defaults and backlog caps, and reports its version", async (context) => {
