@@ -92,12 +92,20 @@ async function fillWithOtherData(node: TestServer): Promise<void> {
   await node.command("CONFIG", "SET", "maxmemory", "16mb");
 }
 
-it.each(["workflow", "parent"])(
-  "%s jobs drain under the shipped ACL",
-  async (name) => {
+it.each([
+  ["workflow", "no lane"],
+  ["workflow", "a lane"],
+  ["parent", "no lane"],
+])(
+  "%s jobs drain under the shipped ACL, with %s of the next queue paused",
+  async (name, paused) => {
     const server = await ownServer({ ...SMALL, tcp: true });
     for (const rule of rulesWith(["Flows"]))
       await server.command(...rule.map((part) => part.replaceAll("{files}", "{next}")));
+    if (paused === "a lane")
+      await closing(new Queue("next", { connection: server.url }))
+        .lane("acme")
+        .pause();
     const total = await fill(server.url, name);
     // Above the ceiling, a worker also has to count the jobs of the other queue.
     if (name === "workflow") await server.command("CONFIG", "SET", "maxmemory", "8mb");
