@@ -70,8 +70,10 @@ async function queuesWithLowMemory(engine: Engine): Promise<string[]> {
 }
 
 export function memoryLines(report: MemoryReport, out: Output): string[] {
-  if (report === null)
-    return [paint(out, "faint", "memory: not watched, because the server has no maxmemory or does not allow INFO")];
+  if (report === null) {
+    const reason = "A server needs maxmemory and INFO for that, and a folder needs a running application.";
+    return [paint(out, "faint", `memory: not watched. ${reason}`)];
+  }
   const { usedBytes, maxBytes, sizes, outsideJobs } = report;
   const head = `${report.isDisk ? "disk" : "memory"}: ${sizeText(usedBytes)} of ${sizeText(maxBytes)}`;
   const { sizes: kinds = [], foreignKeys = 0, queuesElsewhere = [] } = outsideJobs ?? {};
