@@ -152,8 +152,11 @@ describe.skipIf(whyNot)(withReason("under Wine", whyNot), () => {
     const first = program(WORKER);
     await first.printed(/ran script/);
     await dashboard.printed(/Connected to process/);
-    first.signal("SIGKILL");
-    await first.ended;
+    // The dashboard would take the free folder back after five seconds, which can be before the command has started.
+    for (const running of [dashboard, first]) {
+      running.signal("SIGKILL");
+      await running.ended;
+    }
 
     const waiting = cli("add", "mail", "welcome", "--wait");
     await until(() => lockOf(folder).includes('"command":"add"'));
