@@ -24,6 +24,7 @@ const ON_DISK = ["file", "file-always", "aof", "aof-always"];
 const SINGLE = { jobs: 2000 };
 const BACKLOG = { isBacklog: true, jobs: 3000 };
 const SLOW = { ...BACKLOG, handlerMs: 200 };
+const FEW_SLOTS = { name: "slow-20", title: "backlog, 200 ms handlers, 20 slots", ...SLOW, jobs: 1000 };
 
 const JOBS = { unit: "jobs/s", isMoreBetter: true };
 const MICROS = { unit: "µs", isMoreBetter: false };
@@ -59,11 +60,12 @@ export const ROWS = [
       { name: "backlog-kept", title: "backlog, results kept, listener", ...BACKLOG, isKept: true },
       { name: "backlog-limited", title: "backlog, rate limit not reached", ...BACKLOG, isLimited: true },
       { name: "backlog-lanes", title: "backlog in 100 lanes (BullMQ: no lanes)", ...BACKLOG, tenants: 100 },
+      FEW_SLOTS,
       { name: "single-defined", title: "single adds, defined job (BullMQ: plain)", ...SINGLE, isDefined: true },
       { name: "backlog-defined", title: "backlog, defined job (BullMQ: plain)", ...BACKLOG, isDefined: true },
       ...[
         { name: "slow-200", title: "backlog, 200 ms handlers, 200 slots", ...SLOW, concurrency: 200 },
-        { name: "slow-20", title: "backlog, 200 ms handlers, 20 slots", ...SLOW, jobs: 1000 },
+        FEW_SLOTS,
         { name: "tenant-limits", title: "backlog, a limit for each tenant", ...BACKLOG, hasTenantLimits: true },
         { name: "single-10", title: "single adds, 10 workers", ...SINGLE, workers: 10 },
       ].map((row) => ({

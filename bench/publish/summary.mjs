@@ -7,6 +7,9 @@ import { figureOf, hasRow, readRow, readSuite } from "./results.mjs";
 /** On a shared machine, a smaller ratio can be noise. */
 const NOISE = 1.25;
 
+/** The title of a row in which the two sides run different jobs. The README explains the extras. */
+const WITH_EXTRAS = "The same, with extras on EchoMQ's side only";
+
 /** `lead` is how many times better EchoMQ is. A loss is bold. */
 export function verdictOf(lead) {
   if (lead === undefined) return "";
@@ -23,6 +26,10 @@ function fromRow(name, figure, unit, peerFigure = figure) {
   const { median } = cellsOf(figure).lua;
   const ratio = median / cellsOf(peerFigure).bullmq.median;
   return { value: `${shown(median)} ${unit}`, bullmq: figure === "perSecond" ? ratio : 1 / ratio, runs: [run] };
+}
+
+function serverCpu(name) {
+  return fromRow(name, "serverUs", "µs");
 }
 
 function singleJob(figure, beeQueueHeading) {
@@ -56,24 +63,28 @@ export function lossesTo(peer, leads) {
 
 /** Returns the table with the losses below it, and the different runs that they came from. There should be one. */
 export function summary() {
-  const rows = Object.entries({
-    "Peak throughput, with empty handlers": fromRow("process-100", "perSecond", "jobs/s"),
-    "Server CPU per job in a backlog": fromRow("ordinary-backlog", "serverUs", "µs"),
-    "Server CPU per job in a backlog, with a schema, tenant, tag and result": fromRow(
-      "ordinary-backlog-defined",
-      "serverUs",
+  const rows = [
+    ["Peak throughput, with empty handlers", fromRow("process-100", "perSecond", "jobs/s")],
+    ["Server CPU per job in a backlog", serverCpu("ordinary-backlog")],
+    [WITH_EXTRAS, serverCpu("ordinary-backlog-defined")],
+    ["Server CPU per job with 200 ms handlers and 20 slots", serverCpu("ordinary-slow-20")],
+    [WITH_EXTRAS, serverCpu("ordinary-slow-20-defined")],
+    ["Server CPU per job that arrives alone", serverCpu("ordinary-single")],
+    ["Time from an add to the job's start", latency("add to start")],
+    ["Installed size, with dependencies", installedSize()],
+  ].filter(([, line]) => line !== undefined);
+  // What the table does not show.
+  const bullmq = {
+    "stores a tiny job without options in less memory": fromRow("memory", "40 B", "bytes"),
+    "uses less client CPU with 200 ms handlers": fromRow("ordinary-slow-20", "clientUs", "µs"),
+    "uses less client CPU for a plain 200 ms job than EchoMQ for one with extras": fromRow(
+      "ordinary-slow-20-defined",
+      "clientUs",
       "µs",
     ),
-    "Server CPU per job that arrives alone": fromRow("ordinary-single", "serverUs", "µs"),
-    "Time from an add to the job's start": latency("add to start"),
-    "Installed size, with dependencies": installedSize(),
-  }).filter(([, line]) => line !== undefined);
-  const bullmq = {
-    "is smaller to install": installedSize(),
-    "stores a tiny job without options in less memory": fromRow("memory", "40 B", "bytes"),
-    "uses less client CPU with few slots and slow handlers": fromRow("ordinary-slow-20-defined", "clientUs", "µs"),
-    "uses less server CPU with few slots and slow handlers": fromRow("ordinary-slow-20-defined", "serverUs", "µs"),
-    "uses less server CPU than tenants with limits do": fromRow("ordinary-tenant-limits-defined", "serverUs", "µs"),
+    "uses less server CPU without tenants than EchoMQ with a limit for each": serverCpu(
+      "ordinary-tenant-limits-defined",
+    ),
   };
   const beeQueue = {
     "is smaller to install": installedSize(),

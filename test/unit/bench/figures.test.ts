@@ -14,8 +14,16 @@ it("the README's table comes from one release and one machine", () => {
 
 it("the README's table is short, and has no empty cell", () => {
   const rows = summary().table.match(/^\|.*/gm)!.slice(2);
-  expect(rows).toHaveLength(6);
+  expect(rows).toHaveLength(8);
   expect(rows.filter((row) => /\| +\|/.test(row))).toEqual([]);
+});
+
+it("the README shows each row with extras below the same work on equal terms", () => {
+  const titles = summary().table.match(/(?<=^\| )[^|]+(?= \|)/gm)!;
+  expect(titles.filter((_, at) => titles[at + 1]?.includes("extras on EchoMQ's side only"))).toEqual([
+    "Server CPU per job in a backlog",
+    "Server CPU per job with 200 ms handlers and 20 slots",
+  ]);
 });
 
 it("the README names only losses beyond the noise", () => {
