@@ -106,6 +106,8 @@ it.each([
       await closing(new Queue("next", { connection: server.url }))
         .lane("acme")
         .pause();
+    // The rules of 0.10 lack this command, and are enough while no lane is paused.
+    else await server.command("ACL", "SETUSER", "worker", "-smembers");
     const total = await fill(server.url, name);
     // Above the ceiling, a worker also has to count the jobs of the other queue.
     if (name === "workflow") await server.command("CONFIG", "SET", "maxmemory", "8mb");
