@@ -55,3 +55,17 @@ it("getJob, getState and writes see a free jobId", async () => {
   await store.run(["remove", "mail", ORDER]);
   expect(await queue.getState(newest)).toBe("completed");
 });
+
+it("retry --completed names the ID of the newest run, and only that ID runs it again", async () => {
+  const { store, queue, newest } = await setup();
+  const retry = (id: string, ...flags: string[]) => store.run(["retry", "mail", id, "--completed", ...flags]);
+  for (const flags of [[], ["--from-step", "ship"], ["--from-step", "ship", "--dry-run"]]) {
+    const { code, out, err } = await retry(ORDER, ...flags);
+    expect({ code, err }).toEqual({ code: 1, err: expect.stringContaining(newest) });
+    expect(out + err).not.toContain("has not completed");
+  }
+  expect(await retry("order-124")).toMatchObject({ code: 1, err: "" });
+  expect(await queue.getState(newest)).toBe("completed");
+  expect((await retry(newest)).code).toBe(0);
+  expect(await queue.getState(newest)).toBe("pending");
+});
