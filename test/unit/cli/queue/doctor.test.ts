@@ -2,7 +2,9 @@
 
 import { describe, expect, it } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 import { fakeHost } from "../fake-host.ts";
+import { run as runAlone } from "../run.ts";
 import { setupStore } from "../store.ts";
 
 /** A store whose queue has a job in no set, and logs of a deleted job. */
@@ -116,6 +118,15 @@ describe("a repair", () => {
     const { code, err } = await answer("", "--yes");
     expect({ code, err }).toEqual({ code: 0, err: "" });
     expect(await hasOrphan()).toBe(false);
+  });
+});
+
+it("says why it has no memory figure for a folder that no application has open", async () => {
+  const env = { ECHOMQ_URL: `file:${tempFolder()}` };
+  await runAlone(["add", "mail", "welcome"], { env });
+  expect(await runAlone(["doctor", "mail"], { env })).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/memory: not watched.*a folder needs a running application/),
   });
 });
 
