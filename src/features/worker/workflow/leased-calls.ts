@@ -8,6 +8,14 @@ import { leaseLost } from "../calls/child-reader.ts";
 import type { StepsSource } from "./steps-source.ts";
 import { workflowOf } from "./workflow-state.ts";
 
+/**
+ * Makes an idempotent call whose time does not count towards the job's timeout. It must not run a user's codec or
+ * schema, which could then hang for good.
+ */
+export function callUntimed<Reply>(source: StepsSource, attempt: Attempt, send: () => Promise<Reply>): Promise<Reply> {
+  return workflowOf(attempt).waitForServer(source.calls.retrying(attempt, send), source.engine.ports.clock);
+}
+
 /** Makes an idempotent call, and passes on a cancellation that its reply reports. */
 export async function callWithLease<Reply extends Pick<Status, "cancel">>(
   source: StepsSource,
@@ -21,7 +29,7 @@ export async function callWithLease<Reply extends Pick<Status, "cancel">>(
     if (typeof reply === "string") throw leaseLost();
     return reply;
   };
-  const reply = await workflowOf(attempt).waitForServer(source.calls.retrying(attempt, sendHeld));
+  const reply = await callUntimed(source, attempt, sendHeld);
   if (reply.cancel !== undefined) source.onCancelled(attempt, cancelledError(reply.cancel));
   return reply;
 }
@@ -33,7 +41,7 @@ export async function callWithLease<Reply extends Pick<Status, "cancel">>(
  * has stalled. Both mean that this worker is done with it, so that counts as released.
  */
 export async function releaseLease(
-  { calls, ender }: StepsSource,
+  source: StepsSource,
   attempt: Attempt,
   send: () => Promise<boolean | "lost">,
 ): Promise<boolean> {
@@ -41,7 +49,7 @@ export async function releaseLease(
   if (attempt.output?.pending !== undefined) await attempt.output.pending;
   if (attempt.phase !== "running") throw leaseLost();
   let mayBeReleased = false;
-  const isReleased = await calls.retrying(attempt, async () => {
+  const isReleased = await callUntimed(source, attempt, async () => {
     if (attempt.outputRepair !== undefined) await attempt.outputRepair;
     lease.setReleasing(true);
     const reply = await send().catch((error: unknown) => {
@@ -54,6 +62,6 @@ export async function releaseLease(
     if (reply === "lost" && !mayBeReleased) throw leaseLost();
     return hasEnded;
   });
-  if (isReleased) ender.drop(attempt);
+  if (isReleased) source.ender.drop(attempt);
   return isReleased;
 }

@@ -105,7 +105,7 @@ it("a reply that arrives between the timeout and the next turn uses no attempt",
   const handler: Handler = async (_, { step, token }) => {
     if (token === 1) throw snooze(1);
     // The second run returns while its journal is being read, and leaves a shield that keeps the attempt open.
-    if (token === 2) void step.shield(() => new Promise(() => {}));
+    void step.shield(() => new Promise<void>((resolve) => t.world.clock.after(1.5 * TIMEOUT_MS, resolve)));
     return await Promise.resolve("ok");
   };
   const t = timedWorld("1m", handler, { worker: { timeout: TIMEOUT_MS, attempts: 1 } });
@@ -121,6 +121,6 @@ it("a reply that arrives between the timeout and the next turn uses no attempt",
     return await act(...args);
   });
   const job = await t.finished(await t.started());
-  expect(job).toMatchObject({ returnValue: "ok", failures: 0, interruptions: 2 });
+  expect(job).toMatchObject({ returnValue: "ok", failures: 0, interruptions: 1 });
   isLate = false;
 });

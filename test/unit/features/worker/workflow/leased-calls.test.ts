@@ -30,7 +30,12 @@ function setup(replies: unknown[]) {
   const log = new ThrottledLog(clock, logger, "worker");
   const calls = new HandlerCalls({ engine, status: engine, log, onLost() {}, onUnannounced() {} });
   const ender: Pick<StepsSource["ender"], "drop"> = { drop };
-  const source: Pick<StepsSource, "calls" | "onCancelled"> & { ender: typeof ender } = { calls, ender, onCancelled };
+  const source: Pick<StepsSource, "engine" | "calls" | "onCancelled"> & { ender: typeof ender } = {
+    engine,
+    calls,
+    ender,
+    onCancelled,
+  };
   /** Lets the retries pass, and returns the reply or the error's code. */
   async function outcomeOf(call: Promise<unknown>): Promise<unknown> {
     const outcome = call.catch(codeOf);
