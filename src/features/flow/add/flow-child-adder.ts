@@ -57,6 +57,8 @@ export interface ChildAddition {
   readonly known: ReadonlyMap<string, Child>;
   /** Records new children in the parent, under its fencing token. */
   readonly expect: (children: readonly KnownChild[]) => Promise<void>;
+  /** Wraps the part that follows the children's codecs and schemas, and only waits for the server. */
+  readonly untimed: (storing: Promise<void>) => Promise<void>;
   /** The writes to the children have no effect after this. */
   readonly leaseEnd: LeaseEnd;
   /** Stores the option `called` with the children and their descendants. */
@@ -105,7 +107,7 @@ export class ChildAdder {
   async add(addition: ChildAddition): Promise<void> {
     this.#inProgress.add(addition);
     try {
-      await this.#add(addition);
+      await addition.untimed(this.#store(addition, await this.#plan(addition)));
     } finally {
       this.#inProgress.delete(addition);
     }
@@ -115,8 +117,7 @@ export class ChildAdder {
     return [...this.#inProgress].some(({ id }) => id === parentId);
   }
 
-  async #add(addition: ChildAddition): Promise<void> {
-    const literals = await this.#plan(addition);
+  async #store(addition: ChildAddition, literals: readonly Omit<Planned, "known">[]): Promise<void> {
     const { known, absent } = await this.#currentChildren(addition);
     const planned = literals.map(({ key, plan }) => ({ key, plan, known: known.get(key) }));
     const open = planned.filter(({ known: one }) => one === undefined || one.state === "open");

@@ -50,6 +50,18 @@ export function replayLimitMs({ timeoutMs }: OpenedJournal): number {
   return timeoutMs || CLEAN_UP_MS_DEFAULT;
 }
 
+/** Waits until a replay that collects undos meets `test`. Returns false if the handler takes too long for a pause. */
+export async function untilCollected({ conditions, host, opened }: RunParts, test: () => boolean): Promise<boolean> {
+  const limitMs = replayLimitMs(opened);
+  let leftMs = limitMs;
+  while (!(await conditions.untilReplayed(test, limitMs, leftMs))) {
+    leftMs = await host.excuseServerTime(limitMs);
+    if (leftMs === 0) return false;
+    host.extendTimeout(leftMs + BRANCHES_MS);
+  }
+  return true;
+}
+
 /** Gives the handler the full time for its next pause. A dry run, whose phase is `frozen`, sets its own limits. */
 export function restartTimeout({ state, host, tasks, opened }: RunParts): void {
   if (state.phase === "collecting") host.extendTimeout(replayLimitMs(opened) + BRANCHES_MS);

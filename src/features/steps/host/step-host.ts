@@ -118,6 +118,8 @@ export interface StepHost {
   noteEmptied(step: string, className: string): void;
   /** Restarts the job's timeout, extended by the time for which running steps may still run; 0 if there are none. */
   extendTimeout(ms: number): void;
+  /** Resolves to how much of a limit that has just passed was spent waiting for the server. */
+  excuseServerTime(limitMs: number): Promise<number>;
   /**
    * Records that a step's function starts or, without `startedAt`, has ended. It also extends the timeout, which saves
    * a sandbox a message. `hasReturned`: it has ended without an error.

@@ -24,9 +24,12 @@ export class Conditions {
     return this.#wait(test, ms, () => 0);
   }
 
-  /** Like `until`, for a condition that the replay has to reach. It gives up only if one pause lasts `pauseMs`. */
-  untilReplayed(test: () => boolean, pauseMs: number): Promise<boolean> {
-    return this.#wait(test, pauseMs, () => this.#progressAt + pauseMs - this.#clock.now());
+  /**
+   * Like `until`, for a condition that the replay has to reach. It gives up only if one pause lasts `pauseMs`, of which
+   * the current one has `leftMs` left.
+   */
+  untilReplayed(test: () => boolean, pauseMs: number, leftMs: number = pauseMs): Promise<boolean> {
+    return this.#wait(test, leftMs, () => this.#progressAt + pauseMs - this.#clock.now());
   }
 
   /** Notes that the replay has passed a stored step. */

@@ -6,14 +6,10 @@ import { cancelledError } from "../../steps/journal/step-errors.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import { leaseLost } from "../calls/child-reader.ts";
 import type { StepsSource } from "./steps-source.ts";
-import { workflowOf } from "./workflow-state.ts";
 
-/**
- * Makes an idempotent call whose time does not count towards the job's timeout. It must not run a user's codec or
- * schema, which could then hang for good.
- */
+/** Makes an idempotent call whose time does not count towards the job's timeout. */
 export function callUntimed<Reply>(source: StepsSource, attempt: Attempt, send: () => Promise<Reply>): Promise<Reply> {
-  return workflowOf(attempt).waitForServer(source.calls.retrying(attempt, send), source.engine.ports.clock);
+  return attempt.run.untimed(source.calls.retrying(attempt, send), source.engine.ports.clock);
 }
 
 /** Makes an idempotent call, and passes on a cancellation that its reply reports. */

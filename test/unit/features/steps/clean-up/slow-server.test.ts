@@ -12,7 +12,8 @@ const never = () => new Promise<never>(() => {});
 /** Starts an order on a worker whose every command takes `latencyMs`. */
 async function startOrder(latencyMs: number, order: api.Handler, options: api.WorkerOptions = {}) {
   const world = createTestWorld();
-  const { connection } = new SimulatedProcess({ api, engine: world.connection, latencyMs, number: 1 });
+  const process = new SimulatedProcess({ api, engine: world.connection, latencyMs, number: 1 });
+  const { connection } = process;
   const worker = new api.Worker("shop", order, { connection, timeout: TIMEOUT_MS, backoff: 0, ...options });
   const failures: unknown[] = [];
   worker.on("failed", (_, error) => failures.push((error as api.EchoMQError).code));
@@ -23,7 +24,7 @@ async function startOrder(latencyMs: number, order: api.Handler, options: api.Wo
   const queue = world.queue("shop", { codec: options.codec });
   const { id } = await queue.add("order", {});
   await world.clock.advance("30s");
-  return { clock: world.clock, queue, id, failures };
+  return { world, clock: world.clock, process, queue, id, failures };
 }
 
 it.each([30, 60, 250])("a cancelled order is refunded at once if each command takes %i ms", async (latencyMs) => {
@@ -50,6 +51,83 @@ it("an order is refunded although cancelling its children takes longer than its 
   await clock.advance("30s");
   expect({ done, failures }).toEqual({ done: ["charge", "refund"], failures: ["cancelled"] });
   expect(await queue.getJob(id)).toMatchObject({ deathReason: "cancelled", cleanUp: "done" });
+});
+
+const SHIPMENT = { queueName: "parcels", name: "ship", opts: { attempts: 1 } };
+
+it.each<[string, api.Handler]>([
+  ["step.call", (_, { step }) => step.call("ship", SHIPMENT)],
+  ["children.run", (_, { step, children }) => step.run("check", () => 1).then(() => children.run({ a: SHIPMENT }))],
+])("%s uses no attempt if one command takes longer than the timeout", async (_, order) => {
+  const { world, clock, queue, id, failures } = await startOrder(250, order, { removeOnComplete: false });
+  world.worker("parcels", () => "shipped");
+  await clock.advance("1m");
+  expect(failures).toEqual([]);
+  expect(await queue.getJob(id)).toMatchObject({ state: "completed", failures: 0 });
+});
+
+it.each([
+  ["is cancelled", "cancelled"],
+  ["dies of a child", "no address"],
+])("an order that %s is refunded, although its replay must first read earlier children", async (_, cause) => {
+  const { done, effect } = effectLog();
+  const { world, clock, queue, id } = await startOrder(60, async (_job, { step, children }) => {
+    await step.version(1);
+    await children.run({ packing: { queueName: "packing", name: "pack" } });
+    await step.run("charge", effect("charge"), { undo: effect("refund") });
+    await children.run({ shipment: SHIPMENT });
+  });
+  world.worker("packing", () => "packed");
+  await clock.advance("1m");
+  if (cause === "cancelled") await queue.cancel(id, cause);
+  else world.worker("parcels", () => Promise.reject(new Error("no address")));
+  await clock.advance("1m");
+  expect(done).toEqual(["charge", "refund"]);
+  expect(await queue.getJob(id)).toMatchObject({ lastError: expect.stringContaining(cause), cleanUp: "done" });
+});
+
+it("a command that starts just as the timeout passes does not end the run", async () => {
+  const { clock, queue, id, failures } = await startOrder(
+    250,
+    async (_, { step, children }) => {
+      await step.wait("approve", { timeout: "1m" });
+      await step.run("check", () => 1);
+      await new Promise<void>((resolve) => clock.after(TIMEOUT_MS - 1, resolve));
+      await children.pending();
+    },
+    { removeOnComplete: false },
+  );
+  await clock.advance("2m");
+  expect({ state: await queue.getState(id), failures }).toEqual({ state: "completed", failures: [] });
+});
+
+it("a handler that polls its children without a pause times out after an hour", async () => {
+  const poll: api.Handler = async (_, { step, children, signal }) => {
+    await step.run("check", () => 1);
+    while (!signal.aborted) await children.pending();
+  };
+  const { clock, failures } = await startOrder(4000, poll, { attempts: 1, timeout: "10s" });
+  await clock.advance("59m");
+  expect(failures).toEqual([]);
+  await clock.advance("2m");
+  expect(failures).toEqual(["job_timeout"]);
+});
+
+it("after a lost reply, the timeout frees the slot without using an attempt", async () => {
+  let runs = 0;
+  const { clock, process, queue, id, failures } = await startOrder(
+    250,
+    async (_, { step }) => {
+      await step.wait("approve", { timeout: "1m" });
+      runs += 1;
+      await step.run("check", () => process.loseReplyAfter(0));
+      await step.run("ship", () => 1);
+    },
+    { removeOnComplete: false },
+  );
+  await clock.advance("3m");
+  expect({ runs, failures }).toEqual({ runs: 2, failures: [] });
+  expect(await queue.getJob(id)).toMatchObject({ state: "completed", failures: 0 });
 });
 
 it("code that hangs between steps still times out on a slow server", async () => {
@@ -81,4 +159,14 @@ it("a codec that hangs on the data of a called job still times out", async () =>
   const ship: api.Handler = (_, { step }) => step.call("ship", { queueName: "shop", name: "ship", data: "parcel" });
   const { queue, id, failures } = await startOrder(8, ship, { attempts: 1, codec });
   expect({ state: await queue.getState(id), failures }).toEqual({ state: "dead", failures: ["job_timeout"] });
+});
+
+it("a slow suspension does not abort the handler with a timeout", async () => {
+  const reasons: unknown[] = [];
+  const { queue, id } = await startOrder(250, (_, { step, signal }) => {
+    signal.addEventListener("abort", () => reasons.push((signal.reason as api.EchoMQError).code));
+    return step.wait("approve");
+  });
+  expect(await queue.getState(id)).toBe("scheduled");
+  expect(reasons).not.toContain("job_timeout");
 });
