@@ -1,7 +1,10 @@
 /** The types of `build-release.mjs`. */
 
 export const COMMITS: Readonly<
-  Record<"0.1.0" | "0.2.0" | "0.3.0" | "0.4.0" | "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" | "0.10.0", string>
+  Record<
+    "0.1.0" | "0.2.0" | "0.3.0" | "0.4.0" | "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" | "0.10.0" | "0.11.0",
+    string
+  >
 >;
 
 export function buildRelease(release: keyof typeof COMMITS): Promise<string>;

@@ -1,5 +1,5 @@
 /**
- * The script digests of the latest release, 0.10.0. Its clients send these, and the server runs the current transition.
+ * The script digests of the latest release, 0.11.0. Its clients send these, and the server runs the current transition.
  *
  * At each release, replace the rows with those of scripts.generated.ts.
  */
@@ -7,21 +7,21 @@
 import type { Verb } from "../../protocol/verbs.generated.ts";
 
 export const RELEASED_SCRIPTS: readonly (readonly [digest: string, command: Verb])[] = [
-  ["e32fd2886fbd6a5a5696f35a360804818ee77add", "CHILD"],
-  ["8ee2eef8c596b6054bbb01781684bd01bdf2edfc", "EXPECT"],
-  ["d400a988d6dd9eac99a0b4462b9e8e8f87681455", "FADD"],
+  ["0291db54837901d11186f5cf4a51da178a4c3103", "CHILD"],
+  ["ed5f71a51e59879dc42e9b15806d8aeab589d507", "EXPECT"],
+  ["f3305d84416243acde5641772692bfc4e713b93f", "FADD"],
   ["be2b4c9623b7a161b252744a36371d7c0897b94c", "FCLEAR"],
   ["3b67723c0c28382476dd6879841a469bbd58e4b5", "FDELIVER"],
-  ["c9b0000a81726f1103c12488876fb24a25a4de66", "FEDIT"],
-  ["6ad08861ef2b6e6fd17589181aad09bfa4f37d7e", "FFAIL"],
+  ["4d55df6152948b94db766a1708039aec59e1beb9", "FEDIT"],
+  ["88690ee06fbe6a10a20eb3e22f9e648ff006f0fa", "FFAIL"],
   ["c5a22b80112f1e1c25929ac4394e6473c993dc40", "FLOW"],
   ["9e9b7014b89b53444efb02d10cdb030a9205b1fd", "FPAGE"],
-  ["f95f21069498bc7721ea63faf3acb651dd738cf0", "HOLD"],
+  ["c2b2bcef80d1279cd74504517d145cea59d9b48a", "HOLD"],
   ["94d74fcdc2a3c40f99ec68ad6c73af48d0c8d9d4", "PARK"],
   ["2ae792433b01345b528f062de7022c4a4f293697", "ACK"],
-  ["0d04687a2026a614d47aa0893b90c56f0c8386b0", "ADMIT"],
+  ["b7a95ac570989c5c1f459bc99d1dbc62baeb5d9c", "ADMIT"],
   ["06653eee08b1a18bafbff1d8633c67259012a0ba", "BCLAIM"],
-  ["eb185e3a14ffc467a102243275cb8893ff2a78bd", "CANCEL"],
+  ["f395b179d84bc69e480417ea9d9fe636259696d0", "CANCEL"],
   ["f56ecf3680d1a1da37d96a9a1dc040b5091ff542", "CLAIM"],
   ["7d8f6330c551849749c2dcccc895870d2b387969", "COMPLETE"],
   ["922997f36240c8ae2045131f495f463f22dc5149", "CYCLE"],
@@ -90,7 +90,7 @@ export const RELEASED_SCRIPTS: readonly (readonly [digest: string, command: Verb
   ["cee59ea7a01577a9952bd620fff8a2e2db49c695", "POFFER"],
   ["bc95f14619e5f52f80e5ddbd67c1c763f71450f1", "PSTATUS"],
   ["81f6534154958e2e0e773b743dbc1e0b97cd671e", "PTAKE"],
-  ["da3453341a1221b4223caede1f11978b53f0e355", "CLEAN"],
+  ["025a0b307e08eac081faf4f53d8a4437dda7c2b7", "CLEAN"],
   ["c797e23ab5be24bbbeb6c2a8ee0193893a7ffe23", "DRAIN"],
   ["a1443ab0f74efd86cc360b8e7403171f4fdf6ec6", "LIMITS"],
   ["3c4cf04c6cea686027259f5d17158f97dd49e9e9", "OBLITERATE"],
@@ -102,7 +102,7 @@ export const RELEASED_SCRIPTS: readonly (readonly [digest: string, command: Verb
   ["6abaae8c6efa050c9a1bad41b57a22d472ac65b7", "RESCHEDULE"],
   ["91f6047d710861764f71e252252824151ca73b46", "REVIVE"],
   ["2cfe80df27057dc7ca38d944645db4225df78e48", "WPAUSE"],
-  ["16ef9b2caadb0ae9befd04b2839adc46b112fcc0", "COUNTS"],
+  ["9f6c015142f5353520274ce2e3654df2a01b5658", "COUNTS"],
   ["1d5a93fcfa4f5b86ef845e8b83b00262f922e721", "EXAMINE"],
   ["035da4f5b5e6af9ef42f818674c2fa9d92dfa828", "EXPLAIN"],
   ["1523590b5d892de281b616d096b57513b7e86fb2", "MAXED"],
@@ -130,7 +130,7 @@ export const RELEASED_SCRIPTS: readonly (readonly [digest: string, command: Verb
   ["6f8d546803e2be40b767eff19c1244af5f34536f", "SRESUME"],
   ["2421a6131f5cef9cab62da40c7488c8fea98553e", "SREWIND"],
   ["e5d12cdfbcf2813e022f26e228d02410c7afa802", "SSAVE"],
-  ["9ef913eeafb2b65173dd6f940d4e670a9329dc74", "SSEND"],
+  ["bd1e866d18f954ea2f799c205ba6770264dffb1d", "SSEND"],
   ["d61eddf83cd32901ad999cb8b136c2b2a4dc1752", "SSTART"],
   ["2e0de6cb78137a2eb98b314450865caa1e5dad0c", "SAPPEND"],
   ["28d934cf570f0c2e2bae3f6eff01f7caf26a30a2", "SLEAVE"],

@@ -81,7 +81,7 @@ export async function listKeys({ api, testing }: Build, connection: string): Pro
   const tenants: string[] = [];
   const queues =
     "bookings bull calls files history limited lines mail orders outcomes parcels " +
-    "repairs secrets shop tenants versions workflows";
+    "refusals repairs secrets shop tenants versions workflows";
   for (const queue of queues.split(" ")) {
     for (const { key, suffix, ...content } of await testing.dumpQueue(lease.engine, queue)) {
       // Exports leave out wake-up signals and the lane index, which is a cache.

@@ -12,6 +12,7 @@ import { expectDefinitionsRun, expectRetryCounted, writeDefinitions } from "./sa
 import { expectLinesServed, expectRequeueIsNoFailure, writeLines } from "./sample-lines.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectErrorsKeepMarks, expectLastOutcomes, writeOutcomes } from "./sample-outcomes.ts";
+import { expectRateLimitedStepsRun, writeRateLimitedSteps } from "./sample-rate-limits.ts";
 import { expectRecordsUsable, expectStatistics, writeRecords } from "./sample-records.ts";
 import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
 import { expectRepairsHold, writeRepairs } from "./sample-repairs.ts";
@@ -35,6 +36,7 @@ const ADDITIONS = [
   { since: "0.9.0", write: writeRepairs, expectUsable: expectRepairsHold },
   { since: "0.9.0", write: writeLines, expectUsable: expectLinesServed, expectFresh: expectRequeueIsNoFailure },
   { since: "0.10.0", write: writeOutcomes, expectUsable: expectErrorsKeepMarks, expectFresh: expectLastOutcomes },
+  { since: "0.11.0", write: writeRateLimitedSteps, expectUsable: expectRateLimitedStepsRun },
 ] as const;
 
 function additionsOf(release: Release) {

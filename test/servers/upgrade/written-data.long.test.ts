@@ -3,12 +3,13 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { loadLibraries } from "../../ecosystem/outbox/libraries.ts";
 import { expectJobsFinish, expectValuesReadable } from "./large-values/checks.ts";
+import { expectOnlyDamagedJobsFail, recordDamagedValues } from "./large-values/damaged.ts";
 import { recordLargeValues } from "./large-values/record.ts";
 import { ENDINGS } from "./large-values/values.ts";
 import { expectOutboxRelayed, outboxOf } from "./outbox-tables.ts";
 import { currentBuild, fixturesOf, LATEST_RELEASE, RELEASES, releasedBuild } from "./release.ts";
 import { closing, PATIENCE, startValkey } from "./resources.ts";
-import { expectWrittenDataOpens } from "./written-data.ts";
+import { expectWrittenDataOpens, hideHostName } from "./written-data.ts";
 
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
 /* oxlint-disable typescript/no-unsafe-member-access -- libraries load untyped */
@@ -22,6 +23,13 @@ it.each(ENDINGS)(`takes over a %s folder of ${LATEST_RELEASE}, with its lock and
   const folder = await recordLargeValues(old, ending, join(old.folder, "recorded/large-values", ending));
   await expectValuesReadable(currentBuild(), `file:${folder}`, ending);
   await expectJobsFinish(currentBuild(), `file:${folder}`);
+});
+
+it(`takes over a folder in which ${LATEST_RELEASE} has replaced damaged values with the marker`, async () => {
+  hideHostName();
+  const old = await releasedBuild(LATEST_RELEASE);
+  const folder = await recordDamagedValues(old, join(old.folder, "recorded/large-values/damaged"));
+  await expectOnlyDamagedJobsFail(currentBuild(), `file:${folder}`);
 });
 
 it(`keeps a new outbox row behind those that a relay of ${LATEST_RELEASE} has deferred at a backlog cap`, async () => {

@@ -41,7 +41,7 @@ export async function expectWrittenDataOpens(release: Release): Promise<void> {
 }
 
 /** A worker's ID starts with the name of its machine, which does not belong in the fixtures. */
-function hideHostName(): void {
+export function hideHostName(): void {
   const { hostname } = os;
   const use = (replacement: () => string) => {
     os.hostname = replacement;

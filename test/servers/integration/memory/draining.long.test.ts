@@ -8,7 +8,7 @@ import { startCluster } from "../../../support/server/start-cluster.ts";
 import type { ServerOptions, TestServer } from "../../../support/server/start-server.ts";
 import { withReason } from "../../../support/skip-reason.ts";
 import { until } from "../../../support/until.ts";
-import { BUILD_MS_MAX, currentBuild, releasedBuild } from "../../upgrade/release.ts";
+import { BUILD_MS_MAX, currentBuild, LATEST_RELEASE, releasedBuild } from "../../upgrade/release.ts";
 import { PASSWORD, rulesWith } from "../connection/access-lines.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
 import { memoryField } from "./full-server.ts";
@@ -141,9 +141,9 @@ it("a sandbox's refused queue.add postpones its jobs, which finish when there is
 }, 180_000);
 
 it(
-  "workflows drain beside a worker of 0.10.0",
+  `workflows drain beside a worker of ${LATEST_RELEASE}`,
   async () => {
-    const released = (await releasedBuild("0.10.0")).api;
+    const released = (await releasedBuild(LATEST_RELEASE)).api;
     const server = await ownServer(SMALL);
     const total = await fill(server.url, "workflow");
     let oldRuns = 0;

@@ -9,6 +9,7 @@ import { currentBuild, fixturesOf, RELEASES } from "../release.ts";
 import { closing, tempFolder } from "../resources.ts";
 import { forceSnapshot } from "../stores.ts";
 import { expectFinished, expectJobsFinish, expectValuesReadable, valuesFrom, valuesIn } from "./checks.ts";
+import { expectOnlyDamagedJobsFail } from "./damaged.ts";
 import { ENDINGS, HALVES } from "./values.ts";
 
 const build = currentBuild();
@@ -63,5 +64,19 @@ describe.each(FOLDERS)("the %s folder of %s", (ending, release) => {
     const reopened = `file:${tempFolder(folder)}`;
     await expectValuesReadable(build, reopened, ending);
     await expectJobsFinish(build, reopened);
+  });
+});
+
+describe.each(RELEASES.slice(RELEASES.indexOf("0.11.0")))("the folder of %s with damaged values", (release) => {
+  const fixture = join(fixturesOf(release), "large-values/damaged");
+
+  it("fails only the jobs that have lost a value", async () => {
+    await expectOnlyDamagedJobsFail(build, `file:${tempFolder(fixture)}`);
+  });
+
+  it("does so after a new snapshot too", async () => {
+    const folder = tempFolder(fixture);
+    await forceSnapshot(build, folder);
+    await expectOnlyDamagedJobsFail(build, `file:${folder}`);
   });
 });

@@ -19,11 +19,20 @@ export async function recordLargeValues(build: Build, ending: Ending, target: st
   const lastOwner = writeHalf(build, folder, "journal", ending);
   if (ending === "killed") await expect(lastOwner).rejects.toMatchObject({ signal: "SIGKILL" });
   else await lastOwner;
+  copyDataFiles(folder, target);
+  return folder;
+}
+
+/** Names a folder's snapshots and journals. */
+export function dataFilesIn(folder: string): string[] {
+  return readdirSync(folder).filter((name) => /^(?:snapshot|journal)-/.test(name));
+}
+
+/** Replaces `target` with a copy of the folder that has no lock. */
+export function copyDataFiles(folder: string, target: string): void {
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
-  for (const name of readdirSync(folder))
-    if (/^(?:snapshot|journal)-/.test(name)) copyFileSync(join(folder, name), join(target, name));
-  return folder;
+  for (const name of dataFilesIn(folder)) copyFileSync(join(folder, name), join(target, name));
 }
 
 async function writeHalf(build: Build, folder: string, half: Half, ending: Ending): Promise<void> {

@@ -105,6 +105,7 @@ describe("choosing between native commands and Lua", () => {
     ["0.7.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "d40a5104854c9f81" }],
     ["0.8.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "609f36c1f41ac9ed" }],
     ["0.9.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "4a3609edc56ccef0" }],
+    ["0.10.0", "auto", { ...FIRST_SERVE, "EMQ.REVISION": "55b79730325c9c27" }],
   ])("refuses serve %s in mode %s", async (_, mode, server) => {
     await expect(setup(mode).connect(server)).rejects.toMatchObject({ code: "unsuitable_server" });
   });
