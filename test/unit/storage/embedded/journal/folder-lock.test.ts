@@ -270,15 +270,16 @@ describe("a lock whose owner is in another container", () => {
   });
 });
 
-describe("a lock that this user may not read", () => {
-  function setup(text: string, code = "EACCES") {
+describe.each(["EACCES", "EIO", "", "\0"])("a lock whose read gives %j", (found) => {
+  function setup(text: string) {
     const files = new MemoryFiles();
     files.put(`${folder}/lock-000001`, Buffer.from(text));
     const stats = { size: text.length, mtimeMs: 1 };
     const layer = files.layer();
     const readText = (path: string) => {
-      if (path.endsWith("lock-000001")) throw systemError(code);
-      return layer.readText(path);
+      if (!path.endsWith("lock-000001")) return layer.readText(path);
+      if (found.startsWith("E")) throw systemError(found);
+      return found.repeat(text.length);
     };
     const ports = createTestPorts();
     const taking = FolderLock.take({ layer: { ...layer, readText, stat: () => stats }, folder, ports });
@@ -305,9 +306,31 @@ describe("a lock that this user may not read", () => {
     const error = await errorOf(() => inTime(ports, taking));
     expect([error.code, error.details]).toEqual(["folder_in_use", { folder }]);
   });
+});
 
-  it("is not guessed at after another error", async () => {
-    await expect(setup("released\n", "EIO").taking).rejects.toMatchObject({ code: "EIO" });
+describe("a disk error does not leave a folder locked by a running process", () => {
+  it("after it has failed the release", async () => {
+    const [files, ports] = [new MemoryFiles(), createTestPorts()];
+    const lock = await FolderLock.take({ layer: files.layer(), folder, ports });
+    files.plan = () => systemError("EIO");
+    lock.release();
+    await ports.clock.advance(10 * HEARTBEAT_MS);
+    files.plan = () => undefined;
+    await ports.clock.advance(HEARTBEAT_MS);
+    expect((await take(files, {})).isHeld()).toBe(true);
+  });
+
+  it("after it has failed the check that follows the lock's creation", async () => {
+    const files = new MemoryFiles();
+    const layer = files.layer();
+    let lists = 0;
+    const list = (path: string) => {
+      if (++lists === 2) throw systemError("EIO");
+      return layer.list(path);
+    };
+    const taking = FolderLock.take({ layer: { ...layer, list }, folder, ports: createTestPorts() });
+    await expect(taking).rejects.toMatchObject({ code: "EIO" });
+    expect((await take(files, {})).isHeld()).toBe(true);
   });
 });
 
@@ -412,5 +435,5 @@ it("opens a folder whose old files another program keeps from being removed, and
   await next.engine.close();
   files.plan = () => undefined;
   await openStore(files);
-  expect(files.names()).toEqual(["journal-000001.emq", "lock-000003"]);
+  expect(files.names()).toEqual(["journal-000001.emq", "lock-000003", "synced"]);
 });
