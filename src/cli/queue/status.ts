@@ -17,10 +17,12 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import type { CommandContext } from "../command-context.ts";
+import { isStoppedFolder } from "../connection/open-server.ts";
 import {
   type ServerCommandSpec,
   type ServerOptions,
   serverCommand,
+  serverUrl,
   withEngine,
   writeJson,
 } from "../connection/server-command.ts";
@@ -50,9 +52,15 @@ export function statusCommand(context: CommandContext): Command {
     .action(async (given: string[], options: ServerOptions & ProblemOptions) => {
       const { host } = context;
       const { maxWait, ignore } = options;
-      const report = await withEngine({ context, spec: STATUS, options }, (engine) =>
-        readStatus(engine, given, { maxWait, ignore }),
-      );
+      const call = { context, spec: STATUS, options };
+      const report = await withEngine(call, async (engine) => {
+        const names = await readNames(engine, given);
+        const folder = { isStopped: engine.kind === "embedded" && (await isStoppedFolder(serverUrl(call))) };
+        const rows = await readEach(names, (queue) =>
+          rowsOf(engine, queue, readProblems(engine, queue, { maxWait, ignore }, folder)),
+        );
+        return { queueCount: names.length, problems: withoutRepeats(rows.flat()) };
+      });
       const { queueCount, problems } = report;
       context.setExitCode(problems.length === 0 ? EXIT.ok : EXIT.failed);
       if (options.json === true) return writeJson(host, report);
@@ -70,24 +78,19 @@ function collectCodes(text: string, earlier: readonly Code[] = []): Code[] {
   throw new InvalidArgumentError(`The codes are ${PROBLEM_CODES.join(", ")}.`);
 }
 
-async function readStatus(
-  engine: Engine,
-  given: readonly string[],
-  options: ProblemOptions,
-): Promise<{ queueCount: number; problems: Row[] }> {
+async function readNames(engine: Engine, given: readonly string[]): Promise<readonly string[]> {
   await readEach(given, (queue) => assertQueueExists(engine, queue));
   const names = given.length > 0 ? [...new Set(given)] : await readQueueNames(engine);
   // A wrong address, or a server that has lost its data, must not pass.
   if (names.length === 0)
     throw new EchoMQError("queue_absent", "This server has no queues. Check the URL and its database number");
-  const rows = (await readEach(names, (queue) => readRows(engine, queue, options))).flat();
-  return { queueCount: names.length, problems: withoutRepeats(rows) };
+  return names;
 }
 
 /** A queue that is damaged, forbidden or on a failed cluster node must not hide the others. */
-async function readRows(engine: Engine, queue: string, options: ProblemOptions): Promise<Row[]> {
+async function rowsOf(engine: Engine, queue: string, problems: Promise<QueueProblem[]>): Promise<Row[]> {
   try {
-    return (await readProblems(engine, queue, options)).map((problem) => ({ queue, ...problem }));
+    return (await problems).map((problem) => ({ queue, ...problem }));
   } catch (error) {
     if (!isEchoMQError(error) || (error.retryable && !isNodeFailure(engine, error))) throw error;
     return [{ queue, code: "unreadable", message: causeText(error) }];

@@ -3,6 +3,7 @@
  */
 
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { NOT_READ } from "./rejection.ts";
 
 /** Whether the server is unreachable or busy, so that a later retry may succeed. */
 export function isOutage(error: unknown): boolean {
@@ -12,6 +13,11 @@ export function isOutage(error: unknown): boolean {
 /** Whether a call got no reply in time. */
 export function isSilence(error: unknown): error is EchoMQError {
   return isEchoMQError(error, "disconnected") || isEchoMQError(error, "timeout");
+}
+
+/** Whether a folder has rolled a call back because it could not read a value, also behind `echomq serve`. */
+export function isUnreadable(error: unknown): boolean {
+  return (isEchoMQError(error, "not_stored") || isOutage(error)) && (error as Error).message.includes(NOT_READ);
 }
 
 /** Whether the server has rejected a command that is forbidden or unknown, or whose key has the wrong type. */

@@ -58,7 +58,9 @@ export async function findNoWorker(check: QueueCheck): Promise<Finding[]> {
   // The count that autoscalers use, which leaves out paused and limited lanes.
   if ((await countRunnable(engine, keys.queue)) === 0) return [];
   const action = "Start one, or ignore no_worker if your workers start on a schedule.";
-  const hint = "If one is running, read its log: the server may be read-only.";
+  const hint = check.isStopped
+    ? "No application has the folder open. If it keeps restarting, read its log."
+    : "If one is running, read its log: the server may be read-only.";
   const message = `No worker is running, and work has been due for ${spanText(waitMs)}. ${action} ${hint}`;
   return [{ message, explains: ({ state }) => state !== "dead" }];
 }
@@ -98,7 +100,7 @@ async function hadWorker(check: QueueCheck, lastMs: number): Promise<boolean> {
   const reports = lastMinutes(check, lastMs).map((minute) => metricsMinutesKey(keys.base, `m${minute}`));
   const signs = await Promise.all([
     engine.command(["EXISTS", ...reports]),
-    engine.command(["ZCOUNT", keys.active, String(now - lastMs), "+inf"]),
+    check.isStopped ? 0 : engine.command(["ZCOUNT", keys.active, String(now - lastMs), "+inf"]),
     countCompleted(check, lastMs),
   ]);
   return check.workerSeenAt > now - lastMs || signs.some((count) => count !== 0);

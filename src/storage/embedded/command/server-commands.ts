@@ -2,8 +2,8 @@
  * Server commands that take no key.
  */
 
-import { WRITE_CHECK } from "../../../core/engine/rejection.ts";
-import type { Bytes } from "../../../protocol/bytes.ts";
+import { READ_CHECK, WRITE_CHECK } from "../../../core/engine/rejection.ts";
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import type { Argument } from "../../../transition/server.ts";
 import { CommandError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
@@ -17,9 +17,15 @@ const MS_A_SECOND = 1000;
 /** Publishes a message and returns the recipient count. */
 export type Publish = (channel: Bytes, payload: Bytes) => number;
 
-export function serverCommands(publish: Publish, isDiskFailing: () => boolean): CommandShapes {
+/** What a folder knows of its disk. */
+export interface DiskHealth {
+  readonly hasLastWriteFailed: boolean;
+  findReadProblem(): string | undefined;
+}
+
+export function serverCommands(publish: Publish, disk: () => DiskHealth | undefined): CommandShapes {
   return {
-    PING: shape(pingReply, (_, args) => ping(args, isDiskFailing)),
+    PING: shape(pingReply, (_, args) => ping(args, disk())),
     ECHO: shape("bulk", (_, args) => bytesAt(args, 0)),
     TIME: shape(BULKS, time),
     WAIT: shape("integer", wait),
@@ -31,9 +37,11 @@ function pingReply(args: readonly Argument[]): ReplyForm {
   return args.length === 0 ? "status" : "bulk";
 }
 
-function ping(args: readonly Argument[], isDiskFailing: () => boolean): CommandReply {
+function ping(args: readonly Argument[], disk: DiskHealth | undefined): CommandReply {
   rejectExtra(args, 1, "ping");
-  if (args[0] === WRITE_CHECK && isDiskFailing()) throw new CommandError("MISCONF The last write to disk failed");
+  if (args[0] === READ_CHECK) return bytesOf(disk?.findReadProblem() ?? READ_CHECK);
+  if (args[0] === WRITE_CHECK && disk?.hasLastWriteFailed === true)
+    throw new CommandError("MISCONF The last write to disk failed");
   return args.length === 0 ? "PONG" : bytesAt(args, 0);
 }
 

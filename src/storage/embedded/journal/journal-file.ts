@@ -8,7 +8,7 @@
 import type { Ports } from "../../../core/engine/ports.ts";
 import { ByteWriter } from "./byte-writer.ts";
 import type { FileLayer, OpenFile } from "./file-layer.ts";
-import { sortNames, storeFileName } from "./folder-name.ts";
+import { filesBefore, sortNames, storeFileName } from "./folder-name.ts";
 import {
   beginRecord,
   endRecord,
@@ -106,7 +106,5 @@ export function restamp(layer: FileLayer, bytes: Uint8Array, { from, to, salt, o
 
 /** Removes the files that a snapshot replaces. Asynchronous, because deleting large files is slow. */
 export async function removeBefore(layer: FileLayer, folder: string, number: number): Promise<void> {
-  const { journals, snapshots } = sortNames(layer.list(folder));
-  for (const each of journals) if (each < number) await layer.remove(`${folder}/${storeFileName("journal", each)}`);
-  for (const each of snapshots) if (each < number) await layer.remove(`${folder}/${storeFileName("snapshot", each)}`);
+  for (const name of filesBefore(sortNames(layer.list(folder)), number)) await layer.remove(`${folder}/${name}`);
 }

@@ -49,6 +49,8 @@ export const RECORD = {
   values: 5,
   /** Ends a snapshot: u64 key count, u64 clock. */
   end: 6,
+  /** Values that a spare snapshot lacks; see gap-record.ts. Opening skips this kind, in every release. */
+  gaps: 7,
 } as const;
 
 export type FileKind = "journal" | "snapshot";

@@ -5,7 +5,7 @@
  */
 
 import { readU32 } from "./byte-reader.ts";
-import type { FileLayer, OpenFile } from "./file-layer.ts";
+import { type FileLayer, type OpenFile, readError, SECTOR_BYTES } from "./file-layer.ts";
 import {
   BODY_BYTES_MAX,
   HEAD_BYTES,
@@ -46,6 +46,8 @@ export class RecordScanner {
   #salt = 0;
   /** Where the next record begins. */
   offset = HEADER_BYTES;
+  /** Whether `findAfter` has skipped a sector of zeros, or zeros at the end of the file. */
+  hasSkippedZeros = false;
 
   constructor(layer: FileLayer, file: OpenFile) {
     this.#layer = layer;
@@ -76,14 +78,20 @@ export class RecordScanner {
 
   /** The first valid record after an offset, if any. */
   async findAfter(place: number): Promise<ScannedRecord | undefined> {
+    let zeros = 0;
     for (let offset = place + 1; offset + HEAD_BYTES < this.#size; offset++) {
       const held = await this.#fill(offset, HEAD_BYTES);
       if (held < HEAD_BYTES) return undefined;
       const last = this.#filled - 4;
       let at = offset - this.#start;
-      while (at <= last && readU32(this.#window, at) !== MARKER) at++;
+      for (; at <= last && readU32(this.#window, at) !== MARKER; at++) {
+        zeros = this.#window[at] === 0 ? zeros + 1 : 0;
+        if (zeros >= SECTOR_BYTES) this.hasSkippedZeros = true;
+      }
       offset = this.#start + at;
       if (at > last) {
+        if (this.#start + this.#filled >= this.#size && this.#window[this.#filled - 1] === 0)
+          this.hasSkippedZeros = true;
         offset--;
         continue;
       }
@@ -114,7 +122,7 @@ export class RecordScanner {
     return { offset, end: offset + length, durable, kind: bytes[from - 1] as number, bytes, from, to: at + length };
   }
 
-  /** Loads `count` bytes at `offset` into the window. Returns the count available. */
+  /** Loads `count` bytes at `offset` into the window. Returns the count available. @throws a read error. */
   async #fill(offset: number, count: number): Promise<number> {
     const have = this.#start + this.#filled - offset;
     if (offset >= this.#start && have >= count) return count;
@@ -132,6 +140,9 @@ export class RecordScanner {
       if (read === 0) break;
       this.#filled += read;
     }
+    // The rest would pass for a torn tail, and be cut off. The owner of a folder that is being copied may shorten a file.
+    if (this.#filled < count && offset + this.#filled < Math.min(this.#size, this.#file.size()))
+      throw readError("a file ends too early");
     return Math.min(this.#filled, count);
   }
 }

@@ -1,9 +1,10 @@
-/** `echomq file` finds damage, and removes data only with consent. */
+/** `echomq file` finds damage, removes data only with consent, and erases what was removed. */
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Queue } from "../../../../src/index.ts";
+import { failReadsOf } from "../../../support/failing-reads.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { run, runJson } from "../run.ts";
 
@@ -32,4 +33,92 @@ it("reports a damaged record, and truncates the store there once that is confirm
   expect(await runJson([...repair, "--yes"])).toMatchObject({ code: 0, json });
   await using repaired = new Queue("mail", { connection: `file:${folder}` });
   expect(await repaired.getJobs(["pending"])).toMatchObject([{ name: "first" }]);
+});
+
+const dataOf = (name: string) => `<${name}>`.repeat(100);
+
+/** An open folder with three jobs, whose data it reads from its files. */
+async function openFolder() {
+  const folder = join(tempFolder(), "my jobs");
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  const open = () => new Queue("mail", { connection: `file:${folder}?fsync=always`, logger });
+  const queue = open();
+  const ids: Record<string, string> = {};
+  for (const name of ["first", "second", "third"]) ids[name] = (await queue.add(name, dataOf(name))).id;
+  const filesWith = (name: string) =>
+    readdirSync(folder).filter(
+      (each) => !each.startsWith(".") && readFileSync(join(folder, each)).includes(dataOf(name)),
+    );
+  return { folder, queue, ids, open, filesWith };
+}
+
+describe("a folder with a bad sector", { tags: "slow" }, () => {
+  it("is repaired only with --give-up, which names the job", async () => {
+    const { folder, queue, ids, open } = await openFolder();
+    failReadsOf(folder, dataOf("second"));
+    await expect(queue.getJob(ids.second)).rejects.toMatchObject({ code: "not_stored" });
+    await queue.close();
+    const [job, repair] = [`job ${ids.second} in queue "mail"`, ["file", "repair", folder]];
+    expect(await run(["file", "check", folder])).toMatchObject({ code: 1, out: expect.stringContaining(job) });
+    const refusal = expect.stringMatching(new RegExp(`${job}.*Nothing was changed.* --give-up \\[folder_damaged]`));
+    expect(await run([...repair, "--yes"])).toMatchObject({ code: 1, err: refusal });
+    expect(await run([...repair, "--give-up"], { answer: "no" })).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(job),
+    });
+    const json = { outcome: "repaired", lost: [{ queue: "mail", id: ids.second }] };
+    expect(await runJson([...repair, "--give-up", "--yes"])).toMatchObject({ code: 0, json });
+    await using repaired = open();
+    await expect(repaired.getJob(ids.second)).rejects.toMatchObject({ code: "folder_damaged" });
+    expect((await repaired.getJob(ids.third))?.data).toBe(dataOf("third"));
+  });
+
+  it("that its application never met gets advice from check and repair, and no stack trace", async () => {
+    const { folder, queue } = await openFolder();
+    await queue.close();
+    failReadsOf(folder, dataOf("second"));
+    const err = expect.stringMatching(/^echomq: .*restore a backup.*\[folder_damaged]\n$/);
+    expect(await run(["file", "check", folder])).toMatchObject({ code: 1, err });
+    expect(await run(["file", "repair", folder, "--give-up", "--yes"])).toMatchObject({ code: 1, err });
+  });
+
+  it("is named by status and compact, and is replaced once its job is removed", async () => {
+    const { folder, queue: running, ids } = await openFolder();
+    await using queue = running;
+    failReadsOf(folder, dataOf("second"));
+    const job = `job ${ids.second} in queue "mail"`;
+    const compact = () => run(["file", "compact", folder]);
+    const status = () => run(["status", "--url", `file:${folder}`]);
+    expect(await compact()).toMatchObject({ code: 1, err: expect.stringContaining(`cannot be read: ${job}.`) });
+    expect(await status()).toMatchObject({ code: 1, out: expect.stringMatching(new RegExp(`not_readable .*${job}`)) });
+    await queue.remove(ids.second);
+    expect([(await compact()).code, (await status()).code]).toEqual([0, 0]);
+  });
+});
+
+describe("compact", { tags: "slow" }, () => {
+  it.each(["open", "closed"])("erases a removed job from a folder that is %s, and keeps the others", async (state) => {
+    const { folder, queue, ids, open, filesWith } = await openFolder();
+    await queue.remove(ids.second);
+    if (state === "closed") await queue.close();
+    expect(filesWith("second")).toEqual(["journal-000001.emq"]);
+    const json = { outcome: "compacted", replaced: ["journal-000001.emq"] };
+    expect(await runJson(["file", "compact", folder])).toMatchObject({ code: 0, json });
+    await queue.close();
+    await using again = open();
+    expect([filesWith("second"), (await again.getJob(ids.third))?.data]).toEqual([[], dataOf("third")]);
+  });
+
+  it("fails while a file that a repair has saved remains", async () => {
+    const { folder, queue } = await openFolder();
+    await queue.close();
+    writeFileSync(join(folder, "journal-000001.emq-65.cut"), dataOf("second"));
+    const err = expect.stringMatching(/journal-000001.emq-65.cut.*Delete them/);
+    expect(await run(["file", "compact", folder])).toMatchObject({ code: 1, err });
+  });
+
+  it("creates no store at a mistyped path", async () => {
+    const error = { code: "no_store" };
+    expect(await runJson(["file", "compact", join(tempFolder(), "jbos")])).toMatchObject({ code: 1, json: { error } });
+  });
 });

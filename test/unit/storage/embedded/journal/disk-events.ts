@@ -14,7 +14,7 @@ function textOf(operation: string, path: string): string {
 
 /**
  * Fails the operations that match, at most `times` of them after the first `skipped`. Returns the list of all
- * operations from now on, apart from the writes to the lock.
+ * operations from now on, apart from the writes to the lock. The sync mark is left out, and never fails.
  */
 export function fail(
   files: MemoryFiles,
@@ -25,6 +25,7 @@ export function fail(
   const operations: string[] = [];
   let count = 0;
   files.plan = (operation, path) => {
+    if (path.endsWith("/synced")) return undefined;
     const text = textOf(operation, path);
     if (operation !== "text") operations.push(text);
     if (pattern?.test(text) !== true) return undefined;
@@ -59,6 +60,6 @@ export function takeOver({ files, ports }: OpenedStore): void {
 
 /** The journals and snapshots on a disk, as in "journal-2". */
 export function storeFiles(files: MemoryFiles): string[] {
-  const names = files.names().filter((name) => !name.startsWith("lock"));
+  const names = files.names().filter((name) => !name.startsWith("lock") && name !== "synced");
   return names.map((name) => textOf("", `${FOLDER}/${name}`));
 }

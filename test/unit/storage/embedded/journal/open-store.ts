@@ -5,6 +5,12 @@ import { createTestPorts, type TestPorts } from "../../../../../src/integrations
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 import { HEARTBEAT_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import type { StoreOptions } from "../../../../../src/storage/embedded/journal/store-opening.ts";
+import {
+  type ClosedStore,
+  checkStore,
+  repairStore,
+  type StoreRepair,
+} from "../../../../../src/storage/embedded/journal/store-repair.ts";
 import { MemoryFiles } from "./memory-files.ts";
 
 export const FOLDER = "/store";
@@ -36,6 +42,11 @@ async function whileTimePasses<Result>(ports: TestPorts, promise: Promise<Result
   await new Promise((resolve) => setImmediate(resolve));
   while (!state.isSettled) await ports.clock.advance(HEARTBEAT_MS);
   return await promise;
+}
+
+/** Repairs a closed store as `echomq file repair --give-up --yes` does. */
+export async function repair(store: ClosedStore): Promise<StoreRepair> {
+  return await repairStore(store, await checkStore(store));
 }
 
 /** The keys that a new process finds on a disk, apart from the protocol version. */
@@ -83,7 +94,7 @@ async function hashContent(engine: Engine, key: string): Promise<unknown> {
   const rows: unknown[] = [];
   for (const field of fields) {
     const expiry = await engine.command(["HPTTL", key, "FIELDS", "1", field]);
-    rows.push([field, flat[flat.indexOf(field) + 1], expiry]);
+    rows.push([field, flat[flat.findIndex((item, at) => at % 2 === 0 && item === field) + 1], expiry]);
   }
   return rows;
 }

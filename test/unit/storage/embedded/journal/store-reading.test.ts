@@ -5,11 +5,11 @@ import { Jobs } from "../../../../../src/features/command/job-commands.ts";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { SILENCE_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import { hasStore } from "../../../../../src/storage/embedded/journal/folder-name.ts";
-import { checkStore, repairStore } from "../../../../../src/storage/embedded/journal/store-repair.ts";
+import { checkStore } from "../../../../../src/storage/embedded/journal/store-repair.ts";
 import { errorOf } from "../../../../support/errors.ts";
 import { fail, record, storeFiles } from "./disk-events.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
-import { FOLDER, keysIn, keysOn, openStore } from "./open-store.ts";
+import { FOLDER, keysIn, keysOn, openStore, repair } from "./open-store.ts";
 import {
   command,
   diskOf,
@@ -79,7 +79,7 @@ describe("a chain of journals", () => {
     expect([error.code, error.details]).toEqual(["folder_damaged", { folder: FOLDER, file: J1, offset: AFTER_A }]);
     expect((await checkStore(closed(disk))).break).toMatchObject({ lostRecords: 2, laterFiles: [J2], isDamage: true });
 
-    const kept = await repairStore(closed(disk));
+    const { kept } = await repair(closed(disk));
     const repaired = disk.afterPowerCut();
     expect(kept.map((name) => repaired.bytes(name))).toEqual([first.subarray(AFTER_A), second]);
     expect([repaired.names().includes(J2), disk.openCount, await keysOn(repaired)]).toEqual([false, 0, ["a"]]);
@@ -163,7 +163,7 @@ describe("damage that truncation cannot repair", () => {
     expect([error.code, error.details["offset"]]).toEqual(["folder_damaged", AFTER_A]);
     expect(error.cause).toMatchObject({ message: expect.stringContaining("WRONGTYPE") });
     // The failed opening has released the folder.
-    expect((await errorOf(() => repairStore(closed(disk)))).code).toBe("folder_damaged");
+    expect((await errorOf(() => repair(closed(disk)))).code).toBe("folder_damaged");
   });
 
   it("does not include a snapshot in a newer format", async () => {

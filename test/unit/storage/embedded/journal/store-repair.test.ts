@@ -2,10 +2,10 @@ import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { hasStore } from "../../../../../src/storage/embedded/journal/folder-name.ts";
 import { HEADER_BYTES } from "../../../../../src/storage/embedded/journal/record-format.ts";
-import { checkStore, repairStore } from "../../../../../src/storage/embedded/journal/store-repair.ts";
+import { checkStore } from "../../../../../src/storage/embedded/journal/store-repair.ts";
 import { errorOf } from "../../../../support/errors.ts";
 import { MemoryFiles } from "./memory-files.ts";
-import { everything, FOLDER, openStore } from "./open-store.ts";
+import { everything, FOLDER, openStore, repair } from "./open-store.ts";
 
 const JOURNAL = "journal-000001.emq";
 
@@ -35,7 +35,7 @@ describe("a damaged store", () => {
   it("can be inspected without changes", async () => {
     const { disk, place, bytes, store } = await setup();
     const { break: found, keys } = await checkStore(store);
-    const lost = { bytes: bytes.length - place, lostRecords: 2, laterFiles: [], isDamage: true };
+    const lost = { bytes: bytes.length - place, lostRecords: 2, laterFiles: [], isDamage: true, hasZeros: false };
     expect([keys, found]).toEqual([2, { file: JOURNAL, offset: place, ...lost }]);
     expect(disk.bytes(JOURNAL).equals(bytes)).toBe(true);
   });
@@ -43,7 +43,7 @@ describe("a damaged store", () => {
   it("is truncated at the damage, the remainder is saved beside it, and it then opens", async () => {
     const { disk, place, bytes, store } = await setup();
     expect((await errorOf(() => openStore(disk))).code).toBe("folder_damaged");
-    const kept = await repairStore(store);
+    const { kept } = await repair(store);
     expect(kept).toEqual([`${JOURNAL}-${place}.cut`]);
     expect(disk.bytes(kept[0] as string).equals(bytes.subarray(place))).toBe(true);
     const { engine, ports } = await openStore(disk.afterKill());
@@ -59,7 +59,7 @@ describe("a damaged store", () => {
     const { break: found, keys } = await checkStore(store);
     // Everything except the other damaged record: the seal, the protocol version and two keys.
     expect([keys, found]).toMatchObject([0, { file: JOURNAL, offset: HEADER_BYTES, lostRecords: 4, isDamage: true }]);
-    expect(await repairStore(store)).toEqual([`${JOURNAL}-${HEADER_BYTES}.cut`]);
+    expect((await repair(store)).kept).toEqual([`${JOURNAL}-${HEADER_BYTES}.cut`]);
     expect(disk.bytes(`${JOURNAL}-${HEADER_BYTES}.cut`).equals(whole.subarray(HEADER_BYTES))).toBe(true);
     const { engine } = await openStore(disk.afterKill());
     expect(Object.keys(await everything(engine))).toEqual(["{emq}:version"]);
@@ -69,10 +69,10 @@ describe("a damaged store", () => {
     const { engine, files } = await openStore();
     const store = { layer: files.layer(), ports: createTestPorts(), folder: FOLDER };
     expect((await errorOf(() => checkStore(store))).code).toBe("folder_in_use");
-    expect((await errorOf(() => repairStore(store))).code).toBe("folder_in_use");
+    expect((await errorOf(() => repair(store))).code).toBe("folder_in_use");
     await engine.close();
     expect((await checkStore(store)).break).toBeUndefined();
-    expect(await repairStore(store)).toEqual([]);
+    expect((await repair(store)).kept).toEqual([]);
   });
 });
 
