@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { type Handler, Queue, Worker } from "../../../../src/index.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { nodeFileLayer } from "../../../../src/runtime/platform/node-file-layer.ts";
+import { nodeFileLayer } from "../../../../src/runtime/folder/system/node-file-layer.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { run } from "../run.ts";
