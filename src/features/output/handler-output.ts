@@ -5,7 +5,7 @@
 import { EchoMQError } from "../../protocol/errors.ts";
 import { hasStale, isStale } from "../recovery/journal/reopen-state.ts";
 import { RunningStep } from "../steps/execution/running-step.ts";
-import { counterOf, type Journal } from "../steps/journal/journal.ts";
+import { counterOf, type StepJournal } from "../steps/journal/journal.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";
 import type { StepRun } from "../steps/replay/step-run.ts";
 import { handlerPart, stepPart } from "./output-entry.ts";
@@ -35,7 +35,7 @@ export class HandlerOutput {
       return;
     }
     const run = access.run();
-    const resume = (journal: Journal | undefined): void => {
+    const resume = (journal: StepJournal | undefined): void => {
       this.#resuming = undefined;
       // The writes that follow report a failure.
       access.host.resume(finishedWork(journal)).catch(() => {});
@@ -70,7 +70,7 @@ export class HandlerOutput {
   }
 
   /** Discards the output of the steps that a manual retry drops. Only its first new outcome tells which they are. */
-  #followStale(run: StepRun, journal: Journal): void {
+  #followStale(run: StepRun, journal: StepJournal): void {
     const stale = [...journal.entries].filter(([, entry]) => isStale(journal, entry));
     const discardDropped = (): void => {
       for (const [name, { order }] of stale.splice(0)) {
@@ -105,7 +105,7 @@ export class HandlerOutput {
 }
 
 /** The code after the last outcome runs again, unless it had gone on to wait for a step, or the job is dying. */
-function finishedWork(journal: Journal | undefined): FinishedWork {
+function finishedWork(journal: StepJournal | undefined): FinishedWork {
   const parts: string[] = [];
   const orders = new Set([0]);
   const isDying = journal?.fields.has(FIELD.dying) === true;

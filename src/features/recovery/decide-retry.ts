@@ -8,7 +8,7 @@
 
 import type { RetryRequest } from "../job/job-arguments.ts";
 import { isEnding, type JobMarks } from "../job/job-marks.ts";
-import { isOver, type Journal, mayNeedUndo, owesUndo } from "../steps/journal/journal.ts";
+import { isOver, mayNeedUndo, owesUndo, type StepJournal } from "../steps/journal/journal.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";
 import { hasFailedCleanUp, mayHaveRolledBack } from "./journal/retry-changes.ts";
 import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath } from "./journal/retry-updates.ts";
@@ -22,7 +22,7 @@ export interface RetriedJob {
   /** An ancestor has given up on it. */
   readonly isGivenUp?: boolean;
   /** `undefined` for a job without steps. */
-  readonly journal: Journal | undefined;
+  readonly journal: StepJournal | undefined;
 }
 
 /** A bulk retry, `retryFlow`, or the options of a single retry. */
@@ -95,7 +95,7 @@ function decideFromStep({ marks, isBlocked, journal }: RetriedJob, fromStep: str
  * Finds a step before `fromStep` whose effect is in doubt: its undo was interrupted and may have worked, or it was not
  * undone and would run again, because it follows a step that was.
  */
-function stepInDoubt(journal: Journal, fromStep: string): string | undefined {
+function stepInDoubt(journal: StepJournal, fromStep: string): string | undefined {
   const target = journal.entries.get(fromStep);
   if (target === undefined) return undefined;
   const redone = discarded(journal, (_, name) => name === fromStep || wasUndoneAtDeath(journal, name));

@@ -5,7 +5,7 @@
  */
 
 import { applyToBlock, isBlocked } from "../../steps/blocking/block-state.ts";
-import { type Change, counterOf, type Journal, setFields, updateWaiting } from "../../steps/journal/journal.ts";
+import { type Change, counterOf, type StepJournal, setFields, updateWaiting } from "../../steps/journal/journal.ts";
 import { FIELD, type JournalField, OPERATOR_TRY } from "../../steps/journal/journal-fields.ts";
 import { awaitsRetry, type StepEntry } from "../../steps/journal/step-entry.ts";
 import { applyOverride, applyRetry } from "./retry-changes.ts";
@@ -13,7 +13,7 @@ import { applyOverride, applyRetry } from "./retry-changes.ts";
 const RETRY_TIMES_KEPT = 5;
 
 /** Updates `journal`, and returns the changes to store in groups that must each be atomic. */
-export function applyOperatorChanges(journal: Journal): Change[][] {
+export function applyOperatorChanges(journal: StepJournal): Change[][] {
   const { fields } = journal;
   const tries = isBlocked(journal) ? countTry(journal) : [];
   if (fields.has(FIELD.retry)) return [...tries, ...applyRetry(journal)];
@@ -24,19 +24,19 @@ export function applyOperatorChanges(journal: Journal): Change[][] {
 }
 
 /** The server times of an operator's latest retries, oldest first, for display. */
-export function retryTimesOf({ fields }: Journal): number[] {
+export function retryTimesOf({ fields }: StepJournal): number[] {
   return fields.get(FIELD.retriedAt)?.split(" ").map(Number) ?? [];
 }
 
 /** Updates `journal`, and returns the change to store. A run that repeats an interrupted one adds nothing. */
-export function noteRetryTime(journal: Journal, at: number): Change {
+export function noteRetryTime(journal: StepJournal, at: number): Change {
   const value = [...new Set([...retryTimesOf(journal), at])].slice(-RETRY_TIMES_KEPT).join(" ");
   journal.fields.set(FIELD.retriedAt, value);
   return [FIELD.retriedAt, value];
 }
 
 /** Counts an operator's try of a blocked job, so that every worker sees it. A promotion is no more than such a try. */
-function countTry(journal: Journal): Change[][] {
+function countTry(journal: StepJournal): Change[][] {
   const { fields } = journal;
   const isResumed = fields.get(FIELD.busyAtCalls) === String(OPERATOR_TRY);
   if (!isResumed && ![FIELD.due, FIELD.from, FIELD.retry].some((mark) => fields.has(mark))) return [];
@@ -45,7 +45,7 @@ function countTry(journal: Journal): Change[][] {
 }
 
 /** Gives the waiting steps that `isMoved` selects the due time in `field`, if that is set. */
-function moveWaits(journal: Journal, field: JournalField, isMoved: (entry: StepEntry) => boolean): Change[][] {
+function moveWaits(journal: StepJournal, field: JournalField, isMoved: (entry: StepEntry) => boolean): Change[][] {
   if (!journal.fields.has(field)) return [];
   const dueAt = counterOf(journal, field);
   const moved = updateWaiting(journal, (entry) => (isMoved(entry) ? { ...entry, dueAt } : entry));

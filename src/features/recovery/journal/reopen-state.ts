@@ -13,7 +13,7 @@
  */
 
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
-import { type Change, counterOf, type Journal, lastOrderOf } from "../../steps/journal/journal.ts";
+import { type Change, counterOf, lastOrderOf, type StepJournal } from "../../steps/journal/journal.ts";
 import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts";
 import type { StepEntry, StepState } from "../../steps/journal/step-entry.ts";
 import { wasJustDiscarded } from "../../steps/journal/step-epochs.ts";
@@ -54,7 +54,7 @@ type ReopenEvent =
   | { readonly type: "stale_resolved" };
 
 /** Reads the state from a journal. */
-export function readReopening(journal: Journal): Reopening {
+export function readReopening(journal: StepJournal): Reopening {
   const { entries, fields } = journal;
   const stored = fields.get(FIELD.escaped);
   const escapedName = stored && textOf(stored);
@@ -70,7 +70,7 @@ export function readReopening(journal: Journal): Reopening {
 }
 
 /** The changes that record an event. The caller applies them to the journal, and stores them. */
-export function reopenMarks(journal: Journal, event: ReopenEvent): Change[] {
+export function reopenMarks(journal: StepJournal, event: ReopenEvent): Change[] {
   switch (event.type) {
     case "escaped": {
       const order = journal.entries.get(event.step)?.order;
@@ -107,19 +107,19 @@ export function reopenMarks(journal: Journal, event: ReopenEvent): Change[] {
  * another branch rethrew an old failure before the reopened step could run. The stale steps are still there then,
  * because only a new outcome discards them.
  */
-export function isStuck(journal: Journal): boolean {
+export function isStuck(journal: StepJournal): boolean {
   const { when, lastCaught } = readReopening(journal);
   return when === "if_stuck" || (hasStale(journal) && lastCaught > 0);
 }
 
 /** The `order` of a step's failure if it is from before the retry, as when a parallel branch has rethrown it. */
-export function oldFailureOrder(journal: Journal, step: string): number | undefined {
+export function oldFailureOrder(journal: StepJournal, step: string): number | undefined {
   const order = journal.entries.get(step)?.order;
   return order !== undefined && order <= readReopening(journal).lastCaught ? order : undefined;
 }
 
 /** The failure whose `order` is `cause`, or else the latest, and those beside it. Only old failures count. */
-export function caughtFailures(journal: Journal, cause: number): Named[] {
+export function caughtFailures(journal: StepJournal, cause: number): Named[] {
   const { lastCaught } = readReopening(journal);
   const failures = [...journal.entries].filter(([, entry]) => isFailure(entry) && (entry.order ?? 0) <= lastCaught);
   const calledAfter = failures.find(([, { order }]) => order === cause)?.[1].after ?? latest("after", failures);
@@ -133,7 +133,7 @@ export type ProgressTest = (name: string, entry: StepEntry, uncalled: Iterable<S
  * Call it before a run changes its journal. A new step, or the success of a reopened one, shows that the retry has got
  * further than the run that died. Returns `undefined` if no failure would be reopened anyway.
  */
-export function watchProgress(journal: Journal): ProgressTest | undefined {
+export function watchProgress(journal: StepJournal): ProgressTest | undefined {
   if (readReopening(journal).when !== "if_stuck") return undefined;
   const before = new Map<string, StepState>([...journal.entries].map(([name, { state }]) => [name, state]));
   return (name, { kind, state }, uncalled) => {
@@ -146,7 +146,7 @@ export function watchProgress(journal: Journal): ProgressTest | undefined {
 }
 
 /** Whether a retry has left stale steps, and no step has had an outcome since. */
-export function hasStale({ fields }: Journal): boolean {
+export function hasStale({ fields }: StepJournal): boolean {
   return fields.has(FIELD.stale);
 }
 
@@ -154,7 +154,7 @@ export function hasStale({ fields }: Journal): boolean {
  * Whether a step is stale unless the replay calls it in time. A race that began before the failure stays decided, and
  * its losers stay cancelled and undone.
  */
-export function isStale(journal: Journal, entry: StepEntry): boolean {
+export function isStale(journal: StepJournal, entry: StepEntry): boolean {
   const [first = Number.NaN, last = Number.NaN] = staleRangeOf(journal);
   const owner = entry.lostTo === undefined ? entry : journal.entries.get(entry.lostTo);
   // An inner race that was cancelled with its branch has no `startedAfter`, but can have losers of its own.
@@ -162,6 +162,6 @@ export function isStale(journal: Journal, entry: StepEntry): boolean {
   return calledAfter !== undefined && calledAfter >= first && (entry.order ?? entry.after) <= last;
 }
 
-function staleRangeOf({ fields }: Journal): number[] {
+function staleRangeOf({ fields }: StepJournal): number[] {
   return fields.get(FIELD.stale)?.split(" ").map(Number) ?? [];
 }

@@ -1,6 +1,6 @@
 /** The two things that a retry can do to a step, reopen it or discard it, and what follows for the steps around it. */
 
-import { internalName, type Journal, publicName } from "../../steps/journal/journal.ts";
+import { internalName, publicName, type StepJournal } from "../../steps/journal/journal.ts";
 import type { StepEntry } from "../../steps/journal/step-entry.ts";
 
 /** The `order` of a step that has not ended. */
@@ -22,7 +22,7 @@ export type Named = readonly [name: string, entry: StepEntry];
 export type Updates = Map<string, StepEntry | undefined>;
 
 /** Discards some steps, those that started after one of them had ended, and the undos of them all. */
-export function discarded(journal: Journal, isStart: (entry: StepEntry, name: string) => boolean): Updates {
+export function discarded(journal: StepJournal, isStart: (entry: StepEntry, name: string) => boolean): Updates {
   const steps = [...journal.entries].filter(([, { kind }]) => kind !== "undo");
   const first = firstOrder(steps.filter(([name, entry]) => isStart(entry, name)));
   const dropped = steps.filter(([name, entry]) => isStart(entry, name) || entry.after >= first);
@@ -33,7 +33,7 @@ export function discarded(journal: Journal, isStart: (entry: StepEntry, name: st
  * No retry goes on over an undone step. If it discards a rollback, or reopens the outcome `reopenedAt` before one, the
  * steps which that rollback undid run again. A step whose undo has not succeeded keeps its result, and owes the undo.
  */
-export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt: number = NEVER): void {
+export function discardRolledBack(journal: StepJournal, updates: Updates, reopenedAt: number = NEVER): void {
   const { entries } = journal;
   const changed = [...entries].filter(([name]) => updates.has(name));
   const first = Math.min(firstOrder(changed), reopenedAt);
@@ -63,7 +63,7 @@ export function discardRolledBack(journal: Journal, updates: Updates, reopenedAt
  * now, the replay never comes to them, and expecting them would block unchanged code. They keep their results, because
  * the replay does come to the others (rule C15).
  */
-export function releaseFollowersOfUndos({ entries }: Journal, updates: Updates): void {
+export function releaseFollowersOfUndos({ entries }: StepJournal, updates: Updates): void {
   const isRepeatedUndo = ([name, { kind, state, lostTo }]: Named) =>
     updates.has(name) && kind === "undo" && state === "failed" && lostTo !== undefined;
   const first = firstOrder([...entries].filter(isRepeatedUndo));
@@ -74,12 +74,12 @@ export function releaseFollowersOfUndos({ entries }: Journal, updates: Updates):
 }
 
 /** Whether an undo ran for a rollback. */
-export function isForRollback({ entries }: Journal, { lostTo = "" }: StepEntry): boolean {
+export function isForRollback({ entries }: StepJournal, { lostTo = "" }: StepEntry): boolean {
   return entries.get(lostTo)?.kind === "rollback";
 }
 
 /** A race that is discarded is open again, and a call that is reopened has a new deadline. Their losers run again. */
-export function reopenLosers(journal: Journal, updates: Updates): void {
+export function reopenLosers(journal: StepJournal, updates: Updates): void {
   const losers = new Map<string | undefined, Named[]>();
   for (const named of journal.entries) {
     const { lostTo } = named[1];
@@ -102,7 +102,7 @@ export function reopenLosers(journal: Journal, updates: Updates): void {
 }
 
 /** Discards what followed a step that was undone for a race, in the branch that lost. That can be a race again. */
-function discardFollowers(journal: Journal, name: string, updates: Updates): void {
+function discardFollowers(journal: StepJournal, name: string, updates: Updates): void {
   const { entries } = journal;
   const race = undoOf(journal, name)?.lostTo;
   if (race === undefined) return;
@@ -119,7 +119,7 @@ function discardFollowers(journal: Journal, name: string, updates: Updates): voi
 }
 
 /** A function keeps its idempotency key, a timer its deadline, and a call its child. An undone step starts anew. */
-export function reopened(journal: Journal, name: string, entry: StepEntry): StepEntry | undefined {
+export function reopened(journal: StepJournal, name: string, entry: StepEntry): StepEntry | undefined {
   if (isUndone(journal, name)) return undefined;
   const ending = {
     order: undefined,
@@ -153,20 +153,20 @@ export function isFailure({ state, kind }: StepEntry): boolean {
   return state === "failed" && kind !== "undo";
 }
 
-export function undoOf({ entries }: Journal, name: string): StepEntry | undefined {
+export function undoOf({ entries }: StepJournal, name: string): StepEntry | undefined {
   return entries.get(internalName("undo", name));
 }
 
-export function isUndone(journal: Journal, name: string): boolean {
+export function isUndone(journal: StepJournal, name: string): boolean {
   return journal.entries.get(name)?.hook !== true && undoOf(journal, name)?.state === "completed";
 }
 
 /** The losers of a race, late calls and the steps before a rollback are undone earlier, while the job goes on. */
-export function wasUndoneAtDeath(journal: Journal, name: string): boolean {
+export function wasUndoneAtDeath(journal: StepJournal, name: string): boolean {
   return isUndone(journal, name) && undoOf(journal, name)?.lostTo === undefined;
 }
 
 /** Whether an unfinished step was undone, so that it must not go on with the same key. */
-export function wouldReuseKey(journal: Journal, name: string): boolean {
+export function wouldReuseKey(journal: StepJournal, name: string): boolean {
   return journal.entries.get(name)?.state === "waiting" && isUndone(journal, name);
 }

@@ -12,7 +12,7 @@ import { batchesByQueue, editFlow } from "../../flow/commands/flow-steps.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import { hasUndos, type Journal } from "../../steps/journal/journal.ts";
+import { hasUndos, type StepJournal } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readOwnChildren } from "../../steps/journal/step-commands.ts";
 import type { StepEntry } from "../../steps/journal/step-entry.ts";
@@ -40,7 +40,7 @@ export async function readGivenUpChildren(
 }
 
 /** Those of its calls. It applies a pending retry to `journal`. */
-function abandonedCalls(journal: Journal, isCompleted: boolean): JobPlace[] {
+function abandonedCalls(journal: StepJournal, isCompleted: boolean): JobPlace[] {
   const stored = [...journal.entries];
   const isRetried = journal.fields.has(FIELD.retry);
   if (isRetried) applyRetry(journal);

@@ -8,7 +8,7 @@ import { placeOf } from "../../flow/read/flow-children.ts";
 import { readMarks } from "../../job/job-marks.ts";
 import { isBlocked } from "../../steps/blocking/block-state.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import { byStart, counterOf, type Journal, publicName } from "../../steps/journal/journal.ts";
+import { byStart, counterOf, publicName, type StepJournal } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readEntries } from "../../steps/journal/journal-reader.ts";
 import { storedMessageOf } from "../../steps/journal/returned-messages.ts";
@@ -120,7 +120,7 @@ export async function readRedoneSteps(engine: Engine, job: JobPlace, fromStep: s
 }
 
 /** The children of the calls in one state. */
-export function childrenIn(journal: Journal, wanted: StepState): JobPlace[] {
+export function childrenIn(journal: StepJournal, wanted: StepState): JobPlace[] {
   return [...journal.entries.values()].flatMap(({ state, child }) =>
     state === wanted && child !== undefined ? placeOf(child) : [],
   );

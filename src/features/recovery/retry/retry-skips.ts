@@ -12,7 +12,7 @@ import { placeOf } from "../../flow/read/flow-children.ts";
 import { type JobMarks, readMarks, readUserCancelledAt } from "../../job/job-marks.ts";
 import { isOfWorkflow } from "../../job/stored-options.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import type { Journal } from "../../steps/journal/journal.ts";
+import type { StepJournal } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { decideRetry } from "../decide-retry.ts";
 import { applyRetry } from "../journal/retry-changes.ts";
@@ -209,7 +209,7 @@ async function readMember(engine: Engine, job: JobPlace): Promise<Member> {
 }
 
 /** Predicts which children of its calls a dead job's retry waits for again, replaces, or leaves as caught failures. */
-export function childrenAfterRetry(stored: Journal): Record<"calls" | "replaced" | "caught", JobPlace[]> {
+export function childrenAfterRetry(stored: StepJournal): Record<"calls" | "replaced" | "caught", JobPlace[]> {
   const journal = { ...stored, entries: new Map(stored.entries), fields: new Map(stored.fields) };
   journal.fields.set(FIELD.retry, "dead");
   const before = new Map([...stored.entries].filter(([, { state }]) => state !== "completed"));

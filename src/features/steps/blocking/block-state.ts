@@ -6,7 +6,7 @@
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { PARKED_AT } from "../../../protocol/shared-values.ts";
 import { type BlockedState, blockedOf, type Mismatch, type TriesStopped } from "../../job/blocked-state.ts";
-import { type Change, type Journal, setFields } from "../journal/journal.ts";
+import { type Change, type StepJournal, setFields } from "../journal/journal.ts";
 import { FIELD, type JournalField } from "../journal/journal-fields.ts";
 import { type Failing, listedError, messageOf, TRIES_MS } from "./exhausted-steps.ts";
 
@@ -126,12 +126,12 @@ export function newsOf(before: Block, { blocked, failing }: Block): BlockedState
 }
 
 /** Whether the server lists the job as blocked. */
-export function isBlocked({ fields }: Journal): boolean {
+export function isBlocked({ fields }: StepJournal): boolean {
   return fields.has(FIELD.blocked);
 }
 
 /** With the `jobState` of a finished job, `blocked` is absent. */
-export function readBlock({ fields }: Journal, jobState = "active"): Block {
+export function readBlock({ fields }: StepJournal, jobState = "active"): Block {
   const numberIn = (field: JournalField) => (fields.has(field) ? Number(fields.get(field)) : undefined);
   const block = {
     blocked: blockedOf(jobState, fields.get(FIELD.blocked)),
@@ -152,6 +152,6 @@ export function blockChanges(next: Block): Change[] {
 }
 
 /** Applies an event to `journal`, and returns the changes to store. */
-export function applyToBlock(journal: Journal, event: BlockEvent): Change[] {
+export function applyToBlock(journal: StepJournal, event: BlockEvent): Change[] {
   return setFields(journal, blockChanges(nextBlock(readBlock(journal), event)));
 }

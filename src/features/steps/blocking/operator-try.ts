@@ -1,6 +1,6 @@
 /** What an operator's try does to a job that an error has blocked. */
 
-import { type Change, type Journal, setFields, updateWaiting } from "../journal/journal.ts";
+import { type Change, type StepJournal, setFields, updateWaiting } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { awaitsRetry, type StepEntry } from "../journal/step-entry.ts";
 import { applyToBlock, readBlock } from "./block-state.ts";
@@ -12,7 +12,7 @@ export type Resumption = "try" | "backoff";
  * Returns what an operator has asked of a failing job since its last run. The count of tries is compared, because a
  * worker of an older release may have taken the request itself.
  */
-export function resumptionOf(journal: Journal): Resumption | undefined {
+export function resumptionOf(journal: StepJournal): Resumption | undefined {
   const { failing, operatorTries = 0, operatorTriesSeen } = readBlock(journal);
   if (failing === undefined) return undefined;
   if (operatorTriesSeen !== operatorTries) return "try";
@@ -23,7 +23,7 @@ export function resumptionOf(journal: Journal): Resumption | undefined {
  * Updates `journal`, and returns the changes to store in order. Only tries that have stopped get a new day. If every
  * retry extended it, they would go on unnoticed after the provider has forgotten the key.
  */
-export function resume(journal: Journal, how: Resumption, now: number): Change[] {
+export function resume(journal: StepJournal, how: Resumption, now: number): Change[] {
   const changes = updateWaiting(journal, (entry) => (entry.lost === true ? entry : resumedStep(entry, how, now)));
   changes.push(...setFields(journal, [[FIELD.backoffEnd, ""]]));
   return how === "try" ? [...changes, ...applyToBlock(journal, { type: "try_begun", now })] : changes;

@@ -55,7 +55,7 @@ export async function untilCollected({ conditions, host, opened }: RunParts, tes
   const limitMs = replayLimitMs(opened);
   let leftMs = limitMs;
   while (!(await conditions.untilReplayed(test, limitMs, leftMs))) {
-    leftMs = await host.excuseServerTime(limitMs);
+    leftMs = await host.excuseServerWaits(limitMs);
     if (leftMs === 0) return false;
     host.extendTimeout(leftMs + BRANCHES_MS);
   }

@@ -7,7 +7,7 @@
 
 import type { Deadline } from "../contract/step-request.ts";
 import type { StepHost } from "../host/step-host.ts";
-import type { Journal } from "../journal/journal.ts";
+import type { StepJournal } from "../journal/journal.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
 import type { FunctionCall, StepCall } from "../state/step-call.ts";
 import type { WaitingSteps } from "./waiting-steps.ts";
@@ -33,7 +33,7 @@ export class RetryCharges {
   #refusal = { until: 0 };
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(owner: ChargeOwner, journal: Journal) {
+  constructor(owner: ChargeOwner, journal: StepJournal) {
     this.#owner = owner;
     for (const { state, throttled, dueAt = 0 } of journal.entries.values()) {
       if (state === "waiting" && throttled === true) this.#refusal.until = Math.max(this.#refusal.until, dueAt);

@@ -9,7 +9,7 @@ import { quote } from "../../../protocol/quote.ts";
 import { UnrecoverableError } from "../../retry/control-error.ts";
 import type { StepContext, UndoContext } from "../contract/step.ts";
 import { type RetryOptions, type RunRequest, undoOf } from "../contract/step-request.ts";
-import { internalName, type Journal, needsUndo, owesUndo } from "../journal/journal.ts";
+import { internalName, needsUndo, owesUndo, type StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { StepChild, StepEntry } from "../journal/step-entry.ts";
 import { invalidStep, restoredError } from "../journal/step-errors.ts";
@@ -23,7 +23,7 @@ import { keyOf, type StepTasks } from "./step-tasks.ts";
 /** Dependencies of {@link Undos}. */
 export interface UndosSource {
   readonly id: string;
-  readonly journal: Journal;
+  readonly journal: StepJournal;
   readonly tasks: StepTasks;
   readonly conditions: Conditions;
   readonly state: RunState;

@@ -8,7 +8,7 @@ import type { FlowJob } from "../../flow/add/flow-literal.ts";
 import type { Mismatch } from "../../job/blocked-state.ts";
 import type { AttemptFailure } from "../../retry/attempt-failure.ts";
 import type { StepHealth } from "../blocking/exhausted-steps.ts";
-import type { Change, Journal } from "../journal/journal.ts";
+import type { Change, StepJournal } from "../journal/journal.ts";
 import type { JournalField } from "../journal/journal-fields.ts";
 import type { Activity } from "../journal/running-note.ts";
 import type { PollRequest, Signals, Suspension } from "../journal/step-commands.ts";
@@ -17,7 +17,7 @@ import type { Outgoing } from "./outgoing.ts";
 
 /** What a run needs to start. */
 export interface OpenedJournal {
-  readonly journal: Journal;
+  readonly journal: StepJournal;
   /** The server time when it was read; `undefined` for a first run, which reads nothing. */
   readonly now: number | undefined;
   readonly cancel: string | undefined;
@@ -119,7 +119,7 @@ export interface StepHost {
   /** Restarts the job's timeout, extended by the time for which running steps may still run; 0 if there are none. */
   extendTimeout(ms: number): void;
   /** Resolves to how much of a limit that has just passed was spent waiting for the server. */
-  excuseServerTime(limitMs: number): Promise<number>;
+  excuseServerWaits(limitMs: number): Promise<number>;
   /**
    * Records that a step's function starts or, without `startedAt`, has ended. It also extends the timeout, which saves
    * a sandbox a message. `hasReturned`: it has ended without an error.

@@ -1,6 +1,6 @@
 /** Which undos a point of no return discards (rule E15). */
 
-import { internalName, type Journal } from "./journal.ts";
+import { internalName, type StepJournal } from "./journal.ts";
 import type { StepEntry } from "./step-entry.ts";
 
 /** A commit step that has done its work. `rolledBackAt` is the `order` of its job's latest rollback, or 0. */
@@ -14,7 +14,11 @@ interface Commit {
  * Returns a step without its undo, if it is the commit step or had ended when that was called. Undos that have begun,
  * or that a stored rollback covers, remain, because half an undone order is worse than a whole one.
  */
-export function asCommitted({ entries }: Journal, name: string, commit: Commit): StepEntry<"run" | "call"> | undefined {
+export function asCommitted(
+  { entries }: StepJournal,
+  name: string,
+  commit: Commit,
+): StepEntry<"run" | "call"> | undefined {
   const stored = entries.get(name);
   if (stored?.undo !== true || entries.has(internalName("undo", name))) return undefined;
   const { order = Infinity } = stored;

@@ -6,7 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { type Change, entryChange, entryField, isEntryField, type Journal } from "./journal.ts";
+import { type Change, entryChange, entryField, isEntryField, type StepJournal } from "./journal.ts";
 import { FIELD, type JournalField, PREFIX } from "./journal-fields.ts";
 
 /** A journal with this many pending timers counts as large, because each can resume the job. */
@@ -45,10 +45,10 @@ export class JournalIndex {
   readonly #isFirstRun: boolean;
   #isMarked = false;
   /** The run's journal, until its steps have been checked for header copies. */
-  #unchecked: Journal | undefined;
+  #unchecked: StepJournal | undefined;
 
   /** `createStamp` must not repeat itself, even on another worker after a failover. */
-  constructor(journal: Journal, createStamp: () => Bytes) {
+  constructor(journal: StepJournal, createStamp: () => Bytes) {
     const { fields, bytes } = journal;
     this.#unchecked = journal;
     this.#isFirstRun = bytes === 0;
@@ -106,7 +106,7 @@ export class JournalIndex {
   }
 }
 
-function resumesOften({ entries }: Journal): boolean {
+function resumesOften({ entries }: StepJournal): boolean {
   const timers = [...entries.values()].filter(({ state, dueAt }) => state === "waiting" && dueAt !== undefined);
   return timers.length >= TIMERS_MIN;
 }

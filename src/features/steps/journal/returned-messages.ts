@@ -2,7 +2,7 @@
 
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { PASSIVE_SIGN } from "../../../protocol/shared-values.ts";
-import type { Change, Journal } from "./journal.ts";
+import type { Change, StepJournal } from "./journal.ts";
 import { FIELD, PREFIX } from "./journal-fields.ts";
 import type { StepEntry } from "./step-entry.ts";
 
@@ -17,7 +17,7 @@ export function storedMessageOf(wait: StepEntry): string {
 }
 
 /** The change that returns a discarded step's message to the mailbox, if it has one and the retry asked for that. */
-export function returnedMessage({ fields }: Journal, entry: StepEntry | undefined): Change[] {
+export function returnedMessage({ fields }: StepJournal, entry: StepEntry | undefined): Change[] {
   if (entry?.messageNumber === undefined || !fields.has(FIELD.redelivers)) return [];
   return [[`${PREFIX.message}${entry.messageNumber}`, storedMessageOf(entry)]];
 }

@@ -6,22 +6,22 @@
  */
 
 import { bytesOf } from "../../../protocol/bytes.ts";
-import { type Change, counterOf, type Journal } from "./journal.ts";
+import { type Change, counterOf, type StepJournal } from "./journal.ts";
 import { FIELD, type JournalField, PREFIX } from "./journal-fields.ts";
 
 /** The epoch for a step that is not stored. */
-export function epochFor(journal: Journal, name: string): number {
+export function epochFor(journal: StepJournal, name: string): number {
   const base = counterOf(journal, journal.fields.has(FIELD.baseEpoch) ? FIELD.baseEpoch : FIELD.epoch);
   return Math.max(base, counterOf(journal, fieldOf(name)));
 }
 
 /** Whether the latest retry has discarded a step. */
-export function wasJustDiscarded(journal: Journal, name: string): boolean {
+export function wasJustDiscarded(journal: StepJournal, name: string): boolean {
   return journal.fields.has(fieldOf(name)) && counterOf(journal, fieldOf(name)) === counterOf(journal, FIELD.epoch);
 }
 
 /** The changes that raise the journal's epoch, and leave the keys of its unknown steps alone. */
-export function raisedEpoch(journal: Journal): Change[] {
+export function raisedEpoch(journal: StepJournal): Change[] {
   const epoch = counterOf(journal, FIELD.epoch);
   return [
     [FIELD.baseEpoch, journal.fields.get(FIELD.baseEpoch) ?? String(epoch)],

@@ -12,7 +12,7 @@ import { quote } from "../../../protocol/quote.ts";
 import { NO_REASON } from "../../../protocol/shared-values.ts";
 import { type JobError, parseJobError } from "../../job/job-error.ts";
 import { controlOf, restoreControl } from "../../retry/control-error.ts";
-import { endedByCancel, type Journal, publicName } from "./journal.ts";
+import { endedByCancel, publicName, type StepJournal } from "./journal.ts";
 import type { FallibleEntry, StepEntry, StepError, StepFailure } from "./step-entry.ts";
 
 /** How many of a step's latest failures are kept. */
@@ -119,7 +119,7 @@ export function deadlineMissed(cause: StepError | undefined): StepError {
 }
 
 /** The latest error of the steps that a cancellation has ended, if one of them was waiting for a retry. */
-export function interruptedFailure({ entries }: Journal): Error | undefined {
+export function interruptedFailure({ entries }: StepJournal): Error | undefined {
   let latest: { readonly at: number; readonly error: Error } | undefined;
   for (const [name, entry] of entries) {
     const failure = entry.kind === "run" ? entry.failures?.at(-1) : undefined;

@@ -13,7 +13,7 @@ import { readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { hasMailbox } from "../../job/stored-options.ts";
 import { readIntactJournal } from "../journal/intact-journal.ts";
-import { counterOf, type Journal } from "../journal/journal.ts";
+import { counterOf, type StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 
 /** How often a key's holder is looked up, if it keeps changing. */
@@ -133,7 +133,7 @@ function before({ last, distance, laterSteps, steps, hasHandled }: Link): Omit<L
   return { last, distance: distance + 1, laterSteps: most };
 }
 
-function progressOf(journal: Journal): Progress {
+function progressOf(journal: StepJournal): Progress {
   const completed = [...journal.entries.values()].filter(({ state }) => state === "completed");
   // A restart has deleted the earlier steps.
   let [hasTaken, hasHandled, steps] = [false, counterOf(journal, FIELD.epoch) > 0, 0];

@@ -4,7 +4,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
-import { byStart, counterOf, isUnreadableJournal, type Journal, publicName } from "../journal/journal.ts";
+import { byStart, counterOf, isUnreadableJournal, publicName, type StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
@@ -79,7 +79,7 @@ export async function readCalledJobs(engine: Engine, job: JobPlace): Promise<Job
   );
 }
 
-function nextRetry({ entries }: Journal): (RetryingStep & { error: StepError }) | undefined {
+function nextRetry({ entries }: StepJournal): (RetryingStep & { error: StepError }) | undefined {
   const retrying = [...entries].filter(([, entry]) => awaitsRetry(entry));
   const [name = "", entry] = retrying.sort(([, a], [, b]) => (a.dueAt ?? 0) - (b.dueAt ?? 0))[0] ?? [];
   const error = entry?.failures?.at(-1)?.error;
@@ -98,7 +98,7 @@ function runningFirst(stored: CurrentStep[], running: readonly RunningFunction[]
  * Like {@link readCurrentSteps} without the running functions, for a journal to which an operator's changes have been
  * applied.
  */
-export function currentSteps({ entries }: Journal, isDead: boolean): CurrentStep[] {
+export function currentSteps({ entries }: StepJournal, isDead: boolean): CurrentStep[] {
   const all = [...entries].filter(([, { lost }]) => lost !== true);
   const waiting = isDead ? [] : all.filter(([, { state, kind }]) => state === "waiting" && kind !== "race");
   if (waiting.length > 0) {

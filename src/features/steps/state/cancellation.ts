@@ -9,7 +9,7 @@
 import { textOf } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import { cancelMarksOf } from "../../recovery/journal/cancel-marks.ts";
-import type { Journal } from "../journal/journal.ts";
+import type { StepJournal } from "../journal/journal.ts";
 import type { CancelPlace } from "../journal/step-commands.ts";
 import { cancelledError } from "../journal/step-errors.ts";
 import { RefusedSteps } from "./refused-steps.ts";
@@ -42,7 +42,7 @@ export class Cancellation {
   }
 
   /** Reads what an earlier run has stored. */
-  load({ fields, entries }: Journal): void {
+  load({ fields, entries }: StepJournal): void {
     const stored = cancelMarksOf({ fields }).thrownReason;
     if (stored !== undefined) this.reason = textOf(stored);
     if (this.reason === undefined) return;

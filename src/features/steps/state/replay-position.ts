@@ -11,9 +11,9 @@ import {
   CLEAN_UP_WAIT,
   cancelOrderOf,
   internalName,
-  type Journal,
   mayNeedUndo,
   owesUndo,
+  type StepJournal,
 } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
@@ -36,7 +36,7 @@ export class ReplayPosition {
   readonly cancelOrder: number;
   /** Called before the handler receives an outcome that this run has stored. */
   onNewOutcome: (() => void) | undefined;
-  readonly #journal: Journal;
+  readonly #journal: StepJournal;
   /** The steps that become expected, by the outcome that leads to them. */
   readonly #successors = new Map<number, string[]>();
   /** The number of uncalled steps by the outcome after which they were first called. */
@@ -55,7 +55,7 @@ export class ReplayPosition {
   #undosLeft = 0;
   #latestOrder = 0;
 
-  constructor(journal: Journal) {
+  constructor(journal: StepJournal) {
     this.#journal = journal;
     this.cancelOrder = cancelOrderOf(journal);
     this.uncalled = new Map(journal.entries);
@@ -220,12 +220,12 @@ export class ReplayPosition {
 }
 
 /** Whether the handler's own code calls a stored step again. The engine calls undos, and a race once it is decided. */
-export function isCalledByHandler(journal: Journal, entry: StepEntry): boolean {
+export function isCalledByHandler(journal: StepJournal, entry: StepEntry): boolean {
   return entry.kind !== "undo" && entry.kind !== "race" && !isStale(journal, entry);
 }
 
 /** Outcomes are numbered without gaps, until a retry takes one back. */
-function firstMissingOrder({ entries }: Journal): number {
+function firstMissingOrder({ entries }: StepJournal): number {
   const orders = new Set([...entries.values()].map(({ order }) => order));
   let order = 1;
   while (orders.has(order)) order += 1;
@@ -233,7 +233,7 @@ function firstMissingOrder({ entries }: Journal): number {
 }
 
 /** Whether every replay of unchanged code comes to a stored step, unlike those that only the job's end calls for. */
-function isAlwaysReplayed(journal: Journal, name: string, entry: StepEntry): boolean {
+function isAlwaysReplayed(journal: StepJournal, name: string, entry: StepEntry): boolean {
   if (entry.optional === true || isStale(journal, entry)) return false;
   if (entry.kind === "undo") return entry.lostTo !== undefined;
   return !name.startsWith(internalName("children", CLEAN_UP_WAIT));

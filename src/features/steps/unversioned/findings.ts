@@ -1,7 +1,7 @@
 /** What the dry runs of a cancelled job have found out, as kept in the journal field `w:found`. */
 
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
-import type { Journal } from "../journal/journal.ts";
+import type { StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { StepCall } from "../state/step-call.ts";
 
@@ -26,7 +26,7 @@ export interface Passage {
 /** By the name of their step. */
 export type Findings = ReadonlyMap<string, Finding>;
 
-export function readFindings({ fields }: Journal): Findings {
+export function readFindings({ fields }: StepJournal): Findings {
   return new Map(JSON.parse(textOf(fields.get(FIELD.findings) ?? "[]")) as [string, Finding][]);
 }
 

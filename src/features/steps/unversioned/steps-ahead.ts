@@ -5,21 +5,21 @@
  */
 
 import { isStale } from "../../recovery/journal/reopen-state.ts";
-import { endedByCancel, type Journal, mayNeedUndo, owesUndo } from "../journal/journal.ts";
+import { endedByCancel, mayNeedUndo, owesUndo, type StepJournal } from "../journal/journal.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
 import type { Role } from "../state/guesses.ts";
 import { isCalledByHandler, type ReplayPosition } from "../state/replay-position.ts";
 
 /** The stored steps ahead of one run. */
 export class StepsAhead {
-  readonly #journal: Journal;
+  readonly #journal: StepJournal;
   readonly #position: ReplayPosition;
   /** The steps at which the job was. */
   readonly #places: [string, StepEntry][];
   /** The highest `after` among the called steps. An uncalled step from before that was removed from the code. */
   #passed = 0;
 
-  constructor(journal: Journal, position: ReplayPosition) {
+  constructor(journal: StepJournal, position: ReplayPosition) {
     this.#journal = journal;
     this.#position = position;
     this.#places = [...position.uncalled].filter(([, entry]) => isPlace(entry) && this.#roleOf(entry) !== undefined);

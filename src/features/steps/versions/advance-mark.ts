@@ -6,7 +6,7 @@
  * is the last attempt.
  */
 
-import { type Change, entryField, isEntryField, type Journal, parseEntry } from "../journal/journal.ts";
+import { type Change, entryField, isEntryField, parseEntry, type StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 
 /** Watches the writes of one run. */
@@ -16,7 +16,7 @@ export class AdvanceMark {
   #isVersioned: boolean;
   #isMarked = false;
 
-  constructor({ entries, fields }: Journal, token: number) {
+  constructor({ entries, fields }: StepJournal, token: number) {
     this.#token = token;
     this.#storedSteps = new Set(Array.from(entries.keys(), entryField));
     this.#isVersioned = fields.has(FIELD.startedOn);

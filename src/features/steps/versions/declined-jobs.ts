@@ -9,7 +9,7 @@
 import type { Mismatch } from "../../job/blocked-state.ts";
 import { readBlock } from "../blocking/block-state.ts";
 import type { StepHost } from "../host/step-host.ts";
-import { counterOf, type Journal } from "../journal/journal.ts";
+import { counterOf, type StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { lowestVersionOf } from "../state/workflow-version.ts";
 
@@ -33,7 +33,7 @@ export class DeclinedJobs {
     return this.#jobs.size > 0 && this.#jobs.has(id);
   }
 
-  add(id: string, { reason }: Mismatch, journal: Journal, isCancelled: boolean): void {
+  add(id: string, { reason }: Mismatch, journal: StepJournal, isCancelled: boolean): void {
     if (reason === "version") this.#jobs.set(id, { reason, lacks: lowestVersionOf(journal) });
     else this.#jobs.set(id, { reason: "step", situation: situationOf(journal, isCancelled) });
     const [oldest = id] = this.#jobs.keys();
@@ -54,13 +54,13 @@ export class DeclinedJobs {
   }
 }
 
-function stillApplies(declined: Declined, journal: Journal, isCancelled: boolean): boolean {
+function stillApplies(declined: Declined, journal: StepJournal, isCancelled: boolean): boolean {
   if (declined.reason === "version") return lowestVersionOf(journal) >= declined.lacks;
   return situationOf(journal, isCancelled) === declined.situation;
 }
 
 /** Changes when an operator tries the job, when its steps are discarded, and when its undos need the handler. */
-function situationOf(journal: Journal, isCancelled: boolean): string {
+function situationOf(journal: StepJournal, isCancelled: boolean): string {
   const isDying = journal.fields.has(FIELD.dying);
   return [readBlock(journal).operatorTries, counterOf(journal, FIELD.epoch), isCancelled, isDying].join();
 }

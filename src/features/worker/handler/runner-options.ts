@@ -15,7 +15,7 @@ import type { WorkerSettings } from "../settings/worker-settings.ts";
 import type { AttemptEnder } from "../settlement/attempt-ender.ts";
 import type { ContextParts } from "./context.ts";
 import type { HandlerTable } from "./handler-table.ts";
-import type { RefusedNames } from "./refused-names.ts";
+import type { PostponedNames } from "./postponed-names.ts";
 import type { TimeLimits } from "./time-limits.ts";
 
 /** Dependencies of the handler runner. */
@@ -33,7 +33,7 @@ export interface HandlerRunnerOptions {
   readonly limits: TimeLimits;
   readonly ender: AttemptEnder;
   readonly workflows: Workflows;
-  readonly refused: RefusedNames;
+  readonly postponed: PostponedNames;
   readonly contextParts: ContextParts;
   /** Awaits what a handler returned. */
   readonly track: (result: unknown) => Promise<unknown>;

@@ -3,9 +3,9 @@
 import { type Bytes, textOf } from "../../../../protocol/bytes.ts";
 import { splitQueueKey } from "../../../../protocol/key.ts";
 import { quote } from "../../../../protocol/quote.ts";
+import type { Item } from "../../store/disk-value.ts";
 import { HashValue } from "../../store/hash-value.ts";
 import { ListValue } from "../../store/list-value.ts";
-import type { Item } from "../../store/stored-text.ts";
 import { StreamValue } from "../../store/stream-value.ts";
 import { StringValue } from "../../store/string-value.ts";
 import type { Value } from "../../store/value.ts";

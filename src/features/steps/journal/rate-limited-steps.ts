@@ -4,16 +4,16 @@
  */
 
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
-import { type Journal, parseEntry } from "./journal.ts";
+import { parseEntry, type StepJournal } from "./journal.ts";
 import { type JournalField, PREFIX } from "./journal-fields.ts";
 import type { StepEntry } from "./step-entry.ts";
 
-export function refusedField(name: string): JournalField {
+export function rateLimitedField(name: string): JournalField {
   return `${PREFIX.refused}${bytesOf(name)}`;
 }
 
 /** The noted steps by name. A worker of an earlier release may have stored one of them since. */
-export function refusedSteps({ fields }: Journal): Map<string, StepEntry> {
+export function rateLimitedSteps({ fields }: StepJournal): Map<string, StepEntry> {
   const steps = new Map<string, StepEntry>();
   for (const [field, value] of fields) {
     if (!field.startsWith(PREFIX.refused)) continue;

@@ -10,19 +10,19 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 /** Values of at least this length stay on disk. A reference takes about a quarter of that. */
 export const STORED_FROM_BYTES = 256;
 
-export interface TextSource {
-  textOf(text: StoredText): Bytes;
+export interface ValueSource {
+  textOf(text: DiskValue): Bytes;
 }
 
 /** Several keys may share one, because a snapshot changes only its address. */
-export class StoredText {
-  readonly #source: TextSource;
+export class DiskValue {
+  readonly #source: ValueSource;
   address: number;
   readonly length: number;
   /** The CRC-32 of its bytes, signed so that V8 stores it inline; `undefined` once they are known to be lost. */
   sum: number | undefined;
 
-  constructor(source: TextSource, { address, length, sum }: Pick<StoredText, "address" | "length" | "sum">) {
+  constructor(source: ValueSource, { address, length, sum }: Pick<DiskValue, "address" | "length" | "sum">) {
     this.#source = source;
     this.address = address;
     this.length = length;
@@ -36,7 +36,7 @@ export class StoredText {
 }
 
 /** A string's value, a hash field's value, a list item or part of a stream entry. */
-export type Item = Bytes | StoredText;
+export type Item = Bytes | DiskValue;
 
 /** Returns an item's bytes, and passes an absent one on. */
 export function load<Given extends Item | false | undefined>(item: Given): Bytes | Exclude<Given, Item> {

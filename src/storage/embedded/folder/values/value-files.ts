@@ -14,7 +14,7 @@
 import type { Clock } from "../../../../core/engine/ports.ts";
 import type { Bytes } from "../../../../protocol/bytes.ts";
 import { DAMAGED_VALUE } from "../../../../protocol/damaged-value.ts";
-import { STORED_FROM_BYTES, StoredText, type TextSource } from "../../store/stored-text.ts";
+import { DiskValue, STORED_FROM_BYTES, type ValueSource } from "../../store/disk-value.ts";
 import { type FileLayer, type OpenFile, readError, SECTOR_BYTES } from "../files/file-layer.ts";
 import { notRead } from "../files/not-stored.ts";
 import { storeFileName } from "../format/folder-name.ts";
@@ -29,7 +29,7 @@ const SLOW_READ_MS = 100;
 const PAUSE_FACTOR = 10;
 const PAUSE_MS_MAX = 600_000;
 
-export interface TextFilesOptions {
+export interface ValueFilesOptions {
   readonly layer: FileLayer;
   readonly ports: { readonly clock: Clock };
   readonly folder: string;
@@ -38,14 +38,14 @@ export interface TextFilesOptions {
 }
 
 /** A file that is open for reading. */
-export interface TextFile {
+export interface ValueFile {
   readonly number: number;
   readonly name: string;
   readonly file: OpenFile;
 }
 
 /** A position in such a file. */
-export interface TextPlace extends TextFile {
+export interface ValuePlace extends ValueFile {
   readonly offset: number;
 }
 
@@ -53,46 +53,46 @@ export interface TextPlace extends TextFile {
 type Found = Uint8Array | "changed" | { readonly error: unknown };
 
 /** A file from `offset` on, up to the next extent's address. */
-interface Extent extends TextPlace {
+interface Extent extends ValuePlace {
   readonly address: number;
 }
 
-export class TextFiles implements TextSource {
+export class ValueFiles implements ValueSource {
   readonly storedFromBytes: number;
-  readonly #options: TextFilesOptions;
+  readonly #options: ValueFilesOptions;
   readonly #window: ReadWindow;
   /** In ascending order. */
   #extents: Extent[] = [];
   #lowest = 0;
   /** The values whose last read has failed slowly. */
-  readonly #paused = new WeakMap<StoredText, { readonly at: number; readonly ms: number; readonly error: unknown }>();
+  readonly #paused = new WeakMap<DiskValue, { readonly at: number; readonly ms: number; readonly error: unknown }>();
   /** Has the only reliable copy of what is not durable yet, because a failed sync can drop it from the file. */
   buffer: { find(address: number, length: number): Uint8Array | undefined } | undefined;
   /** Called when a value cannot be read, and once when it is lost. */
-  onDamage: ((text: StoredText, outcome: "unreadable" | "lost") => void) | undefined;
+  onDamage: ((value: DiskValue, outcome: "unreadable" | "lost") => void) | undefined;
 
-  constructor(options: TextFilesOptions) {
+  constructor(options: ValueFilesOptions) {
     this.#options = options;
     this.#window = new ReadWindow(options.layer);
     this.storedFromBytes = options.storedFromBytes ?? STORED_FROM_BYTES;
   }
 
   /** Opens a file for one of the `add` methods. @throws the file layer's error. */
-  open(kind: FileKind, number: number): TextFile {
+  open(kind: FileKind, number: number): ValueFile {
     const { layer, folder } = this.#options;
     const name = storeFileName(kind, number);
     return { number, name, file: layer.open(`${folder}/${name}`, "read") };
   }
 
   /** Takes over the first `size` bytes of a file. Returns the address of its start. */
-  addWhole(file: TextFile, size: number): number {
+  addWhole(file: ValueFile, size: number): number {
     this.#lowest -= size;
     this.#extents.unshift({ ...file, address: this.#lowest, offset: 0 });
     return this.#lowest;
   }
 
   /** Takes over the journal that has all addresses from `address` on. */
-  addJournal(place: TextPlace, address: number): void {
+  addJournal(place: ValuePlace, address: number): void {
     this.#closeWhere((extent) => extent.address >= address);
     this.#extents.push({ ...place, address });
   }
@@ -108,31 +108,31 @@ export class TextFiles implements TextSource {
   }
 
   /** Returns a reference to a range of `bytes`, whose first byte is at `address`. */
-  refer(bytes: Uint8Array, from: number, { length, address }: { length: number; address: number }): StoredText {
-    return new StoredText(this, { address: address + from, length, sum: this.#sumOf(bytes, from, from + length) });
+  refer(bytes: Uint8Array, from: number, { length, address }: { length: number; address: number }): DiskValue {
+    return new DiskValue(this, { address: address + from, length, sum: this.#sumOf(bytes, from, from + length) });
   }
 
-  textOf(text: StoredText): Bytes {
-    return this.#options.layer.textAt(this.bytesOf(text), 0, text.length);
+  textOf(value: DiskValue): Bytes {
+    return this.#options.layer.textAt(this.bytesOf(value), 0, value.length);
   }
 
   /** The result lasts until the next read. @throws EchoMQError `not_stored` while the disk cannot be read. */
-  bytesOf(text: StoredText): Uint8Array {
-    if (text.sum === undefined) return this.marker(text.length);
-    const found = this.buffer?.find(text.address, text.length) ?? this.#read(text);
+  bytesOf(value: DiskValue): Uint8Array {
+    if (value.sum === undefined) return this.marker(value.length);
+    const found = this.buffer?.find(value.address, value.length) ?? this.#read(value);
     if (found instanceof Uint8Array) return found;
     if (found !== "changed") {
-      this.onDamage?.(text, "unreadable");
+      this.onDamage?.(value, "unreadable");
       throw notRead(this.#options.folder, found.error);
     }
-    text.sum = undefined;
-    this.onDamage?.(text, "lost");
-    return this.marker(text.length);
+    value.sum = undefined;
+    this.onDamage?.(value, "lost");
+    return this.marker(value.length);
   }
 
   /** Reads a value of an open file again, without reporting what it finds. */
-  isUnreadable(text: StoredText): boolean {
-    const found = text.sum === undefined ? "changed" : this.#read(text);
+  isUnreadable(value: DiskValue): boolean {
+    const found = value.sum === undefined ? "changed" : this.#read(value);
     return found !== "changed" && !(found instanceof Uint8Array);
   }
 
@@ -144,7 +144,7 @@ export class TextFiles implements TextSource {
     return bytes;
   }
 
-  placeOf({ address }: StoredText): TextPlace {
+  placeOf({ address }: DiskValue): ValuePlace {
     const extent = (this.#extents.findLast((each) => each.address <= address) ?? this.#extents[0]) as Extent;
     return {
       number: extent.number,
@@ -154,34 +154,34 @@ export class TextFiles implements TextSource {
     };
   }
 
-  #read(text: StoredText): Found {
+  #read(value: DiskValue): Found {
     const { clock } = this.#options.ports;
     const startedAt = clock.now();
-    const pause = this.#paused.get(text);
+    const pause = this.#paused.get(value);
     if (pause !== undefined && Math.abs(startedAt - pause.at) < pause.ms) return pause;
-    let found = this.#readChecked(text, 0);
+    let found = this.#readChecked(value, 0);
     if (found instanceof Uint8Array) return found;
     // The window may have been out of date, or its read-ahead may have met the damage of another value.
-    found = this.#readChecked(text, 0);
+    found = this.#readChecked(value, 0);
     // A sector of zeros may cover only an end of the value.
-    if (found === "changed") found = this.#readChecked(text, SECTOR_BYTES - 1);
+    if (found === "changed") found = this.#readChecked(value, SECTOR_BYTES - 1);
     if (found === "changed" || found instanceof Uint8Array) return found;
     const at = clock.now();
     const ms = Math.min((at - startedAt) * PAUSE_FACTOR, PAUSE_MS_MAX);
-    if (at - startedAt >= SLOW_READ_MS) this.#paused.set(text, { at, ms, error: found.error });
+    if (at - startedAt >= SLOW_READ_MS) this.#paused.set(value, { at, ms, error: found.error });
     return found;
   }
 
   /** Reads a value with up to `margin` bytes on each side. */
-  #readChecked(text: StoredText, margin: number): Found {
-    const { file, offset } = this.placeOf(text);
+  #readChecked(value: DiskValue, margin: number): Found {
+    const { file, offset } = this.placeOf(value);
     const from = Math.min(margin, offset);
-    const to = from + text.length;
+    const to = from + value.length;
     let found: Found = "changed";
     try {
       const bytes = this.#window.read(file, offset - from, to + margin);
       if (bytes.length < to) throw readError("a file ends too early");
-      if (this.#sumOf(bytes, from, to) === text.sum) return margin === 0 ? bytes : bytes.subarray(from, to);
+      if (this.#sumOf(bytes, from, to) === value.sum) return margin === 0 ? bytes : bytes.subarray(from, to);
       if (hasZeroSector(bytes, to + margin)) throw readError("a sector reads as zeros");
     } catch (error) {
       found = { error };

@@ -14,7 +14,7 @@ const OPEN_CALL_MS_MIN = 10;
 const EXCUSED_MS_MAX = 3_600_000;
 
 /** The time in which at least one of a run's calls was open. */
-export class ServerTime {
+export class ServerWaits {
   readonly #clock: Clock;
   #openCalls = 0;
   #countedUntil = 0;

@@ -46,7 +46,7 @@ class Refusals {
 }
 
 /** The job names whose latest runs on one worker were refused. */
-export class RefusedNames {
+export class PostponedNames {
   readonly #ports: Ports;
   readonly #log: ThrottledLog;
   readonly #names = new Map<string, Refusals>();
