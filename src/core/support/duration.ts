@@ -21,12 +21,14 @@ export type DurationText =
 /** The units of {@link DurationText}. */
 export type DurationUnit = (typeof UNITS)[number][1][number];
 
+export const DAY_MS = 86_400_000;
+
 const UNITS = [
   [1, ["ms", "msec", "msecs", "millisecond", "milliseconds"]],
   [1000, ["s", "sec", "secs", "second", "seconds"]],
   [60_000, ["m", "min", "mins", "minute", "minutes"]],
   [3_600_000, ["h", "hr", "hrs", "hour", "hours"]],
-  [86_400_000, ["d", "day", "days"]],
+  [DAY_MS, ["d", "day", "days"]],
   [604_800_000, ["w", "wk", "wks", "week", "weeks"]],
 ] as const;
 

@@ -1,9 +1,8 @@
 /** Finds waits of `snooze` and `RateLimitError` that are valid, but probably a provider's value in the wrong unit. */
 
+import { DAY_MS } from "../../core/support/duration.ts";
 import type { Control } from "./control-error.ts";
 import { waitMs } from "./retry-after.ts";
-
-const DAY_MS = 86_400_000;
 
 /** A reset time in Unix seconds, read as a duration in ms, is about three weeks. */
 const RATE_LIMIT_DAYS_MAX = 14;

@@ -71,11 +71,6 @@ export class CommandDecoder {
     return this.#input.length - this.#at + this.#laterBytes;
   }
 
-  /** Whether a command is incomplete. Valid after {@link next} returns `undefined`. */
-  get isHalfway(): boolean {
-    return this.#begun !== undefined || this.buffered > 0;
-  }
-
   push(chunk: Buffer): void {
     if (this.#at === this.#input.length && this.#laterBytes === 0) {
       this.#input = chunk;

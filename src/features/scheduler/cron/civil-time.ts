@@ -4,7 +4,7 @@
  * Local times are represented as if they were UTC, in Unix ms. time-zone.ts applies offsets separately.
  */
 
-const DAY_MS = 86_400_000;
+import { DAY_MS } from "../../../core/support/duration.ts";
 
 /** Searches end at the last second of the year 9998. */
 export const CALENDAR_END_MS = 253_370_764_799_000;

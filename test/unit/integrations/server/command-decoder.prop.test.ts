@@ -95,6 +95,7 @@ describe("the command decoder", () => {
     decoder.push(Buffer.from("\r\n"));
     expect(decoder.next()?.[0]?.length).toBe(length);
     expect(decoder.buffered).toBe(0);
-    expect(decoder.isHalfway).toBe(false);
+    decoder.push(Buffer.from("*1\r\n$4\r\nPING\r\n"));
+    expect(decoder.next()).toEqual(["PING"]);
   });
 });
