@@ -5,6 +5,8 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
 
+type Read = [fd: number, bytes: Uint8Array, from: number, length: number, at: number | null];
+
 /** Fails each read that touches the first copy of `text` in a folder. Returns a function that ends the fault. */
 export function failReadsOf(folder: string, text: string): () => void {
   const paths = fs.readdirSync(folder).flatMap((name) => (name.endsWith(".emq") ? join(folder, name) : []));
@@ -16,16 +18,18 @@ export function failReadsOf(folder: string, text: string): () => void {
       ? Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" })
       : undefined;
   const spies = [
-    vi.spyOn(fs, "readSync").mockImplementation((fd, bytes, from, length, at) => {
+    vi.spyOn(fs, "readSync").mockImplementation((...[fd, bytes, from, length, at]: Read) => {
       const error = typeof at === "number" ? errorOf(fd, length, at) : undefined;
       if (error !== undefined) throw error;
       return readSync(fd, bytes, from, length, at);
     }),
-    vi.spyOn(fs, "read").mockImplementation((fd, bytes, from, length, at, done) => {
-      const error = typeof at === "number" ? errorOf(fd, length, at) : undefined;
-      if (error === undefined) read(fd, bytes, from, length, at, done);
-      else setImmediate(done, error);
-    }),
+    vi
+      .spyOn(fs, "read")
+      .mockImplementation((...[fd, bytes, from, length, at, done]: [...Read, (error: Error | null) => void]) => {
+        const error = typeof at === "number" ? errorOf(fd, length, at) : undefined;
+        if (error === undefined) read(fd, bytes, from, length, at, done);
+        else setImmediate(done, error);
+      }),
   ];
   syncBuiltinESMExports();
   const end = () => {

@@ -108,9 +108,10 @@ async function scanSpare(
   try {
     const scanner = new RecordScanner(layer, file);
     const header = await scanner.header();
-    for (let record = await scanner.next(); header !== undefined && record !== undefined; record = await scanner.next())
+    if (header === undefined) throw readError(`${spare.name} is damaged`);
+    for (let record = await scanner.next(); record !== undefined; record = await scanner.next())
       visit(record, header.salt);
-    if (header === undefined || scanner.offset !== scanner.size) throw readError(`${spare.name} is damaged`);
+    if (scanner.offset !== scanner.size) throw readError(`${spare.name} is damaged`);
     return headerBytes(layer, header);
   } finally {
     file.close();

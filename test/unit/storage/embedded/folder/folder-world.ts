@@ -48,7 +48,7 @@ export async function openFolderWorld({
     /** Asks for a snapshot as `echomq file compact` does. Returns why it has failed, or an empty string. */
     async compact() {
       await Promise.all([engine.command(["COMPACT", "START"]), ports.clock.advance(0)]);
-      return await engine.command(["COMPACT"]);
+      return (await engine.command(["COMPACT"])) as string;
     },
     /** Changes one byte of each copy of a text, once the folder reads it from its files. Returns where it is. */
     async damage(label: string) {

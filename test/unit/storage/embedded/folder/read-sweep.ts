@@ -260,9 +260,9 @@ function refusal(error: unknown): EchoMQError {
 
 /** Time passes only for what waits for it, such as taking over a lock that cannot be read. */
 async function inTime<Result>(ports: TestPorts, promise: Promise<Result>): Promise<Result> {
-  let isOver = false;
-  void Promise.allSettled([promise]).then(() => (isOver = true));
+  const state = { isOver: false };
+  void Promise.allSettled([promise]).then(() => (state.isOver = true));
   await ports.clock.settle();
-  for (let waits = 0; waits < 3 && !isOver; waits++) await ports.clock.advance(SILENCE_MS);
+  for (let waits = 0; waits < 3 && !state.isOver; waits++) await ports.clock.advance(SILENCE_MS);
   return await promise;
 }
