@@ -16,6 +16,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const FILES = [
   "test/ecosystem/newest/",
   "test/ecosystem/ai/",
+  "test/ecosystem/logs/",
   "test/ecosystem/providers/",
   "test/ecosystem/observability/tools",
   "test/project/examples/project",

@@ -8,6 +8,7 @@ import { CommanderError } from "commander";
 import { isEchoMQError } from "../protocol/errors.ts";
 import { CliError } from "./cli-error.ts";
 import type { CommandContext } from "./command-context.ts";
+import { passwordHider, withoutOptionValue } from "./connection/hide-passwords.ts";
 import { type OpenEngine, openServer } from "./connection/open-server.ts";
 import { writeJson } from "./connection/server-command.ts";
 import { urlReminder } from "./connection/url-reminder.ts";
@@ -36,7 +37,7 @@ export async function runCli(
   const isJson = wantsJson(args);
   let exitCode: number = EXIT.ok;
   let hasUserCode = false;
-  const { host, watch } = urlReminder(givenHost);
+  const { host, watch } = urlReminder(givenHost, passwordHider(args));
   const context: CommandContext = {
     host,
     openEngine,
@@ -85,7 +86,7 @@ function codeNote(code: string, { error }: Host): string {
 function failureOf(error: unknown): { exitCode: number; code: string; message: string } {
   if (error instanceof CommanderError) {
     const exitCode = error.exitCode === 0 ? EXIT.ok : EXIT.usage;
-    return { exitCode, code: "usage", message: error.message.replace(/^error: /, "") };
+    return { exitCode, code: "usage", message: withoutOptionValue(error.message).replace(/^error: /, "") };
   }
   if (error instanceof CliError) return { exitCode: EXIT[error.kind], code: error.code, message: error.message };
   if (isEchoMQError(error)) {

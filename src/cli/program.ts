@@ -7,6 +7,7 @@ import { warnOfRepeatedFlags } from "./argument/repeated-flags.ts";
 import type { CommandContext } from "./command-context.ts";
 import { completionCommand } from "./completion/completion.ts";
 import { resolveBullMQNames } from "./connection/bullmq-names.ts";
+import { withoutOptionValue } from "./connection/hide-passwords.ts";
 import { dashboardCommand } from "./dashboard/dashboard.ts";
 import { demoCommand } from "./demo/demo.ts";
 import { addCommand } from "./job/add.ts";
@@ -152,7 +153,7 @@ export function createProgram(context: CommandContext, options: { readonly isJso
         writeOut: (text) => host.out.write(text),
         // With `--json`, the caller reports the error, so do not print it twice.
         writeErr: (text) => (options.isJson ? undefined : host.error.write(text)),
-        outputError: (text, write) => write(printableLines(text)),
+        outputError: (text, write) => write(printableLines(withoutOptionValue(text))),
         getOutHelpWidth: () => host.out.columns,
         getErrHelpWidth: () => host.error.columns,
         getOutHasColors: () => host.out.isTerminal,

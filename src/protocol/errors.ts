@@ -7,6 +7,10 @@
 
 import { ERROR_CODES, type ErrorCode } from "./error-codes.generated.ts";
 import { shareClass } from "./package-copies.ts";
+import { holdsPassword } from "./without-passwords.ts";
+
+/** How deep a rejected value is searched for a password. That reaches the options of a client among options. */
+const VALUE_LEVELS = 3;
 
 const BRAND = Symbol.for("echomq.error");
 
@@ -33,7 +37,7 @@ export class EchoMQError extends Error {
     this.name = "EchoMQError";
     this.code = code;
     this.retryable = ERROR_CODES[code].retryable;
-    this.details = options.details ?? {};
+    this.details = printableDetails(options.details ?? {});
     Object.defineProperty(this, BRAND, { value: true });
   }
 }
@@ -48,4 +52,14 @@ export function isEchoMQError(value: unknown, code?: ErrorCode): value is EchoMQ
   } catch {
     return false;
   }
+}
+
+/**
+ * A rejected argument may be a connection in the wrong position, and Node.js prints the details of an uncaught error.
+ * Such a detail stays readable, but is not enumerable.
+ */
+function printableDetails(details: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const hidden = Object.keys(details).filter((key) => holdsPassword(details[key], key === "value" ? VALUE_LEVELS : 0));
+  if (hidden.length === 0) return details;
+  return Object.defineProperties({ ...details }, Object.fromEntries(hidden.map((key) => [key, { enumerable: false }])));
 }

@@ -3,6 +3,7 @@
 import { EchoMQError, isEchoMQError } from "./errors.ts";
 
 const PATHS_SHOWN = 10;
+const ISSUES_READ = 10_000;
 
 interface Issue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
@@ -15,7 +16,7 @@ export function mismatchText(thrown: unknown, format = (path: string): string =>
     if (!isEchoMQError(thrown, "invalid_payload") || !("issues" in thrown.details)) return undefined;
     const { issues, path } = thrown.details;
     // Issues that hold functions cannot leave a sandbox, but the first one's path can.
-    const all = Array.isArray(issues) ? Array.from(issues, pathText) : [String(path)];
+    const all = Array.isArray(issues) ? Array.from(issues.slice(0, ISSUES_READ), pathText) : [String(path)];
     const paths = [...new Set(all.map(format))].map((each) => each || "its top level");
     const more = paths.length > PATHS_SHOWN ? " and more" : "";
     return `The payload does not match its schema at ${paths.slice(0, PATHS_SHOWN).join(", ")}${more}`;

@@ -1,8 +1,10 @@
 /**
- * Formats an invalid value for an error message. Strings are escaped and truncated; objects show only their kind.
+ * Formats an invalid value for an error message. Strings are escaped and truncated, and lose a connection's
+ * password. Objects show only their kind.
  */
 
 import { printable } from "./printable.ts";
+import { withoutPasswords } from "./without-passwords.ts";
 
 /** Maximum characters shown. Enough for an ID and most queue names. */
 const SHOWN_MAX = 48;
@@ -10,7 +12,8 @@ const SHOWN_MAX = 48;
 /** A short and printable form of `value`. */
 export function quote(value: unknown): string {
   if (typeof value === "string") {
-    return printable(JSON.stringify(value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}…` : value));
+    const text = withoutPasswords(value);
+    return printable(JSON.stringify(text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text));
   }
   if (value instanceof Uint8Array) return `a byte array of length ${value.length}`;
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? "an invalid Date" : "a Date";

@@ -2,7 +2,7 @@
 
 import * as Sentry from "@sentry/node";
 import type { BlockedState, JobDeath } from "echomq";
-import { log } from "./log.ts";
+import { log, withoutRequest } from "./log.ts";
 
 if (process.env.SENTRY_DSN) Sentry.init();
 process.once("beforeExit", () => void Sentry.close(2000));
@@ -13,7 +13,7 @@ export function reportDeaths(queue: string) {
     if (reason === "cancelled" && !hasFailedCleanUp) return;
     const tags = { queue, job: job.name, jobId: job.id, reason, hasFailedCleanUp };
     Sentry.captureException(error, { tags, fingerprint: ["{{ default }}", queue, job.name, reason] });
-    log.error({ ...tags, err: error }, "A job is dead");
+    log.error({ ...tags, err: withoutRequest(error) }, "A job is dead");
   };
 }
 
@@ -23,6 +23,6 @@ export function reportBlocks(queue: string) {
     const cause = reason === "failing" ? (stopped ? "retries stopped" : "failing") : "code mismatch";
     const tags = { queue, job: job.name, jobId: job.id, cause };
     Sentry.captureException(error, { tags, fingerprint: ["{{ default }}", queue, job.name, cause] });
-    log.error({ ...tags, err: error }, "A workflow is blocked");
+    log.error({ ...tags, err: withoutRequest(error) }, "A workflow is blocked");
   };
 }

@@ -13,6 +13,11 @@ export const log = pino({
   mixin: () => ({ ...logFields.getStore(), traceId: trace.getActiveSpan()?.spanContext().traceId }),
 });
 
+/** pino prints every property of an error, such as a request with its token. EchoMQ's own lines leave those out too. */
+export function withoutRequest(error: unknown): object {
+  return error instanceof Error ? { message: error.message, stack: error.stack } : { message: String(error) };
+}
+
 /** pino takes the fields first, and expects an error in `err`. */
 function adapt(level: keyof Logger): Logger["info"] {
   return (message, { error, ...fields } = {}) => log[level]({ ...fields, err: error }, message);

@@ -4,7 +4,7 @@ import { serve } from "@hono/node-server";
 import { httpInstrumentationMiddleware } from "@hono/otel";
 import { closeOnSignal, EchoMQError, Queue } from "echomq";
 import { Hono } from "hono";
-import { log, logger } from "./log.ts";
+import { log, logger, withoutRequest } from "./log.ts";
 import { billing } from "./queues.ts";
 import { database } from "./services.ts";
 import { telemetry } from "./tracing.ts";
@@ -47,7 +47,7 @@ app.get("/trials/:email", async (c) => {
 app.onError((error, c) => {
   if (error instanceof SyntaxError) return c.json({ error: "The body is not JSON" }, 400);
   if (error instanceof EchoMQError && error.code === "invalid_payload") return c.json({ error: error.message }, 422);
-  log.error({ err: error }, "A request failed");
+  log.error({ err: withoutRequest(error) }, "A request failed");
   return c.json({ error: "Internal error" }, 500);
 });
 

@@ -11,8 +11,14 @@ import { printWarning } from "../terminal/host-logger.ts";
 /** It does not repeat the URL, which can hold a password. */
 const REMINDER = "pass the same --url to any command that is suggested here. Without it, the command uses ECHOMQ_URL";
 
-/** Commands must write to the returned `host`. Call `watch` with the program and the command that is about to run. */
-export function urlReminder(host: Host): { host: Host; watch: (program: Command, command: Command) => void } {
+/**
+ * Commands must write to the returned `host`, which passes their text through `hide`. Call `watch` with the program and
+ * the command that is about to run.
+ */
+export function urlReminder(
+  host: Host,
+  hide: (text: string) => string,
+): { host: Host; watch: (program: Command, command: Command) => void } {
   let suggestion: RegExp | undefined;
   const watched = (output: Output): Output => ({
     isTerminal: output.isTerminal,
@@ -21,7 +27,7 @@ export function urlReminder(host: Host): { host: Host; watch: (program: Command,
     },
     send: (bytes) => output.send(bytes),
     write(text) {
-      output.write(text);
+      output.write(hide(text));
       if (suggestion?.test(text) !== true) return;
       suggestion = undefined;
       // The rest of a report comes first.

@@ -3,6 +3,7 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { loggedHeadline } from "../../core/support/logged-error.ts";
 import { CliError } from "../cli-error.ts";
 import { printable } from "../terminal/printable.ts";
 
@@ -28,7 +29,7 @@ export function moduleFile(path: string): string {
 }
 
 function loadFailure(cause: unknown): string {
-  if (!(cause instanceof Error)) return String(cause);
+  if (!(cause instanceof Error)) return loggedHeadline(cause);
   if (Reflect.get(cause, "code") === "ERR_UNKNOWN_FILE_EXTENSION") {
     return `${cause.message}. Compile it, or set a loader, as in NODE_OPTIONS="--import tsx"`;
   }

@@ -203,7 +203,9 @@ function errorRows(error: string | undefined, isFull: boolean): [label: string, 
   if (error === undefined) return [];
   // The short form keeps the innermost cause, because a headline such as "fetch failed" does not say what went wrong.
   const causes = error.split(/\n(?=caused by )/).slice(1);
-  const [headline = "", ...shown] = isFull ? error.split("\n") : [error, ...causes.slice(-1)].map(headlineOf);
+  const [headline = "", ...shown] = isFull
+    ? error.split("\n")
+    : [error, ...causes.slice(-1)].map((text) => headlineOf(text));
   return [["error", headline], ...shown.map((line): [string, string] => ["", line])];
 }
 

@@ -3,6 +3,8 @@
  */
 
 import type { Logger } from "../../core/engine/ports.ts";
+import { ownLogger } from "../../core/support/guarded-logger.ts";
+import { fieldText } from "../../core/support/log-message.ts";
 import { type Host, paint } from "../host.ts";
 import { printable } from "./printable.ts";
 
@@ -35,19 +37,14 @@ export function printWarning({ error }: Host, ...texts: readonly string[]): void
 export function hostLogger({ error }: Host): Logger {
   const write = (level: string, message: string, fields: Record<string, unknown> = {}) => {
     const info = Object.entries(fields)
-      .filter(([name, value]) => name !== "error" || !message.includes(shown(value)))
-      .map(([name, value]) => ` ${name}=${shown(value)}`);
+      .filter(([name, value]) => name !== "error" || !message.includes(fieldText(name, value)))
+      .map(([name, value]) => ` ${name}=${fieldText(name, value)}`);
     error.write(`${level} ${printable(message + info.join(""))}\n`);
   };
-  return {
+  return ownLogger({
     debug() {},
     info: (message, fields) => write("info ", message, fields),
     warn: (message, fields) => write(paint(error, "note", "warn "), message, fields),
     error: (message, fields) => write(paint(error, "bad", "error"), message, fields),
-  };
-}
-
-function shown(value: unknown): string {
-  if (value instanceof Error) return value.message;
-  return typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
+  });
 }

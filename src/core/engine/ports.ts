@@ -25,7 +25,10 @@ export interface Clock {
   after(ms: number, action: () => void, options?: { readonly background?: boolean; readonly isPoll?: boolean }): Timer;
 }
 
-/** Receives log messages. A message includes the text of `fields.error`, for loggers that ignore the fields. */
+/**
+ * Receives log messages. A message includes the text of `fields.error`, for loggers that ignore the fields. That field
+ * is a copy of the error, without attached objects such as a request.
+ */
 export interface Logger {
   debug(message: string, fields?: Record<string, unknown>): void;
   info(message: string, fields?: Record<string, unknown>): void;

@@ -1,14 +1,14 @@
 /**
- * Makes a log message that is complete without its fields.
+ * Prepares the message and the fields of a log line.
  *
  * Loggers disagree about their second argument: pino ignores it, and winston's JSON prints an error in it as `{}`. Only
  * the message reaches every log, so the error's text goes there too.
  */
 
-import { causeText } from "../../protocol/cause-text.ts";
 import { printable } from "../../protocol/printable.ts";
 import { headlineOf } from "./error-headline.ts";
 import { errorText, innermostCause } from "./error-text.ts";
+import { loggedError, loggedHeadline } from "./logged-error.ts";
 
 /** pino and `console` would replace `%d` in a quoted URL with the fields, and winston would drop them. */
 const PLACEHOLDER = /%(?=[cdfijoOs%])/g;
@@ -24,8 +24,25 @@ export function logMessage(text: string, fields: Record<string, unknown> | undef
   return printable(message).replace(PLACEHOLDER, "\\u0025");
 }
 
+/** Replaces each thrown value among the fields with its {@link loggedError}. */
+export function loggedFields(fields: Record<string, unknown>): Record<string, unknown> {
+  const logged = { ...fields };
+  for (const [name, value] of Object.entries(fields)) if (isThrown(name, value)) logged[name] = loggedError(value);
+  return logged;
+}
+
+/** Formats a field for a logger that prints text. Of a thrown value, that is only the headline. */
+export function fieldText(name: string, value: unknown): string {
+  if (isThrown(name, value)) return loggedHeadline(value);
+  return typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
+}
+
+function isThrown(name: string, value: unknown): boolean {
+  return name === "error" || name === "cause" || value instanceof Error;
+}
+
 function lacks(message: string, error: unknown): boolean {
   if (error === undefined) return false;
-  const text = causeText(error);
+  const text = loggedHeadline(error);
   return text === "" || !message.includes(text);
 }

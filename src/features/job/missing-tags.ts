@@ -3,7 +3,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { causeText } from "../../protocol/cause-text.ts";
+import { loggedHeadline } from "../../core/support/logged-error.ts";
 import { quote } from "../../protocol/quote.ts";
 import { readFields } from "../command/job-place.ts";
 import { impliedTags, type TagsOf } from "./job-rules.ts";
@@ -23,7 +23,7 @@ export async function warnOfMissingTags({ engine, queue, tagsOf, warn }: TagChec
   try {
     implied = impliedTags(tagsOf, data);
   } catch (error) {
-    warn(`the tags of job ${id} could not be checked: ${causeText(error)}`, { id, error });
+    warn(`the tags of job ${id} could not be checked: ${loggedHeadline(error)}`, { id, error });
     return;
   }
   if (implied.length === 0) return;

@@ -2,7 +2,7 @@
 
 import type { Clock, Logger } from "../../core/engine/ports.ts";
 import { Emitter } from "../../core/support/emitter.ts";
-import { causeText } from "../../protocol/cause-text.ts";
+import { loggedHeadline } from "../../core/support/logged-error.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 
 /** Local events of a queue. */
@@ -46,6 +46,6 @@ export class QueueReporter {
     if (code === this.#warnedCode && Math.abs(nowMs - this.#warnedAtMs) < WARN_EVERY_MS) return;
     this.#warnedCode = code;
     this.#warnedAtMs = nowMs;
-    this.#logger.warn(`${message}: ${causeText(error)}`, { queue: this.#queue, code });
+    this.#logger.warn(`${message}: ${loggedHeadline(error)}`, { queue: this.#queue, code });
   }
 }

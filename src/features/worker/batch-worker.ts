@@ -9,7 +9,7 @@ import { CONCURRENCY_MAX } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { passive } from "../../core/support/emitter.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
-import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { assertBoolean, assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { definitionOf, type QueueSource, queueNameOf } from "../job/definition.ts";
@@ -95,7 +95,7 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
     const name = queueNameOf(source);
     const { batch, worker } = split(options);
     const { ports } = lease.engine;
-    const logger = worker.logger ?? ports.logger;
+    const logger = checkedLogger(worker.logger, ports.logger);
     const gatherer = new BatchGatherer({
       ports,
       handler: handler as never,

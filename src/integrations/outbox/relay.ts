@@ -7,6 +7,7 @@ import { CLOSE_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { Emitter } from "../../core/support/emitter.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { loggedHeadline } from "../../core/support/logged-error.ts";
 import { assertBoolean, assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { within } from "../../core/support/with-deadline.ts";
@@ -109,7 +110,7 @@ export class RelayCore implements AsyncDisposable {
     this.#clock = clock;
     this.#log = new ThrottledLog(clock, logger, "Outbox relay");
     this.#events = new Emitter(["relayed", "failed", "error"], (error) =>
-      this.#log.warn("listener", `a listener threw: ${causeText(error)}`),
+      this.#log.warn("listener", `a listener threw: ${loggedHeadline(error)}`),
     );
     this.#deferred = new DeferredRows(lease.engine, this.#store);
     this.#sender = new BatchSender(lease.engine, this.#deferred, { logger, onError: this.#report });
@@ -169,7 +170,7 @@ export class RelayCore implements AsyncDisposable {
   /** The engine never recovers from such an error, so retrying would only hide it. The rows stay in the table. */
   #giveUp(error: unknown, logger: Logger): void {
     if (!this.#events.emit("error", error)) {
-      logger.error(`Outbox relay: stopped after a fatal error: ${causeText(error)}`);
+      logger.error(`Outbox relay: stopped after a fatal error: ${loggedHeadline(error)}`);
       this.#lease.engine.ports.markFailed?.();
     }
     this.close().catch(this.#report);
@@ -257,7 +258,7 @@ export class RelayCore implements AsyncDisposable {
     const setAside = async (id: number, queue: string, error: unknown) => {
       await this.#store.setAside(batch.token, id, causeText(error));
       if (!this.#events.emit("failed", { id, queue }, error))
-        this.#log.warn("failed", `row ${id} was set aside: ${causeText(error)}`);
+        this.#log.warn("failed", `row ${id} was set aside: ${loggedHeadline(error)}`);
     };
     return { ...batch, readAt, setAside };
   }
@@ -276,7 +277,8 @@ export class RelayCore implements AsyncDisposable {
   };
 
   readonly #report = (error: unknown): void => {
-    if (!this.#events.emit("error", error)) this.#log.warn("error", `retrying after an error: ${causeText(error)}`);
+    if (!this.#events.emit("error", error))
+      this.#log.warn("error", `retrying after an error: ${loggedHeadline(error)}`);
   };
 }
 

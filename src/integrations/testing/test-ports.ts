@@ -4,6 +4,8 @@
  */
 
 import type { Logger, Ports } from "../../core/engine/ports.ts";
+import { ownLogger } from "../../core/support/guarded-logger.ts";
+import { loggedFields } from "../../core/support/log-message.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 
 /** Maximum recorded log lines. The oldest are dropped first. */
@@ -18,6 +20,10 @@ export interface LogLine {
 /** A logger that records the latest {@link LOG_LINES_MAX} lines. */
 export class RecordingLogger implements Logger {
   readonly lines: LogLine[] = [];
+
+  constructor() {
+    ownLogger(this);
+  }
 
   debug(message: string, fields: Record<string, unknown> = {}): void {
     this.#keep({ level: "debug", message, fields });
@@ -42,7 +48,7 @@ export class RecordingLogger implements Logger {
 
   #keep(line: LogLine): void {
     if (this.lines.length === LOG_LINES_MAX) this.lines.shift();
-    this.lines.push(line);
+    this.lines.push({ ...line, fields: loggedFields(line.fields) });
   }
 }
 

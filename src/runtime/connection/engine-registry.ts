@@ -49,12 +49,11 @@ export class EngineRegistry {
    *   come from the engine's `ready`.
    */
   lease(connection: ConnectionInput | undefined, options: ConnectOptions = {}): EngineLease {
-    const { logger } = options;
-    const ownLog = checkedLogger(logger, this.#options.ports.logger);
+    const ownLog = checkedLogger(options.logger, this.#options.ports.logger);
     const given = normalized(connection ?? this.#default(ownLog));
     const { durability: wanted = (given as Durable).durability } = options;
     const durability = parseDurability(wanted);
-    const user = { durability, logger };
+    const user = { durability, logger: options.logger === undefined ? undefined : ownLog };
     if (isFileConnection(given)) return this.#shared.leaseFolder(given as string | FileConnectionOptions, user);
     if (typeof given === "string") {
       if (durability === undefined) return borrowed(this.#store(given));

@@ -1,12 +1,12 @@
 /** Routes a shared engine's log to the loggers of the queues and workers that use it. */
 
 import type { Logger } from "../../core/engine/ports.ts";
-import { checkedLogger } from "../../core/support/option-check.ts";
+import { ownLogger } from "../../core/support/guarded-logger.ts";
 
 /** Writes each line once to every distinct logger, or to the fallback while there is none. */
 export class SharedLogger implements Logger {
   readonly #fallback: Logger;
-  readonly #targets = new Map<Logger, { readonly logger: Logger; users: number }>();
+  readonly #targets = new Map<Logger, { users: number }>();
   readonly debug = this.#writer("debug");
   readonly info = this.#writer("info");
   readonly warn = this.#writer("warn");
@@ -24,12 +24,13 @@ export class SharedLogger implements Logger {
 
   constructor(fallback: Logger) {
     this.#fallback = fallback;
+    ownLogger(this);
   }
 
-  /** Adds one user's logger, and returns the function that removes it. */
+  /** Adds one user's guarded logger, and returns the function that removes it. */
   add(logger: Logger | undefined): () => void {
     if (logger === undefined) return () => {};
-    const target = this.#targets.get(logger) ?? { logger: checkedLogger(logger, this.#fallback), users: 0 };
+    const target = this.#targets.get(logger) ?? { users: 0 };
     this.#targets.set(logger, target);
     target.users++;
     return () => {
@@ -40,7 +41,7 @@ export class SharedLogger implements Logger {
   #writer(level: keyof Logger): Logger["info"] {
     return (message, fields) => {
       if (this.#targets.size === 0) this.#fallback[level](message, fields);
-      for (const { logger } of this.#targets.values()) logger[level](message, fields);
+      for (const logger of this.#targets.keys()) logger[level](message, fields);
     };
   }
 }

@@ -4,8 +4,9 @@
  */
 
 import type { Logger, Ports, Timer } from "../../core/engine/ports.ts";
+import { ownLogger } from "../../core/support/guarded-logger.ts";
+import { fieldText } from "../../core/support/log-message.ts";
 import type { OwnClock } from "../../core/support/timer-time.ts";
-import { mismatchText } from "../../protocol/mismatch-text.ts";
 import { printable } from "../../protocol/printable.ts";
 
 /** The maximum timer delay. Node.js fires longer timers immediately. */
@@ -49,12 +50,12 @@ const clock: OwnClock = {
 };
 
 /** Logs one line per message to standard error, except `debug`. */
-const logger: Logger = {
+const logger: Logger = /* @__PURE__ */ ownLogger({
   debug() {},
   info: (message, fields) => write("info", message, fields),
   warn: (message, fields) => write("warn", message, fields),
   error: (message, fields) => write("error", message, fields),
-};
+});
 
 /** Trailing hostname characters to keep. Hosts in a fleet tend to share a prefix. */
 const HOST_MAX = 24;
@@ -106,14 +107,9 @@ function laterByMessage(): (action: () => void) => void {
 }
 
 function write(level: string, message: string, fields: Record<string, unknown> = {}): void {
-  const info = Object.entries(fields).map(([name, value]) => ` ${name}=${shown(value)}`);
+  const info = Object.entries(fields).map(([name, value]) => ` ${name}=${fieldText(name, value)}`);
   const line = printable(`echomq ${level}: ${message}${info.join("")}`.replaceAll(/\r?\n/g, " "));
   const stderr = platform.process?.stderr;
   if (stderr === undefined) console.error(line);
   else stderr.write(`${line}\n`);
-}
-
-function shown(value: unknown): string {
-  if (value instanceof Error) return mismatchText(value) ?? value.message;
-  return typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
 }

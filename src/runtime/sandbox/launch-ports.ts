@@ -9,7 +9,7 @@ import type { Socket } from "node:net";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Timer } from "../../core/engine/ports.ts";
-import { causeText } from "../../protocol/cause-text.ts";
+import { loggedHeadline } from "../../core/support/logged-error.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { forwardOutput } from "./forward-output.ts";
@@ -112,7 +112,7 @@ function launchThread(settings: SandboxSettings, { onMessage, onExit }: LaunchLi
   let failure: string | undefined;
   thread.on("message", onMessage);
   thread.on("error", (error) => {
-    failure = `failed: ${causeText(error)}`;
+    failure = `failed: ${loggedHeadline(error)}`;
   });
   thread.on("exit", (code) => onExit(failure ?? `exited with code ${code}`));
   return { send: (message) => thread.postMessage(message, []), kill: () => void thread.terminate() };

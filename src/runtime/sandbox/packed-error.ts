@@ -1,5 +1,6 @@
 /** Copies thrown values to and from a sandbox. Cloning alone loses an error's name, code and control action. */
 
+import { cut, errorText, keysOf, stackOf } from "../../core/support/error-text.ts";
 import { type Control, controlOf, restoreControl } from "../../features/retry/control-error.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
@@ -25,17 +26,32 @@ const MEMBERS_MAX = 10;
 /** How many levels of a property are searched for parts that can be cloned, such as `response.headers.date`. */
 const FIELD_DEPTH_MAX = 2;
 
+/**
+ * How much is cloned in all, so that an error cannot exhaust the heap on either side. A character or a byte counts as
+ * one, and a member as {@link MEMBER_SIZE}.
+ */
+const SIZE_MAX = 2 ** 24;
+const MEMBER_SIZE = 64;
+
+interface Room {
+  left: number;
+}
+
 const BUILT_IN = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, EvalError];
 
-/** Never throws. Values that cannot be cloned become `undefined`. */
-export function packError(error: unknown, depth = 0): PackedError {
+/** Never throws. Properties that are too large or cannot be cloned become `undefined`. */
+export function packError(error: unknown, depth = 0, room: Room = { left: SIZE_MAX }): PackedError {
   try {
-    if (!(error instanceof Error)) return { thrown: structuredClone(error) };
+    if (!(error instanceof Error)) return { thrown: reserve(error, room) ? structuredClone(error) : errorText(error) };
     if (depth > DEPTH_MAX) return { thrown: causeText(error) };
-    const nested = (inner: unknown) => packError(inner, depth + 1);
+    const nested = (inner: unknown) => packError(inner, depth + 1, room);
     return {
-      ...structuredClone({ name: error.name, message: error.message, stack: error.stack }),
-      fields: clonedFields(error, FIELD_DEPTH_MAX),
+      ...structuredClone({
+        name: error.name,
+        message: cut(String(error.message), SIZE_MAX),
+        stack: stackOf(error) || undefined,
+      }),
+      fields: clonedFields(error, FIELD_DEPTH_MAX, room),
       isEchoMQ: isEchoMQError(error),
       control: controlOf(error),
       cause: error.cause === undefined ? undefined : nested(error.cause),
@@ -61,15 +77,36 @@ export function unpackError(packed: PackedError): unknown {
 }
 
 /** HTTP clients put functions and sockets beside the status, so one such member must not lose the others. */
-function clonedFields(object: object, depth: number): Record<string, unknown> {
+function clonedFields(object: object, depth: number, room: Room): Record<string, unknown> {
   const cloned = (key: string) => {
     let value: unknown;
     try {
       value = Reflect.get(object, key);
-      return structuredClone(value);
+      if (reserve(value, room)) return structuredClone(value);
     } catch {
-      return depth > 0 && typeof value === "object" && value !== null ? clonedFields(value, depth - 1) : undefined;
+      // Its members may still be cloned.
     }
+    const hasParts = depth > 0 && typeof value === "object" && value !== null;
+    return hasParts ? clonedFields(value as object, depth - 1, room) : undefined;
   };
-  return Object.fromEntries(Object.keys(object).map((key) => [key, cloned(key)]));
+  return Object.fromEntries(keysOf(object).map((key) => [key, cloned(key)]));
+}
+
+/** Takes a value's size from `room`, or returns false if it does not fit. */
+function reserve(root: unknown, room: Room): boolean {
+  const values = new Set<unknown>([[root]]);
+  let size = 0;
+  for (const value of values) {
+    const isBytes = ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
+    const isCollection = Array.isArray(value) || value instanceof Map || value instanceof Set;
+    if (isBytes) size += value.byteLength;
+    for (const member of isCollection ? (value as Iterable<unknown>) : Object.values(isBytes ? {} : Object(value))) {
+      size += MEMBER_SIZE + (typeof member === "string" ? member.length : 0);
+      if (size > room.left) return false;
+      if (typeof member === "object") values.add(member);
+    }
+  }
+  if (size > room.left) return false;
+  room.left -= size;
+  return true;
 }

@@ -7,9 +7,9 @@
 
 import { availableParallelism } from "node:os";
 import { pathToFileURL } from "node:url";
+import { loggedHeadline } from "../../core/support/logged-error.ts";
 import { RequeueError, sandboxDelay } from "../../features/retry/control-error.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
-import { causeText } from "../../protocol/cause-text.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { IdleSandboxes } from "./idle-sandboxes.ts";
 import { canKillThread, canLimitHeap } from "./launch-ports.ts";
@@ -138,7 +138,7 @@ export class SandboxPool {
 
   #pauseStarts(error: unknown): void {
     this.#restartAt = this.#owner.clock.now() + RESTART_DELAY_MS;
-    const message = `Could not start a sandbox, so jobs wait without using an attempt. ${causeText(error)}`;
+    const message = `Could not start a sandbox, so jobs wait without using an attempt. ${loggedHeadline(error)}`;
     if (!this.#isStopped) this.#owner.worker.logger.error(message);
   }
 

@@ -1,6 +1,7 @@
 /** The worker's side of one process or thread. It runs one job at a time, so killing it affects no other job. */
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
+import { loggedHeadline } from "../../core/support/logged-error.ts";
 import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { ParkedError, RequeueError } from "../../features/retry/control-error.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
@@ -168,7 +169,7 @@ export class Sandbox {
     if (task !== undefined && (run === 0 || (run < this.#runCount && task.run.job.interruptions < INTERRUPTIONS_MAX))) {
       this.#requeue();
     }
-    this.#kill(`failed: ${causeText(cause)}`, cause);
+    this.#kill(`failed: ${loggedHeadline(cause)}`, cause);
   }
 
   /** Work that an earlier job left behind blocks the sandbox, which is not the fault of this job. */

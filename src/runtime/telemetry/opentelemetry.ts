@@ -8,6 +8,7 @@
 import type { Attributes, Context, Link, Span } from "@opentelemetry/api";
 import { headlineOf } from "../../core/support/error-headline.ts";
 import { errorText } from "../../core/support/error-text.ts";
+import { loggedError } from "../../core/support/logged-error.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { innermostHeadline, withCause } from "../../features/job/error-line.ts";
 import type {
@@ -22,7 +23,6 @@ import type {
   TracedStep,
 } from "../../features/job/telemetry.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
-import { mismatchText } from "../../protocol/mismatch-text.ts";
 import { quote } from "../../protocol/quote.ts";
 import { peerPackage } from "../platform/peer-package.ts";
 
@@ -162,13 +162,12 @@ function linksOf(api: Api, from: Context | undefined): Link[] {
 }
 
 /** Marks a span as failed. A recorded exception lacks its `cause`, so the status has it: "fetch failed" says little. */
-function fail(api: Api, span: Span, error: unknown): void {
+function fail(api: Api, span: Span, thrown: unknown): void {
+  const error = loggedError(thrown);
   const isError = error instanceof Error;
   const text = errorText(error);
-  const mismatch = mismatchText(error);
-  const message = withCause(mismatch ?? (isError ? error.message : headlineOf(text)), innermostHeadline(text));
-  // The message and the stack of a mismatch can quote the payload.
-  span.recordException(isError && mismatch === undefined ? error : message);
+  const message = withCause(isError ? error.message : headlineOf(text), innermostHeadline(text));
+  span.recordException(isError ? error : message);
   span.setAttribute("error.type", isEchoMQError(error) ? error.code : isError ? error.name : "_OTHER");
   span.setStatus({ code: api.SpanStatusCode.ERROR, message });
 }

@@ -4,6 +4,7 @@
  */
 
 import { EchoMQError } from "../../protocol/errors.ts";
+import { withoutPasswords } from "../../protocol/without-passwords.ts";
 import { type Address, addressText, type NatMap } from "./cluster/address.ts";
 import { definedOptions } from "./defined-options.ts";
 
@@ -159,6 +160,7 @@ export function parseConnection(input: string | ValkeyConnectionOptions): Connec
   const several = cluster ?? sentinel?.sentinels;
   if (several !== undefined) assertAlone(options);
   const place = several?.[0] ?? placeOf(options);
+  for (const each of several ?? [place]) assertNoPassword(each);
   const tls = several === undefined ? tlsOf(options, place) : ownTls("tls", options.tls);
   const db = wholeNumber("db", options.db ?? 0, { min: 0, max: DB_MAX });
   if (cluster !== undefined && db !== 0) throw invalid("A cluster supports only database 0.");
@@ -180,6 +182,12 @@ export function parseConnection(input: string | ValkeyConnectionOptions): Connec
     sentinel,
     name: nameOf({ place, db, tls, cluster, sentinel }),
   };
+}
+
+/** Every message about the connection names its hosts or its path. */
+function assertNoPassword(place: Connection["place"]): void {
+  if ("path" in place ? withoutPasswords(place.path) === place.path : !/[@=]/.test(place.host)) return;
+  throw invalid("A host or path must not include a user or password. Pass a whole URL as the connection or its url.");
 }
 
 function ownOptions(input: ValkeyConnectionOptions): ValkeyConnectionOptions {
@@ -266,6 +274,7 @@ function queryOf(url: URL): ValkeyConnectionOptions {
     if (name === "db") query.db = decimal("db", value);
     else if (name === "client") query.client = value as ClientName;
     else if (name === "protocol") query.protocol = decimal("protocol", value) as 2 | 3;
+    else if (url.search.includes("@")) throw invalid("A ? in a user or password must be written as %3F.");
     else {
       throw new EchoMQError(
         "unknown_option",

@@ -38,6 +38,13 @@ interface Ending {
   readonly error?: unknown;
 }
 
+/** What the errors of handlers carry, as those of an HTTP client carry a token. No log line may have it. */
+export const SECRET = "made-up-secret";
+
+function withSecret(error: Error): Error {
+  return Object.assign(error, { detail: SECRET, request: { token: SECRET }, cause: { body: SECRET } });
+}
+
 /** A job as the flow API takes it. */
 export function flowJobOf(
   job: JobSpec,
@@ -167,7 +174,7 @@ async function followSteps({ run, context, host }: Run, workflow: NonNullable<Jo
     host.report({ type: "step value", run, step: name, value: JSON.stringify(value ?? null) });
   const work = ({ key, attempt }: Api.StepContext) => {
     host.report({ type: "step ran", run, step: "work", key });
-    if (attempt <= workflow.failures) throw new Error("scripted failure");
+    if (attempt <= workflow.failures) throw withSecret(new Error("scripted failure"));
     return run;
   };
   host.report({ type: "end", run, outcome: "suspended" });
@@ -206,9 +213,9 @@ async function stumble(current: Run, { does, ms = 1 }: Misstep): Promise<Ending>
   const { api } = current.host;
   switch (does) {
     case "fail":
-      return { outcome: "threw", error: new Error("scripted failure") };
+      return { outcome: "threw", error: withSecret(new Error("scripted failure")) };
     case "give up":
-      return { outcome: "threw", error: new api.UnrecoverableError("scripted failure") };
+      return { outcome: "threw", error: withSecret(new api.UnrecoverableError("scripted failure")) };
     case "snooze":
       return { outcome: "postponed", error: api.snooze(ms) };
     case "give back":

@@ -10,6 +10,7 @@ import * as exclusivity from "./rules/exclusivity.ts";
 import * as folder from "./rules/folder.ts";
 import * as freezes from "./rules/freezes.ts";
 import * as identity from "./rules/identity.ts";
+import * as logs from "./rules/logs.ts";
 import * as output from "./rules/output.ts";
 import * as sharing from "./rules/sharing.ts";
 import * as steps from "./rules/steps.ts";
@@ -18,7 +19,7 @@ import * as tags from "./rules/tags.ts";
 
 /**
  * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, 12 in
- * live-output.md, 13 in stall-rules.md, and 14 in file-storage.md.
+ * live-output.md, 13 in stall-rules.md, 14 in file-storage.md, and 15 in monitoring.md.
  */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
@@ -64,6 +65,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   12: [output.outputHasNoGapOrRepeat],
   13: Object.values(freezes),
   14: Object.values(folder),
+  15: [logs.logsHoldNoSecret],
 };
 
 export interface Violation {

@@ -29,6 +29,15 @@ it("finds the faults of 0.2.0 under guarantees 1 to 3, and shrinks one to a few 
   expect(program.steps.length).toBeLessThanOrEqual(6);
 });
 
+it("finds that 0.9.0 logs what is attached to a handler's error", async () => {
+  const target = memoryTarget(await releasedBuild("0.9.0"));
+  const rules = new Set<string>();
+  for (let seed = 1; seed <= 200 && !rules.has("logsHoldNoSecret"); seed++) {
+    for (const { rule } of (await check(programFor(target, seed), target)).violations) rules.add(rule);
+  }
+  expect([...rules]).toContain("logsHoldNoSecret");
+});
+
 it("finds that freezes harm many programs of a lone worker in 0.9.0", { timeout: 600_000 }, async () => {
   const target = freezingTarget(await releasedBuild("0.9.0"));
   const broken: string[][] = [];

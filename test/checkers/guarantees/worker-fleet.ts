@@ -1,8 +1,9 @@
 /** Starts, crashes and closes the workers of one program. */
 
+import { inspect } from "node:util";
 import type * as Api from "../../../src/index.ts";
 import { workerTimes } from "./freezes.ts";
-import { createHandlers, type Job } from "./handler.ts";
+import { createHandlers, type Job, SECRET } from "./handler.ts";
 import type { Event, Report } from "./history.ts";
 import { QUEUES, type QueueName, takesDefinition, type WorkerStep } from "./program.ts";
 import { SandboxModules } from "./sandbox-module.ts";
@@ -49,7 +50,8 @@ export class WorkerFleet {
     const process = this.#session.newProcess(step.worker);
     const name = stage.prefix + step.queue;
     const times = workerTimes(WORKER_UNITS, program);
-    const options = { ...times, ...step.options, connection: process.connection, logger: SILENT };
+    const logger = this.#loggerOf(step);
+    const options = { ...times, ...step.options, connection: process.connection, logger };
     if (program.features?.includes("child schema")) Object.assign(options, { queues: flowQueues });
     if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
@@ -118,6 +120,15 @@ export class WorkerFleet {
     const events = this.sandboxEvents();
     this.#sandboxes?.remove();
     return events;
+  }
+
+  /** Prints each line as `console` does, and reports those that have the secret. */
+  #loggerOf({ worker }: WorkerStep): Api.Logger {
+    const write = (...parts: unknown[]) => {
+      const line = inspect(parts, { depth: 10 });
+      if (line.includes(SECRET)) this.#session.report({ type: "leak", worker, line });
+    };
+    return { debug: write, info: write, warn: write, error: write };
   }
 
   #handlerOf(step: WorkerStep, { connection }: SimulatedProcess): unknown {

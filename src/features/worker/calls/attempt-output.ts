@@ -4,9 +4,9 @@
  * One write is in flight at a time, and takes everything that has queued up behind the previous one.
  */
 
+import { loggedHeadline } from "../../../core/support/logged-error.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { hasOutput } from "../../job/stored-options.ts";
 import { OutputAppender } from "../../output/output-appender.ts";
@@ -243,7 +243,7 @@ class AttemptOutput implements PendingOutput {
     } catch (error) {
       // The ACL of an earlier release refuses it. The output is intact, and only has less room.
       if (parts.length === 0 || isEchoMQError(error, "lease_lost")) return;
-      const message = `could not free the discarded output of job ${this.#attempt.id}: ${causeText(error)}`;
+      const message = `could not free the discarded output of job ${this.#attempt.id}: ${loggedHeadline(error)}`;
       this.#source.log.warn("output", message, { error });
     }
   }
@@ -296,7 +296,7 @@ class AttemptOutput implements PendingOutput {
   /** A handler need not await its output, so a failure must not go unnoticed. */
   #warn(error: unknown): void {
     if (isEchoMQError(error, "lease_lost")) return;
-    this.#source.log.warn("output", `could not store output of job ${this.#attempt.id}: ${causeText(error)}`, {
+    this.#source.log.warn("output", `could not store output of job ${this.#attempt.id}: ${loggedHeadline(error)}`, {
       error,
     });
   }

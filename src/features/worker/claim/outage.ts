@@ -5,7 +5,7 @@
  */
 
 import type { Clock, Logger, Timer } from "../../../core/engine/ports.ts";
-import { causeText } from "../../../protocol/cause-text.ts";
+import { loggedHeadline } from "../../../core/support/logged-error.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 
 /** The initial retry delay in ms. It doubles after each failure. */
@@ -102,7 +102,7 @@ export class Outage {
     const { clock, logger, subject, onError } = this.#options;
     this.#loggedAt = clock.now();
     if (onError(error)) return;
-    const why = causeText(error);
+    const why = loggedHeadline(error);
     logger.warn(`${subject}: cannot claim jobs: ${why}`, {
       ...(isEchoMQError(error) ? { code: error.code } : {}),
       sinceMs: clock.now() - this.#beganAt,

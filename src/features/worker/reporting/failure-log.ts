@@ -7,6 +7,7 @@
 
 import type { Clock, Logger, Timer } from "../../../core/engine/ports.ts";
 import { errorText } from "../../../core/support/error-text.ts";
+import { loggedError } from "../../../core/support/logged-error.ts";
 import { printable } from "../../../protocol/printable.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { errorLine } from "../../job/error-line.ts";
@@ -52,7 +53,7 @@ export class FailureLog {
   note({ id, name }: { readonly id: string; readonly name: string }, failure: AttemptFailure): void {
     const { step, isUndo, attempt, willRetry } = failure;
     const place = step === undefined ? "" : ` in ${isUndo ? "the undo of " : ""}step ${quote(step)}`;
-    const error = printable(errorLine(errorText(failure.error)));
+    const error = printable(errorLine(errorText(loggedError(failure.error))));
     const key = `${name} ${withoutNumbers(`${place} ${error}`)}`;
     const known = this.#kinds.get(key);
     const kind = known ?? { example: `${quote(name)}${place}: ${error}`, unlogged: 0, isRecent: true };

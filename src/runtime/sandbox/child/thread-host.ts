@@ -6,7 +6,7 @@
  */
 
 import { Worker as Thread } from "node:worker_threads";
-import { causeText } from "../../../protocol/cause-text.ts";
+import { loggedHeadline } from "../../../core/support/logged-error.ts";
 import { followParent } from "./follow-parent.ts";
 
 const heapLimitMb = process.argv[3];
@@ -21,5 +21,5 @@ thread.on("message", (message) => {
   // A failed write means that the parent is gone, and "disconnect" follows.
   lastSend = new Promise((resolve) => void process.send?.(message, undefined, undefined, () => resolve()));
 });
-thread.on("error", (error) => process.stderr.write(`echomq: the sandbox failed: ${causeText(error)}\n`));
+thread.on("error", (error) => process.stderr.write(`echomq: the sandbox failed: ${loggedHeadline(error)}\n`));
 thread.on("exit", (code) => void lastSend.then(() => process.exit(code)));

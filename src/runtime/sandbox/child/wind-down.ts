@@ -1,7 +1,7 @@
 /** Saves what a sandbox has buffered before it ends: the module's own data, spans, metrics and output. */
 
+import { loggedHeadline } from "../../../core/support/logged-error.ts";
 import { within } from "../../../core/support/with-deadline.ts";
-import { causeText } from "../../../protocol/cause-text.ts";
 import { flushTelemetry } from "../../platform/flush-telemetry.ts";
 import { nodePorts } from "../../platform/node-ports.ts";
 import { flushOutput } from "./output.ts";
@@ -15,7 +15,7 @@ export async function windDown(onExit: (() => unknown) | undefined): Promise<voi
     try {
       await onExit?.();
     } catch (error) {
-      process.stderr.write(`echomq: onSandboxExit failed: ${causeText(error)}\n`);
+      process.stderr.write(`echomq: onSandboxExit failed: ${loggedHeadline(error)}\n`);
     }
     await flushTelemetry();
   };

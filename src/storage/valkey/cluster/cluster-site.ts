@@ -11,9 +11,9 @@
 import type { EntryHandle, EntryListener, Reply, WakeHandle, WakeListener } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { errorPrefix } from "../../../core/engine/rejection.ts";
+import { loggedHeadline } from "../../../core/support/logged-error.ts";
 import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { splitQueueKey } from "../../../protocol/key.ts";
 import { VERSION_KEY } from "../../../protocol/key-names.ts";
@@ -300,7 +300,7 @@ export class ClusterSite implements Site {
     this.#isStale = true;
     if (this.#isOutageLogged || this.#map.upAddresses.length > 0) return;
     this.#isOutageLogged = true;
-    const reason = causeText(error);
+    const reason = loggedHeadline(error);
     this.#options.ports.logger.warn(`No cluster node is reachable: ${reason}. Trying again.`, { socket: "command" });
   }
 

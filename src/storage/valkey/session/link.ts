@@ -13,9 +13,9 @@
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import { LogThrottle } from "../../../core/support/log-throttle.ts";
+import { loggedHeadline } from "../../../core/support/logged-error.ts";
 import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { runOnSession } from "../call/run-on-session.ts";
 import type { Client, Session, SocketRole } from "../client-types.ts";
@@ -271,7 +271,7 @@ export class Link {
     const step = Math.min(PAUSE_MS_MIN * 2 ** this.#attempts, PAUSE_MS_MAX);
     // Cap the jitter at 90% so that work resumes within two seconds of the server's recovery.
     const pauseMs = Math.ceil(step * (0.5 + 0.4 * ports.random()));
-    const reason = causeText(cause).replace(/\.$/, "");
+    const reason = loggedHeadline(cause).replace(/\.$/, "");
     const isOutage = !this.#isMoving;
     this.#isMoving = false;
     if (isOutage && this.#isOwnTrouble() && this.#logThrottle.shouldLog(reason)) {
