@@ -16,9 +16,10 @@ export function boundedJson(value: object, characters: number): string | undefin
   const copies = new Map<object, object>();
   let membersLeft = MEMBERS_MAX;
   let charactersLeft = characters;
-  const small = (member: unknown): unknown => {
+  const small = (given: unknown): unknown => {
+    const member = isBoxed(given) ? (given as object).valueOf() : given;
     if (ArrayBuffer.isView(member) && member.byteLength > characters) return `(${member.byteLength} bytes)`;
-    return typeof member === "string" || member instanceof String ? member.slice(0, characters) : member;
+    return typeof member === "string" ? member.slice(0, characters) : member;
   };
   const copyOf = (object: object): object => {
     const count = Math.min(membersLeft, characters);
@@ -32,10 +33,16 @@ export function boundedJson(value: object, characters: number): string | undefin
     if (charactersLeft < 0) return undefined;
     const member = small(given);
     if (member !== undefined) charactersLeft -= typeof member === "string" ? member.length : 1;
-    if (typeof member !== "object" || member === null || member instanceof Number || member instanceof Boolean)
-      return member;
+    if (typeof member !== "object" || member === null) return member;
     if (!copies.has(member)) copies.set(member, copyOf(member));
     return copies.get(member);
   });
   return text !== undefined && text.length > characters ? `${text.slice(0, characters - 1)}…` : text;
+}
+
+/** Whether a value is a primitive's wrapper, such as `new String()`, which has a key for each character. */
+export function isBoxed(value: unknown): boolean {
+  return (
+    typeof value === "object" && /^\[object (?:String|Number|Boolean)]$/.test(Object.prototype.toString.call(value))
+  );
 }

@@ -48,7 +48,7 @@ export function packError(error: unknown, depth = 0, room: Room = { left: SIZE_M
     return {
       ...structuredClone({
         name: error.name,
-        message: cut(String(error.message), SIZE_MAX),
+        message: typeof error.message === "string" ? cut(error.message, SIZE_MAX) : "",
         stack: stackOf(error) || undefined,
       }),
       fields: clonedFields(error, FIELD_DEPTH_MAX, room),
@@ -100,7 +100,7 @@ function reserve(root: unknown, room: Room): boolean {
     const isBytes = ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
     const isCollection = Array.isArray(value) || value instanceof Map || value instanceof Set;
     if (isBytes) size += value.byteLength;
-    for (const member of isCollection ? (value as Iterable<unknown>) : Object.values(isBytes ? {} : Object(value))) {
+    for (const member of isCollection ? (value as Iterable<unknown>) : Object.values(isBytes ? {} : (value ?? {}))) {
       size += MEMBER_SIZE + (typeof member === "string" ? member.length : 0);
       if (size > room.left) return false;
       if (typeof member === "object") values.add(member);

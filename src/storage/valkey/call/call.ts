@@ -139,11 +139,11 @@ export class Call {
 /** Returns the server's error text, or `undefined` if the error came from the library. */
 export function rejectionText(error: unknown): Bytes | undefined {
   if (!(error instanceof Error) || !isReplyError(error)) return undefined;
-  const { name = "", args = [] } = (error as { command?: { name?: string; args?: readonly unknown[] } }).command ?? {};
+  const { name = "", args = [] } = (error as { command?: { name?: string; args?: readonly string[] } }).command ?? {};
   if (!/^(?:auth|hello)$/i.test(name) || error.message.startsWith("WRONGPASS invalid username-password"))
     return bytesOf(error.message);
   // A server that lacks the command repeats the start of its arguments, and a proxy may quote the password.
-  const password = String((/^auth$/i.test(name) ? args.at(-1) : args[3]) ?? "");
+  const password = (/^auth$/i.test(name) ? args.at(-1) : args[3]) ?? "";
   const text = error.message.replace(/,? with args beginning with.*/s, "");
   // The first word is the error's class, which a short password must not change.
   return bytesOf(password === "" ? text : text.replace(/ .*/s, (rest) => rest.replaceAll(password, "***")));

@@ -23,6 +23,7 @@ export const CALLS = {
   },
 };
 
+// biome-ignore lint/style/noDefaultExport: a sandbox loads the default export.
 export default async function handle(job) {
   if (!job.data.isUncaught) return await CALLS[job.name](job.data);
   void CALLS[job.name](job.data);

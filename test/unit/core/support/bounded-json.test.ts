@@ -28,8 +28,12 @@ it("names the size of a large buffer, also behind a getter or toJSON", () => {
 
 it("reads a bounded part of an endless value, and only once", () => {
   let reads = 0;
-  const endless = (): unknown =>
-    new Proxy([], { get: (_, key) => (key === "length" ? 1e9 : key === "toJSON" ? undefined : (reads++, endless())) });
+  const get = (_: unknown, key: string | symbol): unknown => {
+    if (typeof key === "symbol" || !/^\d+$/.test(key)) return key === "length" ? 1e9 : undefined;
+    reads++;
+    return endless();
+  };
+  const endless = (): unknown => new Proxy([], { get });
   errorText(new Error("é".repeat(3000), { cause: { rows: endless() } }));
   expect(reads).toBeGreaterThan(0);
   expect(reads).toBeLessThanOrEqual(10_000);

@@ -101,9 +101,9 @@ const PLACES: Record<string, [line: string, start: (place: Place) => Promise<unk
  * Returns all that is printed until the place has logged its line. Without `isCustom`, the default logger prints it.
  */
 async function logOf(name: string, thrown: unknown, { isCustom }: { isCustom: boolean }): Promise<string> {
-  let text = "";
-  const write = (...line: unknown[]) => void (text += `${inspect(line, { depth: 10, breakLength: Infinity })}\n`);
-  const stderr = vi.spyOn(process.stderr, "write").mockImplementation((line) => Boolean((text += String(line))));
+  const lines: string[] = [];
+  const write = (...line: unknown[]) => void lines.push(inspect(line, { depth: 10, breakLength: Infinity }));
+  const stderr = vi.spyOn(process.stderr, "write").mockImplementation((line) => lines.push(String(line)) > 0);
   onTestFinished(() => stderr.mockRestore());
   const logger = isCustom ? { debug: write, info: write, warn: write, error: write } : undefined;
   const connection = closing(new EmbeddedEngine({ ports: { ...nodePorts(), ...(logger && { logger }) } }));
@@ -114,8 +114,8 @@ async function logOf(name: string, thrown: unknown, { isCustom }: { isCustom: bo
       throw thrown;
     },
   });
-  await until(() => text.includes(line));
-  return text;
+  await until(() => lines.some((each) => each.includes(line)));
+  return lines.join("\n");
 }
 
 const carrier = (message: string) =>

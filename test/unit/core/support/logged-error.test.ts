@@ -110,7 +110,7 @@ describe("a logger's copy of an error", () => {
     ["a proxy", new Proxy(carrier(), {})],
     ["a revoked proxy", Object.assign(carrier(), { cause: revoked })],
     ["toJSON", Object.assign(new Error("refused"), { toJSON: () => SECRET, toString: () => SECRET })],
-    ["a getter that throws", Object.defineProperty(carrier(), "code", { enumerable: true, get: () => JSON.parse("") })],
+    ["a getter that throws", Object.defineProperty(carrier(), "code", { enumerable: true, get: () => BigInt("x") })],
     ["a message that was replaced", replaced],
     ["the cause of an EchoMQError", new EchoMQError("internal", "failed", { cause: carrier() })],
     ["the details of an EchoMQError", new EchoMQError("internal", "failed", { details: { all: [{ a: carrier() }] } })],
@@ -127,7 +127,7 @@ describe("a logger's copy of an error", () => {
     const members = () => Array.from({ length: 30 }, () => new Error("x".repeat(100_000)));
     const tree = new AggregateError(members().map(() => new AggregateError(members(), "")));
     const count = (error: unknown): number =>
-      1 + ((error as AggregateError).errors ?? []).reduce((sum, each) => sum + count(each), 0);
+      1 + ((error as { errors?: object[] }).errors ?? []).reduce<number>((sum, each) => sum + count(each), 0);
     expect(count(logged(tree).error)).toBe(50);
     const { error } = logged(new Error("x".repeat(1_000_000)));
     expect(error.message).toMatch(/^x{3000}… \(1000000 characters\)$/);
