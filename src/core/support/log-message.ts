@@ -6,6 +6,7 @@
  */
 
 import { printable } from "../../protocol/printable.ts";
+import { withoutPasswords } from "../../protocol/without-passwords.ts";
 import { headlineOf } from "./error-headline.ts";
 import { errorText, innermostCause } from "./error-text.ts";
 import { loggedError, loggedHeadline } from "./logged-error.ts";
@@ -15,19 +16,22 @@ const PLACEHOLDER = /%(?=[cdfijoOs%])/g;
 
 /** Appends the headline and the innermost cause of `fields.error`, unless `text` has them. */
 export function logMessage(text: string, fields: Record<string, unknown> | undefined): string {
-  if (fields === undefined) return printable(text);
+  if (fields === undefined) return printable(withoutUrlPasswords(text));
   const { error } = fields;
   const cause = innermostCause(error);
   let message = text;
   if (lacks(message, error)) message = `${message.replace(/\.$/, "")}: ${headlineOf(errorText(error))}`;
   if (lacks(message, cause)) message = `${message} (caused by ${headlineOf(errorText(cause))})`;
-  return printable(message).replace(PLACEHOLDER, "\\u0025");
+  return printable(withoutUrlPasswords(message)).replace(PLACEHOLDER, "\\u0025");
 }
 
 /** Replaces each thrown value among the fields with its {@link loggedError}. */
 export function loggedFields(fields: Record<string, unknown>): Record<string, unknown> {
   const logged = { ...fields };
-  for (const [name, value] of Object.entries(fields)) if (isThrown(name, value)) logged[name] = loggedError(value);
+  for (const [name, value] of Object.entries(fields)) {
+    if (isThrown(name, value)) logged[name] = loggedError(value);
+    else if (typeof value === "string") logged[name] = withoutUrlPasswords(value);
+  }
   return logged;
 }
 
@@ -35,6 +39,11 @@ export function loggedFields(fields: Record<string, unknown>): Record<string, un
 export function fieldText(name: string, value: unknown): string {
   if (isThrown(name, value)) return loggedHeadline(value);
   return typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
+}
+
+/** A connection URL is a valid name for a queue, so one in the wrong place gets as far as the log. */
+export function withoutUrlPasswords(text: string): string {
+  return text.replace(/\b(?:redis|valkey)[\w+-]*:\/\/\S+/g, withoutPasswords);
 }
 
 function isThrown(name: string, value: unknown): boolean {

@@ -5,7 +5,7 @@
 
 import type { Logger, Ports, Timer } from "../../core/engine/ports.ts";
 import { ownLogger } from "../../core/support/guarded-logger.ts";
-import { fieldText } from "../../core/support/log-message.ts";
+import { fieldText, withoutUrlPasswords } from "../../core/support/log-message.ts";
 import type { OwnClock } from "../../core/support/timer-time.ts";
 import { printable } from "../../protocol/printable.ts";
 
@@ -108,7 +108,7 @@ function laterByMessage(): (action: () => void) => void {
 
 function write(level: string, message: string, fields: Record<string, unknown> = {}): void {
   const info = Object.entries(fields).map(([name, value]) => ` ${name}=${fieldText(name, value)}`);
-  const line = printable(`echomq ${level}: ${message}${info.join("")}`.replaceAll(/\r?\n/g, " "));
+  const line = printable(withoutUrlPasswords(`echomq ${level}: ${message}${info.join("")}`).replaceAll(/\r?\n/g, " "));
   const stderr = platform.process?.stderr;
   if (stderr === undefined) console.error(line);
   else stderr.write(`${line}\n`);

@@ -3,6 +3,7 @@
 import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { hostLogger } from "../../../../src/cli/terminal/host-logger.ts";
+import { guardedLogger } from "../../../../src/core/support/guarded-logger.ts";
 import { BatchWorker, defineQueue, type Handler, type Logger, Queue, Worker } from "../../../../src/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
 import { createHttpApi } from "../../../../src/integrations/http/index.ts";
@@ -137,6 +138,20 @@ describe.each(Object.keys(PLACES))("the log of %s", (name) => {
   it.each([true, false])("does not print a thrown object, with a custom logger: %s", async (isCustom) => {
     expect(await logOf(name, { headers: { token: SECRET } }, { isCustom })).not.toContain(SECRET);
   });
+});
+
+it("no logger gets the password of a URL that was taken for a queue's name", () => {
+  const queue = `redis://:${SECRET}@host`;
+  const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => stderr.mockRestore());
+  const warn = vi.fn<Logger["warn"]>();
+  for (const logger of [nodePorts().logger, guardedLogger({ ...nodePorts().logger, warn })]) {
+    logger.warn(`queue ${queue} is full`, { queue });
+    logger.warn(`queue ${queue}`);
+  }
+  const shown = "redis://:***@host";
+  expect(warn.mock.calls).toEqual([[`queue ${shown} is full`, { queue: shown }], [`queue ${shown}`]]);
+  expect(stderr.mock.calls[0]).toEqual([`echomq warn: queue ${shown} is full queue=${shown}\n`]);
 });
 
 it("the CLI's logger prints only headlines", () => {

@@ -228,6 +228,17 @@ it("records a failed run's error, and each retry under the same add", async () =
   expect(new Set(runs.map((span) => span.spanContext().traceId)).size).toBe(1);
 });
 
+it("records no thrown object in a span", async () => {
+  const { spans } = sdk();
+  const { queue, work } = setup("objects", openTelemetry());
+  const worker = work(() => Promise.reject(new Error("refused", { cause: { status: 404, token: "made-up" } })));
+  const died = new Promise((resolve) => worker.on("dead", resolve));
+  await queue.add("a", 1, { attempts: 1 });
+  await died;
+  const messages = spans().flatMap(({ status }) => status.message ?? []);
+  expect(messages).toEqual(["refused (caused by an object with status 404)"]);
+});
+
 it("keeps the options of a job beside its trace context", async () => {
   sdk();
   const telemetry = openTelemetry();
