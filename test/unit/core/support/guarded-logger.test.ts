@@ -28,10 +28,9 @@ function closing<Part extends { close(): unknown }>(part: Part): Part {
 
 const add = ({ options }: Place) => closing(new Queue("q", options)).add("job", {}, once);
 
-async function work(place: Place, handler: Handler, options = {}): Promise<Worker> {
-  const worker = closing(new Worker("q", handler, { ...place.options, ...options }));
-  await add(place);
-  return worker;
+function work(place: Place, handler: Handler): Promise<{ id: string }> {
+  closing(new Worker("q", handler, place.options));
+  return add(place);
 }
 
 function block(place: Place, job: Handler): Promise<unknown> {
@@ -55,16 +54,16 @@ const PLACES: Record<string, [line: string, start: (place: Place) => Promise<unk
   ],
   "a replay": [
     "is blocked",
-    (place) =>
-      work(
-        place,
-        async (_, { step, token }) => {
-          await step.version(1);
-          if (token > 1) place.fail();
-          await step.sleep("a", 1);
-        },
-        { heartbeatInterval: "20ms" },
-      ),
+    async (place) => {
+      const { id } = await work(place, async (_, { step, token }) => {
+        await step.version(1);
+        if (token > 1) place.fail();
+        await step.sleep("a", "1h");
+      });
+      const queue = closing(new Queue("q", place.options));
+      await until(async () => (await queue.getState(id)) === "scheduled");
+      await queue.promote(id);
+    },
   ],
   "a listener": [
     "a listener threw",

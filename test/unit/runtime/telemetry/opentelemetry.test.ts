@@ -231,10 +231,8 @@ it("records a failed run's error, and each retry under the same add", async () =
 it("records no thrown object in a span", async () => {
   const { spans } = sdk();
   const { queue, work } = setup("objects", openTelemetry());
-  const worker = work(() => Promise.reject(new Error("refused", { cause: { status: 404, token: "made-up" } })));
-  const died = new Promise((resolve) => worker.on("dead", resolve));
   await queue.add("a", 1, { attempts: 1 });
-  await died;
+  await work(() => Promise.reject(new Error("refused", { cause: { status: 404, token: "made-up" } })), 1);
   const messages = spans().flatMap(({ status }) => status.message ?? []);
   expect(messages).toEqual(["refused (caused by an object with status 404)"]);
 });
