@@ -16,8 +16,9 @@ export function passwordHider(args: readonly string[]): (text: string) => string
     const given = CONNECTION.exec(arg)?.[1] ?? "";
     const hidden = withoutPasswords(given);
     if (hidden === given) return [];
-    // A path loses its double slashes, so the match is the password with one character on each side.
-    const start = hidden.indexOf("***") - 1;
+    // A short password needs its delimiters, or it would match other text. A path has lost its double slashes.
+    const at = hidden.indexOf("***");
+    const start = at - (hidden.includes("***@") ? 1 : 3);
     const end = hidden.lastIndexOf("***") + 4;
     const [secret, shown] = [given.slice(start, given.length - hidden.length + end), hidden.slice(start, end)];
     return [secret, JSON.stringify(secret).slice(1, -1), secret.replaceAll(/\/+/g, "/")].map((form) => ({

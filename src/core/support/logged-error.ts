@@ -101,7 +101,7 @@ function copyOf(error: object, whole: string): Error {
   }
   if (typeof name === "string" && name !== copy.name) copy.name = name;
   // A stack repeats the message as it first was, which the application may have replaced since.
-  const isIntact = message === whole && stack.length <= STACK_CHARACTERS_MAX && stack !== "" && stack.includes(whole);
+  const isIntact = message === whole && stack.length <= STACK_CHARACTERS_MAX && stack.includes(`${whole}\n    at `);
   copy.stack = isIntact ? stack : `${copy.name}: ${message}\n${frames}`.trimEnd();
   const numbers = [...keysOf(error), "status", "statusCode"]
     .filter((key) => !(key in copy))

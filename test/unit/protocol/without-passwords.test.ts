@@ -146,6 +146,7 @@ describe("the command line", () => {
   it("prints a web URL and a job's data as they are", () => {
     const url = "https://ada:pw@example.com";
     const data = JSON.stringify({ url: CONNECTION });
+    expect(passwordHider(["--url", "redis://host?password=1"])("count=1")).toBe("count=1");
     expect(passwordHider(["--lane", url, data])(`${url} ${data}`)).toBe(`${url} ${data}`);
   });
 });

@@ -2,7 +2,7 @@
 import { createOpenAI } from "@ai-sdk/openai";
 import { generateText } from "ai";
 import axios from "axios";
-import got from "got";
+import { got } from "got";
 import pg from "pg";
 
 const { PROVIDER_URL: url, DATABASE_URL: database, SECRET: secret } = process.env;
@@ -23,6 +23,7 @@ export const CALLS = {
   },
 };
 
+/* oxlint-disable import/no-default-export -- a sandbox loads the default export */
 // biome-ignore lint/style/noDefaultExport: a sandbox loads the default export.
 export default async function handle(job) {
   if (!job.data.isUncaught) return await CALLS[job.name](job.data);

@@ -87,7 +87,7 @@ describe("a logger's copy of an error", () => {
 
   const cycle = carrier();
   cycle.cause = new AggregateError([cycle], "again", { cause: cycle });
-  const replaced = Object.assign(new Error(SECRET), {});
+  const replaced = new Error(`safe\n${SECRET}`);
   Object.assign(replaced, { stack: replaced.stack, message: "safe" });
   const { proxy: revoked, revoke } = Proxy.revocable({}, {});
   revoke();
