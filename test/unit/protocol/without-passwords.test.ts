@@ -52,11 +52,13 @@ it("hides a password that is longer than a quoted value", () => {
 });
 
 describe("a constructor", () => {
-  const classes =
-    "Queue Worker BatchWorker QueueEvents FlowProducer FlowRelay Scheduler Limiter EventStream StreamConsumer WorkerPool";
+  const classes = [
+    ["Queue", "Worker", "BatchWorker", "QueueEvents", "FlowProducer", "FlowRelay"],
+    ["Scheduler", "Limiter", "EventStream", "StreamConsumer", "WorkerPool"],
+  ].flat();
   const connections = [CONNECTION, new URL(CONNECTION), { connection: CONNECTION }, [CONNECTION], { password: SECRET }];
 
-  it.each(classes.split(" "))("%s prints no connection that is in the wrong place", async (name) => {
+  it.each(classes)("%s prints no connection that is in the wrong place", async (name) => {
     await using world = createTestWorld();
     const Class = Reflect.get(echomq, name) as new (...args: unknown[]) => { close?(): Promise<void> };
     const options = { connection: world.connection };
