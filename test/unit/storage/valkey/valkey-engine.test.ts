@@ -1,6 +1,7 @@
 /** The engine on a single server: its start, its sockets and its durability, without a network. */
 
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { notRead } from "../../../../src/storage/embedded/folder/files/not-stored.ts";
 import { RELEASED } from "../../../../src/storage/valkey/call/legacy-calls.ts";
 import { FakeNetwork, HELD, outcomeOf, replyError } from "./fake-library.ts";
 
@@ -138,6 +139,23 @@ describe("a server that has become a replica", () => {
     await network.clock.advance(100);
     expect(before.map(({ status }) => status)).toEqual(["end", "end", "end", "end"]);
     expect([write, network.sockets.length, network.held.length]).toEqual([{ value: 1 }, 4, 2]);
+  });
+});
+
+describe("a disk error behind echomq serve", () => {
+  const unreadable = notRead("/jobs", new Error("EIO")).message;
+
+  it.each([
+    { command: "TURN", text: unreadable, ends: "fails at once", outcome: { code: "server_busy" }, sends: 1 },
+    { command: "TURN", text: "The last write to disk failed", ends: "is resent", outcome: { value: 1 }, sends: 2 },
+    { command: "ADMIT", text: unreadable, ends: "is resent", outcome: { value: 1 }, sends: 2 },
+  ] as const)("a $command $ends after $text", async ({ command, text, outcome, sends }) => {
+    const network = new FakeNetwork();
+    const engine = await network.connect();
+    network.on(/EVALSHA .*marker/, replyError(`MISCONF ${text}`), 1);
+    const call = outcomeOf(engine.act(command, [BASE], ["marker"]));
+    await network.clock.advance(1000);
+    expect({ outcome: call, sends: network.sent(/EVALSHA .*marker/).length }).toEqual({ outcome, sends });
   });
 });
 
