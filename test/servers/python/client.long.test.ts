@@ -14,6 +14,7 @@ import { PACKAGE_VERSION } from "../../../src/protocol/version.generated.ts";
 import { normalizeConnection } from "../../../src/runtime/connection/connection-forms.ts";
 import { parseConnection } from "../../../src/storage/valkey/connection.ts";
 import { readText, root } from "../../project/tidy/repository.ts";
+import { diskValue, FailingDisk } from "../../support/failing-disk.ts";
 import { createAuthority } from "../../support/server/certificates.ts";
 import { startFaultProxy } from "../../support/server/fault-proxy.ts";
 import { nativeModule, whyNoNative } from "../../support/server/native-module.ts";
@@ -21,6 +22,9 @@ import { startServed } from "../../support/server/start-served.ts";
 import { startServer } from "../../support/server/start-server.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { withReason } from "../../support/skip-reason.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
+import { until } from "../../support/until.ts";
+import { ToolProcess } from "../integration/cli/tool-process.ts";
 
 const run = promisify(execFile);
 const CLIENT = join(root, "clients/python");
@@ -556,6 +560,28 @@ describe("trouble on the server's side", { ...PATIENT, concurrent: true }, () =>
     const url = `${proxy.url}?retry_on_timeout=true&socket_timeout=2`;
     await run(PYTHON, ["-c", `from echomq import Queue; Queue("${name}", "${url}").add("second", 0)`]);
     expect([fault.struck, await queue.count()]).toEqual([1, 2]);
+  });
+});
+
+describe("a served folder whose reads fail for a while", () => {
+  it("stores the outcome of a running job meanwhile, and costs no job and no attempt", async (context) => {
+    const disk = new FailingDisk();
+    const server = new ToolProcess(["serve", "--file", tempFolder(), "--fsync", "always", "--port", "0"], disk.env());
+    const { queue, work, started } = setUp(await server.untilPrinted(/redis:\/\/[\d.]+:\d+(?=\D)/), context);
+    const worker = work({ lease: 600 });
+    const running = await started("hold");
+    const values = ["a", "b", "c"].map(diskValue);
+    const waiting = await queue.addBulk(values.map((data) => ({ name: "echo", data, opts: { attempts: 1 } })));
+    disk.failAll();
+    worker.stdin.write("\n");
+    await expect.poll(() => queue.getState(running.id)).not.toBe("active");
+    expect(await running.result()).toBe(1);
+    await until(() => disk.failingMs > 3000);
+    expect(await queue.getJobCounts("pending", "active", "dead")).toEqual({ pending: 3, active: 0, dead: 0 });
+
+    disk.recover();
+    await expect.poll(() => queue.count()).toBe(0);
+    expect(await Promise.all(waiting.map((job) => job.result()))).toEqual(values.map((data) => ({ data, lane: null })));
   });
 });
 
