@@ -7,6 +7,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { buildRelease } from "../../../scripts/release/build-release.mjs";
+import { diskValue, FailingDisk, hasSpare } from "../../support/failing-disk.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
@@ -37,10 +38,10 @@ const worker = new Worker("mail", (job) => {
 await worker.waitUntilReady();
 console.log("open");`;
 
-function setup() {
+function setup(moreEnv: Readonly<Record<string, string>> = {}) {
   const parent = tempFolder();
   const folder = join(parent, "my jobs");
-  const env = { ECHOMQ_URL: `file:${windowsPath(folder)}` };
+  const env = { ECHOMQ_URL: `file:${windowsPath(folder)}`, ...moreEnv };
   const cue = join(parent, "cue");
   return {
     ...wineProject(env),
@@ -162,6 +163,45 @@ describe.skipIf(whyNot)(withReason("under Wine", whyNot), () => {
     await until(() => lockOf(folder).includes('"command":"add"'));
     program(WORKER);
     expect(await waiting.ended).toEqual({ code: 0, output: '"sent"\n' });
+  });
+
+  it("a bad sector loses only its job, by a removal and `file compact`, or by `file repair --give-up`", async () => {
+    const disk = new FailingDisk();
+    const { program, cli, folder } = setup(disk.env(windowsPath));
+    const names = ["first", "removed", "given-up", "last"];
+    const prelude = `${IMPORTS}
+      const queue = new Queue("mail");
+      const values = ${JSON.stringify(Object.fromEntries(names.map((name) => [name, diskValue(name)])))};`;
+    const filled = await program(`${prelude}
+      const ids = [];
+      for (const [jobId, data] of Object.entries(values)) ids.push((await queue.add("send", data, { jobId })).id);
+      await queue.close();
+      console.log(JSON.stringify(ids));`).ended;
+    const [, removed, givenUp] = JSON.parse(filled.output) as [string, string, string];
+    const owner = program(`${prelude} await queue.waitUntilReady(); console.log("open"); await sleep(3_600_000);`);
+    await owner.printed(/open/);
+    const file = (command: string, ...flags: string[]) => cli("file", command, windowsPath(folder), ...flags).ended;
+    const naming = (code: number, id: string) => ({ code, output: expect.stringContaining(`job ${id} in queue`) });
+
+    const journal = disk.failSectorOf(folder, diskValue("removed"));
+    expect(await file("compact")).toEqual(naming(1, removed));
+    expect(hasSpare(folder)).toBe(true);
+    expect(await cli("remove", "mail", removed).ended).toMatchObject({ code: 0 });
+    expect(await file("compact")).toMatchObject({ code: 0 });
+    expect(hasSpare(folder)).toBe(false);
+    expect(readdirSync(folder)).not.toContain(journal);
+
+    disk.failSectorOf(folder, diskValue("given-up"));
+    expect(await file("compact")).toEqual(naming(1, givenUp));
+    owner.signal("SIGKILL");
+    await owner.ended;
+    expect((await program(COUNT).ended).output).toContain("--give-up");
+    expect(await file("repair", "--yes")).toEqual(naming(1, givenUp));
+    expect(await file("repair", "--give-up", "--yes")).toEqual(naming(0, givenUp));
+    const { ended } = program(`${prelude}
+      for (const [jobId, data] of Object.entries(values))
+        console.log(await queue.getJob(jobId).then((job) => job && job.data === data, (error) => error.code));`);
+    expect(await ended).toEqual({ code: 0, output: "true\nundefined\nfolder_damaged\ntrue\n" });
   });
 
   describe("beside 0.10.0, there are never two writers", () => {
