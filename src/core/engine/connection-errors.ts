@@ -38,15 +38,17 @@ export function isCut(error: EchoMQError): boolean {
 /** Whether the server may have run a failed call: it was sent, and its reply was lost, unreadable or unconfirmed. */
 export function isUncertain(error: unknown): boolean {
   if (!isEchoMQError(error) || error.code === "internal" || error.code === "not_durable") return true;
+  if (error.details["sent"] === true && isUnreadable(error)) return true;
   return isSilence(error) && error.details["sent"] !== false;
 }
 
 /**
- * The error of an operation whose earlier request may have taken effect. It must not say that nothing was sent, which
- * tells the caller that it is safe to start again.
+ * The error of an operation whose earlier request may have taken effect. It must not say that nothing was sent, or
+ * that the call was rolled back, which tells the caller that it is safe to start again.
  */
 export function partlySent<Cause>(cause: Cause): Cause | EchoMQError {
-  if (!isEchoMQError(cause) || cause.details["sent"] !== false) return cause;
-  const message = "The server became unavailable during the call, which may have taken effect.";
+  if (!isEchoMQError(cause) || (cause.details["sent"] !== false && !isUnreadable(cause))) return cause;
+  const trouble = isUnreadable(cause) ? `${NOT_READ} a value` : "The server became unavailable";
+  const message = `${trouble} during the call, which may have taken effect.`;
   return new EchoMQError(cause.code, message, { cause, details: { ...cause.details, sent: true } });
 }

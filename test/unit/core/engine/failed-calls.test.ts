@@ -15,6 +15,7 @@ import { errorPrefix, isUnknownCommand, withoutScriptPrefix } from "../../../../
 import { tolerateRejection } from "../../../../src/core/engine/rejection-ports.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { notRead } from "../../../../src/storage/embedded/folder/files/not-stored.ts";
 import { RemoteEngine } from "../../features/worker/remote-engine.ts";
 import { hang } from "../../features/worker/watched-worker.ts";
 
@@ -40,6 +41,13 @@ describe("an error", () => {
     const cause = new EchoMQError("timeout", "no", { details: { sent: false, queue: "mail" } });
     expect(partlySent(cause)).toMatchObject({ code: "timeout", cause, details: { sent: true, queue: "mail" } });
     for (const other of [new EchoMQError("timeout", "no"), new Error("no")]) expect(partlySent(other)).toBe(other);
+  });
+
+  it("no longer says that a folder has rolled the call back if an earlier request may have taken effect", () => {
+    const cause = notRead("/jobs", new Error("EIO"));
+    const message = "The folder could not read a value during the call, which may have taken effect.";
+    expect(partlySent(cause)).toMatchObject({ code: "not_stored", message, cause, details: { sent: true } });
+    expect([cause, partlySent(cause)].map(isUncertain)).toEqual([false, true]);
   });
 
   it("about a related queue is ignored only if the ACL is the reason", () => {
