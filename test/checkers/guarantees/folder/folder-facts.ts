@@ -4,6 +4,10 @@ import { type Call, type Facts, type Moment, NEVER, type Run } from "../facts.ts
 
 export const FULL_CODES = /^(?:out_of_memory|not_stored)$/;
 
+export function isNotRead({ code, message }: { code: string; message: string }): boolean {
+  return code === "not_stored" && message.includes("could not read a value");
+}
+
 /** A run's large step result was refused at `from`. At `to`, it was stored or the run was aborted. */
 export interface Wait {
   readonly run: Run;
@@ -29,6 +33,12 @@ export function wasHeldUp(facts: Facts, { id, start, abort }: Run): boolean {
 export function isRefusedWhileFull(facts: Facts, { error, begin, end }: Call): boolean {
   const [filled = NEVER, freed = NEVER] = facts.eventsOf("disk");
   return FULL_CODES.test(error?.code ?? "") && end.order > filled.order && begin.order < freed.order;
+}
+
+/** Whether a call failed as documented, because it needed a value while reads were failing. */
+export function isRefusedWhileUnreadable(facts: Facts, { error, begin, end }: Call): boolean {
+  const [failed = NEVER, recovered = NEVER] = facts.eventsOf("reads");
+  return error !== undefined && isNotRead(error) && end.order > failed.order && begin.order < recovered.order;
 }
 
 /** Whether the job's large step was undone between the start of a run and `until`. */

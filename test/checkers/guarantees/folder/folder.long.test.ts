@@ -1,7 +1,8 @@
-/** The guarantees hold on a folder that is full for a while, and on one whose values are damaged. */
+/** The guarantees hold on a folder that is full or unreadable for a while, and on one whose values are damaged. */
 
 import { expect, it } from "vitest";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
+import { FAULT_KINDS } from "../../../unit/storage/embedded/folder/read-faults.ts";
 import { checkAll } from "../checker.ts";
 import { randomSeeds } from "../current-build.ts";
 import { Facts } from "../facts.ts";
@@ -20,6 +21,15 @@ it.for([
   {
     trouble: "damage",
     situations: ["dead job with damaged data", "dead job with damaged steps", "other job completes"],
+  },
+  {
+    trouble: "read faults",
+    situations: [
+      ...FAULT_KINDS.flatMap((kind) => ["journal", "snapshot", "lock"].map((file) => `${kind} in a ${file}`)),
+      ...["ADMIT", "TURN", "SREAD", "SSAVE"].map((command) => `${command} cannot read`),
+      "job completes while reads fail",
+      "job completes after reads have failed",
+    ],
   },
 ] as const)("random programs keep the guarantees on a folder: $trouble", { timeout: 7_200_000 }, async (row) => {
   const target = folderTarget(currentBuild());
@@ -43,6 +53,17 @@ function* situationsIn(facts: Facts): Iterable<string> {
   for (const { order } of facts.eventsOf("damage")) {
     if (facts.eventsOf("completed").some((job) => job.order > order)) yield "other job completes";
   }
+  yield* readFaultsIn(facts);
   for (const { state, damage } of facts.final)
     if (damage !== undefined) yield `${state} job with damaged ${damage === "data" ? "data" : "steps"}`;
+}
+
+function* readFaultsIn(facts: Facts): Iterable<string> {
+  for (const { kind, file } of facts.eventsOf("read fault")) yield `${kind} in a ${file}`;
+  for (const { command, order } of facts.eventsOf("not read")) {
+    yield `${command} cannot read`;
+    const recovered = facts.eventsOf("reads").at(-1)!;
+    for (const job of facts.eventsOf("completed").filter((each) => each.order > order))
+      yield `job completes ${job.order < recovered.order ? "while reads fail" : "after reads have failed"}`;
+  }
 }

@@ -16,10 +16,11 @@ export function folderProgram(target: Target, seed: number, trouble: Trouble): P
     available: featuresOf(target).filter((name) => trouble !== "damage" || name !== "blocking workflow"),
     required: ["concurrency", "timeout", "bulk", "commits and hooks"],
   });
+  const needsReads = trouble === "damage" || trouble === "read faults";
   const folder: FolderPlan = {
     trouble,
-    // With `no`, values are read from memory until the next snapshot, so damage would seldom show.
-    fsync: trouble === "damage" ? oneOf("always", "everysec") : oneOf("always", "everysec", "no"),
+    // With `no`, values are read from memory until the next snapshot, so damage and read faults would seldom show.
+    fsync: needsReads ? oneOf("always", "everysec") : oneOf("always", "everysec", "no"),
     storedFromBytes: oneOf(1, 64, 256),
     // Frequent snapshots would hide it if damage itself started none.
     compactBytesMin: trouble === "damage" && seed % 2 === 1 ? 1_000_000 : 8000,
@@ -28,7 +29,7 @@ export function folderProgram(target: Target, seed: number, trouble: Trouble): P
     forMs: ms(30, 80),
   };
   for (const job of program.steps.flatMap(jobsOf)) {
-    if (chance(trouble === "damage" ? 0.7 : 0.2)) Object.assign(job, { filler: ".".repeat(300) });
+    if (chance(needsReads ? 0.7 : 0.2)) Object.assign(job, { filler: ".".repeat(300) });
     if (job.workflow !== undefined) Object.assign(job.workflow, { resultBytes: int(300, 16_000) });
   }
   const steps = [...program.steps];

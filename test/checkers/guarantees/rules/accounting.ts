@@ -1,7 +1,7 @@
 /** Guarantees 5, 6 and 8: every call and every job is accounted for, and nothing else stays behind. */
 
 import { type Call, type Facts, mayHaveCompleted, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
-import { isAboutDamagedJob, isRefusedWhileFull } from "../folder/folder-facts.ts";
+import { isAboutDamagedJob, isNotRead, isRefusedWhileFull, isRefusedWhileUnreadable } from "../folder/folder-facts.ts";
 import { type JobSpec, jobsOf, type Options } from "../program.ts";
 import { tagsOf } from "./tags.ts";
 
@@ -14,6 +14,7 @@ export function* rejectedCallsStoreNothing(facts: Facts): Iterable<string> {
     if (error === undefined || /^(?:job_|result_)/.test(error.code)) continue;
     const isDeclared = ["id", "ids", "flow"].some((key) => key in error.details) || step.do === "schedule";
     if (UNCERTAIN.test(error.code) && isDeclared && error.details["sent"] !== false) continue;
+    if (isNotRead(error) && isDeclared && error.details["sent"] === true) continue;
     if (error.details["flow"] !== undefined) continue;
     // The items of a bulk that fit under a backlog cap are stored.
     const isPartial = step.do === "addBulk" && error.code === "backlog_full";
@@ -29,7 +30,8 @@ export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
   for (const call of facts.calls) {
     const { step, method, error } = call;
     if (error === undefined || jobsOf(step).length > 0) continue;
-    if (isRefusedWhileFull(facts, call) || isAboutDamagedJob(facts, call)) continue;
+    if (isRefusedWhileFull(facts, call) || isRefusedWhileUnreadable(facts, call) || isAboutDamagedJob(facts, call))
+      continue;
     const isExpected = UNCERTAIN.test(error.code)
       ? facts.hasLostReplies || !facts.history.isVirtual
       : /^invalid_(?:step|payload)$/.test(error.code) ||

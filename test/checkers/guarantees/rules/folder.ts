@@ -1,7 +1,14 @@
-/** A full folder only makes work wait, and a damaged value harms only its own job. */
+/** A full or unreadable folder only makes work wait, and a damaged value harms only its own job. */
 
 import { type Facts, type Moment, NEVER, nameOf, type Run } from "../facts.ts";
-import { FULL_CODES, isDamaged, isHarmed, isRefusedWhileFull, waitsForSpace } from "../folder/folder-facts.ts";
+import {
+  FULL_CODES,
+  isDamaged,
+  isHarmed,
+  isRefusedWhileFull,
+  isRefusedWhileUnreadable,
+  waitsForSpace,
+} from "../folder/folder-facts.ts";
 import { jobsOf } from "../program.ts";
 import { mayBeResent } from "./exclusivity.ts";
 
@@ -40,15 +47,43 @@ function isInterrupted(facts: Facts, { worker }: Run, until: Moment): boolean {
 /** A job that has waited for space fails, and cleans up, only for a reason that it would have had anyway. */
 export function* waitingIsNoFailure(facts: Facts): Iterable<string> {
   const waited = new Map(waitsForSpace(facts).map(({ run }) => [run.id, run]));
-  for (const [id, first] of waited) {
+  yield* failuresOf(facts, waited.values(), "it waited for disk space");
+}
+
+/** The same holds for every workflow while reads fail. Nor does its step run again. */
+export function* readFaultsAreNoFailure(facts: Facts): Iterable<string> {
+  if (facts.program.folder?.trouble !== "read faults") return;
+  const workflows = facts.runs.filter(
+    (run) => facts.jobs.get(run.label)?.workflow !== undefined && facts.runsOf(run.id)[0] === run,
+  );
+  yield* failuresOf(facts, workflows, "reads failed");
+  for (const first of workflows) {
+    if (hasOwnReasonToFail(facts, first) || facts.runsOf(first.id).some((run) => mayBeResent(facts, run))) continue;
+    const runs = facts.runsOf(first.id).map(({ run }) => run);
+    const count = facts.eventsOf("step ran").filter(({ step, run }) => step === "large" && runs.includes(run)).length;
+    if (count > 1) yield `the step of ${nameOf(first)} ran ${count} times because reads failed`;
+  }
+}
+
+/** Without this rule, the exceptions for a damaged job would excuse it. */
+export function* readFaultsDamageNothing(facts: Facts): Iterable<string> {
+  if (facts.program.folder?.trouble !== "read faults") return;
+  for (const { key } of facts.eventsOf("damage")) yield `a value of ${key} was given up because reads failed`;
+  for (const job of facts.final) if (job.damage !== undefined) yield `${nameOf(job)} is damaged because reads failed`;
+  for (const { type, ...event } of facts.history.events)
+    if (JSON.stringify(event).includes("folder_damaged")) yield `a ${type} event has the code folder_damaged`;
+}
+
+function* failuresOf(facts: Facts, firstRuns: Iterable<Run>, cause: string): Iterable<string> {
+  for (const first of firstRuns) {
     if (hasOwnReasonToFail(facts, first)) continue;
+    const { id } = first;
     const runs = facts.runsOf(id);
     const final = facts.final.filter((job) => job.id === id);
     if ([...runs, ...final].some(({ failures = 0 }) => failures > 0) || final.some(({ state }) => state === "dead"))
-      yield `${nameOf(first)} used an attempt because it waited for disk space`;
+      yield `${nameOf(first)} used an attempt because ${cause}`;
     for (const { run, of } of facts.eventsOf("clean-up"))
-      if (runs.some((each) => each.run === run))
-        yield `${nameOf(first)} ran its ${of} because it waited for disk space`;
+      if (runs.some((each) => each.run === run)) yield `${nameOf(first)} ran its ${of} because ${cause}`;
   }
 }
 
@@ -66,7 +101,7 @@ function hasOwnReasonToFail(facts: Facts, first: Run): boolean {
 export function* onlyFullFoldersRefuse(facts: Facts): Iterable<string> {
   for (const call of facts.calls) {
     const { method, error } = call;
-    if (error === undefined || !FULL_CODES.test(error.code)) continue;
+    if (error === undefined || !FULL_CODES.test(error.code) || isRefusedWhileUnreadable(facts, call)) continue;
     if (/^(?:cancel|remove|drain|clean)/.test(method)) yield `${method} would free space, but threw ${error.code}`;
     else if (!isRefusedWhileFull(facts, call)) yield `${method} threw ${error.code} although there was room`;
   }

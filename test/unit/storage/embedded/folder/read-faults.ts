@@ -8,7 +8,7 @@ export const FAULT_KINDS = ["error", "end", "zeros"] as const;
 export interface ReadFault {
   readonly kind: (typeof FAULT_KINDS)[number];
   /** Without a name, it is in every file. */
-  readonly name?: string;
+  readonly name?: string | RegExp;
   /** The range of bytes. By default, the whole file. */
   readonly from?: number;
   readonly to?: number;
@@ -19,7 +19,7 @@ export class ReadFaults {
   /** Called before each read of a journal or snapshot, and may change the faults. */
   onRead: (name: string, from: number, to: number) => void = () => {};
   /** Called for each read that meets a fault. */
-  onFault: () => void = () => {};
+  onFault: (name: string) => void = () => {};
 
   wrap(layer: FileLayer): FileLayer {
     return {
@@ -35,6 +35,7 @@ export class ReadFaults {
       readText: (path) => {
         const text = layer.readText(path);
         const fault = text === undefined ? undefined : this.#first(nameOf(path), 0, text.length);
+        if (fault !== undefined) this.onFault(nameOf(path));
         if (fault?.kind === "error") throw failure();
         return fault === undefined ? text : "\0".repeat(fault.kind === "end" ? 0 : text!.length);
       },
@@ -54,7 +55,7 @@ export class ReadFaults {
     if (fault === undefined) return file.readNow(target, at);
     const { kind, from = 0, to = Number.POSITIVE_INFINITY } = fault;
     if (from > at) return file.readNow(target.subarray(0, from - at), at);
-    this.onFault();
+    this.onFault(name);
     if (kind === "error") throw failure();
     const count = kind === "end" ? 0 : file.readNow(target.subarray(0, to - at), at);
     target.fill(0, 0, count);
@@ -63,9 +64,13 @@ export class ReadFaults {
 
   #first(name: string, from: number, to: number): ReadFault | undefined {
     return this.faults
-      .filter((fault) => (fault.name ?? name) === name && (fault.from ?? 0) < to && (fault.to ?? to) > from)
+      .filter((fault) => isIn(name, fault) && (fault.from ?? 0) < to && (fault.to ?? to) > from)
       .sort((a, b) => (a.from ?? 0) - (b.from ?? 0))[0];
   }
+}
+
+function isIn(file: string, { name = file }: ReadFault): boolean {
+  return typeof name === "string" ? name === file : name.test(file);
 }
 
 function nameOf(path: string): string {
