@@ -4,6 +4,9 @@
  */
 
 import type { JobJson, WorkerOptions } from "bullmq";
+import { isUncertain, isUnreadable } from "../../core/engine/connection-errors.ts";
+import type { Reply } from "../../core/engine/engine.ts";
+import { sleep } from "../../core/support/sleep.ts";
 import { type CycleJob, decodeCycleReply } from "../../features/command/reply/job/cycle.generated.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { CYCLE_LEASE_MS_MAX } from "../../transition/spec-names.generated.ts";
@@ -43,6 +46,9 @@ const REQUESTS_MAX = 128;
 const REQUESTS_MIN = 8;
 const CALLS_IN_FLIGHT = 3;
 export const LOCK_MS_DEFAULT = 30_000;
+
+/** The delay after a folder could not read a value. BullMQ repeats a failed fetch at once. */
+const UNREADABLE_DELAY_MS = 1000;
 
 export class CycleBatcher {
   readonly #store: QueueStore;
@@ -134,7 +140,7 @@ export class CycleBatcher {
   }
 
   async #cycle(waiters: readonly Waiter[]): Promise<void> {
-    const { session, keys } = this.#store;
+    const { session } = this.#store;
     let now = 0;
     let isResent = false;
     const reply = await session.call(async (mayHaveRun) => {
@@ -145,8 +151,9 @@ export class CycleBatcher {
         await requeueLostClaims(this.#store, { tokens, startedAt: whole(now), known });
       }
       now = session.now();
-      return await session.engine.act("CYCLE", keys, this.#argsOf(waiters, now));
+      return await this.#act(waiters, now);
     });
+    if (reply instanceof Error) return await this.#finishApart(waiters, reply);
     const { hasSignalled, verdicts, jobs, limitedMs, nextAt } = decodeCycleReply(reply);
     const finishedEarlier = isResent ? await this.#finishedEarlier(waiters, verdicts) : undefined;
     if (waiters.length >= REQUESTS_MIN || this.#turn !== undefined) await this.#takeTurn();
@@ -166,6 +173,33 @@ export class CycleBatcher {
         resolve({ verdict, next: [job, job.id, 0, 0], now });
       }
     }
+  }
+
+  /** Returns the error if a folder has rolled the call back for an unreadable value. A lone finish waits for it. */
+  async #act(waiters: readonly Waiter[], now: number): Promise<Reply | Error> {
+    const { engine } = this.#store.session;
+    for (;;) {
+      try {
+        return await engine.act("CYCLE", this.#store.keys, this.#argsOf(waiters, now));
+      } catch (error) {
+        if (!isUnreadable(error) || isUncertain(error)) throw error;
+        if (waiters.length > 1 || waiters[0]?.request.token !== undefined) return error as Error;
+      }
+      await sleep(engine.ports.clock, UNREADABLE_DELAY_MS, { background: true });
+    }
+  }
+
+  /** Sends each finish without its fetch, or its job would stall and run again. Only the plain fetches fail. */
+  async #finishApart(waiters: readonly Waiter[], error: Error): Promise<void> {
+    const finishing = waiters.filter(({ request }) => request.finish !== undefined);
+    await Promise.all(
+      finishing.map((waiter) =>
+        this.#cycle([{ ...waiter, request: { ...waiter.request, token: undefined } }]).catch(waiter.reject),
+      ),
+    );
+    if (finishing.length === waiters.length) return;
+    await sleep(this.#store.session.engine.ports.clock, UNREADABLE_DELAY_MS);
+    throw error;
   }
 
   async #finishedEarlier(waiters: readonly Waiter[], verdicts: readonly string[]): Promise<Set<CycleRequest>> {
