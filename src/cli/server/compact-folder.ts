@@ -3,7 +3,6 @@
 import { pathToFileURL } from "node:url";
 import type { Engine } from "../../core/engine/engine.ts";
 import { sleep } from "../../core/support/sleep.ts";
-import { readFolderProblem } from "../../features/health/disk-rules.ts";
 import { namesText } from "../../features/health/queue-check.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isDataFile } from "../../storage/embedded/folder/format/folder-name.ts";
@@ -35,16 +34,15 @@ export async function compactFolder({ layer, folder }: ClosedStore, context: Com
     // The owner may have restarted meanwhile, so only the files themselves show that it has worked.
     const left = layer.list(folder).filter((name) => old.has(name));
     if (left.length === 0) return [...old].sort();
-    const isRepairs = left.every((name) => name.endsWith(".cut"));
-    const reason = isRepairs
-      ? "A repair has saved them. Delete them once you no longer need them."
-      : `${failure || "No snapshot has replaced them"}. ${(await readFolderProblem(engine)) ?? "Check the disk and its free space, then retry."}`;
-    const text = `old files remain, and may hold removed data: ${namesText(left)}. ${reason}`;
+    const reason = left.every((name) => name.endsWith(".cut"))
+      ? "A repair has saved some files. Delete them once you no longer need them."
+      : failure || "No snapshot was written, so retry.";
+    const text = `${reason} These old files remain, and may hold removed data: ${namesText(left)}`;
     throw new CliError("failed", text, { code: "not_stored" });
   });
 }
 
-/** Resolves to the reason why the snapshot has failed, or an empty string. */
+/** Resolves to why the snapshot has failed and what to do, or an empty string. */
 async function runSnapshot(engine: Engine): Promise<string> {
   let outcome = await engine.command(["COMPACT", "START"]);
   while (outcome === null) {

@@ -1,9 +1,8 @@
 /** The problems of a store whose disk is failing. */
 
 import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
-import type { Engine } from "../../core/engine/engine.ts";
 import { errorPrefix, NOT_READ, READ_CHECK, WRITE_CHECK } from "../../core/engine/rejection.ts";
-import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Finding, QueueCheck } from "./queue-check.ts";
 
@@ -21,18 +20,13 @@ export async function findNotWritable({ engine, keys }: QueueCheck): Promise<Fin
   return [];
 }
 
-export async function findNotReadable({ engine, keys }: Pick<QueueCheck, "engine" | "keys">): Promise<Finding[]> {
-  const message = await readFolderProblem(engine, keys.meta);
-  return message === undefined ? [] : [{ message }];
-}
-
 /** Asks a folder whether it cannot read a value, and for the way out. Any other store only echoes the question. */
-export async function readFolderProblem(engine: Engine, nodeKey?: Bytes): Promise<string | undefined> {
+export async function findNotReadable({ engine, keys }: Pick<QueueCheck, "engine" | "keys">): Promise<Finding[]> {
   try {
-    const reply = String(await engine.command(["PING", READ_CHECK], nodeKey));
-    return reply.startsWith(NOT_READ) ? textOf(reply) : undefined;
+    const reply = String(await engine.command(["PING", READ_CHECK], keys.meta));
+    return reply.startsWith(NOT_READ) ? [{ message: textOf(reply) }] : [];
   } catch (error) {
-    if (isDiskError(error) || isRejectedCommand(error)) return undefined;
+    if (isDiskError(error) || isRejectedCommand(error)) return [];
     throw error;
   }
 }

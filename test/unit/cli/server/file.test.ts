@@ -89,7 +89,10 @@ describe("a folder with a bad sector", { tags: "slow" }, () => {
     const job = `job ${ids.second} in queue "mail"`;
     const compact = () => run(["file", "compact", folder]);
     const status = () => run(["status", "--url", `file:${folder}`]);
-    expect(await compact()).toMatchObject({ code: 1, err: expect.stringContaining(`cannot be read: ${job}.`) });
+    expect(await compact()).toMatchObject({
+      code: 1,
+      err: expect.stringContaining(`could not read values of ${job}.`),
+    });
     expect(await status()).toMatchObject({ code: 1, out: expect.stringMatching(new RegExp(`not_readable .*${job}`)) });
     await queue.remove(ids.second);
     expect([(await compact()).code, (await status()).code]).toEqual([0, 0]);
@@ -113,7 +116,7 @@ describe("compact", { tags: "slow" }, () => {
     const { folder, queue } = await openFolder();
     await queue.close();
     writeFileSync(join(folder, "journal-000001.emq-65.cut"), dataOf("second"));
-    const err = expect.stringMatching(/journal-000001.emq-65.cut.*Delete them/);
+    const err = expect.stringMatching(/Delete them.*journal-000001.emq-65.cut/);
     expect(await run(["file", "compact", folder])).toMatchObject({ code: 1, err });
   });
 

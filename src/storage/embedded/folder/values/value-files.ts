@@ -19,15 +19,8 @@ import { type FileLayer, type OpenFile, readError, SECTOR_BYTES } from "../files
 import { notRead } from "../files/not-stored.ts";
 import { storeFileName } from "../format/folder-name.ts";
 import type { FileKind } from "../format/record-format.ts";
+import { ReadPauses } from "./read-pauses.ts";
 import { ReadWindow } from "./read-window.ts";
-
-/**
- * A bad sector can take seconds to fail, and reads block the event loop. After a slow failure, that value is left alone
- * for ten times as long, so that the application and its operator's commands get most of the time.
- */
-const SLOW_READ_MS = 100;
-const PAUSE_FACTOR = 10;
-const PAUSE_MS_MAX = 600_000;
 
 export interface ValueFilesOptions {
   readonly layer: FileLayer;
@@ -49,8 +42,16 @@ export interface ValuePlace extends ValueFile {
   readonly offset: number;
 }
 
+type Position = Pick<ValuePlace, "file" | "offset">;
+
 /** A value's bytes, or why a read has not returned them. */
-type Found = Uint8Array | "changed" | { readonly error: unknown };
+type Found = Uint8Array | "changed" | { readonly error: unknown; readonly isUntried?: boolean };
+
+/** A spare snapshot that is open for reading, and where it has its copy of each value. */
+export interface SpareCopies {
+  readonly file: OpenFile;
+  readonly offsets: WeakMap<DiskValue, number>;
+}
 
 /** A file from `offset` on, up to the next extent's address. */
 interface Extent extends ValuePlace {
@@ -64,8 +65,8 @@ export class ValueFiles implements ValueSource {
   /** In ascending order. */
   #extents: Extent[] = [];
   #lowest = 0;
-  /** The values whose last read has failed slowly. */
-  readonly #paused = new WeakMap<DiskValue, { readonly at: number; readonly ms: number; readonly error: unknown }>();
+  readonly #pauses: ReadPauses;
+  #spare: SpareCopies | undefined;
   /** Has the only reliable copy of what is not durable yet, because a failed sync can drop it from the file. */
   buffer: { find(address: number, length: number): Uint8Array | undefined } | undefined;
   /** Called when a value cannot be read, and once when it is lost. */
@@ -74,6 +75,7 @@ export class ValueFiles implements ValueSource {
   constructor(options: ValueFilesOptions) {
     this.#options = options;
     this.#window = new ReadWindow(options.layer);
+    this.#pauses = new ReadPauses(options.ports.clock);
     this.storedFromBytes = options.storedFromBytes ?? STORED_FROM_BYTES;
   }
 
@@ -99,7 +101,14 @@ export class ValueFiles implements ValueSource {
 
   /** Closes the files that a snapshot has replaced, or all. Windows may refuse to delete an open file. */
   close(before: number = Number.POSITIVE_INFINITY): void {
+    this.setSpare(undefined);
     this.#closeWhere(({ number }) => number < before);
+  }
+
+  /** Takes over a spare, and reads from it first. Damage may spread in the old files, and must not cost more values. */
+  setSpare(spare: SpareCopies | undefined): void {
+    this.#spare?.file.close();
+    this.#spare = spare;
   }
 
   /** Whether no snapshot has replaced a file yet. */
@@ -119,10 +128,10 @@ export class ValueFiles implements ValueSource {
   /** The result lasts until the next read. @throws EchoMQError `not_stored` while the disk cannot be read. */
   bytesOf(value: DiskValue): Uint8Array {
     if (value.sum === undefined) return this.marker(value.length);
-    const found = this.buffer?.find(value.address, value.length) ?? this.#read(value);
+    const found = this.buffer?.find(value.address, value.length) ?? this.#readSpare(value) ?? this.#read(value);
     if (found instanceof Uint8Array) return found;
     if (found !== "changed") {
-      this.onDamage?.(value, "unreadable");
+      if (found.isUntried !== true) this.onDamage?.(value, "unreadable");
       throw notRead(this.#options.folder, found.error);
     }
     value.sum = undefined;
@@ -130,10 +139,15 @@ export class ValueFiles implements ValueSource {
     return this.marker(value.length);
   }
 
-  /** Reads a value of an open file again, without reporting what it finds. */
+  /** Reads a value from its own, open file again, without reporting what it finds. */
   isUnreadable(value: DiskValue): boolean {
     const found = value.sum === undefined ? "changed" : this.#read(value);
     return found !== "changed" && !(found instanceof Uint8Array);
+  }
+
+  /** Whether a read of a value would fail without a try, because so much else in its file has. */
+  isUntried(value: DiskValue): boolean {
+    return this.#pauses.find(value, this.placeOf(value).file)?.isUntried === true;
   }
 
   /** What stands for a lost value. */
@@ -154,27 +168,28 @@ export class ValueFiles implements ValueSource {
     };
   }
 
-  #read(value: DiskValue): Found {
-    const { clock } = this.#options.ports;
-    const startedAt = clock.now();
-    const pause = this.#paused.get(value);
-    if (pause !== undefined && Math.abs(startedAt - pause.at) < pause.ms) return pause;
-    let found = this.#readChecked(value, 0);
-    if (found instanceof Uint8Array) return found;
+  #readSpare(value: DiskValue): Uint8Array | undefined {
+    const offset = this.#spare?.offsets.get(value);
+    const found = offset === undefined ? undefined : this.#read(value, { file: this.#spare?.file as OpenFile, offset });
+    return found instanceof Uint8Array ? found : undefined;
+  }
+
+  #read(value: DiskValue, place: Position = this.placeOf(value)): Found {
+    const pause = this.#pauses.find(value, place.file);
+    if (pause !== undefined) return pause;
+    const startedAt = this.#options.ports.clock.now();
+    let found = this.#readChecked(value, place, 0);
     // The window may have been out of date, or its read-ahead may have met the damage of another value.
-    found = this.#readChecked(value, 0);
+    if (!(found instanceof Uint8Array)) found = this.#readChecked(value, place, 0);
     // A sector of zeros may cover only an end of the value.
-    if (found === "changed") found = this.#readChecked(value, SECTOR_BYTES - 1);
-    if (found === "changed" || found instanceof Uint8Array) return found;
-    const at = clock.now();
-    const ms = Math.min((at - startedAt) * PAUSE_FACTOR, PAUSE_MS_MAX);
-    if (at - startedAt >= SLOW_READ_MS) this.#paused.set(value, { at, ms, error: found.error });
+    if (found === "changed") found = this.#readChecked(value, place, SECTOR_BYTES - 1);
+    if (found === "changed" || found instanceof Uint8Array) this.#pauses.noteSuccess(place.file);
+    else this.#pauses.noteFailure(value, place.file, { startedAt, error: found.error });
     return found;
   }
 
   /** Reads a value with up to `margin` bytes on each side. */
-  #readChecked(value: DiskValue, margin: number): Found {
-    const { file, offset } = this.placeOf(value);
+  #readChecked(value: DiskValue, { file, offset }: Position, margin: number): Found {
     const from = Math.min(margin, offset);
     const to = from + value.length;
     let found: Found = "changed";

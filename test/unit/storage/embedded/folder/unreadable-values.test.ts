@@ -72,10 +72,10 @@ describe.each(FAULT_KINDS)("a fault of the kind %s", (kind) => {
     expect(logged("not_readable")[0]).toMatchObject({ level: "error", fields: { file: JOURNAL, id: ids.second } });
     for (const said of [logged("not_readable")[0].message, await problem()])
       expect(said).toMatch(new RegExp(`${owner}.*\`echomq file compact /store\`, remove the jobs`));
-    expect(await compact()).toBe(`These values cannot be read: ${owner}`);
+    expect(await compact()).toContain(`could not read values of ${owner}. If the error does not pass, remove each`);
     await queue.remove(ids.second);
     // The folder would not open with that file.
-    expect(await problem()).toContain("could not read part of a file");
+    expect(await problem()).toMatch(/could not read part of a file.*compact \/store`\. /);
     expect(await compact()).toBe("");
     await advance(2000);
     expect({ received, problem: await problem() }).toEqual({ received: ["first", "third"], problem: undefined });
@@ -136,7 +136,80 @@ describe("a value that reads wrongly", () => {
   });
 });
 
+describe("the problem", () => {
+  it("outlasts a later fault that passes", async () => {
+    const { queue, ids, hide, files, problem } = await withBacklog();
+    hide("first");
+    const lasting = files.reads.faults;
+    hide("third");
+    for (const name of ["first", "third"]) await errorOf(queue.getJob(ids[name]));
+    files.reads.faults = lasting;
+    expect(await problem()).toContain(ids.first);
+  });
+
+  it("names the next job once one is removed or has new data", async () => {
+    const { queue, ids, hide, problem } = await withBacklog();
+    for (const name of ["first", "second", "third"]) hide(name);
+    for (const id of Object.values(ids)) await errorOf(queue.getJob(id));
+    await queue.remove(ids.first);
+    await queue.updateData(ids.second, "new");
+    expect(await problem()).toContain(ids.third);
+  });
+
+  it("does not advise removing a job for a scheduler's data, but the repair", async () => {
+    const { queue, hide, advance, problem, compact } = await withBacklog();
+    await queue.upsertJobScheduler("nightly", { pattern: "0 3 * * *" }, { name: "report", data: text("template") });
+    await advance(2000);
+    hide("template");
+    for (const said of [await compact(), await problem()]) {
+      expect(said).toMatch(/the key .*nightly.*repair \/store --give-up/);
+      expect(said).not.toContain("remove");
+    }
+  });
+});
+
+it("a snapshot does not try every value of a file that fails slowly, and names only those that it has tried", async () => {
+  const { queue, files, ports, advance, compact } = await withBacklog();
+  await queue.addBulk(Array.from({ length: 50 }, (_, at) => ({ name: "send", data: text(`job ${at}`, 300) })));
+  await advance(2000);
+  files.reads.faults = [{ kind: "error", name: JOURNAL }];
+  let reads = 0;
+  files.reads.onFault = () => {
+    reads++;
+    ports.clock.shift(100);
+  };
+  await compact();
+  await advance(1);
+  expect({ reads, spare: storeFiles(files).at(-1) }).toEqual({ reads: 20, spare: "snapshot-2-53.new" });
+  expect((await compact()).match(/job JOB/g)).toHaveLength(10);
+  files.reads.faults = [];
+  await advance(20_000);
+  expect(await compact()).toBe("");
+});
+
 describe("the spare snapshot", () => {
+  it("supplies the values that it holds if the damage spreads, so that they are not lost too", async () => {
+    const { queue, ids, hide, files, compact, advance, received, work } = await withBacklog();
+    hide("first");
+    await compact();
+    files.reads.faults = [{ kind: "error", name: JOURNAL }];
+    expect((await compact()).match(/JOB\w+/g)).toEqual([ids.first]);
+    expect(storeFiles(files).at(-1)).toBe("snapshot-3-1.new");
+    await queue.remove(ids.first);
+    expect(await compact()).toBe("");
+    work();
+    await advance(1000);
+    expect(received).toEqual(["second", "third"]);
+  });
+
+  it("is passed over for the old file if it cannot be read itself", async () => {
+    const { queue, ids, hide, files, compact } = await withBacklog();
+    hide("first");
+    await compact();
+    files.reads.faults = [{ kind: "zeros", name: "snapshot-000002-1.new" }];
+    for (const name of ["first", "second"]) expect((await queue.getJob(ids[name])).data).toBe(text(name));
+  });
+
   it("is advised only once it is whole, and only while it covers every failing file", async () => {
     const { queue, ids, hide, files, advance, problem } = await withBacklog();
     hide("second");
