@@ -10,6 +10,7 @@ import type { Logger } from "../../core/engine/ports.ts";
 import { passive } from "../../core/support/emitter.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { errorText } from "../../core/support/error-text.ts";
+import { loggedError, loggedHeadline } from "../../core/support/logged-error.ts";
 import type { WarningCode } from "../../core/support/mistake-log.ts";
 import type { UntypedQueue } from "../../features/job/definition.ts";
 import { innermostHeadline, withCause } from "../../features/job/error-line.ts";
@@ -82,7 +83,7 @@ export class WorkRun {
       const kind = outcome === "dead" ? "dead" : "retry";
       if (kind === "dead") this.tally.dead++;
       else this.tally.retries++;
-      const why = withCause(causeText(error), innermostHeadline(errorText(error)));
+      const why = withCause(loggedHeadline(error), innermostHeadline(errorText(loggedError(error))));
       options.onNote?.({ kind, text: `${job.id} ${printable(job.name)}: ${printable(why)}` });
     };
     this.#worker.on("failed", options.onNote === undefined ? passive(onFailed) : onFailed);

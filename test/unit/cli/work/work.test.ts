@@ -69,6 +69,20 @@ describe("work", () => {
     }
   });
 
+  it.each([
+    ['new Error("Failed query\\nparams: made-up-secret")', "Failed query"],
+    ['new Error("refused", { cause: { token: "made-up-secret" } })', "refused (caused by an object)"],
+    ['{ status: 402, token: "made-up-secret" }', "an object with status 402"],
+  ])("prints only the headline of %s", async (thrown, line) => {
+    const { work, host, queue } = setup({ text: `export default () => { throw ${thrown}; };` });
+    const { id } = await queue.add("charge", {}, { attempts: 1 });
+    const code = work();
+    await until(() => host.stdout().includes(id));
+    host.interrupt("SIGTERM");
+    await code;
+    expect(host.stdout()).toContain(`dead  ${id} charge: ${line}\n`);
+  });
+
   it("exports the last spans before it forces an exit, which skips beforeExit", async () => {
     const exporter = new InMemorySpanExporter();
     trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [new BatchSpanProcessor(exporter)] }));
