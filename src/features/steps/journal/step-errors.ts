@@ -3,6 +3,7 @@
  */
 
 import { errorBytes, innermostCause, isRejection } from "../../../core/support/error-text.ts";
+import { withoutObjects } from "../../../core/support/logged-error.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -135,9 +136,11 @@ export function interruptedFailure({ entries }: StepJournal): Error | undefined 
 export function failureText(thrown: unknown): string {
   const text = causeText(thrown);
   const cause = innermostCause(thrown);
-  const { message, code } = storedError(cause);
+  const { message, code, stack } = storedError(cause);
   if (cause === undefined || text.includes(message || String(code))) return text;
-  return `${text} (${code === undefined || message.includes(String(code)) ? message : `${code} ${message}`.trim()})`;
+  // This text is logged, and a cause without frames may be a stored object.
+  const shown = stack === undefined ? withoutObjects(message) : message;
+  return `${text} (${code === undefined || shown.includes(String(code)) ? shown : `${code} ${shown}`.trim()})`;
 }
 
 /** The error for a step in a branch that lost a race. */

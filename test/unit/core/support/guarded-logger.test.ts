@@ -4,7 +4,15 @@ import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { hostLogger } from "../../../../src/cli/terminal/host-logger.ts";
 import { guardedLogger } from "../../../../src/core/support/guarded-logger.ts";
-import { BatchWorker, defineQueue, type Handler, type Logger, Queue, Worker } from "../../../../src/index.ts";
+import {
+  BatchWorker,
+  defineQueue,
+  type Handler,
+  type Logger,
+  Queue,
+  UnrecoverableError,
+  Worker,
+} from "../../../../src/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
 import { createHttpApi } from "../../../../src/integrations/http/index.ts";
 import { OutboxRelay } from "../../../../src/integrations/outbox/index.ts";
@@ -174,4 +182,17 @@ it("a listener gets the original error, and a test world's logger the copy", asy
   expect(heard[0]).toBe(thrown);
   expect(world.logger.lines.at(-1)?.fields).toMatchObject({ error: { message: "refused" } });
   expect(inspect(world.logger.lines, { depth: 10 })).not.toContain(SECRET);
+});
+
+it("leaves out the object that caused the error of an undo", async () => {
+  await using world = createTestWorld();
+  const fail = () => {
+    throw new Error("refused", { cause: { token: SECRET } });
+  };
+  await work({ options: { connection: world.connection }, fail }, async (_, { step }) => {
+    await step.run("a", () => {}, { ...once, undo: fail });
+    throw new UnrecoverableError("no stock");
+  });
+  await until(() => world.logger.lines.some(({ message }) => message.includes("Clean-up failed")));
+  expect(inspect(world.logger.lines, { depth: 20 })).not.toContain(SECRET);
 });
