@@ -22,6 +22,7 @@ export type PackedError =
 /** Bounds on causes and aggregated errors, which also end cycles. */
 const DEPTH_MAX = 5;
 const MEMBERS_MAX = 10;
+const ERRORS_MAX = 1000;
 
 /** How many levels of a property are searched for parts that can be cloned, such as `response.headers.date`. */
 const FIELD_DEPTH_MAX = 2;
@@ -35,15 +36,16 @@ const MEMBER_SIZE = 64;
 
 interface Room {
   left: number;
+  errors: number;
 }
 
 const BUILT_IN = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, EvalError];
 
 /** Never throws. Properties that are too large or cannot be cloned become `undefined`. */
-export function packError(error: unknown, depth = 0, room: Room = { left: SIZE_MAX }): PackedError {
+export function packError(error: unknown, depth = 0, room: Room = { left: SIZE_MAX, errors: ERRORS_MAX }): PackedError {
   try {
     if (!(error instanceof Error)) return { thrown: reserve(error, room) ? structuredClone(error) : errorText(error) };
-    if (depth > DEPTH_MAX) return { thrown: causeText(error) };
+    if (depth > DEPTH_MAX || room.errors-- <= 0) return { thrown: causeText(error) };
     const nested = (inner: unknown) => packError(inner, depth + 1, room);
     return {
       ...structuredClone({

@@ -46,6 +46,12 @@ it("leaves a large property in its sandbox, and keeps the small ones beside it",
   expect({ status: copy.status, bytes: copy.data?.length, rows: rows?.size, code }).toEqual({ status: 429, code: "E" });
 });
 
+it("copies a bounded number of errors from a sandbox, if they include each other", () => {
+  const error = new AggregateError([], "again");
+  error.errors = [error, error, error, error, error];
+  expect(JSON.stringify(packError(error)).split('"name":').length).toBeLessThan(2000);
+});
+
 it("keeps a worker with a small heap alive, whatever is thrown", { tags: "slow", timeout: 120_000 }, () => {
   const program = `
     import { Queue, Worker } from "echomq";
