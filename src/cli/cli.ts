@@ -37,7 +37,7 @@ export async function runCli(
   const isJson = wantsJson(args);
   let exitCode: number = EXIT.ok;
   let hasUserCode = false;
-  const { host, watch } = urlReminder(givenHost, passwordHider(args));
+  const { host, watch } = urlReminder(givenHost, args);
   const context: CommandContext = {
     host,
     openEngine,
@@ -53,7 +53,7 @@ export async function runCli(
       .hook("preAction", watch)
       .parseAsync([...args], { from: "user" });
   } catch (error) {
-    exitCode = reportFailure(error, host, isJson);
+    exitCode = reportFailure(error, host, args);
   }
   if (hasUserCode) host.abandonAfter(END_MS, exitCode);
   return exitCode;
@@ -65,12 +65,13 @@ function wantsJson(args: readonly string[]): boolean {
   return (end < 0 ? args : args.slice(0, end)).includes("--json");
 }
 
-function reportFailure(error: unknown, host: Host, isJson: boolean): number {
+function reportFailure(error: unknown, host: Host, args: readonly string[]): number {
+  const isJson = wantsJson(args);
   const failure = failureOf(error);
   // The parser has already printed its message, unless suppressed.
   const isWritten = error instanceof CommanderError && !isJson;
   if (failure.exitCode === EXIT.ok || isWritten) return failure.exitCode;
-  if (isJson) writeJson(host, { error: { code: failure.code, message: failure.message } });
+  if (isJson) writeJson(host, { error: { code: failure.code, message: passwordHider(args)(failure.message) } });
   else
     host.error.write(
       `${paint(host.error, "bad", "echomq:")} ${printableLines(failure.message)}${codeNote(failure.code, host)}\n`,

@@ -7,20 +7,21 @@
 import type { Command } from "commander";
 import type { Host, Output } from "../host.ts";
 import { printWarning } from "../terminal/host-logger.ts";
+import { passwordHider } from "./hide-passwords.ts";
 
 /** It does not repeat the URL, which can hold a password. */
 const REMINDER = "pass the same --url to any command that is suggested here. Without it, the command uses ECHOMQ_URL";
 
 /**
- * Commands must write to the returned `host`, which passes their text through `hide`. Call `watch` with the program and
+ * Commands must write to the returned `host`, which hides the passwords among `args`. Call `watch` with the program and
  * the command that is about to run.
  */
 export function urlReminder(
   host: Host,
-  hide: (text: string) => string,
+  args: readonly string[],
 ): { host: Host; watch: (program: Command, command: Command) => void } {
   let suggestion: RegExp | undefined;
-  const watched = (output: Output): Output => ({
+  const watched = (output: Output, hide: (text: string) => string): Output => ({
     isTerminal: output.isTerminal,
     get columns() {
       return output.columns;
@@ -34,8 +35,10 @@ export function urlReminder(
       queueMicrotask(() => printWarning(host, REMINDER));
     },
   });
+  // Scripts read the results, where an ID such as tenant:ada@example.com:42 only looks like a connection.
+  const urls = args.filter((arg) => /\b(?:redis|valkey)[\w+-]*:\/\//.test(arg));
   return {
-    host: { ...host, out: watched(host.out), error: watched(host.error) },
+    host: { ...host, out: watched(host.out, passwordHider(urls)), error: watched(host.error, passwordHider(args)) },
     watch(program, command) {
       const { url } = command.opts<{ url?: string }>();
       if (url === undefined || url === host.env["ECHOMQ_URL"] || url.startsWith("memory:")) return;

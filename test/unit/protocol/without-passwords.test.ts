@@ -145,6 +145,21 @@ describe("the command line", () => {
     for (const args of lines) expect(await outputOf(...args, "--unknown")).not.toContain(SECRET);
   });
 
+  it.each(["tenant:ada@example.com:42", "ssh://git@example.com/repo"])("shows the job with the ID %s", async (id) => {
+    await using world = createTestWorld();
+    await using queue = new echomq.Queue("mail", { connection: world.connection });
+    await queue.add("send", { id }, { jobId: id });
+    const { out } = await run(["job", "mail", id, "--json"], {
+      env: { ECHOMQ_URL: "valkey://cache.invalid:7000" },
+      openEngine: ({ logger }) => lasting(world.connection, logger),
+    });
+    expect(JSON.parse(out)).toMatchObject({ jobId: id, data: { id } });
+  });
+
+  it("hides a connection that a command has accepted as a queue's name", async () => {
+    expect(await outputOf("add", CONNECTION, "send", "--json")).toContain('"queue":"redis://:***@');
+  });
+
   it("prints a web URL and a job's data as they are", () => {
     const url = "https://ada:pw@example.com";
     const data = JSON.stringify({ url: CONNECTION });
