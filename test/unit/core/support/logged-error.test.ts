@@ -83,6 +83,13 @@ describe("a logger's copy of an error", () => {
       error: "an object with code E_CRM, status 404",
     });
     expect(logged(new Response("", { status: 502 })).error).toBe("Response: HTTP 502");
+    expect(logged({ status: SECRET, statusCode: SECRET }).error).toBe("an object");
+  });
+
+  it("rebuilds a long stack from its frames", () => {
+    const error = new Error("refused");
+    error.stack = `Error: refused\n    at send (mail.js:1:1)\n${"x".repeat(16_384)}`;
+    expect(logged(error).error.stack).toBe("Error: refused\n    at send (mail.js:1:1)");
   });
 
   const cycle = carrier();
