@@ -58,7 +58,7 @@ it("an outage that passes erases nothing", async () => {
   disk.failAll();
   const { ran, release } = startWorker(options, 2);
   release();
-  await until(() => disk.failingMs > OUTAGE_MS);
+  await until(() => disk.failingMs > OUTAGE_MS, "the server no longer tries to read the jobs");
   expect(await countsOf(queue)).toEqual({ pending: NAMES.length, active: 0, completed: 0, dead: 0 });
   expect(await queue.getProblems()).toContainEqual(expect.objectContaining({ code: "not_readable" }));
 

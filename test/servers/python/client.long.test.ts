@@ -576,7 +576,7 @@ describe("a served folder whose reads fail for a while", () => {
     worker.stdin.write("\n");
     await expect.poll(() => queue.getState(running.id)).not.toBe("active");
     expect(await running.result()).toBe(1);
-    await until(() => disk.failingMs > 3000);
+    await until(() => disk.failingMs > 3000, "the server no longer tries to read the jobs");
     expect(await queue.getJobCounts("pending", "active", "dead")).toEqual({ pending: 3, active: 0, dead: 0 });
 
     disk.recover();

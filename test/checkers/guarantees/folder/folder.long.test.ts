@@ -26,7 +26,7 @@ it.for([
     trouble: "read faults",
     situations: [
       ...FAULT_KINDS.flatMap((kind) => ["journal", "snapshot", "lock"].map((file) => `${kind} in a ${file}`)),
-      ...["ADMIT", "TURN", "SREAD", "SSAVE"].map((command) => `${command} cannot read`),
+      ...["TURN", "SREAD", "SWEEP"].map((command) => `${command} cannot read`),
       "job completes while reads fail",
       "job completes after reads have failed",
     ],

@@ -21,7 +21,8 @@ export function folderProgram(target: Target, seed: number, trouble: Trouble): P
     trouble,
     // With `no`, values are read from memory until the next snapshot, so damage and read faults would seldom show.
     fsync: needsReads ? oneOf("always", "everysec") : oneOf("always", "everysec", "no"),
-    storedFromBytes: oneOf(1, 64, 256),
+    // Outside tests, a lease's owner and a wake-up signal are never on disk, so no read fault can hide them.
+    storedFromBytes: trouble === "read faults" ? oneOf(128, 256) : oneOf(1, 64, 256),
     // Frequent snapshots would hide it if damage itself started none.
     compactBytesMin: trouble === "damage" && seed % 2 === 1 ? 1_000_000 : 8000,
     afterMs: ms(3, 20),
