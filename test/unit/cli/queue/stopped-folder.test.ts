@@ -2,7 +2,8 @@
 
 import { cpSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
+import { openServer } from "../../../../src/cli/connection/open-server.ts";
 import { type Handler, Queue, Worker } from "../../../../src/index.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { nodeFileLayer } from "../../../../src/runtime/folder/system/node-file-layer.ts";
@@ -42,4 +43,21 @@ it.each([
 ])("exits with $code if the last worker $worker", { tags: "slow" }, async ({ ms, handler, code, out }) => {
   const folder = await killedAfter(ms, handler);
   expect(await run(["status", "--url", `file:${folder}`])).toMatchObject({ code, out: expect.stringMatching(out) });
+});
+
+it("reports a crash loop while only a dashboard has the folder open", { tags: "slow" }, async () => {
+  const url = `file:${await killedAfter(500, hang)}`;
+  const { logger } = createTestPorts();
+  const dashboard = openServer({
+    url,
+    command: "dashboard",
+    role: "live",
+    isReadonly: false,
+    wireVersion: undefined,
+    logger,
+  });
+  onTestFinished(() => dashboard.close());
+  await dashboard.ready();
+  const out = expect.stringMatching(/no_worker .*keeps restarting/);
+  expect(await run(["status", "--url", url])).toMatchObject({ code: 1, out });
 });

@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { Queue } from "../../../../src/index.ts";
 import { failReadsOf } from "../../../support/failing-reads.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
+import { openFolderWorld, text } from "../../storage/embedded/folder/folder-world.ts";
 import { run, runJson } from "../run.ts";
 
 it("reports a damaged record, and truncates the store there once that is confirmed", { tags: "slow" }, async () => {
@@ -73,6 +74,24 @@ describe("a folder with a bad sector", { tags: "slow" }, () => {
     expect((await repaired.getJob(ids.third))?.data).toBe(dataOf("third"));
   });
 
+  it("needs a second repair if the journal after its spare is damaged too", async () => {
+    const { engine, files, advance, hide, compact, damage } = await openFolderWorld();
+    await engine.command(["SET", "early", text("early")]);
+    await advance(2000);
+    hide("early");
+    await compact();
+    await engine.command(["SET", "late", text("late")]);
+    await damage("late");
+    await damage("early");
+    const folder = tempFolder();
+    for (const name of files.names())
+      if (!name.startsWith("lock-")) writeFileSync(join(folder, name), files.bytes(name));
+    const repair = ["file", "repair", folder, "--give-up", "--yes"];
+    expect(await run(repair)).toMatchObject({ code: 1, err: expect.stringContaining("run this command again") });
+    expect(await run(repair)).toMatchObject({ code: 0, out: expect.stringMatching(/^truncated/) });
+    expect(await run(["file", "check", folder])).toMatchObject({ code: 0 });
+  });
+
   it("that its application never met gets advice from check and repair, and no stack trace", async () => {
     const { folder, queue } = await openFolder();
     await queue.close();
@@ -118,6 +137,16 @@ describe("compact", { tags: "slow" }, () => {
     writeFileSync(join(folder, "journal-000001.emq-65.cut"), dataOf("second"));
     const err = expect.stringMatching(/Delete them.*journal-000001.emq-65.cut/);
     expect(await run(["file", "compact", folder])).toMatchObject({ code: 1, err });
+  });
+
+  it("does not advise deleting the old files if one of them is still in use", async () => {
+    const { folder, queue: running, ids } = await openFolder();
+    await using _ = running;
+    writeFileSync(join(folder, "journal-000001.emq-65.cut"), "");
+    failReadsOf(folder, dataOf("second"));
+    const { err } = await run(["file", "compact", folder]);
+    expect(err).toContain(`job ${ids.second}`);
+    expect(err).not.toContain("Delete them");
   });
 
   it("creates no store at a mistyped path", async () => {

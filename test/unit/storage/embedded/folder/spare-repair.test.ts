@@ -106,6 +106,18 @@ describe("with a spare, a repair", () => {
     },
   );
 
+  it("does not use it again if a crash has left it beside the repaired snapshot", async () => {
+    const { disk, store, sectorOf } = await setup(true);
+    const spare = Buffer.from(disk.bytes("snapshot-000002-3.new"));
+    disk.reads.faults = [sectorOf("b")];
+    await repair(store);
+    disk.put(`${FOLDER}/snapshot-000002-3.new`, spare);
+    disk.reads.faults = [{ kind: "error", name: "snapshot-000002.emq" }];
+    expect(await errorOf(repair(store))).toMatchObject({ code: "folder_damaged" });
+    disk.reads.faults = [];
+    expect(await valuesOn(disk)).toEqual(["<a>", "lost", "<c>"]);
+  });
+
   it("truncates nothing while the spare cannot be read either, even without the sync mark", async () => {
     const { disk, store } = await setup(true);
     store.layer.removeNow(`${FOLDER}/synced`);
@@ -150,6 +162,16 @@ describe("without a spare", () => {
     disk.reads.faults = [{ ...fault, from, kind: "zeros", name: JOURNAL }];
     expect((await errorOf(openStore(disk))).message).toContain("discard every later change with echomq file repair");
     expect(givesUpData(await checkStore(store))).toBe(true);
+  });
+
+  it("a repair changes nothing if the zeros begin earlier than the operator has seen", async () => {
+    const { disk, store, sectorOf } = await setup(false);
+    disk.reads.faults = [sectorOf("c", "zeros")];
+    const seen = await checkStore(store);
+    disk.reads.faults = [sectorOf("b", "zeros")];
+    expect(await errorOf(repairStore(store, seen))).toMatchObject({ code: "not_stored" });
+    disk.reads.faults = [];
+    expect(await valuesOn(disk)).toEqual(["<a>", "<b>", "<c>"]);
   });
 
   it("zeros after the synced data are a torn write, which opening cuts off", async () => {

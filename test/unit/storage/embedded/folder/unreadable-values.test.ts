@@ -134,6 +134,25 @@ describe("a value that reads wrongly", () => {
     await ports.clock.advance(1000);
     expect((await queue.getJob(ids.second)).data).toBe(text("second"));
   });
+
+  it("is left alone for ten minutes at most", async () => {
+    const { queue, ids, hide, files, ports } = await withBacklog();
+    hide("second");
+    files.reads.onFault = () => ports.clock.shift(2 * MINUTE_MS);
+    await errorOf(queue.getJob(ids.second));
+    files.reads.faults = [];
+    ports.clock.shift(10 * MINUTE_MS);
+    expect((await queue.getJob(ids.second)).data).toBe(text("second"));
+  });
+});
+
+it("reports not_readable if the check for problems needs an unreadable value itself", async () => {
+  const { queue, work, files, advance } = await openFolderWorld();
+  // With this many names, the worker's entry in the list of workers is on disk.
+  work("mail", Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`send ${at}`, () => {}])));
+  await advance(3000);
+  files.reads.faults = [{ kind: "error" }];
+  expect(await queue("mail").getProblems()).toMatchObject([{ code: "not_readable" }]);
 });
 
 describe("the problem", () => {
@@ -210,6 +229,20 @@ describe("the spare snapshot", () => {
     for (const name of ["first", "second"]) expect((await queue.getJob(ids[name])).data).toBe(text(name));
   });
 
+  it("names the right key if others are read between the slices of a long value", async () => {
+    const { engine, ports, advance, hide, compact } = await openFolderWorld();
+    await engine.command(["RPUSH", "long", ...Array.from({ length: 100 }, (_, at) => text(`item ${at}`))]);
+    await engine.command(["SET", "other", "small"]);
+    await advance(2000);
+    hide("item 99");
+    const readEachTurn = (turns: number) => {
+      void engine.command(["GET", "other"]);
+      if (turns > 0) ports.later(() => readEachTurn(turns - 1));
+    };
+    readEachTurn(50);
+    expect(await compact()).toContain('the key "long"');
+  });
+
   it("is advised only once it is whole, and only while it covers every failing file", async () => {
     const { queue, ids, hide, files, advance, problem } = await withBacklog();
     hide("second");
@@ -281,6 +314,27 @@ describe("a worker that cannot claim the next job", () => {
     const again = (await openFolderWorld({ files: world.files.afterKill() })).queue("mail");
     const states = await Promise.all(ids.map((id) => again.getState(id)));
     expect(states).toEqual(["absent", "absent", "absent", "pending", "pending", "pending"]);
+  });
+
+  it("stores the other outcomes if one of them needs an unreadable value", async () => {
+    const world = await openFolderWorld();
+    const queue = world.queue("mail");
+    const ids: string[] = [];
+    for (const name of ["fails", "works", "works"]) ids.push((await queue.add(name, {}, { backoff: 100 })).id);
+    const wait = (ms: number) => new Promise<void>((resolve) => world.ports.clock.after(ms, resolve));
+    let attempts = 0;
+    // Storing the second error reads the first, to keep it in the job's history.
+    const fails: Handler = async () => {
+      if (++attempts === 1) throw new Error(text("first error"));
+      await wait(10_000);
+      throw new Error("second error");
+    };
+    world.work("mail", { fails, works: () => wait(20_000) }, { concurrency: 3 });
+    await world.advance(5000);
+    world.hide("first error");
+    await world.advance(30_000);
+    const again = (await openFolderWorld({ files: world.files.afterKill() })).queue("mail");
+    expect(await Promise.all(ids.map((id) => again.getState(id)))).toEqual(["active", "absent", "absent"]);
   });
 });
 
