@@ -282,6 +282,17 @@ describe("the spare snapshot", () => {
     expect(await compact()).toBe("");
   });
 
+  it("stays after the fault has passed if no snapshot would fit without it either", async () => {
+    const { engine, hide, files, compact } = await withBacklog();
+    hide("second");
+    await compact();
+    files.reads.faults = [];
+    await engine.command(["SET", "more", text("more", 20_000)]);
+    files.capacity = files.usedBytes + 3000;
+    expect(await compact()).toContain("no room");
+    expect(storeFiles(files)).toContain("snapshot-2-1.new");
+  });
+
   it("makes a folder that opens after all replace the suspect files", async () => {
     const { queue, ids, hide, files, advance } = await withBacklog();
     hide("second");
