@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { type ESTree, parseSync, Visitor } from "vite";
 
 const SRC = join(import.meta.dirname, "../../../../src");
-const FILES = /^(?:cli\/(?!completion)|features\/(?:health\/|admin\/explain-text|rate-limit\/refusal-text)).*\.ts$/;
+const FILES =
+  /^(?:cli\/(?!completion)|runtime\/folder\/tool\/|features\/(?:health\/|admin\/explain-text|rate-limit\/refusal-text)).*\.ts$/;
 
 const COMMAND = /(?<!by |the |but )\bechomq [a-z…]/;
 const FLAG = /(?:: |; |, or )(?:use|raise|repeat \w+ with|to continue, repeat with) --|with --from-step/;
@@ -36,7 +37,7 @@ function sentencesOf(path: string): string[] {
     if (skipped.some(({ start, end }) => start <= node.start && node.end <= end)) return;
     const text = textOf(node).trim();
     if (!text.includes(" ") || /^ {2}echomq /m.test(text) || NAMES.has(text)) return;
-    if (COMMAND.test(text) || (path.startsWith("cli") ? FLAG : EFFECT).test(text)) found.push(text);
+    if (COMMAND.test(text) || (path.startsWith("features") ? EFFECT : FLAG).test(text)) found.push(text);
   };
   const outcomes = (node: ESTree.Node): string[] => {
     if (node.type === "ArrowFunctionExpression") return outcomes(node.body);
