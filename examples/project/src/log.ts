@@ -14,8 +14,10 @@ export const log = pino({
 });
 
 /** pino prints every property of an error, such as a request with its token. EchoMQ's own lines leave those out too. */
-export function withoutRequest(error: unknown): object {
-  return error instanceof Error ? { message: error.message, stack: error.stack } : { message: String(error) };
+export function withoutRequest(error: unknown, causes = 5): Error {
+  if (!(error instanceof Error)) return new Error(String(error));
+  const cause = error.cause instanceof Error && causes > 0 ? withoutRequest(error.cause, causes - 1) : undefined;
+  return Object.assign(new Error(error.message, { cause }), { stack: error.stack });
 }
 
 /** pino takes the fields first, and expects an error in `err`. */
