@@ -41,6 +41,7 @@ export const ABBREVIATIONS: readonly string[] = [
   ',"state","',
   '.."meta","',
   "end local ",
+  ',"[{}%z]")',
   '"ERR EMQ.',
   'S("HGET",',
   'S("HSET",',
@@ -52,6 +53,7 @@ export const ABBREVIATIONS: readonly string[] = [
   "end end ",
   'pending"',
   "schedule",
+  "attempts",
   "end if ",
   " local ",
   ")local ",
@@ -69,6 +71,8 @@ export const ABBREVIATIONS: readonly string[] = [
   "math.",
   "then ",
   " and ",
+  "00000",
+  "steps",
   "(a,b",
   "+1]=",
   "and ",
@@ -79,6 +83,8 @@ export const ABBREVIATIONS: readonly string[] = [
   ")if ",
   ':"..',
   " if ",
+  'or""',
+  " and",
   '","',
   '.."',
   '=="',
@@ -89,10 +95,16 @@ export const ABBREVIATIONS: readonly string[] = [
   "or ",
   "[3]",
   "end",
+  'ed"',
+  '~="',
+  '=""',
+  "[4]",
+  't",',
+  "(a,",
 ];
 
 /** The character of each abbreviation. */
-export const MARKS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789!#%*+-:;=@^_~|";
+export const MARKS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789!#%*+-:;=@^_~|(),./<>?[]{}";
 
 const REFERENCE = /(`+)(\w+)/g;
 
