@@ -4,29 +4,36 @@ import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import { errorPrefix, NOT_READ, READ_CHECK, WRITE_CHECK } from "../../core/engine/rejection.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import type { Finding, QueueCheck } from "./queue-check.ts";
+import type { DiskState, Finding, QueueCheck } from "./queue-check.ts";
 
 export const NOT_WRITABLE =
   "The store cannot write to its disk, so jobs can be neither added nor run. Free up space, or read its log for another cause.";
 
-/** A server refuses `PING` exactly while it refuses writes. `INFO` also shows disk errors that it ignores. */
-export async function findNotWritable({ engine, keys }: QueueCheck): Promise<Finding[]> {
-  try {
-    await engine.command(["PING", WRITE_CHECK], keys.meta);
-  } catch (error) {
-    if (isDiskError(error)) return [{ message: NOT_WRITABLE, explains: ({ state }) => state !== "dead" }];
-    if (!isRejectedCommand(error)) throw error;
-  }
-  return [];
+export function findNotWritable({ disk }: QueueCheck): Finding[] {
+  return disk?.isWritable === false ? [{ message: NOT_WRITABLE, explains: ({ state }) => state !== "dead" }] : [];
 }
 
-/** Asks a folder whether it cannot read a value, and for the way out. Any other store only echoes the question. */
-export async function findNotReadable({ engine, keys }: Pick<QueueCheck, "engine" | "keys">): Promise<Finding[]> {
+export function findNotReadable({ disk }: QueueCheck): Finding[] {
+  return disk?.readProblem === undefined ? [] : [{ message: disk.readProblem }];
+}
+
+/**
+ * Takes one command while writes work. A server refuses `PING` exactly while it refuses writes, whereas `INFO` also shows
+ * disk errors that it ignores.
+ */
+export async function readDiskState(store: Pick<QueueCheck, "engine" | "keys">): Promise<DiskState> {
+  const first = await ping(store, WRITE_CHECK);
+  const reply = first ?? (await ping(store, READ_CHECK));
+  return { isWritable: first !== undefined, readProblem: reply?.startsWith(NOT_READ) ? textOf(reply) : undefined };
+}
+
+/** Returns the reply, `undefined` if the store cannot write, or an empty string if it refuses for another reason. */
+async function ping({ engine, keys }: Pick<QueueCheck, "engine" | "keys">, text: string): Promise<string | undefined> {
   try {
-    const reply = String(await engine.command(["PING", READ_CHECK], keys.meta));
-    return reply.startsWith(NOT_READ) ? [{ message: textOf(reply) }] : [];
+    return String(await engine.command(["PING", text], keys.meta));
   } catch (error) {
-    if (isDiskError(error) || isRejectedCommand(error)) return [];
+    if (isDiskError(error)) return undefined;
+    if (isRejectedCommand(error)) return "";
     throw error;
   }
 }

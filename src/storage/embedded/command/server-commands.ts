@@ -39,9 +39,9 @@ function pingReply(args: readonly Argument[]): ReplyForm {
 
 function ping(args: readonly Argument[], disk: DiskHealth | undefined): CommandReply {
   rejectExtra(args, 1, "ping");
-  if (args[0] === READ_CHECK) return bytesOf(disk?.findReadProblem() ?? READ_CHECK);
   if (args[0] === WRITE_CHECK && disk?.hasLastWriteFailed === true)
     throw new CommandError("MISCONF The last write to disk failed");
+  if (args[0] === WRITE_CHECK || args[0] === READ_CHECK) return bytesOf(disk?.findReadProblem() ?? args[0]);
   return args.length === 0 ? "PONG" : bytesAt(args, 0);
 }
 

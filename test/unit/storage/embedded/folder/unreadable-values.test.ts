@@ -156,6 +156,17 @@ it("reports not_readable if the check for problems needs an unreadable value its
 });
 
 describe("the problem", () => {
+  it("is reported beside not_writable if writes fail too", async () => {
+    const { queue, ids, hide, files } = await withBacklog();
+    hide("second");
+    await errorOf(queue.getJob(ids.second));
+    files.plan = (operation) => (operation === "write" ? systemError("ENOSPC") : undefined);
+    await errorOf(queue.add("fourth", {}));
+    const problems = await queue.getProblems();
+    files.plan = () => undefined;
+    expect(problems.map(({ code }) => code)).toEqual(["not_writable", "not_readable"]);
+  });
+
   it("outlasts a later fault that passes", async () => {
     const { queue, ids, hide, files, problem } = await withBacklog();
     hide("first");
