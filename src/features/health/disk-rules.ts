@@ -18,8 +18,8 @@ export function findNotReadable({ disk }: QueueCheck): Finding[] {
 }
 
 /**
- * Takes one command while writes work. A server refuses `PING` exactly while it refuses writes, whereas `INFO` also shows
- * disk errors that it ignores.
+ * Takes one command while writes work. A server refuses `PING` exactly while it refuses writes, whereas `INFO` also
+ * shows disk errors that it ignores.
  */
 export async function readDiskState(store: Pick<QueueCheck, "engine" | "keys">): Promise<DiskState> {
   const first = await ping(store, WRITE_CHECK);
