@@ -2,6 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import type { RepeatOptions } from "../../../../src/features/scheduler/scheduler-options.ts";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { dateAt, HOUR, MINUTE, openSchedulerWorld, SECOND } from "./scheduler-world.ts";
 
 /** Stores a scheduler, and starts to fire it only `downMs` later. */
@@ -100,5 +102,39 @@ it("a local time that the clocks skip is counted, and is no reason for a warning
     skipped: { count: 1, lastAt: new Date("2025-03-30T01:30Z"), why: "dst" },
     next: saturdayMs + 47 * HOUR,
     warnings: [],
+  });
+});
+
+describe.each([
+  { missed: "last", command: "FIRE", count: 3 },
+  { missed: "skip", command: "SKIP", count: 4 },
+] as const)("the occurrences that $missed leaves out", ({ missed, command, count }) => {
+  async function setup() {
+    const world = openSchedulerWorld();
+    await world.queue.upsertJobScheduler("report", { every: "1h", missed });
+    await world.advance(4.5 * HOUR);
+    return world;
+  }
+  const warning = { level: "warn", fields: { count } };
+
+  it("are logged once, however often the server refuses the command", async () => {
+    const world = await setup();
+    const error = new EchoMQError("out_of_memory", "The server is full");
+    const makeRoom = failCalls(world.engine, "act", { error, only: (verb) => verb === command });
+    world.keeper();
+    await world.advance(MINUTE);
+    expect(world.errors.length).toBeGreaterThan(10);
+    makeRoom();
+    await world.advance(MINUTE);
+    expect(world.ports.logger.lines).toMatchObject([warning]);
+  });
+
+  it("are logged by only one of two processes that try at once", async () => {
+    const world = await setup();
+    const engines = [world.engine, world.otherEngine()];
+    for (const engine of engines) world.keeper(Object.assign(engine, { latencyMs: 10 }));
+    await world.advance(SECOND);
+    expect(engines.filter((engine) => engine.sent(command).length > 0)).toHaveLength(2);
+    expect(engines.flatMap(({ ports }) => ports.logger.lines)).toMatchObject([warning]);
   });
 });
