@@ -125,6 +125,23 @@ it.each<[string, (add: () => Promise<unknown>) => Handler]>([
   expect(world.logger.lines.filter(({ fields }) => fields["code"] === "JOBS_POSTPONED")).toEqual([]);
 });
 
+it("a queue.add inside a step repeats that step of every job once a minute, until there is room", async () => {
+  let runs = 0;
+  const handler: Handler = (_job, { step }) =>
+    step.run("send", async () => {
+      runs++;
+      await next.add("archive", 0);
+    });
+  const { run, next, memory, counts } = await fullWorld(handler, { jobs: 12 });
+  await run(3 * MINUTE);
+  const before = runs;
+  await run(2 * MINUTE);
+  expect(runs - before).toBe(2 * 12);
+  memory.share = 0.5;
+  await run(MINUTE);
+  expect(await counts()).toMatchObject({ completed: 12 });
+});
+
 it("a run that completes starts the count again", async () => {
   const { run, add, postponed, memory, added, queue } = await invoices({ jobs: 9 });
   await run(100);
