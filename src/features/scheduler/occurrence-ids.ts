@@ -22,6 +22,9 @@ import type { StoredScheduler } from "./stored-schedulers.ts";
 const PER_NODE = SEQUENCES / 4;
 const SUFFIXES = (NODE_MAX + 1) * PER_NODE;
 
+/** Schedulers that are created at once get such low counts before a new counter has jumped, so they ask again. */
+const BEFORE_JUMP_MAX = 1000;
+
 /** The job IDs of one queue's schedulers. */
 export class OccurrenceIds {
   readonly #engine: Engine;
@@ -79,7 +82,8 @@ export class OccurrenceIds {
   async #nextCount(): Promise<number> {
     const count = await this.#advance(1);
     // A new counter jumps to a random position, because imported schedulers keep the suffixes of another one.
-    return count === 1 ? await this.#advance(1 + this.#randomSuffix()) : count;
+    if (count === 1) return await this.#advance(1 + this.#randomSuffix());
+    return count <= BEFORE_JUMP_MAX ? await this.#advance(1) : count;
   }
 
   #randomSuffix(): number {

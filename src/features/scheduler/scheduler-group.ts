@@ -1,5 +1,5 @@
 /**
- * Finds and validates the schedulers of a group, for `syncJobSchedulers`.
+ * Finds, validates and batches the schedulers of a group, for `syncJobSchedulers`.
  *
  * A scheduler's group is a member of its stored policy, which transitions do not read and every release ignores unknown
  * members of. So a scheduler keeps its ID and its next run when it joins a group.
@@ -34,6 +34,9 @@ export interface SchedulerSync {
 }
 
 const PAGE_SIZE = 1000;
+
+/** How many schedulers share their round trips. */
+const BATCH_SIZE = 100;
 
 const ENTRY_TABLE = {
   owner: "a scheduler in the list",
@@ -86,4 +89,16 @@ export async function readUnlisted(
     ({ cursor } = page);
   } while (cursor !== undefined);
   return [...unlisted];
+}
+
+/** Yields the results in order. A failure ends it, but only when no other write of its batch is in flight. */
+export async function* inBatches<Item, Result>(
+  items: readonly Item[],
+  write: (item: Item) => Promise<Result>,
+): AsyncGenerator<Result> {
+  for (let at = 0; at < items.length; at += BATCH_SIZE) {
+    const writes = items.slice(at, at + BATCH_SIZE).map(write);
+    await Promise.allSettled(writes);
+    yield* writes;
+  }
 }

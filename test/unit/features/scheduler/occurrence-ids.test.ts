@@ -108,6 +108,20 @@ it("takes its suffix from a counter that starts at a random position and wraps a
   expect(await suffixOfNew("third")).toBe(5);
 });
 
+it("takes a suffix from that random position for each of the first schedulers, if they are created at once", async () => {
+  const { world, command } = setup();
+  const ids = ["a", "b", "c"];
+  await world.queue.syncJobSchedulers(
+    "app",
+    ids.map((id) => ({ id, repeat: { every: "1m" } })),
+  );
+  const suffixes = await Promise.all(
+    ids.map(async (id) => Number(await command("HGET", `${CRON}:${id}`, "id_suffix"))),
+  );
+  expect(Math.min(...suffixes)).toBeGreaterThan(1000);
+  expect(new Set(suffixes).size).toBe(3);
+});
+
 it("leaves the suffix to a worker if the producer may not store it, but hides no other error", async () => {
   const { world } = setup();
   const upsertFailingWith = (code: "permission" | "timeout") =>

@@ -1,10 +1,16 @@
 /** `syncJobSchedulers`, and what a deploy does to an occurrence that is due. */
 
 import { expect, it } from "vitest";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { QueueCore } from "../../../../src/features/queue/queue.ts";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { ACME, mail, openWorld } from "../definition/defined-world.ts";
+import { CRON, openSchedulerWorld, QUEUE } from "./scheduler-world.ts";
 
 const HOURLY = { every: "1h" } as const;
 const entries = (...ids: string[]) => ids.map((id) => ({ id, repeat: HOURLY }));
+const numbered = (prefix: string, length: number) => Array.from({ length }, (_, at) => `${prefix}-${at}`);
 
 function setup() {
   const world = openWorld();
@@ -31,7 +37,7 @@ it("makes a group exactly the list, and leaves other schedulers alone", async ()
 
 it("removes an unlisted scheduler that comes after a full page of others", { tags: "slow" }, async () => {
   const { queue } = setup();
-  await queue.syncJobSchedulers("users", entries(...Array.from({ length: 1000 }, (_, at) => `user-${at}`)));
+  await queue.syncJobSchedulers("users", entries(...numbered("user", 1000)));
   await queue.syncJobSchedulers("app", [{ id: "daily", repeat: { every: "24h" } }]);
   expect((await queue.syncJobSchedulers("app", [])).removed).toEqual(["daily"]);
 });
@@ -109,4 +115,48 @@ it("keeps a scheduler's policy beside its group", async () => {
   const { queue } = setup();
   await queue.syncJobSchedulers("app", [{ id: "report", repeat: { ...HOURLY, missed: "skip", jitter: 5 } }]);
   expect((await queue.getJobScheduler("report"))?.info).toMatchObject({ missed: "skip", jitter: 5 });
+});
+
+/** A queue whose commands take a millisecond each way. */
+function distantQueue() {
+  const world = openSchedulerWorld();
+  const { engine } = world;
+  // The engine itself delays only the request of a plain command.
+  const command = engine.command.bind(engine);
+  engine.command = async (parts) => {
+    const reply = await command(parts);
+    await world.pause(1);
+    return reply;
+  };
+  engine.latencyMs = 1;
+  return { world, queue: new QueueCore(QUEUE, borrowed(engine)) };
+}
+
+it("adds, keeps or renames 300 schedulers in under 50 round trips", { tags: "slow" }, async () => {
+  const { world, queue } = distantQueue();
+  const syncWithin49Trips = async (ids: string[]) => {
+    let report: unknown;
+    // A limit costs a further read.
+    const list = ids.map((id) => ({ id, repeat: { ...HOURLY, limit: 5 } }));
+    void queue.syncJobSchedulers("app", list).then((result) => (report = result));
+    await world.advance(49 * 2);
+    return report;
+  };
+  const [old, renamed] = [numbered("old", 300), numbered("new", 300)];
+  expect(await syncWithin49Trips(old)).toMatchObject({ added: old });
+  expect(await syncWithin49Trips(old)).toMatchObject({ unchanged: old });
+  expect(await syncWithin49Trips(renamed)).toMatchObject({ added: renamed, removed: expect.arrayContaining(old) });
+});
+
+it("removes nothing if a write fails, and rejects only when its other writes have ended", async () => {
+  const { world, queue } = distantQueue();
+  await world.queue.syncJobSchedulers("app", entries("old"));
+  const error = new EchoMQError("out_of_memory", "The server is full");
+  failCalls(world.engine, "act", { error, only: (verb) => verb === "REPEAT", times: 1 });
+  const stored = queue
+    .syncJobSchedulers("app", entries("refused", "new"))
+    .catch(async (cause: unknown) => ({ cause, ids: await world.command("ZRANGE", CRON, "0", "-1") }));
+  await world.advance(100);
+  expect(await stored).toEqual({ cause: error, ids: ["new", "old"] });
+  expect(world.engine.sent("UNREPEAT")).toEqual([]);
 });
