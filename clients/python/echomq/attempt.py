@@ -1,101 +1,145 @@
-"""Runs one claimed job, renews its lease and reports its outcome."""
+"""Runs one claimed job, and turns what its handler does into an outcome."""
 
 import inspect
 import logging
+import sys
 import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Any
 
-from valkey.exceptions import ResponseError, ValkeyError
-
-from . import event_loop, flows, ids
-from .connection import Argument, Connection, is_stale
-from .errors import EchoMQError, UnrecoverableError, error_text
+from . import event_loop, flows, ids, trouble
+from .claim import Claim
+from .errors import EchoMQError, drop_tracebacks, error_text, is_unrecoverable
+from .failures import Death
 from .job import Job
-from .lease import RETRY_SECONDS, Lease
+from .lease import Lease
+from .outcomes import Completion, Delay, Failure, Outcome, Reporter, Requeue
 from .payload import decode, encode
-from .stats import Stats
+from .postponed import PostponedNames
+from .retries import rerun_seconds
 
 Handler = Callable[[Job], object]
-DEADLINE_REASON = b"deadline exceeded"
-REPORT_SECONDS = 60
+UNKNOWN_NAME_SECONDS = 1
 log = logging.getLogger("echomq")
 
 
 class Attempt:
-    def __init__(self, connection: Connection, claim: list[Any], stats: Stats) -> None:
-        job_id, _, payload, _, stored_options, *_ = claim
-        self.lease = Lease(job_id.decode())
-        self.job = Job(connection, claim, self.lease)
-        self._connection = connection
-        self._stats = stats
-        self._payload: bytes = payload
-        self._options: dict[str, Any] = {}
-        with suppress(EchoMQError):
-            if isinstance(options := decode(stored_options), dict):
-                self._options = options
-        self.is_cancelled = False
-        self.has_deadline = "deadline" in self._options
-        self._started_at = time.monotonic()
+    def __init__(self, claim: Claim, reporter: Reporter, postponed: PostponedNames) -> None:
+        self.claim = claim
+        self.lease = Lease(claim.id)
+        self._reporter = reporter
+        self._connection = reporter.connection
+        self._postponed = postponed
+        self._is_cancelled = False
+        self._is_in_handler = False
+        self._started_at: float | None = None
         self._wait_ms = self._time_waited()
 
-    def run(self, handler: Handler) -> None:
-        if self.is_cancelled:
-            self._report("job/nack")
-            return
-        timer = self._start_timer()
-        try:
-            result = self._call(handler)
-        except BaseException as error:  # Includes sys.exit(), which would silently end only this thread.
-            if not self.job.stopped.is_set():
-                log.warning("Job %s failed", self.job.id, exc_info=True)
-            self._report("job/nack", error_text(error), "final" if isinstance(error, UnrecoverableError) else "retry")
-        else:
-            self._report("job/ack", *result)
-        if timer:
-            timer.cancel()
-            timer.join()
+    @property
+    def run_seconds(self) -> float:
+        return 0 if self._started_at is None else time.monotonic() - self._started_at
 
-    def renew(self, lease_ms: int) -> None:
-        job = self.job
+    def is_stuck(self, *, since: float) -> bool:
+        """Whether the handler is still running although it was told to stop before that time."""
+        return self._is_in_handler and self.lease.stopped_at is not None and self.lease.stopped_at < since
+
+    def run(self, handler: Handler | None) -> None:
+        """Runs in a thread of its own."""
+        self._started_at = time.monotonic()
         try:
-            reply = self._connection.call("job/extend", job.id, job.token, lease_ms, job=job.id)
-        except ResponseError as error:
-            if not is_stale(error):
-                raise
-            reply = -1
-        self.is_cancelled |= reply == 2
-        if reply == -1:
-            self.lease.lose()
-        elif reply != 1:
-            self.lease.stop_handler()
+            self._end(self._outcome_of(handler))
+        finally:
+            _close_django_connections()
+
+    def cancel(self) -> None:
+        self._is_cancelled = True
+        self.lease.stop_handler()
+
+    def interrupt(self) -> bool:
+        """Stops the handler and discards its outcome. Returns whether the job still needs `requeue`."""
+        is_unfinished = self.lease.take_outcome()
+        self.lease.stop_handler()
+        return is_unfinished
 
     def requeue(self) -> None:
-        self._report("job/giveback", retry_seconds=0)
+        self._report(Requeue(), may_wait=False)
 
-    def _call(self, handler: Handler) -> list[bytes]:
-        if (runs_if := self._options.get("runsIf")) in ("success", "failure"):
-            children = self.lease.read(lambda: flows.read_children(self._connection, self.job.id, self.job.token))
+    def _outcome_of(self, handler: Handler | None) -> Outcome:
+        if self.lease.stopped.is_set():
+            return Requeue()
+        if handler is None:
+            log.warning("No handler for job %s named %r: leaving it for another worker", self.claim.id, self.claim.name)
+            return Delay(UNKNOWN_NAME_SECONDS, has_started=False)
+        if postponement := self._postponed.check(self.claim):
+            self.lease.stopped.wait(postponement.slot_seconds)
+            return Delay(postponement.delay_seconds, has_started=False)
+        try:
+            return self._outcome_without_handler() or self._call(handler)
+        except BaseException as error:  # Includes sys.exit(), which would silently end only this thread.
+            outcome = self._outcome_of_error(error)
+            drop_tracebacks(error)
+            return outcome
+
+    def _outcome_without_handler(self) -> Outcome | None:
+        claim, lease = self.claim, self.lease
+        if (runs_if := claim.options.get("runsIf")) in ("success", "failure"):
+            children = lease.read(lambda: flows.read_children(self._connection, claim.id, claim.token))
             if flows.batch_outcome(children) != runs_if:
-                return []
-        self.job.data = decode(self._payload)
-        result = handler(self.job)
-        if inspect.iscoroutine(result):
-            result = event_loop.run(result, self.lease.stop_future)
-        return [] if result is None else [encode(result)]
+                return Completion()
+        return self._reporter.failures_of(claim).before_handler()
+
+    def _call(self, handler: Handler) -> Completion:
+        job = Job(self._connection, self.claim, self.lease)
+        job.data = decode(self.claim.payload)
+        timer = self._start_timer()
+        self._is_in_handler = True
+        try:
+            result = handler(job)
+            if inspect.iscoroutine(result):
+                result = event_loop.run(result, self.lease.stop_future)
+        finally:
+            self._is_in_handler = False
+            if timer:
+                timer.cancel()
+                timer.join()
+        self._postponed.forget(self.claim.name)
+        try:
+            return Completion(None if result is None else encode(result))
+        except EchoMQError as error:  # The work is done, so the job must not run again.
+            if not self.lease.stopped.is_set():
+                log.warning("Job %s completes without a result. %s", self.claim.id, error)
+            return Completion(encoding_error=error_text(error))
+
+    def _outcome_of_error(self, error: BaseException) -> Outcome:
+        if self.lease.stopped.is_set():
+            return Requeue()
+        if trouble.is_caused_by(error, trouble.is_full):
+            self._postponed.note_refusal(self.claim, self.run_seconds)
+        elif not trouble.is_caused_by(error, trouble.is_outage):
+            self._postponed.forget(self.claim.name)
+            text = error_text(error)
+            try:
+                log.warning("Job %s failed", self.claim.id, exc_info=error)
+            except BaseException:  # The logging module cannot print every exception.
+                log.warning("Job %s failed: %s", self.claim.id, text)
+            return Death(text) if is_unrecoverable(error) else Failure(text)
+        return self._rerun(error_text(error).partition("\n")[0])
+
+    def _rerun(self, cause: str) -> Delay:
+        log.warning("A server failure interrupted job %s. It will rerun and use no attempt: %s", self.claim.id, cause)
+        return Delay(rerun_seconds(self.claim.interruptions), has_started=True)
 
     def _time_waited(self) -> float | None:
         """Milliseconds from the job's creation plus its delay until now, on its first claim."""
-        if self.job.token != 1:
+        if self.claim.token != 1:
             return None
-        delay = self._options.get("delay")
-        due_at = ids.created_at(self.job.id) + (delay if type(delay) is int else 0)
+        delay = self.claim.options.get("delay")
+        due_at = ids.created_at(self.claim.id) + (delay if type(delay) is int else 0)
         return time.time() * 1000 + self._connection.clock_offset_ms - due_at
 
     def _start_timer(self) -> threading.Timer | None:
-        ms = self._options.get("timeout")
+        ms = self.claim.options.get("timeout")
         if type(ms) is not int or not 0 < ms < threading.TIMEOUT_MAX * 1000:
             return None
         timer = threading.Timer(ms / 1000, self._time_out, [ms])
@@ -103,37 +147,28 @@ class Attempt:
         return timer
 
     def _time_out(self, ms: int) -> None:
-        log.warning("Job %s exceeded its timeout of %s ms", self.job.id, ms)
-        self._report("job/nack", f"TimeoutError: The job ran for over {ms} ms")
+        log.warning("Job %s exceeded its timeout of %s ms", self.claim.id, ms)
+        error = f"TimeoutError: The job ran for over {ms} ms"
+        self._end(self._rerun(error) if self.lease.has_met_outage else Failure(error))
 
-    def _death_reason(self) -> str:
-        """Why a failure would be the job's death. Call it first, because retention may delete the job."""
-        if not self.is_cancelled:
-            return "failed"
-        cancel = self._connection.send("HGET", f"{self._connection.prefix}job:{self.job.id}", "cancel")
-        return "deadline" if cancel == DEADLINE_REASON else "cancelled"
+    def _end(self, outcome: Outcome) -> None:
+        """Only the first ending counts, so the outcome of a handler that was stopped is discarded."""
+        if self.lease.take_outcome():
+            self.lease.stop_handler()
+            self._report(outcome, may_wait=True)
 
-    def _report(self, command: str, *args: Argument, retry_seconds: float = REPORT_SECONDS) -> None:
-        """Sends the outcome, until `retry_seconds` after any outage. The fencing token makes it safe to resend."""
-        if not self.lease.take_outcome():
-            return
-        job = self.job
-        self.lease.stop_handler()
-        if self.is_cancelled:
-            command, args = "job/nack", ("cancelled",)
-        ended_at = time.monotonic()
-        while True:
-            try:
-                reason = self._death_reason()
-                reply = self._connection.call(command, job.id, job.token, *args, job=job.id)
-                break
-            except ValkeyError as error:
-                if is_stale(error) or time.monotonic() >= max(ended_at, self._connection.outage_at) + retry_seconds:
-                    log.warning("Could not report the outcome of job %s: %s", job.id, error)
-                    return
-            time.sleep(RETRY_SECONDS)
-        if reply == b"dead" and reason != "cancelled":
-            log.warning("Job %s is dead (%s)", job.id, reason)
-        if command != "job/giveback" and reply != 0:
-            outcome = "completed" if command == "job/ack" else reply.decode()
-            self._stats.record(job.name, outcome, run_ms=(ended_at - self._started_at) * 1000, wait_ms=self._wait_ms)
+    def _report(self, outcome: Outcome, *, may_wait: bool) -> None:
+        run_ms = self.run_seconds * 1000
+        try:
+            ending = Failure("cancelled") if self._is_cancelled else outcome
+            if state := self._reporter.report(self.claim, ending, may_wait=may_wait):
+                self._reporter.stats.record(self.claim.name, state, run_ms=run_ms, wait_ms=self._wait_ms)
+        finally:
+            self.lease.has_ended = True
+
+
+def _close_django_connections() -> None:
+    """Django opens connections for each thread, and closes them only at the end of a web request."""
+    if django_db := sys.modules.get("django.db"):
+        with suppress(Exception):
+            django_db.connections.close_all()

@@ -4,20 +4,26 @@ import hashlib
 import json
 import os
 import time
+from collections.abc import Callable
+from contextlib import suppress
 from functools import cache
 from importlib.resources import files
 from typing import Any
 
 from valkey import Valkey
-from valkey.exceptions import MasterDownError, NoScriptError, ReadOnlyError, ResponseError, ValkeyError
+from valkey.exceptions import NoPermissionError, NoScriptError, ResponseError, ValkeyError
 
+from . import trouble
 from .errors import EchoMQError
 from .options import checked_name
+from .sockets import SocketLimit
 from .url import parse
 
 PROTOCOL_VERSION = b"echomq:4.0.0"
 Argument = bytes | str | int
 DEMOTED_TRIES = 3
+REGISTER_SECONDS = 60
+FROZEN_SECONDS = 180
 
 
 def key_prefix(queue: str) -> str:
@@ -29,11 +35,6 @@ def key_prefix(queue: str) -> str:
 def is_stale(error: Exception) -> bool:
     """Whether the server rejected a call because this worker no longer holds the job."""
     return str(error).startswith(("EMQSTALE", "EMQSTATE"))
-
-
-def _is_demoted(error: Exception) -> bool:
-    """Whether a replica rejected the call. Redis 6.2 wraps the errors of a script."""
-    return isinstance(error, ReadOnlyError | MasterDownError) or "-READONLY " in str(error)
 
 
 @cache
@@ -48,7 +49,10 @@ class Connection:
 
     def __init__(self, queue: str, url: str | None) -> None:
         self.prefix = key_prefix(queue)
+        self._queue = queue
         self._digests: dict[str, str] = {}
+        self._next_registration = 0.0
+        self._replied_at = time.time()
         url = url or os.environ.get("ECHOMQ_URL")
         if not url:
             raise EchoMQError("invalid_option", "No server is configured: pass url or set ECHOMQ_URL")
@@ -65,7 +69,10 @@ class Connection:
             # Opens no socket. Without it, a misspelled parameter would only fail the first command.
             self._pool.connection_class(**self._pool.connection_kwargs)
         except (TypeError, ValueError, ValkeyError) as error:
-            raise EchoMQError("invalid_connection", f"Invalid connection URL parameter: {error}") from None
+            # With an at sign, the parameter may be the rest of a password that contains a question mark.
+            problem = "check its name and value, and percent-encode any password" if "%40" in server.url else error
+            raise EchoMQError("invalid_connection", f"Invalid connection URL parameter: {problem}") from None
+        self._sockets = SocketLimit(self._pool.max_connections if "max_connections=" in server.url else None)
         self.may_resend = bool(self._pool.connection_kwargs.get("retry_on_timeout"))
         """Whether the URL makes valkey-py repeat a command whose reply was lost."""
 
@@ -73,11 +80,10 @@ class Connection:
         """Runs a plain Valkey command."""
         for tries_left in reversed(range(DEMOTED_TRIES)):
             try:
-                return self._client.execute_command(*parts)
+                return self._exchange(lambda: self._client.execute_command(*parts))
             except ValkeyError as error:
-                self._drop_idle_sockets_after(error)
                 # A replica has written nothing, so it is safe to send the command again.
-                if not (tries_left and _is_demoted(error)):
+                if not (tries_left and trouble.is_demoted(error)):
                     raise
 
     def read_together(self, *commands: tuple[Argument, ...]) -> Any:
@@ -85,11 +91,18 @@ class Connection:
         pipeline = self._client.pipeline(transaction=False)
         for parts in commands:
             pipeline.execute_command(*parts)
-        try:
-            return pipeline.execute()
-        except ValkeyError as error:
-            self._drop_idle_sockets_after(error)
-            raise
+        return self._exchange(pipeline.execute)
+
+    def reserve_socket(self) -> None:
+        """From now on, the current thread never waits behind others."""
+        self._sockets.reserve()
+
+    def register_queue(self) -> None:
+        """Lists the queue for the dashboard and the CLI. It repeats, because a queue in use can be obliterated."""
+        if time.monotonic() >= self._next_registration:
+            with suppress(ResponseError):  # An ACL or a full server may refuse it.
+                self.send("SADD", "{emq}:queues", self._queue)
+            self._next_registration = time.monotonic() + REGISTER_SECONDS
 
     def server_time(self) -> int:
         """Returns the server's Unix time in milliseconds."""
@@ -116,16 +129,42 @@ class Connection:
             return self.send("EVALSHA", self._digests.get(command, sha), len(keys), *keys, *args)
         except NoScriptError:
             # Reloading the digest that a Node.js client is pipelining could reorder its calls, so load a copy.
-            sha = self._digests[command] = self.send("SCRIPT LOAD", script + b"-- Python\n")
+            sha = self._digests[command] = self._load_script(script + b"-- Python\n")
             return self.send("EVALSHA", sha, len(keys), *keys, *args)
 
     def close(self) -> None:
         self._client.close()
 
-    def _drop_idle_sockets_after(self, error: ValkeyError) -> None:
-        """After a failover behind one address, only new sockets reach the new primary."""
-        if _is_demoted(error) or not isinstance(error, ResponseError):
+    def _load_script(self, script: bytes) -> str:
+        sha = hashlib.sha1(script, usedforsecurity=False).hexdigest()
+        try:
+            self.send("SCRIPT LOAD", script)
+        except ResponseError as refusal:
+            if not trouble.is_full(refusal):
+                raise
+            # From Valkey 9.2, a full server refuses that. It still caches a script that it runs, even one that fails.
+            try:
+                self.send("EVAL_RO", script, 0)
+            except ResponseError as error:
+                if isinstance(error, NoPermissionError) or trouble.is_full(error) or "unknown command" in str(error):
+                    raise refusal from None
+        return sha
+
+    def _exchange(self, run: Callable[[], Any]) -> Any:
+        # A frozen process, such as a serverless function, sends no keep-alive probes, and its monotonic clock may stop.
+        if time.time() - self._replied_at > FROZEN_SECONDS:
             self._pool.disconnect(inuse_connections=False)
+        try:
+            with self._sockets.taken():
+                reply = run()
+        except ValkeyError as error:
+            trouble.mark(error)
+            # After a failover behind one address, only new sockets reach the new primary.
+            if trouble.is_demoted(error) or not isinstance(error, ResponseError):
+                self._pool.disconnect(inuse_connections=False)
+            raise
+        self._replied_at = time.time()
+        return reply
 
     def _handshake(self, socket: Any) -> None:
         def ask(*parts: Argument) -> Any:

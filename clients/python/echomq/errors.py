@@ -5,6 +5,11 @@ import re
 import traceback
 
 ERROR_BYTES_MAX = 4096
+DEPTH_MAX = 5
+MEMBERS_MAX = 10
+ERRORS_MAX = 20
+SIZES = ((10, 3000), (5, 3000), (2, 3000), (2, 1000), (1, 300), (0, 150))
+"""Frames and characters for each error, tried in turn until the causes and members fit too."""
 
 
 class EchoMQError(Exception):
@@ -23,18 +28,68 @@ class UnrecoverableError(Exception):
     """Raise this in a handler to fail the job without further attempts."""
 
 
-def error_text(error: BaseException, depth: int = 0) -> str:
-    """Formats an exception so that other clients can read its name, stack and cause."""
-    text = f"{type(error).__name__}: {str(error)[:3000]}"
+def is_unrecoverable(error: BaseException) -> bool:
+    """A `TaskGroup` wraps what its tasks raise, so a group counts if all of its members do."""
+    if isinstance(error, BaseExceptionGroup) and not isinstance(error, UnrecoverableError):
+        return all(map(is_unrecoverable, error.exceptions))
+    return isinstance(error, UnrecoverableError)
+
+
+def message_of(error: BaseException) -> str:
+    try:
+        return str(error)
+    except BaseException:
+        return "(its message cannot be printed)"
+
+
+def error_text(error: BaseException) -> str:
+    """Formats an exception so that other clients can read its name, stack, members and cause."""
+    for frames, characters in SIZES:
+        text = _describe(error, frames, characters, seen=set(), depth=0).encode(errors="replace")
+        if len(text) <= ERROR_BYTES_MAX:
+            break
+    return text[:ERROR_BYTES_MAX].decode(errors="ignore")
+
+
+def drop_tracebacks(error: BaseException) -> None:
+    """Frees a failed handler's local variables at once.
+
+    A variable that refers to the exception, such as an awaited task, forms a cycle with its traceback. Clearing the
+    frames instead would end a coroutine that has passed the exception on and is still running.
+    """
+    pending, seen = [error], set()
+    while pending:
+        each = pending.pop()
+        if id(each) not in seen:
+            seen.add(id(each))
+            each.with_traceback(None)
+            pending += [inner for inner in (each.__cause__, each.__context__, *_members(each)) if inner is not None]
+
+
+def _members(error: BaseException) -> tuple[BaseException, ...]:
+    return tuple(error.exceptions) if isinstance(error, BaseExceptionGroup) else ()
+
+
+def _describe(error: BaseException, frames: int, characters: int, *, seen: set[int], depth: int) -> str:
+    def describe_inner(inner: BaseException | None) -> str:
+        if inner is None or id(inner) in seen or len(seen) >= ERRORS_MAX or depth == DEPTH_MAX:
+            return ""
+        return _describe(inner, frames, characters, seen=seen, depth=depth + 1)
+
+    seen.add(id(error))
+    text = f"{type(error).__name__}: {message_of(error)[:characters]}"
     if re.search(r"\n[^\S\n]+at .*\Z", text):
         # An empty line keeps readers from taking the end of the message for stack frames.
         text += "\n"
-    for frame in reversed(traceback.extract_tb(error.__traceback__, limit=-10)):
-        text += f"\n    at {frame.name} ({frame.filename}:{frame.lineno})"
-    if isinstance(error, EchoMQError):
-        text += f"\n    code: {json.dumps(error.code)}"
-    if isinstance(error, UnrecoverableError) and type(error).__name__ != "UnrecoverableError":
+    for frame, line in list(traceback.walk_tb(error.__traceback__))[::-1][:frames]:
+        text += f"\n    at {frame.f_code.co_name} ({frame.f_code.co_filename}:{line})"
+    if isinstance(error, EchoMQError) and isinstance(code := vars(error).get("code"), str | int):
+        text += f"\n    code: {json.dumps(code)}"
+    if is_unrecoverable(error) and type(error).__name__ != "UnrecoverableError":
         text += "\n    includes base class UnrecoverableError"
-    if error.__cause__ is not None and depth < 5:
-        text += f"\ncaused by {error_text(error.__cause__, depth + 1)}"
-    return text.encode(errors="replace")[:ERROR_BYTES_MAX].decode(errors="ignore")
+    for member in _members(error)[:MEMBERS_MAX]:
+        if member_text := describe_inner(member):
+            text += "\n    includes " + member_text.replace("\n", "\n    | ")
+    if cause_text := describe_inner(error.__cause__):
+        text += f"\ncaused by {cause_text}"
+    return text

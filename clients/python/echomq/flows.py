@@ -1,10 +1,16 @@
-"""A worker's part in flows (docs/protocol/flows.md)."""
+"""A client's part in flows (docs/protocol/flows.md)."""
 
+import logging
 from typing import Any, NamedTuple
+
+from valkey.exceptions import ResponseError
 
 from .connection import Connection
 from .errors import EchoMQError
 from .payload import decode
+
+SIGNALS_MAX = 100
+log = logging.getLogger("echomq")
 
 
 class Child(NamedTuple):
@@ -14,7 +20,25 @@ class Child(NamedTuple):
     """None until the child completes, and empty if it has no result."""
 
 
-def deliver(connection: Connection, signal: bytes) -> None:
+def deliver_signals(connection: Connection) -> bool:
+    """Reports finished children to their parents in other queues. Returns whether it did, and so there may be more."""
+    has_delivered = False
+    failures = 0
+    for _ in range(SIGNALS_MAX):
+        # A delivered signal leaves the list.
+        signal = connection.send("LINDEX", f"{connection.prefix}flow:outbox", failures)
+        if signal is None:
+            break
+        try:
+            _deliver(connection, signal)
+            has_delivered = True
+        except ResponseError as error:
+            failures += 1
+            log.warning("Could not notify the parent of a finished job: %s", error)
+    return has_delivered
+
+
+def _deliver(connection: Connection, signal: bytes) -> None:
     """Reports a finished child to its parent, then clears the signal. Repeating this is harmless."""
     try:
         if signal.startswith(b"\0fail\0"):

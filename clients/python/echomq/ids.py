@@ -2,6 +2,7 @@
 
 import re
 import string
+from typing import Literal
 
 from .errors import EchoMQError
 
@@ -29,9 +30,9 @@ def is_job_id(text: object) -> bool:
     return isinstance(text, str) and re.fullmatch("JOB[0-9A-Za-z]{11}", text) is not None and text <= ID_MAX
 
 
-def alias_key(alias: str | int) -> str:
-    """Returns the key that holds the ID of the job with this custom `jobId`, without the queue's prefix."""
+def alias_key(alias: str | int, kind: Literal["id", "rs"]) -> str:
+    """Returns the key, without the queue's prefix, that maps a `jobId` to its job (`id`) or its kept result (`rs`)."""
     escaped = re.sub("[%{}\0]", lambda found: f"%{ord(found[0]):02X}", str(alias))
     if type(alias) is bool or not isinstance(alias, str | int) or not 0 < len(escaped.encode()) <= ALIAS_BYTES_MAX:
         raise EchoMQError("invalid_job_id", f"A jobId must be an integer or 1 to 252 bytes of text, not {alias!r}")
-    return f"de:%id:{escaped}"
+    return f"de:%{kind}:{escaped}"

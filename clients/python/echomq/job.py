@@ -5,7 +5,8 @@ from typing import Any
 
 from valkey.exceptions import ValkeyError
 
-from . import flows
+from . import flows, trouble
+from .claim import Claim
 from .connection import Connection, is_stale
 from .lease import Lease
 from .payload import encode
@@ -14,17 +15,16 @@ from .payload import encode
 class Job:
     """One attempt at a job."""
 
-    def __init__(self, connection: Connection, claim: list[Any], lease: Lease) -> None:
-        job_id, token, _, name, _, lane, stalled, deferred = claim
+    def __init__(self, connection: Connection, claim: Claim, lease: Lease) -> None:
         self._connection = connection
         self._lease = lease
-        self.id: str = job_id.decode()
-        self.name: str = name.decode(errors="replace") or "default"
-        self.lane: str | None = lane.decode(errors="replace") or None
+        self.id: str = claim.id
+        self.name: str = claim.name
+        self.lane: str | None = claim.lane
         self.data: Any = None
-        self.token: int = token
+        self.token: int = claim.token
         """The fencing token. It increases with every claim."""
-        self.attempt: int = token - int(stalled or 0) - int(deferred or 0)
+        self.attempt: int = claim.attempt
         """1 plus the number of earlier failures."""
         self.stopped: threading.Event = lease.stopped
         """Set after a cancellation, a timeout, a deadline, a lost lease or a shutdown. The handler should return."""
@@ -39,6 +39,7 @@ class Job:
         try:
             is_held = self._connection.call("job/progress", encode(value), self.id, self.token, job=self.id) != -1
         except ValkeyError as error:
+            self._lease.has_met_outage |= trouble.is_outage(error)
             is_held = not is_stale(error)
         if not is_held:
             raise self._lease.lose()

@@ -2,6 +2,7 @@
 
 import logging
 import threading
+import time
 from collections.abc import Callable
 from concurrent.futures import Future, InvalidStateError
 from contextlib import suppress
@@ -21,6 +22,11 @@ class Lease:
         self._job_id = job_id
         self._outcome = threading.Lock()
         self.is_lost = False
+        self.has_ended = False
+        """Whether the outcome has been reported or the lease is lost. A stopped handler may still be running."""
+        self.has_met_outage = False
+        """Whether a call of the job has waited for a failing server, in which case a timeout uses no attempt."""
+        self.stopped_at: float | None = None
         self.stopped = threading.Event()
         self.stop_future: Future[None] = Future()
 
@@ -29,13 +35,14 @@ class Lease:
         return self._outcome.acquire(blocking=False)
 
     def stop_handler(self) -> None:
+        self.stopped_at = self.stopped_at or time.monotonic()
         self.stopped.set()
         with suppress(InvalidStateError):
             self.stop_future.set_result(None)
 
     def lose(self) -> EchoMQError:
         """Stops the handler, and returns the error for its calls."""
-        self.is_lost = True
+        self.is_lost = self.has_ended = True
         # The server accepts the outcome of a stalled job, but a handler that is told to stop leaves its work undone.
         if self.take_outcome():
             log.warning("Job %s was removed or lost its lease, so this attempt's outcome is discarded", self._job_id)
@@ -52,6 +59,7 @@ class Lease:
             except NoPermissionError:
                 raise
             except ValkeyError:
+                self.has_met_outage = True
                 if self.stopped.wait(RETRY_SECONDS) and not self.is_lost:
                     raise
         raise self.lose()

@@ -6,6 +6,7 @@ from typing import Literal, TypedDict
 from .errors import EchoMQError
 
 INTEGER_MAX = 2**53 - 1
+ATTEMPTS_MAX = 2**31
 
 
 class JobOptions(TypedDict, total=False):
@@ -47,7 +48,7 @@ def stored_options(options: JobOptions) -> dict[str, object]:
         raise EchoMQError("unknown_option", f"Unknown option {min(unknown)!r}: use {', '.join(known)}")
     stored: dict[str, object] = {}
     if "attempts" in options:
-        stored["attempts"] = integer("attempts", options["attempts"], 1, 2**31)
+        stored["attempts"] = integer("attempts", options["attempts"], 1, ATTEMPTS_MAX)
     if "backoff" in options or "backoff_type" in options:
         curve = options.get("backoff_type", "fixed")
         if curve not in ("fixed", "exponential"):

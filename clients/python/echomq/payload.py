@@ -3,11 +3,13 @@
 import json
 from typing import Any
 
-from .errors import EchoMQError
+from .errors import EchoMQError, message_of
 
 PAYLOAD_BYTES_MAX = 16 * 2**20
 HEADER_MARK = b"\xffemq"
 LOST_VALUE = "echomq.damaged"
+DROPPED_RESULT = HEADER_MARK + b"\x0eechomq.dropped"
+"""Starts the stand-in for a result that could not be stored. The reason follows."""
 
 
 def _to_plain(value: Any) -> object:
@@ -20,8 +22,8 @@ def _to_plain(value: Any) -> object:
 def encode(value: object) -> bytes:
     try:
         text = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_plain)
-    except (TypeError, ValueError, RecursionError) as error:
-        raise EchoMQError("invalid_payload", f"The value cannot be encoded as JSON: {error}") from None
+    except Exception as error:  # Also whatever a `tolist` method raises.
+        raise EchoMQError("invalid_payload", f"The value cannot be encoded as JSON: {message_of(error)}") from None
     # JavaScript strings can contain half of a surrogate pair, which only a JSON escape can represent.
     encoded = text.encode(errors="backslashreplace")
     if len(encoded) > PAYLOAD_BYTES_MAX:
@@ -30,6 +32,8 @@ def encode(value: object) -> bytes:
 
 
 def decode(payload: bytes) -> Any:
+    if payload.startswith(DROPPED_RESULT):
+        return None
     if payload.startswith(HEADER_MARK) and len(payload) > 4:
         end = 5 + payload[4]
         codec, payload = payload[5:end].decode(errors="replace"), payload[end:]

@@ -2,11 +2,12 @@
 
 import time
 import uuid
+from contextlib import suppress
 from typing import Any, Literal, Self, Unpack, cast
 
-from valkey.exceptions import ResponseError
+from valkey.exceptions import ResponseError, ValkeyError
 
-from . import ids
+from . import flows, ids
 from .connection import Argument, Connection
 from .errors import EchoMQError
 from .options import JobOptions, checked_name, integer, milliseconds, stored_options
@@ -36,6 +37,7 @@ class Queue:
             values["o"] = encode(stored)
         if delay := options.get("delay"):
             values["i"] = milliseconds("delay", delay)
+        self._connection.register_queue()
         for _ in range(ID_TRIES):
             counter = self._connection.send("HINCRBY", "{emq}:ids", "next", 1)
             job_id = ids.job_id(self._connection.server_time(), counter)
@@ -53,12 +55,15 @@ class Queue:
         options.setdefault("keep_result", 60)
         return self.result(self.add(name, data, **options), wait=wait)
 
-    def result(self, job_id: str, *, wait: float = 60) -> Any:
-        """Waits for a job's result. A job that may finish before this call needs `keep_result`."""
+    def result(self, job_id: str | int, *, wait: float = 60) -> Any:
+        """Waits for a job's result, by ID or `jobId`. A job that may finish before this call needs `keep_result`."""
         wait_ms = milliseconds("wait", wait, most=86_400)
+        removed = f"Job {job_id} was removed, or finished without keep_result"
+        if (target := self._find(job_id) or self._find(job_id, "rs")) is None:
+            raise EchoMQError("job_removed", removed)
         deadline, pause = time.monotonic() + wait, 0.002
         while True:
-            state, outcome = self._connection.call("job/result", job_id, wait_ms, job=job_id)
+            state, outcome = self._connection.call("job/result", target, wait_ms, job=target)
             kind, body = outcome[:1], outcome[1:]
             if kind in (b"c", b"r"):
                 return decode(body) if body else None
@@ -67,15 +72,24 @@ class Queue:
             if kind == b"l":
                 raise EchoMQError("result_too_large", f"The result of job {job_id} is above 1 MiB: retain the job")
             if state == b"absent":
-                raise EchoMQError("job_removed", f"Job {job_id} was removed, or finished without keep_result")
+                raise EchoMQError("job_removed", removed)
             if time.monotonic() >= deadline:
                 raise EchoMQError("result_timeout", f"Job {job_id} did not finish within {wait} seconds")
             time.sleep(pause)
             pause = min(pause * 2, POLL_SECONDS_MAX)
 
-    def cancel(self, job_id: str, reason: str = "") -> Literal["marked", "removed", "gone"]:
-        """Removes a waiting job, or marks an active one so that its handler stops. Bulk retries then skip it."""
-        reply = self._connection.call("job/cancel", job_id, reason, "withdraw", job=job_id)
+    def cancel(self, job_id: str | int, reason: str = "") -> Literal["marked", "removed", "gone"]:
+        """Removes a waiting job, or marks an active one so that it stops, by ID or `jobId`. Bulk retries skip it."""
+        if (target := self._find(job_id)) is None:
+            return "gone"
+        reply = self._connection.call("job/cancel", target, reason, "fail_withdraw", job=target)
+        if reply == 2:
+            # A parent that requires the job fails. If it is in another queue, this queue's workers would report it too.
+            with suppress(ValkeyError):
+                flows.deliver_signals(self._connection)
+        elif reply != 1:
+            # Only this mode has a worker cancel the children of a dead workflow.
+            reply = self._connection.call("job/cancel", target, reason, "withdraw", job=target)
         return "marked" if reply == 1 else "removed" if reply == 2 else "gone"
 
     def send(self, job_id: str | int, name: str, data: object = None, *, key: str | None = None) -> SendOutcome:
@@ -105,11 +119,11 @@ class Queue:
         reply = self._connection.call("steps/ssend", target, name, payload, key, "any", job=target)
         return cast(bytes, reply).decode()
 
-    def _find(self, job_id: str | int) -> str | None:
+    def _find(self, job_id: str | int, kind: Literal["id", "rs"] = "id") -> str | None:
         """Returns the ID for an ID or a custom `jobId`, or `None` if no job has that `jobId`."""
         if ids.is_job_id(job_id):
             return str(job_id)
-        found = self._connection.send("GET", self._connection.prefix + ids.alias_key(job_id))
+        found = self._connection.send("GET", self._connection.prefix + ids.alias_key(job_id, kind))
         return None if found is None else str(found.decode())
 
     def _was_resent(self, job_id: str, name: str, payload: bytes) -> bool:

@@ -4,6 +4,7 @@ Messages never include the string, because it may hold a password.
 """
 
 import re
+import socket
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
@@ -31,6 +32,7 @@ AZURE_SETTINGS = {
 }
 # An idle worker blocks on the server for a second.
 COMMAND_SECONDS_MIN = 2
+KEEP_ALIVE_SECONDS = 10
 
 
 @dataclass(frozen=True)
@@ -53,6 +55,9 @@ def parse(given: str) -> Server:
         raise _invalid("use redis://, rediss:// or unix:. Cluster, Sentinel, memory: and file: need Node.js")
     if parts.fragment or (scheme != "unix" and not re.fullmatch(r"/?\d*/?", parts.path)):
         raise _invalid("its path must be a database number. Percent-encode any password")
+    # A question mark in a password starts the query, where the host then ends up in the name of a parameter.
+    if re.search(r"(?:\A|&)[^=&]*@", parts.query) or ("@" in parts.query and parts.netloc.endswith(":")):
+        raise _invalid("its password contains a question mark. Percent-encode it")
     # A plus sign in a password is not a space.
     query = dict(parse_qsl(parts.query.replace("+", "%2B"))) | overrides
     for name in NODE_ONLY_PARAMETERS:
@@ -70,6 +75,9 @@ def parse(given: str) -> Server:
         options |= tls
     if scheme == "unix":
         return Server(f"unix://{parts.path}?{urlencode(query)}", options, may_use_module)
+    # Without probes, a NAT or a load balancer forgets an idle connection. macOS has its own name for the delay.
+    idle = getattr(socket, "TCP_KEEPIDLE", getattr(socket, "TCP_KEEPALIVE", None))
+    options |= {"socket_keepalive": True, "socket_keepalive_options": {idle: KEEP_ALIVE_SECONDS} if idle else {}}
     host = query.pop("host", parts.hostname or "localhost")
     address = f"{f'[{host}]' if ':' in host else host}:{query.pop('port', port or 6379)}"
     return Server(f"valkey{'s' if tls else ''}://{address}{parts.path}?{urlencode(query)}", options, may_use_module)

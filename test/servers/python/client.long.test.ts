@@ -514,7 +514,7 @@ describe("trouble on the server's side", { ...PATIENT, concurrent: true }, () =>
     const job = await queue.add("flaky", 1, { attempts: 1 });
     // The first call only learns that the script is not loaded.
     const seen = [];
-    const when = ({ script }) => script === "TAKE" && seen.push(script) === 2;
+    const when = ({ script }) => script === "TURN" && seen.push(script) === 2;
     const fault = proxy.inject({ does: "lose-reply", to: { when }, leaves: "silence" });
     work({ lease: 3600 }, env);
     expect([await job.result(), fault.struck]).toEqual([1, 1]);

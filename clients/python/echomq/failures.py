@@ -1,0 +1,94 @@
+"""Decides whether a failed job is retried, and when.
+
+A called job outlasts its attempts, so that an outage does not undo its workflow (rule E7 in
+docs/reference/workflows/blocking-rules.md). The last line of its stored error says when those retries stop.
+"""
+
+import random
+import re
+from datetime import UTC, datetime, timedelta
+from typing import Any, NamedTuple
+
+from . import parents
+from .claim import Claim
+from .connection import Connection
+from .errors import ERROR_BYTES_MAX
+from .options import INTEGER_MAX
+from .retries import ATTEMPTS_DEFAULT, BACKOFF_MS_DEFAULT, Backoff, attempts_in, backoff_in
+
+CALLED_RETRIES_LAST = timedelta(hours=22)
+CALLED_DELAY_MS = (300_000, 600_000)
+STOP_LINE = re.compile(r"\n {4}at called job \(tries stop (\S+)\)\Z")
+UNTIL_MANUAL_RETRY = INTEGER_MAX
+
+
+class Retry(NamedTuple):
+    error: str
+    delay_ms: int
+
+
+class Death(NamedTuple):
+    error: str
+    note: str = ""
+    """Ends the line in the log."""
+
+
+class Failures:
+    """The rules for one claimed job. `defaults` are the worker's options in their stored form."""
+
+    def __init__(self, connection: Connection, claim: Claim, defaults: dict[str, Any]) -> None:
+        self._connection = connection
+        self._claim = claim
+        self._defaults = defaults
+        self._is_called = claim.options.get("called") == 1 and attempts_in(claim.options) is None
+        self._chosen_attempts = attempts_in(claim.options) or attempts_in(defaults)
+        self._attempts = self._chosen_attempts or ATTEMPTS_DEFAULT
+
+    def before_handler(self) -> Retry | Death | None:
+        """Returns how the attempt ends without its handler, if a pause or a backlog has delayed it beyond 22 hours."""
+        if not self._is_called:
+            return None
+        error, stop_at = self._read_last_error()
+        if self._now() < stop_at:
+            return None
+        if parents.is_awaited(self._connection, self._claim.id):
+            return Retry(error, UNTIL_MANUAL_RETRY)
+        return self._death(error) if self._claim.attempt > self._attempts else None
+
+    def after(self, error: str) -> Retry | Death:
+        """Returns how an attempt that has failed with an ordinary error ends."""
+        is_spent = self._claim.attempt >= self._attempts
+        if is_spent and not (self._is_called and parents.is_awaited(self._connection, self._claim.id)):
+            return self._death(error)
+        backoff = backoff_in(self._claim.options) or backoff_in(self._defaults) or Backoff(BACKOFF_MS_DEFAULT)
+        delay_ms = random.randint(*CALLED_DELAY_MS) if is_spent else backoff.after(self._claim.attempt)
+        if not self._is_called:
+            return Retry(error, delay_ms)
+        _, stop_at = self._read_last_error()
+        if is_spent and self._now() >= stop_at:
+            # Without the line, a failure after a manual retry starts another 22 hours.
+            return Retry(error, UNTIL_MANUAL_RETRY)
+        line = f"\n    at called job (tries stop {stop_at.isoformat(timespec='milliseconds').replace('+00:00', 'Z')})"
+        return Retry(error.encode()[: ERROR_BYTES_MAX - len(line)].decode(errors="ignore") + line, delay_ms)
+
+    def _death(self, error: str) -> Death:
+        if self._is_called:
+            return Death(error, ": it has used its attempts, and no workflow waits for it")
+        if self._chosen_attempts is None:
+            return Death(error, f" after the default of {ATTEMPTS_DEFAULT} attempts: set attempts on the job or Worker")
+        return Death(error)
+
+    def _read_last_error(self) -> tuple[str, datetime]:
+        """Returns a called job's last error without its last line, and when the retries stop."""
+        key = f"{self._connection.prefix}job:{self._claim.id}"
+        stored = self._connection.send("HGET", key, "last_error") if self._claim.attempt > 1 else None
+        error = (stored or b"").decode(errors="replace")
+        if line := STOP_LINE.search(error):
+            try:
+                return error[: line.start()], datetime.fromisoformat(line[1]).astimezone(UTC)
+            except (ValueError, OverflowError):
+                pass  # The handler's own message only looks like that line.
+        return error, self._now() + CALLED_RETRIES_LAST
+
+    def _now(self) -> datetime:
+        return datetime.now(UTC) + timedelta(milliseconds=self._connection.clock_offset_ms)

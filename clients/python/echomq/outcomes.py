@@ -1,0 +1,116 @@
+"""The ways in which an attempt ends, and the commands that report them."""
+
+import logging
+import math
+import time
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from valkey.exceptions import ValkeyError
+
+from . import parents
+from .claim import Claim
+from .connection import Argument, Connection, is_stale
+from .failures import Death, Failures, Retry
+from .lease import RETRY_SECONDS
+from .options import ATTEMPTS_MAX
+from .payload import DROPPED_RESULT
+from .stats import Stats
+
+DEADLINE_REASON = b"deadline exceeded"
+REPORT_SECONDS = 60
+log = logging.getLogger("echomq")
+
+
+class Completion(NamedTuple):
+    result: bytes | None = None
+    encoding_error: str | None = None
+
+
+class Failure(NamedTuple):
+    """An ordinary error, for which the job's attempts decide between a `Retry` and a `Death`."""
+
+    error: str
+
+
+class Delay(NamedTuple):
+    """Uses no attempt."""
+
+    seconds: float
+    has_started: bool
+
+
+class Requeue:
+    """Uses no attempt."""
+
+
+Outcome = Completion | Failure | Retry | Death | Delay | Requeue
+
+
+@dataclass(frozen=True)
+class Reporter:
+    """Reports the outcomes of one worker."""
+
+    connection: Connection
+    stats: Stats
+    worker_id: str
+    lease_ms: int
+    retry_defaults: dict[str, Any]
+
+    def failures_of(self, claim: Claim) -> Failures:
+        return Failures(self.connection, claim, self.retry_defaults)
+
+    def report(self, claim: Claim, outcome: Outcome, *, may_wait: bool = True) -> str | None:
+        """Sends an outcome, until a minute after any outage. The fencing token makes it safe to resend.
+
+        Returns the job's new state if the attempt counts: `completed`, `scheduled` or `dead`.
+        """
+        ended_at = time.monotonic()
+        while True:
+            try:
+                return self._send(claim, outcome)
+            except ValkeyError as error:
+                is_late = time.monotonic() >= max(ended_at, self.connection.outage_at) + REPORT_SECONDS
+                if is_stale(error) or is_late or not may_wait:
+                    log.warning("Could not report the outcome of job %s: %s", claim.id, error)
+                    return None
+            time.sleep(RETRY_SECONDS)
+
+    def _send(self, claim: Claim, outcome: Outcome) -> str | None:
+        if isinstance(outcome, Completion):
+            return "completed" if self._call("job/ack", claim, *self._result_of(claim, outcome)) else None
+        if isinstance(outcome, Requeue):
+            self._call("job/giveback", claim)
+            return None
+        # Only NACK stores a cancellation's reason and applies the job's retention, which may delete the job.
+        cancel = self.connection.send("HGET", f"{self.connection.prefix}job:{claim.id}", "cancel")
+        if cancel is not None:
+            return self._fail_for_good(claim, "cancelled", "(deadline)" if cancel == DEADLINE_REASON else None)
+        if isinstance(outcome, Delay):
+            self._delay(claim, outcome)
+            return None
+        decided = self.failures_of(claim).after(outcome.error) if isinstance(outcome, Failure) else outcome
+        if isinstance(decided, Retry):
+            return str(self._call("job/retry", claim, decided.delay_ms, ATTEMPTS_MAX, decided.error).decode())
+        return self._fail_for_good(claim, decided.error, f"(failed){decided.note}")
+
+    def _fail_for_good(self, claim: Claim, error: str, logged_reason: str | None) -> str:
+        state: str = self._call("job/nack", claim, error, "final").decode()
+        if state == "dead" and logged_reason is not None:
+            log.warning("Job %s is dead %s", claim.id, logged_reason)
+        return state
+
+    def _result_of(self, claim: Claim, completion: Completion) -> list[bytes]:
+        """A workflow must not go on without a result that was dropped. Other readers may not know the marker."""
+        if completion.encoding_error is not None and parents.is_called_by_step(self.connection, claim.id):
+            return [DROPPED_RESULT + completion.encoding_error.encode()]
+        return [] if completion.result is None else [completion.result]
+
+    def _delay(self, claim: Claim, delay: Delay) -> None:
+        runs: list[Argument] = ["d", 1, claim.id, claim.token, math.ceil(delay.seconds * 1000)]
+        if claim.expires_at is not None and not delay.has_started:
+            runs = ["x", 1, claim.id, claim.token, claim.expires_at, *runs]
+        self.connection.call("job/turn", self.worker_id, self.lease_ms, 0, *runs)
+
+    def _call(self, command: str, claim: Claim, *args: Argument) -> Any:
+        return self.connection.call(command, claim.id, claim.token, *args, job=claim.id)

@@ -1,0 +1,64 @@
+"""Reads what a job's parents expect of it (docs/protocol/flows.md).
+
+The worker's ACL may not let it read a parent's queue. It then assumes the answer with which no work is undone.
+"""
+
+import re
+from typing import NamedTuple
+
+from valkey.exceptions import NoPermissionError
+
+from .connection import Connection
+
+STEP_CALL = re.compile(rb"id\0[^\0]*\0[^\0]*\0step:\d+:\d+(?:\0|\Z)")
+
+
+class Link(NamedTuple):
+    parent_key: bytes
+    child_id: bytes
+    """The ID under which that parent knows the job."""
+
+
+def is_awaited(connection: Connection, job_id: str) -> bool:
+    """Whether a parent that has not been cancelled still waits for this job."""
+    try:
+        return any(_is_waiting(connection, link) for link in _read_links(connection, job_id))
+    except NoPermissionError:
+        return True
+
+
+def is_called_by_step(connection: Connection, job_id: str) -> bool:
+    """Whether a `step.call` reads this job's result."""
+    try:
+        links = _read_links(connection, job_id)
+        return any(STEP_CALL.match(connection.send("HGET", key + b":children", child) or b"") for key, child in links)
+    except NoPermissionError:
+        return True
+
+
+def _is_waiting(connection: Connection, link: Link) -> bool:
+    key, child = link
+    (state, cancel), *outcomes = connection.read_together(
+        ("HMGET", key, "state", "cancel"),
+        ("HEXISTS", key + b":processed", child),
+        ("HEXISTS", key + b":unsuccessful", child),
+    )
+    return state not in (None, b"completed", b"dead") and cancel is None and not any(outcomes)
+
+
+def _read_links(connection: Connection, job_id: str) -> list[Link]:
+    """The first parent is in the job's hash, and the others are in a key of their own."""
+
+    def link(parent: bytes, queue: bytes | None, child: bytes | None) -> Link:
+        prefix = b"emq:{%b}:" % queue if queue else connection.prefix.encode()
+        return Link(prefix + b"job:" + parent, child or job_id.encode())
+
+    key = f"{connection.prefix}job:{job_id}"
+    first, others = connection.read_together(
+        ("HMGET", key, "parent", "parent_queue", "parent_as"), ("HGETALL", f"{key}:parents")
+    )
+    links = [link(*first)] if first[0] else []
+    for field, entry in others.items():
+        parent, _, child = field.partition(b"\0")
+        links.append(link(parent, (entry + b"\0").split(b"\0")[1], child))
+    return links
