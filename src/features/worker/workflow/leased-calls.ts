@@ -7,11 +7,6 @@ import type { Attempt } from "../attempt/attempt.ts";
 import { leaseLost } from "../calls/child-reader.ts";
 import type { StepsSource } from "./steps-source.ts";
 
-/** Makes an idempotent call whose time does not count towards the job's timeout. */
-export function callUntimed<Reply>(source: StepsSource, attempt: Attempt, send: () => Promise<Reply>): Promise<Reply> {
-  return attempt.run.untimed(source.calls.retrying(attempt, send), source.engine.ports.clock);
-}
-
 /** Makes an idempotent call, and passes on a cancellation that its reply reports. */
 export async function callWithLease<Reply extends Pick<Status, "cancel">>(
   source: StepsSource,
@@ -25,7 +20,7 @@ export async function callWithLease<Reply extends Pick<Status, "cancel">>(
     if (typeof reply === "string") throw leaseLost();
     return reply;
   };
-  const reply = await callUntimed(source, attempt, sendHeld);
+  const reply = await source.calls.retryingUntimed(attempt, sendHeld);
   if (reply.cancel !== undefined) source.onCancelled(attempt, cancelledError(reply.cancel));
   return reply;
 }
@@ -45,7 +40,7 @@ export async function releaseLease(
   if (attempt.output?.pending !== undefined) await attempt.output.pending;
   if (attempt.phase !== "running") throw leaseLost();
   let mayBeReleased = false;
-  const isReleased = await callUntimed(source, attempt, async () => {
+  const isReleased = await source.calls.retryingUntimed(attempt, async () => {
     if (attempt.outputRepair !== undefined) await attempt.outputRepair;
     lease.setReleasing(true);
     const reply = await send().catch((error: unknown) => {
