@@ -33,6 +33,8 @@ interface Run {
   readonly isBatch: boolean;
 }
 
+type Workflow = NonNullable<JobSpec["workflow"]>;
+
 interface Ending {
   readonly outcome: Outcome;
   readonly error?: unknown;
@@ -168,7 +170,8 @@ function underPermit(current: Run, limiter: Api.Limiter, ms: number): Promise<vo
 }
 
 /** A handler never learns that a step suspended it, so its run counts as suspended until it reports another end. */
-async function followSteps({ run, context, host }: Run, workflow: NonNullable<JobSpec["workflow"]>): Promise<void> {
+async function followSteps(current: Run, workflow: Workflow): Promise<void> {
+  const { run, context, host } = current;
   const { step } = context;
   const received = (name: string, value: unknown) =>
     host.report({ type: "step value", run, step: name, value: JSON.stringify(value ?? null) });
@@ -192,9 +195,23 @@ async function followSteps({ run, context, host }: Run, workflow: NonNullable<Jo
     received("large", author);
   }
   if (paddingBytes !== undefined) await step.run("padding", () => "x".repeat(paddingBytes));
+  if (workflow.poll !== undefined) await hangWhilePolling(current, workflow.poll);
   const [result] = await Promise.all([step.run("work", work, workflow.run), step.sleep("rest", workflow.sleepMs)]);
   received("work", result);
   for (const name of ["first", "second"]) received(name, await step.wait(name, { timeout: 1, ...workflow.wait }));
+}
+
+async function hangWhilePolling(current: Run, { read, everyMs, ms }: NonNullable<Workflow["poll"]>): Promise<void> {
+  const { step, children, signal, token } = current.context;
+  await step.run("check", () => 1);
+  if (token > 1) return;
+  let polledMs = 0;
+  for (; polledMs < ms && !signal.aborted; polledMs += everyMs) {
+    children[read]().catch(() => {});
+    await new Promise<void>((resolve) => current.host.after(everyMs, resolve));
+  }
+  current.host.report({ type: "polled", run: current.run, ms: polledMs });
+  signal.throwIfAborted();
 }
 
 async function spawn({ run, job, context, host }: Run, spawns: readonly JobSpec[]): Promise<void> {

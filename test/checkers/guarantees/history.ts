@@ -68,6 +68,7 @@ export interface Sighting {
 export type Report =
   | StartEvent
   | CallEvent
+  | { readonly type: "polled"; readonly run: string; readonly ms: number }
   | ReplyEvent
   | StoredEvent
   | FreezeReport

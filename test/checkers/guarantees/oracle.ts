@@ -34,6 +34,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   ],
   3: [
     deadlines.timeoutsStartWithTheHandler,
+    deadlines.pollingHidesNoHang,
     deadlines.onlyHandlersUseAttempts,
     deadlines.expiryRunsUntilTheStart,
     deadlines.deadlinesHold,

@@ -61,6 +61,12 @@ export interface JobSpec {
     readonly hasHook?: boolean;
     /** The `runs` that follow its first one wait for `ms` before their steps. */
     readonly slowReplay?: { readonly runs: number; readonly ms: number };
+    /** Its first run hangs after a step for `ms`, or until it is aborted, while a timer reads its children. */
+    readonly poll?: {
+      readonly read: "pending" | "results" | "failures";
+      readonly everyMs: number;
+      readonly ms: number;
+    };
     readonly sleepMs: number;
     readonly wait: Options;
   };

@@ -1,10 +1,12 @@
 /** The guarantees hold for workflows on a server so slow that a few commands outlast a job's timeout. */
 
-import { it } from "vitest";
-import { currentBuild } from "../../servers/upgrade/release.ts";
-import { checkAll, programFor } from "./checker.ts";
+import { expect, it } from "vitest";
+import { currentBuild, releasedBuild } from "../../servers/upgrade/release.ts";
+import { check, checkAll, programFor } from "./checker.ts";
 import { randomSeeds } from "./current-build.ts";
-import { memoryTarget } from "./target.ts";
+import { Draw } from "./draw.ts";
+import { jobsOf, type Program } from "./program.ts";
+import { memoryTarget, type Target } from "./target.ts";
 
 /** Generated timeouts are between 200 ms and a second. */
 const LATENCY_MS = 100;
@@ -17,4 +19,32 @@ it("random workflows keep the guarantees on a slow server", { timeout: 7_200_000
     programs.map((program) => ({ ...program, latencyMs: LATENCY_MS })),
     target,
   );
+});
+
+/** Programs whose workflows hang once, while a timer reads their children. */
+function pollingPrograms(target: Target): Program[] {
+  return [...randomSeeds(40)].map((seed) => {
+    const { oneOf, int } = new Draw(seed, target.unitMs);
+    const program = programFor(target, seed, FEATURES);
+    for (const { workflow, opts } of program.steps.flatMap(jobsOf)) {
+      const poll = { read: oneOf("pending", "results", "failures"), everyMs: int(20, 200), ms: 20_000 };
+      if (workflow !== undefined && Number(opts?.["timeout"]) < poll.ms) Object.assign(workflow, { poll });
+    }
+    return { ...program, latencyMs: LATENCY_MS };
+  });
+}
+
+it("workflows that hang while they poll their children time out", { timeout: 7_200_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  await checkAll(pollingPrograms(target), target);
+});
+
+it("the checker finds that polling hides a hang in 0.11.0", { timeout: 7_200_000 }, async () => {
+  const target = memoryTarget(await releasedBuild("0.11.0"));
+  const broken = new Set<string>();
+  for (const program of pollingPrograms(target)) {
+    for (const { rule } of (await check(program, target)).violations) broken.add(rule);
+    if (broken.has("pollingHidesNoHang")) break;
+  }
+  expect(broken).toContain("pollingHidesNoHang");
 });

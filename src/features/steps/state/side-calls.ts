@@ -9,6 +9,7 @@ export class SideCalls {
   #count = 0;
   #holding = 0;
   #waits = 0;
+  #reads = 0;
 
   constructor(onEnd: () => void) {
     this.#onEnd = onEnd;
@@ -36,7 +37,12 @@ export class SideCalls {
     return this.#holding > 0 && this.#waits++ < WAITS_MAX;
   }
 
+  countRead(): number {
+    return ++this.#reads;
+  }
+
   noteDelivered(): void {
     this.#waits = 0;
+    this.#reads = 0;
   }
 }

@@ -10,7 +10,7 @@ import type { Clock } from "../../../core/engine/ports.ts";
 /** A call that has only just begun counts as this long, so that a timeout looks again instead of firing. */
 const OPEN_CALL_MS_MIN = 10;
 
-/** The most that one run is excused, so that a handler which polls its children without a pause still times out. */
+/** The most that one run is excused, so that a handler which adds jobs in an endless loop still times out. */
 const EXCUSED_MS_MAX = 3_600_000;
 
 /** The time in which at least one of a run's calls was open. */

@@ -40,6 +40,16 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
   }
 }
 
+/** Rule S7 leaves ten reads of children out of a timeout, each of which takes up to three round trips. */
+export function* pollingHidesNoHang(facts: Facts): Iterable<string> {
+  const excusedMs = 10 * 3 * (facts.program.latencyMs ?? 0);
+  for (const event of facts.eventsOf("polled")) {
+    const run = facts.runs.find((each) => each.run === event.run);
+    if (run === undefined || run.isCutOff || event.ms <= timeoutOf(facts, run) + excusedMs + facts.slackMs) continue;
+    yield `${nameOf(run)} polled its children for ${event.ms} ms with a timeout of ${timeoutOf(facts, run)} ms`;
+  }
+}
+
 function hasFailed(facts: Facts, run: Run): boolean {
   if (run.outcome === "threw" || /job_timeout|cancelled/.test(run.abort?.code ?? "")) return true;
   // A sandbox that is busy at its timeout is terminated before it can report anything, or ends before it hears of it.

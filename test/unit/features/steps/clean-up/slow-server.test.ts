@@ -1,31 +1,12 @@
 /** A job's `timeout` limits its own code. The time that its steps wait for a slow server does not count. */
 
-import { expect, it, onTestFinished } from "vitest";
-import * as api from "../../../../../src/index.ts";
-import { createTestWorld } from "../../../../../src/integrations/testing/index.ts";
-import { SimulatedProcess } from "../../../../checkers/guarantees/simulated-process.ts";
+import { expect, it } from "vitest";
+import { sleep } from "../../../../../src/core/support/sleep.ts";
+import type * as api from "../../../../../src/index.ts";
+import { startOrder, TIMEOUT_MS } from "../slow-order.ts";
 import { effectLog } from "../step-world.ts";
 
-const TIMEOUT_MS = 100;
 const never = () => new Promise<never>(() => {});
-
-/** Starts an order on a worker whose every command takes `latencyMs`. */
-async function startOrder(latencyMs: number, order: api.Handler, options: api.WorkerOptions = {}) {
-  const world = createTestWorld();
-  const process = new SimulatedProcess({ api, engine: world.connection, latencyMs, number: 1 });
-  const { connection } = process;
-  const worker = new api.Worker("shop", order, { connection, timeout: TIMEOUT_MS, backoff: 0, ...options });
-  const failures: unknown[] = [];
-  worker.on("failed", (_, error) => failures.push((error as api.EchoMQError).code));
-  onTestFinished(async () => {
-    await Promise.all([worker.close(), world.clock.advance("1m")]);
-    await world.close();
-  });
-  const queue = world.queue("shop", { codec: options.codec });
-  const { id } = await queue.add("order", {});
-  await world.clock.advance("30s");
-  return { world, clock: world.clock, process, queue, id, failures };
-}
 
 it.each([30, 60, 250])("a cancelled order is refunded at once if each command takes %i ms", async (latencyMs) => {
   const { done, effect } = effectLog();
@@ -101,12 +82,64 @@ it("a command that starts just as the timeout passes does not end the run", asyn
   expect({ state: await queue.getState(id), failures }).toEqual({ state: "completed", failures: [] });
 });
 
-it("a handler that polls its children without a pause times out after an hour", async () => {
-  const poll: api.Handler = async (_, { step, children, signal }) => {
+const READS = ["pending", "results", "failures"] as const;
+
+async function repeat(times: number, action: () => Promise<unknown>): Promise<void> {
+  for (let at = 0; at < times; at++) await action();
+}
+
+it.each(READS)("a handler that hangs times out, although a timer calls children.%s()", async (read) => {
+  const hang: api.Handler = async (_, { step, children, signal }) => {
+    await step.wait("approve", { timeout: "1m" });
     await step.run("check", () => 1);
-    while (!signal.aborted) await children.pending();
+    for (; !signal.aborted; await sleep(clock, 100)) children[read]().catch(() => {});
   };
-  const { clock, failures } = await startOrder(4000, poll, { attempts: 1, timeout: "10s" });
+  const { clock, failures } = await startOrder(150, hang, { attempts: 1, timeout: "5s" });
+  await clock.advance("35s");
+  expect(failures).toEqual([]);
+  await clock.advance("5s");
+  expect(failures).toEqual(["job_timeout"]);
+});
+
+it.each([
+  [10, []],
+  [11, ["job_timeout"]],
+])("a run that reads its children %i times after each step has the failures %j", async (times, expected) => {
+  const order: api.Handler = async (_, { step, children }) => {
+    for (const read of READS) {
+      await step.run(read, () => 1);
+      await repeat(times, () => children[read]());
+    }
+  };
+  const { clock, queue, id, failures } = await startOrder(250, order, { attempts: 1, removeOnComplete: false });
+  await clock.advance("30s");
+  expect(failures).toEqual(expected);
+  expect(await queue.getState(id)).toBe(expected.length === 0 ? "completed" : "dead");
+});
+
+it.each([
+  [100, ["charge", "refund"]],
+  [Infinity, ["charge"]],
+])("a cancelled order whose replay reads its children %d times ends with %j", async (times, expected) => {
+  const { done, effect } = effectLog();
+  const order: api.Handler = async (_, { step, children, signal }) => {
+    await step.run("check", () => 1);
+    await repeat(done.length === 0 ? 0 : times, () => (signal.aborted ? never() : children.failures()));
+    await step.run("charge", effect("charge"), { undo: effect("refund") });
+    await step.wait("approve");
+  };
+  const { clock, queue, id } = await startOrder(60, order, { attempts: 1 });
+  await queue.cancel(id);
+  await clock.advance("2m");
+  expect({ done, state: await queue.getState(id) }).toEqual({ done: expected, state: "dead" });
+});
+
+it("a handler that adds children in an endless loop times out after an hour", { tags: "slow" }, async () => {
+  const loop: api.Handler = async (_, { step, children, signal }) => {
+    await step.run("check", () => 1);
+    while (!signal.aborted) await children.add({ shipment: SHIPMENT });
+  };
+  const { clock, failures } = await startOrder(4000, loop, { attempts: 1, timeout: "10s" });
   await clock.advance("59m");
   expect(failures).toEqual([]);
   await clock.advance("2m");
