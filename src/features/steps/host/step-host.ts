@@ -82,8 +82,10 @@ export interface StepHost {
   decode(bytes: Bytes, queue: string | undefined): Promise<unknown>;
   /** The job's retry delay after this many failures. */
   backoffMs(failures: number, error: unknown): Promise<number>;
-  /** Adds a job or sends a message, unless that has been done under `key`. Returns the job's ID, or the outcome. */
-  sendOut(key: string, outgoing: Outgoing): Promise<string>;
+  /** Runs the schema and codec of a job or message. Returns a number for one call of {@link StepHost.sendOut}. */
+  prepareOut(outgoing: Outgoing): Promise<number>;
+  /** Adds the job or sends the message, unless that has been done under `key`. Returns the job's ID, or the outcome. */
+  sendOut(key: string, prepared: number): Promise<string>;
   /** Records a call's child in its entry, then stores the child unless that has happened. */
   addChild(name: string, entry: StepEntry<"call">, job: FlowJob): Promise<StepChild>;
   /**

@@ -21,7 +21,13 @@ export function runOutgoing(
   { name, scope }: { readonly name: string; readonly scope: Scope },
   outgoing: Outgoing,
 ): Promise<unknown> {
-  const act = async (key: string) => await (await run.parts).host.sendOut(key, outgoing);
+  const act = async (key: string) => {
+    const step = RunningStep.enclosing(run);
+    const { host } = await run.parts;
+    const writing = host.sendOut(key, await host.prepareOut(outgoing));
+    // On a full server, the write waits in line behind all others of its process.
+    return await (step?.excuseWhile(writing) ?? writing);
+  };
   const caller = RunningStep.enclosing(run);
   if (caller?.isUndo !== true) {
     const work = ({ key }: StepContext) => act(key);

@@ -24,7 +24,7 @@ import { remoteJob } from "./remote-job.ts";
 import { WorkerCalls } from "./worker-calls.ts";
 
 /** The calls that store a handler's value. A step checks its own result. */
-const STORING_METHODS = new Set(["updateData", "updateProgress", "restart", "sendOut", "addChild", "add", "write"]);
+const STORING_METHODS = new Set(["updateData", "updateProgress", "restart", "prepareOut", "addChild", "add", "write"]);
 
 /** Handles the worker's messages once the module has loaded. */
 export class JobRunner {

@@ -41,6 +41,17 @@ it("backlogs whose jobs add others keep the rules of a full server", PATIENT, as
   expect([...seen]).toEqual(expect.arrayContaining(situations));
 });
 
+it.for(["step.add", "step.send", "step.add in an undo"] as const)(
+  "the checker finds that 0.11.0 times out a %s that waits in line",
+  PATIENT,
+  async (shape) => {
+    const backlogs = [{ shape, jobs: 10, workMs: 0, hasLanes: false, isLimited: false }];
+    const program = { ...generateProgram(7), backlogs };
+    const ledger = await runProgram(program, memoryTarget(await releasedBuild("0.11.0")));
+    expect(violationsOf(program, ledger).join("\n")).toMatch("timed out");
+  },
+);
+
 it("the checker finds that 0.10.0 stands still and repeats work", PATIENT, async () => {
   const target = memoryTarget(await releasedBuild("0.10.0"));
   const backlog = { jobs: 10, workMs: 0, hasLanes: false, isLimited: false };
@@ -53,6 +64,7 @@ it("the checker finds that 0.10.0 stands still and repeats work", PATIENT, async
     fullMs: 300_000,
     workers: 1,
     deploysAt: [],
+    latencyMs: 0,
   };
   const report = violationsOf(program, await runProgram(program, target)).join("\n");
   expect(report).toMatch("on the full server");

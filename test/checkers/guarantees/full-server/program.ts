@@ -42,10 +42,13 @@ export interface Program {
   /** When a worker is replaced, and when a job of each name is cancelled. */
   readonly deploysAt: readonly number[];
   readonly cancelsAt: readonly number[];
+  /** How long the workers wait for each reply. With a latency, workflows get a timeout that one write outlasts. */
+  readonly latencyMs: number;
 }
 
 const BELOW = { share: 1.09, laterShare: 1.09, maxBytes: 1_000_000 };
 const ABOVE = { share: 1.11, laterShare: 1.11, maxBytes: 1_000_000 };
+const SLOW = { ...BELOW, latencyMs: 30, concurrency: 8 };
 
 /** Situations that need several choices at once. Every 24 seeds include each, because chance alone can miss one. */
 const SITUATIONS: readonly { readonly shape: Shape; readonly jobs: number; readonly choices: Partial<Program> }[] = [
@@ -56,6 +59,9 @@ const SITUATIONS: readonly { readonly shape: Shape; readonly jobs: number; reado
   { shape: "children", jobs: 5, choices: BELOW },
   { shape: "children", jobs: 5, choices: { ...BELOW, laterShare: 1.7 } },
   { shape: "queue.add", jobs: 25, choices: { workers: 1 } },
+  { shape: "step.add", jobs: 25, choices: SLOW },
+  { shape: "step.send", jobs: 25, choices: SLOW },
+  { shape: "step.add in an undo", jobs: 25, choices: SLOW },
 ];
 
 export function generateProgram(seed: number): Program {
@@ -86,6 +92,7 @@ export function generateProgram(seed: number): Program {
     isConsumed: chance(),
     deploysAt: times(0, 2, () => int(0, fullMs)),
     cancelsAt: times(0, 1, () => int(0, 20_000)),
+    latencyMs: oneOf(0, 0, 30),
     ...situation?.choices,
   };
 }

@@ -19,6 +19,11 @@ const noRefusalUndoesOrKills: Rule = function* (_, ledger) {
   }
 };
 
+/** A job's own work is shorter than its timeout. */
+const waitingIsNoTimeout: Rule = function* (_, { entries }) {
+  for (const entry of entries) if (entry.timeouts > 0) yield `${nameOf(entry)} timed out`;
+};
+
 const eachFollowUpRunsOnce: Rule = function* (_, { entries }) {
   for (const entry of entries) {
     const expected = entry.shape === "nothing" || entry.shape === "step.send" ? 0 : 1;
@@ -88,6 +93,7 @@ const refusedWorkIsBounded: Rule = function* (program, ledger) {
 
 const RULES = [
   noRefusalUndoesOrKills,
+  waitingIsNoTimeout,
   eachFollowUpRunsOnce,
   finishedStepsDoNotRepeat,
   drainsWhereItCan,

@@ -2,6 +2,7 @@
 
 import type * as Api from "../../../../src/index.ts";
 import { type Overdraft, SimulatedMemory } from "../../../support/simulated-memory.ts";
+import { SimulatedProcess } from "../simulated-process.ts";
 import { SILENT, type Stage, type Target } from "../target.ts";
 import type { Backlog, Program, Shape } from "./program.ts";
 
@@ -13,6 +14,8 @@ export interface Entry {
   readonly works: { readonly at: number; readonly wasFull: boolean }[];
   undos: number;
   followUps: number;
+  /** How often it, or one of its steps or undos, has timed out. */
+  timeouts: number;
   isCancelled: boolean;
   stateWhileFull?: string;
   state?: string;
@@ -43,6 +46,7 @@ class Run {
   readonly #stage: Stage;
   readonly #memory: SimulatedMemory;
   readonly #options: { readonly connection: Api.Engine; readonly logger: Api.Logger };
+  readonly #workerConnection: Api.Engine;
   readonly #queue: Api.Queue;
   readonly #next: Api.Queue;
   readonly #limiter: Api.Limiter;
@@ -52,6 +56,10 @@ class Run {
     this.#memory = new SimulatedMemory(stage.engine, api.EchoMQError);
     const logger: Api.Logger = { ...SILENT, warn: (_, fields) => void this.ledger.warnings.add(fields?.["code"]) };
     this.#options = { connection: stage.engine, logger };
+    const { engine } = stage;
+    const { latencyMs } = program;
+    this.#workerConnection =
+      latencyMs === 0 ? engine : new SimulatedProcess({ api, engine, latencyMs, number: 1 }).connection;
     this.#queue = new api.Queue("main", this.#options);
     this.#next = new api.Queue("next", this.#options);
     this.#limiter = new api.Limiter("provider", { ...this.#options, rate: { max: 2, duration: "1s" } });
@@ -87,11 +95,16 @@ class Run {
     return counts.some((each) => Object.values({ ...each, completed: 0, dead: 0 }).some((count) => count > 0));
   }
 
-  async #addBacklog({ shape, jobs, hasLanes }: Backlog): Promise<void> {
+  async #addBacklog({ shape, jobs, workMs, hasLanes, isLimited }: Backlog): Promise<void> {
     const { entries } = this.ledger;
+    const { latencyMs } = this.#program;
+    // The commands of a limiter count as the time of their step.
+    const hasTimeout = latencyMs > 0 && shape.startsWith("step.") && !isLimited;
+    const limits = hasTimeout ? { timeout: workMs + latencyMs } : {};
     for (let at = 0; at < jobs; at++) {
-      const { id } = await this.#queue.add(shape, entries.length, hasLanes ? { lane: `tenant ${at % 3}` } : {});
-      entries.push({ shape, id, works: [], undos: 0, followUps: 0, isCancelled: false });
+      const options = hasLanes ? { ...limits, lane: `tenant ${at % 3}` } : limits;
+      const { id } = await this.#queue.add(shape, entries.length, options);
+      entries.push({ shape, id, works: [], undos: 0, followUps: 0, timeouts: 0, isCancelled: false });
     }
   }
 
@@ -106,8 +119,18 @@ class Run {
 
   /** With one attempt, a refusal that counted as a failure would kill its job. */
   #startWorker(): Api.Worker {
-    const options = { ...this.#options, concurrency: this.#program.concurrency, attempts: 1, removeOnComplete: false };
-    return new this.#api.Worker("main", (job, context) => this.#handle(job, context), options);
+    const connection = this.#workerConnection;
+    const options = {
+      ...this.#options,
+      connection,
+      concurrency: this.#program.concurrency,
+      attempts: 1,
+      removeOnComplete: false,
+    };
+    const worker = new this.#api.Worker("main", (job, context) => this.#handle(job, context), options);
+    return worker.on("attempt-failed", ({ data }, { error }) => {
+      if ((error as Api.EchoMQError).code === "job_timeout") this.ledger.entries[data as number]!.timeouts += 1;
+    });
   }
 
   async #handle({ name, data }: Api.WorkerJob, context: Api.Context): Promise<unknown> {

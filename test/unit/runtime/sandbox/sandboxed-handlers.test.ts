@@ -240,6 +240,20 @@ describe("a workflow", () => {
     expect([await queue.getJob(id), outcome]).toMatchObject([{ name: "double", data: 4 }, "sent"]);
   });
 
+  it("does not time out while step.add waits for the server, but does while it polls its children", async () => {
+    const main: Handler = async (job, { step, children, signal }) => {
+      await step.sleep("rest", 100);
+      await job.updateProgress(await step.add("mail", { queueName: "other", name: "send" }));
+      await step.run("check", () => 1);
+      while (!signal.aborted) await children.results();
+    };
+    const { world, engine, stored, errors } = await workflow(main, { timeout: 1000, stopGrace: 100 });
+    engine.latencyMs = 700;
+    await world.advance(120_000);
+    engine.latencyMs = 0;
+    expect([await stored(), errors]).toMatchObject([{ progress: expect.any(String) }, [{ code: "job_timeout" }]]);
+  });
+
   it("gives the errors of its steps to the worker's backoff function and listeners", async () => {
     const seen: unknown[] = [];
     const backoff = (count: number, error: unknown) => seen.push([count, error]) && 30;

@@ -1,0 +1,112 @@
+/** On a full server, the writes of a process wait in one line. No timeout counts that wait. */
+
+import { expect, it } from "vitest";
+import { sleep } from "../../../../src/core/support/sleep.ts";
+import {
+  type Codec,
+  type Context,
+  defineQueue,
+  type Handler,
+  typed,
+  UnrecoverableError,
+} from "../../../../src/index.ts";
+import { startOrder, TIMEOUT_MS } from "../steps/slow-order.ts";
+import { effectLog } from "../steps/step-world.ts";
+
+const FULL = { share: 1.05, attempts: 1, removeOnComplete: false };
+const MAIL = { queueName: "mail", name: "send" };
+const never = () => new Promise<never>(() => {});
+
+/** Each takes two commands while the others wait. */
+function inParallel<Result>(write: (name: string) => Promise<Result>): Promise<Result[]> {
+  return Promise.all(Array.from({ length: 20 }, (_, at) => write(`write ${at}`)));
+}
+
+type Write = (context: Context, name: string, id: string) => Promise<unknown>;
+
+const WRITES: [string, Write][] = [
+  ["step.add", ({ step }, name) => step.add(name, MAIL)],
+  ["step.send", ({ step }, name, id) => step.send(name, "shop", id, "note")],
+];
+
+/** An order that is rejected after its charge. */
+function rejected(undo: Handler): Handler {
+  return async (job, context) => {
+    await context.step.run("charge", () => 1, { undo: () => undo(job, context) });
+    throw new UnrecoverableError("rejected");
+  };
+}
+
+it.each<[string, Write]>([...WRITES, ["step.call", ({ step }, name) => step.call(name, MAIL)]])(
+  "%s uses no attempt, although the line takes over a minute",
+  async (_, write) => {
+    const order: Handler = ({ id }, context) => inParallel((name) => write(context, name, id));
+    const { world, clock, queue, id, failures, failedSteps } = await startOrder(2000, order, FULL);
+    world.worker("mail", () => "sent");
+    await clock.advance("10m");
+    expect({ failures, failedSteps }).toEqual({ failures: [], failedSteps: [] });
+    expect(await queue.getState(id)).toBe("completed");
+  },
+);
+
+it.each(WRITES)("an undo that calls %s succeeds", async (_, write) => {
+  const { done, effect } = effectLog();
+  const order = rejected(({ id }, context) => inParallel((name) => write(context, name, id)).then(effect("refund")));
+  const { queue, id, failedSteps } = await startOrder(250, order, FULL);
+  expect({ done, failedSteps }).toEqual({ done: ["refund"], failedSteps: [] });
+  expect(await queue.getJob(id)).toMatchObject({ lastError: expect.stringContaining("rejected"), cleanUp: "done" });
+});
+
+it.each([
+  [TIMEOUT_MS - 10, []],
+  [TIMEOUT_MS + 10, ["charge job_timeout"]],
+])("an undo that works for %i ms after its adds has the failures %j", async (workMs, expected) => {
+  const refund = rejected(async (_, { step }) => {
+    await inParallel((name) => step.add(name, MAIL));
+    await sleep(clock, workMs);
+  });
+  const order: Handler = (job, context) =>
+    context.step.wait("approve", { timeout: "1m" }).then(() => refund(job, context));
+  const { clock, failedSteps } = await startOrder(250, order, FULL);
+  await clock.advance("1m");
+  expect(failedSteps.slice(0, 1)).toEqual(expected);
+});
+
+it("an earlier lost reply does not let the job's timeout fail the steps that wait", async () => {
+  const order: Handler = async (_, { step, children }) => {
+    await step.wait("approve", { timeout: "1m" });
+    await step.run("check", () => {
+      process.loseReplyAfter(0);
+      children.pending().catch(() => {});
+    });
+    await inParallel((name) => step.add(name, MAIL));
+  };
+  const { world, clock, process, queue, id, failedSteps } = await startOrder(250, order, { ...FULL, timeout: "1s" });
+  await clock.advance("5m");
+  expect({ state: await queue.getState(id), failedSteps }).toEqual({ state: "completed", failedSteps: [] });
+  expect(await world.queue("mail").getJobCounts()).toMatchObject({ pending: 20 });
+});
+
+it("a job without steps does not time out while its children wait", async () => {
+  const order: Handler = (_, { children }) => inParallel((name) => children.add({ [name]: MAIL }));
+  const { world, failures } = await startOrder(250, order, { ...FULL, timeout: "5s" });
+  expect(failures).toEqual([]);
+  expect(await world.queue("mail").getJobCounts()).toMatchObject({ pending: 20 });
+});
+
+const codec: Codec = { name: "remote", encode: never, decode: () => ({}) };
+const schema = { "~standard": { version: 1, vendor: "remote", validate: never } } as const;
+const withCodec = defineQueue("letters", { workflows: { send: { messages: { note: typed() } } }, codec });
+const withSchema = defineQueue("letters", { workflows: { send: { data: schema, messages: { note: schema } } } });
+
+it.each<[string, Handler]>([
+  ["codec of step.add", (_, { step }) => step.add("hang", withCodec.job("send", 1))],
+  ["schema of step.add", (_, { step }) => step.add("hang", withSchema.job("send", 1))],
+  ["codec of step.send", (_, { step }) => step.send("hang", withCodec, "letter", "note", 1)],
+  ["schema of step.send", (_, { step }) => step.send("hang", withSchema, "letter", "note", 1)],
+])("a %s that hangs times out while other writes are still waiting", async (_, hang) => {
+  const order: Handler = (job, context) =>
+    Promise.all([inParallel((name) => context.step.add(name, MAIL)), hang(job, context)]);
+  const { failedSteps } = await startOrder(1000, order, FULL);
+  expect(failedSteps).toEqual(["hang job_timeout"]);
+});
