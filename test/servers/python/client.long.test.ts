@@ -1,10 +1,9 @@
 /** Installs the Python client with pip and exchanges jobs with it on each kind of server. */
 
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { beforeAll, describe, expect, it, type TestContext, vi } from "vitest";
 import ids from "../../../spec/ids.json" with { type: "json" };
 import { bytes } from "../../../src/features/payload/payload-codec.ts";
@@ -25,9 +24,8 @@ import { withReason } from "../../support/skip-reason.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
 import { ToolProcess } from "../integration/cli/tool-process.ts";
+import { CLIENT, run } from "./python-world.ts";
 
-const run = promisify(execFile);
-const CLIENT = join(root, "clients/python");
 const PEER = join(root, "test/servers/python/peer.py");
 const VENV = join(root, "node_modules/.cache/echomq/python");
 const PYTHON = join(VENV, "bin/python");
@@ -49,7 +47,7 @@ beforeAll(async () => {
   const built = join(VENV, "dist");
   rmSync(built, { recursive: true, force: true });
   await run(PYTHON, ["-m", "build", "--sdist", "--outdir", built, CLIENT]);
-  await pip(`${join(built, readdirSync(built)[0])}[dev]`);
+  await pip("--force-reinstall", join(built, readdirSync(built)[0]));
 }, 300_000);
 
 let queues = 0;
@@ -84,20 +82,6 @@ function setUp(connection: string, { onTestFinished }: TestContext) {
   };
   return { name, queue, work, call, started, closing };
 }
-
-it.each([
-  ["ruff", "check", "--no-cache"],
-  ["ruff", "format", "--check", "--no-cache"],
-  ["mypy", "--strict", "--cache-dir", join(VENV, "mypy")],
-])("passes %s %s", { timeout: 180_000 }, async (...command) => {
-  const checked = run(PYTHON, ["-m", ...command, "echomq", PEER], { cwd: CLIENT });
-  expect(
-    await checked.then(
-      () => "",
-      (error: Error & { stdout: string }) => error.message + error.stdout,
-    ),
-  ).toBe("");
-});
 
 it("generates the IDs of the test vectors", PATIENT, async () => {
   const prints = ids.vectors.valid.map(({ unixMs, counter }) => `print(job_id(${unixMs}, ${counter}))`);
@@ -609,6 +593,7 @@ print(json.dumps([read(text) for text in sys.argv[1:]]))`;
       "redis://db?username=ada&password=a+b%2525&db=3&tls=true",
       "rediss://db?ssl_cert_reqs=CERT_NONE",
       "redis://db?ssl=True&client=ioredis&protocol=3",
+      "redis://db:6380?password=p@ss?",
       "redis+tls://:secret@db",
       'export REDIS_URL="tcp://db:1"\n',
       "# production\nredis://db # primary",
@@ -630,6 +615,14 @@ print(json.dumps([read(text) for text in sys.argv[1:]]))`;
     expect(await read(texts)).toEqual(inNode);
   });
 
+  it("takes the parameters of the valkey package", async () => {
+    const program = `
+from echomq.connection import Connection
+pool = Connection("q", "redis://db?client_name=api@web-1&socket_keepalive=false&socket_timeout=3&max_connections=5")._pool
+print(*map(pool.connection_kwargs.get, ("client_name", "socket_keepalive", "socket_timeout")), pool.max_connections)`;
+    expect((await run(PYTHON, ["-c", program])).stdout.trim()).toBe("api@web-1 False 3.0 5");
+  });
+
   it("is rejected at once if Python cannot use it, without showing the password", async () => {
     const texts = [
       "memory:",
@@ -637,6 +630,13 @@ print(json.dumps([read(text) for text in sys.argv[1:]]))`;
       "redis-cli -c -a secret",
       "redis://:secret/x@db",
       "redis://:secret#x@db",
+      "redis://:?secret@db:6380/0",
+      "redis://:6380?secret@db",
+      "rediss://ada:?secret==@db",
+      "tls://:12?secret=x@db",
+      "redis://ada:p@ss?secret@db",
+      ":?secret@db:6380",
+      "unix://:?secret@/run/valkey.sock",
       "redis://:secret@db?colour=red",
       "redis://:secret@db?db=one",
       "redis://:secret@db?tls=maybe",

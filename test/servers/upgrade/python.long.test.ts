@@ -1,6 +1,7 @@
 /** The Python client of the latest release shares queues with the Node.js and Python clients of this checkout. */
 
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -69,7 +70,7 @@ async function call(client: PythonClient, connection: string, ...calls: Call[]):
 }
 
 /** Starts a worker with one slot. Its job `hold` runs on the first claim until `release` is called. */
-function startWorker(client: Client, connection: string, options = {}): { release(): void; kill(): void } {
+function startWorker(client: Client, connection: string, options = {}): { release(): void; kill(): Promise<void> } {
   if (client === "Node.js") return startNodeWorker(connection);
   const [file, args, { env }] = commandOf(client, connection, ["work", "mail", JSON.stringify(options)]);
   const child = spawn(file, args, { env, stdio: ["pipe", "ignore", "pipe"] });
@@ -81,7 +82,11 @@ function startWorker(client: Client, connection: string, options = {}): { releas
     child.kill("SIGKILL");
     if (task.result?.state === "fail") process.stderr.write(log);
   });
-  return { release: () => void child.stdin.write("\n"), kill: () => void child.kill("SIGKILL") };
+  const kill = async () => {
+    child.kill("SIGKILL");
+    await once(child, "exit");
+  };
+  return { release: () => void child.stdin.write("\n"), kill };
 }
 
 /** Has the handlers of `peer.py` that these tests use. */
@@ -225,6 +230,24 @@ for (const [server, start] of Object.entries(SERVERS)) {
       await expectNoFindings(queue);
     });
 
+    it("counts its failure of a called job, which the current Python worker then keeps alive", async () => {
+      const { connection, queue } = await open();
+      const shop = current.api.defineQueue("shop", { workflows: { order: { ifExhausted: "block" } } });
+      const mail = current.api.defineQueue("mail", { jobs: { flaky: {} } });
+      const order: Handler = (_, { step }) => step.call("send", mail.job("flaky", 4, { backoff: "1h" }));
+      closing(new current.api.Worker(shop, { order }, { connection, silenceWarnings: ["unversioned_workflow"] }));
+      const job = await closing(new current.api.Queue(shop, { connection })).add("order", 0, KEPT);
+      for (const [at, client] of (["old Python", "new Python", "new Python"] as const).entries()) {
+        const worker = startWorker(client, connection);
+        const failed = [{ attempts: at + 1 }];
+        await expect.poll(() => queue.getJobs("scheduled"), PATIENCE).toMatchObject(failed);
+        await worker.kill();
+        await queue.promoteJobs({});
+      }
+      startWorker("old Python", connection);
+      expect(await job.result()).toBe(4);
+    });
+
     it.each([
       ["old Python", "Node.js"],
       ["old Python", "new Python"],
@@ -233,7 +256,7 @@ for (const [server, start] of Object.entries(SERVERS)) {
       const { connection, queue } = await open();
       const worker = startWorker(killed, connection, { lease: LEASE_SECONDS });
       const id = await occupyWorker(queue);
-      worker.kill();
+      await worker.kill();
       startWorker(successor, connection);
       expect(await queue.result(id)).toBe(2);
       await expectNoFindings(queue);

@@ -1,0 +1,23 @@
+/** The static checks of the Python client, and of the programs that test it. */
+
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { root } from "../../project/tidy/repository.ts";
+import { CLIENT, run, usePython } from "./python-world.ts";
+
+const python = usePython(`${CLIENT}[dev]`);
+const programs = ["python", "clients"].map((folder) => join(root, "test/servers", folder));
+
+it.each([
+  ["ruff check --no-cache", programs],
+  ["ruff format --check --no-cache", programs],
+  ["mypy --strict --cache-dir /dev/null", [join(root, "test/servers/python/peer.py")]],
+])("passes %s", async (command, more) => {
+  const checked = run(python, ["-m", ...command.split(" "), "echomq", ...more], { cwd: CLIENT });
+  expect(
+    await checked.then(
+      () => "",
+      (error: Error & { stdout: string }) => error.message + error.stdout,
+    ),
+  ).toBe("");
+});
