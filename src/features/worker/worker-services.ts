@@ -2,6 +2,7 @@
 
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import type { Service } from "../../core/support/service.ts";
+import { LimitsWatch } from "../admin/limits-watch.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { FlowWatch } from "../flow/flow-watch.ts";
@@ -52,6 +53,7 @@ export interface WorkerServices {
   readonly flowRelay: ChildResultRelay | undefined;
   readonly poison: PoisonReporter | undefined;
   readonly deaths: DeathReporter;
+  readonly limitsWatch: LimitsWatch;
   /** Passes on an attempt that the server has acknowledged. */
   readonly noteEnd: (attempt: Attempt, verdict: string | undefined) => void;
 }
@@ -87,6 +89,7 @@ export function createServices(base: WorkerBase, links: ServiceLinks): WorkerSer
     onSignals: () => flowRelay?.kick(),
     onRepeat: () => followers.schedulers?.kick(),
   });
+  const limitsWatch = new LimitsWatch(engine, base.mistakes);
   const all = [
     stalls,
     leases,
@@ -100,6 +103,7 @@ export function createServices(base: WorkerBase, links: ServiceLinks): WorkerSer
     followers.laneCleaner,
     lines,
     followers.schedulers,
+    { start() {}, stop: async () => limitsWatch.close() },
     isSharedMode(engine)
       ? new SharedModeRepairer({ ...upkeep("repairing shared queue state"), base: keys.base })
       : undefined,
@@ -116,7 +120,7 @@ export function createServices(base: WorkerBase, links: ServiceLinks): WorkerSer
     tagPruner.noteEnd();
     noteMemoryUse(memory, attempt);
   }
-  return { all, stalls, leases, sweeper, deadlines, lines, flowRelay, poison, deaths, noteEnd };
+  return { all, stalls, leases, sweeper, deadlines, lines, flowRelay, poison, deaths, limitsWatch, noteEnd };
 }
 
 function createFollowers(base: WorkerBase, links: ServiceLinks, onDeaths: () => void) {

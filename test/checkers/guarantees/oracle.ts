@@ -66,7 +66,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   12: [output.outputHasNoGapOrRepeat],
   13: Object.values(freezes),
   14: Object.values(folder),
-  15: [logs.logsHoldNoSecret],
+  15: Object.values(logs),
 };
 
 export interface Violation {

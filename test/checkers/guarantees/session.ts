@@ -46,7 +46,9 @@ export class Session {
   readonly loops: EventLoops | undefined;
   readonly #logger: Api.Logger = {
     ...SILENT,
-    warn: (_message, fields) => {
+    warn: (message, fields) => {
+      const queue = /the workers of "(.*)" run without limits/.exec(message)?.[1]?.slice(this.stage.prefix.length);
+      if (queue !== undefined) this.report({ type: "limits missing", queue });
       if (fields?.["consequence"] !== "parent_gave_up") return;
       this.report({ type: "retried without parent", ids: fields["ids"] as string[], count: fields["count"] as number });
     },
@@ -142,8 +144,9 @@ export class Session {
     ...options
   }: Options): Record<QueueName, Api.Queue> {
     const workflows = { unused: { messages: { go: messageSchemas ? SCHEMA : this.api.typed() } } };
+    const limits = this.program.declaredLimits && { limits: this.program.declaredLimits };
     const open = (queue: QueueName) =>
-      new this.api.Queue(this.definitionOf(queue, { workflows, defaultJobOptions }), {
+      new this.api.Queue(this.definitionOf(queue, { workflows, defaultJobOptions, ...limits }), {
         ...options,
         logger: this.#logger,
       }) as Api.Queue;

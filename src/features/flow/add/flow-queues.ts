@@ -15,6 +15,7 @@ import {
 import { Drafter } from "../../job/job-draft.ts";
 import { PayloadCodec } from "../../payload/payload-codec.ts";
 import { checkedSchemas } from "../../payload/schema.ts";
+import type { LimitsChange } from "../../rate-limit/limits.ts";
 import type { FlowQueue } from "./flow-plan.ts";
 import { APPLIED, type AppliedDefinition } from "./portable-job.ts";
 
@@ -31,6 +32,8 @@ export interface ConfiguredQueue extends FlowQueue {
   readonly options: FlowQueueOptions;
   /** The definition from which those came, if any. */
   readonly definition?: Definition;
+  /** The limits of that definition, also if it is known only in a sandbox. */
+  readonly limits?: LimitsChange | undefined;
 }
 
 const QUEUE_TABLE = { owner: "an entry of queues", known: STORE_OPTION_NAMES };
@@ -110,14 +113,14 @@ export class FlowQueues {
     return this.#met.get(name) ?? this.#listed.get(name) ?? this.#plain;
   }
 
-  #fromSandbox(name: string, { defaultJobOptions, lane, tags, hasCodec }: AppliedDefinition): ConfiguredQueue {
+  #fromSandbox(name: string, { defaultJobOptions, lane, tags, limits, hasCodec }: AppliedDefinition): ConfiguredQueue {
     const listed = this.#listed.get(name);
     if (hasCodec && listed?.options.codec === undefined) {
       const message = `A sandbox cannot send the codec of ${quote(name)} to its worker. List the definition in the worker's option queues.`;
       throw new EchoMQError("invalid_option", message, { details: { option: "queues" } });
     }
     const codec = hasCodec && listed !== undefined ? listed.codec : new PayloadCodec(undefined);
-    return this.#configure({ defaultJobOptions, laneOf: () => lane, tagsOf: () => tags }, codec);
+    return { ...this.#configure({ defaultJobOptions, laneOf: () => lane, tagsOf: () => tags }, codec), limits };
   }
 
   #meet(definition: Definition): ConfiguredQueue {
@@ -131,6 +134,7 @@ export class FlowQueues {
     const queue = this.#byDefinition.get(definition) ?? {
       ...this.#configure(definition.store, new PayloadCodec(undefined, this.#logger)),
       definition,
+      limits: definition.limits,
     };
     this.#byDefinition.set(definition, queue);
     return queue;

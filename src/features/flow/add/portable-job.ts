@@ -11,6 +11,7 @@ import { overridingOptions, type SharedJobOptions } from "../../job/job-options.
 import { impliedLane, impliedTags } from "../../job/job-rules.ts";
 import { whenRunnable } from "../../job/job-schema.ts";
 import { PayloadCodec } from "../../payload/payload-codec.ts";
+import type { LimitsChange } from "../../rate-limit/limits.ts";
 import type { FlowJob } from "./flow-literal.ts";
 
 /** The member of a job that holds its {@link AppliedDefinition}. */
@@ -21,6 +22,7 @@ export interface AppliedDefinition {
   readonly defaultJobOptions: SharedJobOptions;
   readonly lane: string | undefined;
   readonly tags?: readonly string[] | undefined;
+  readonly limits?: LimitsChange | undefined;
   /** A codec cannot be sent either, so the worker must have its own copy of such a definition. */
   readonly hasCodec: boolean;
 }
@@ -36,7 +38,7 @@ export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] =
   const copy: Record<string, unknown> = {};
   if (Array.isArray(children))
     copy["children"] = await Promise.all(children.map((child: unknown) => portableJob(child, [...ancestors, job])));
-  const store = definitionOf(job)?.store;
+  const { store, limits } = definitionOf(job) ?? {};
   if (store !== undefined) {
     const { schemas = {}, laneOf, tagsOf, defaultJobOptions = {}, jobOptions = {}, codec } = store;
     const schema = Object.hasOwn(schemas, name) ? schemas[name] : undefined;
@@ -49,6 +51,7 @@ export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] =
       defaultJobOptions: defaults,
       lane: laneOf && impliedLane(laneOf, valid.output),
       tags: tagsOf && impliedTags(tagsOf, valid.output),
+      limits,
       hasCodec: codec !== undefined,
     } satisfies AppliedDefinition;
   }
