@@ -6,6 +6,7 @@
  */
 
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { RunningStep } from "../../steps/execution/running-step.ts";
 import type { StepRun } from "../../steps/replay/step-run.ts";
 import { type ChildAccess, type Children, checkedWaitMs, type WaitOptions } from "../calls/children.ts";
 
@@ -70,7 +71,10 @@ export function childrenBesideSteps(id: string, own: ChildAccess, runOf: () => S
     async add(children) {
       // A dying job is only replayed for its undos.
       const steps = await stepsOf();
-      if (steps?.isDying !== true && steps?.isOnPlaceholders !== true) await during(own.add(children));
+      if (steps?.isDying === true || steps?.isOnPlaceholders === true) return;
+      const adding = during(own.add(children));
+      // Only the worker can tell a full server's wait from a codec that hangs, so the job's timeout limits this call.
+      await ((steps && RunningStep.enclosing(steps)?.excuseWhile(adding)) ?? adding);
     },
     wait: (options = {}) => wait(options, "", undefined),
     run: (children, options) => run(children, options) as Promise<never>,

@@ -37,17 +37,18 @@ function rejected(undo: Handler): Handler {
   };
 }
 
-it.each<[string, Write]>([...WRITES, ["step.call", ({ step }, name) => step.call(name, MAIL)]])(
-  "%s uses no attempt, although the line takes over a minute",
-  async (_, write) => {
-    const order: Handler = ({ id }, context) => inParallel((name) => write(context, name, id));
-    const { world, clock, queue, id, failures, failedSteps } = await startOrder(2000, order, FULL);
-    world.worker("mail", () => "sent");
-    await clock.advance("10m");
-    expect({ failures, failedSteps }).toEqual({ failures: [], failedSteps: [] });
-    expect(await queue.getState(id)).toBe("completed");
-  },
-);
+it.each<[string, Write]>([
+  ...WRITES,
+  ["step.call", ({ step }, name) => step.call(name, MAIL)],
+  ["children.add in a step", ({ step, children }, name) => step.run(name, () => children.add({ [name]: MAIL }))],
+])("%s uses no attempt, although the line takes over a minute", async (_, write) => {
+  const order: Handler = ({ id }, context) => inParallel((name) => write(context, name, id));
+  const { world, clock, queue, id, failures, failedSteps } = await startOrder(2000, order, FULL);
+  world.worker("mail", () => "sent");
+  await clock.advance("10m");
+  expect({ failures, failedSteps }).toEqual({ failures: [], failedSteps: [] });
+  expect(await queue.getState(id)).toBe("completed");
+});
 
 it.each(WRITES)("an undo that calls %s succeeds", async (_, write) => {
   const { done, effect } = effectLog();
@@ -72,18 +73,22 @@ it.each([
   expect(failedSteps.slice(0, 1)).toEqual(expected);
 });
 
-it("an earlier lost reply does not let the job's timeout fail the steps that wait", async () => {
+it("after a lost reply, the job's timeout frees its slot without failing an undo that waits", async () => {
+  const attempts: number[] = [];
   const order: Handler = async (_, { step, children }) => {
+    const undo = async ({ attempt }: { attempt: number }) => {
+      if (attempts.push(attempt) === 1) process.loseReplyAfter(0);
+      await children.pending();
+      await inParallel((name) => step.add(name, MAIL));
+    };
     await step.wait("approve", { timeout: "1m" });
-    await step.run("check", () => {
-      process.loseReplyAfter(0);
-      children.pending().catch(() => {});
-    });
-    await inParallel((name) => step.add(name, MAIL));
+    await step.run("charge", () => 1, { undo });
+    throw new UnrecoverableError("rejected");
   };
-  const { world, clock, process, queue, id, failedSteps } = await startOrder(250, order, { ...FULL, timeout: "1s" });
+  const { world, clock, process, queue, id, failedSteps } = await startOrder(500, order, { ...FULL, timeout: "3s" });
   await clock.advance("5m");
-  expect({ state: await queue.getState(id), failedSteps }).toEqual({ state: "completed", failedSteps: [] });
+  expect({ attempts, failedSteps }).toEqual({ attempts: [1, 1], failedSteps: [] });
+  expect(await queue.getJob(id)).toMatchObject({ state: "dead", cleanUp: "done" });
   expect(await world.queue("mail").getJobCounts()).toMatchObject({ pending: 20 });
 });
 
@@ -98,6 +103,13 @@ const codec: Codec = { name: "remote", encode: never, decode: () => ({}) };
 const schema = { "~standard": { version: 1, vendor: "remote", validate: never } } as const;
 const withCodec = defineQueue("letters", { workflows: { send: { messages: { note: typed() } } }, codec });
 const withSchema = defineQueue("letters", { workflows: { send: { data: schema, messages: { note: schema } } } });
+
+it("a codec that hangs in the children.add of a step still times out", async () => {
+  const order: Handler = (_, { step, children }) =>
+    step.run("split", () => children.add({ letter: withCodec.job("send", 1) }));
+  const { queue, id, failures } = await startOrder(8, order, FULL);
+  expect({ state: await queue.getState(id), failures }).toEqual({ state: "dead", failures: ["job_timeout"] });
+});
 
 it.each<[string, Handler]>([
   ["codec of step.add", (_, { step }) => step.add("hang", withCodec.job("send", 1))],
