@@ -11,12 +11,15 @@
  */
 
 import type { Reply } from "../../../core/engine/engine.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
 import type { PendingCall } from "./pending-call.ts";
 import { ScriptGeneration } from "./script-generation.ts";
 
 /** Decides when a session may send. */
 export class ScriptGate {
   readonly generation = new ScriptGeneration();
+  /** The error reply to the latest `SCRIPT LOAD`, if it failed. */
+  loadRejection: Bytes | undefined;
   /** The digests of the scripts that have run since the last load. */
   readonly #present = new Set<string>();
   /** The digests of the scripts that the server has reported missing, until they are loaded. */

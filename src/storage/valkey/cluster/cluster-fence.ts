@@ -48,7 +48,13 @@ export class ClusterFence {
 
   /** Leaves the marker on a node, if this engine has read the key. A user who may not load scripts leaves none. */
   mark(runCommand: RunCommand): void {
-    if (this.#passedBy === "key") runCommand(["SCRIPT", "LOAD", this.#marker]).catch(() => null);
+    if (this.#passedBy !== "key") return;
+    // From Valkey 9.2, a full server refuses the load, but caches a script that it runs.
+    runCommand(["SCRIPT", "LOAD", this.#marker])
+      .catch((error: unknown) =>
+        isEchoMQError(error, "out_of_memory") ? runCommand(["EVAL_RO", this.#marker, "0"]) : null,
+      )
+      .catch(() => null);
   }
 
   /** Resolves to false if the key's primary does not answer. */

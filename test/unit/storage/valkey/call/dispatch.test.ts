@@ -215,7 +215,7 @@ describe("the dispatcher", () => {
     session.reject("NOSCRIPT No matching script.");
     expect(session.texts).toEqual(["INFO commandstats"]);
     session.reject("NOPERM no info");
-    expect(session.texts).toEqual(["SCRIPT abc LOAD return 1", "EVALSHA a"]);
+    expect(session.texts).toEqual(["SCRIPT LOAD return 1", "EVALSHA a"]);
     session.reply("abc");
     session.reply(1);
     expect(session.texts).toEqual(["EVALSHA b", "EVALSHA c", "EVALSHA d"]);

@@ -97,7 +97,7 @@ it("a lease renewal needs no reply to take effect, even if the server lacks its 
   dispatcher.onUp(session);
   act("SWEEP");
   act("EXTENDM");
-  expect(session.texts).toEqual(["EVALSHA SWEEP", "SCRIPT EXTENDM LOAD the script of EXTENDM", "EVALSHA EXTENDM"]);
+  expect(session.texts).toEqual(["EVALSHA SWEEP", "SCRIPT LOAD the script of EXTENDM", "EVALSHA EXTENDM"]);
   for (let replies = 0; replies < 3; replies++) session.reply(1);
   act("EXTENDM");
   expect(session.texts).toEqual(["EVALSHA EXTENDM"]);

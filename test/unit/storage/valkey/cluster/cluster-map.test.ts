@@ -96,7 +96,7 @@ describe("calls in a cluster", () => {
     b.reply("OK");
     b.reject("NOSCRIPT No matching script.");
     b.reply("# Commandstats");
-    expect(b.texts).toEqual([`SCRIPT abc LOAD ${SCRIPT.text}`, "ASKING", `EVALSHA ${KEY}`]);
+    expect(b.texts).toEqual([`SCRIPT LOAD ${SCRIPT.text}`, "ASKING", `EVALSHA ${KEY}`]);
     b.reply("abc");
     b.reply("OK");
     b.reply(7);

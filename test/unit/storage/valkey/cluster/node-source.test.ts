@@ -207,4 +207,20 @@ describe("the version check on a node that does not hold the key", () => {
     fence.mark(node);
     expect(sent.includes("SCRIPT") ? "marked" : (code ?? "passed")).toBe(expected);
   });
+
+  it.each([
+    { reply: "OOM full", expected: ["SCRIPT", "EVAL_RO"] },
+    { reply: "NOPERM no load", expected: ["SCRIPT"] },
+  ])("sends $expected to leave the marker if the node replies $reply", async ({ reply, expected }) => {
+    const sent: string[] = [];
+    const node: RunCommand = ([name = ""]) => {
+      sent.push(name);
+      return Promise.reject(errorFromReply(reply));
+    };
+    const fence = new ClusterFence({ wireVersion: "4", check: async () => {}, reachOwner: async () => node });
+    await fence.pass(node, "b:1");
+    fence.mark(node);
+    await new FakeNetwork().clock.settle();
+    expect(sent).toEqual(expected);
+  });
 });
