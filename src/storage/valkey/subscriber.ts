@@ -5,6 +5,8 @@
 
 import type { Subscription } from "../../core/engine/engine.ts";
 import type { Ports, Timer } from "../../core/engine/ports.ts";
+import { isRefusedForNow, RESUBSCRIBE_MS } from "../../core/engine/refused-subscription.ts";
+import { LogThrottle } from "../../core/support/log-throttle.ts";
 import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { textOf } from "../../protocol/bytes.ts";
@@ -42,16 +44,21 @@ interface Channel {
 export class Subscriber {
   readonly #options: SubscriberOptions;
   readonly #channels = new Map<Bytes, Channel>();
+  readonly #logThrottle: LogThrottle;
   #session: Session | undefined;
+  #rejoinTimer: Timer | undefined;
+  /** Whether the server has refused a subscription since it last confirmed one. */
+  #isRefusing = false;
 
   constructor(options: SubscriberOptions) {
     this.#options = options;
+    this.#logThrottle = new LogThrottle(options.ports.clock);
   }
 
   /**
    * Resolves once the subscription is confirmed; see `Engine.subscribe`.
    *
-   * @throws EchoMQError `permission` or `timeout`.
+   * @throws EchoMQError `permission`, `timeout`, `out_of_memory` or `server_busy`.
    */
   async subscribe(name: Bytes, onMessage: (payload: Bytes) => void, onResumed?: () => void): Promise<Subscription> {
     const channel = this.#channels.get(name) ?? this.#create(name);
@@ -59,15 +66,14 @@ export class Subscriber {
     channel.listeners.add(listener);
     this.#options.start();
     // Retry a subscription that was rejected on reconnect, because ACL permissions can change.
-    const session = this.#session;
-    if (session !== undefined && !channel.isLive && channel.requestedOn !== session) this.#join(channel, session);
+    this.#join(channel);
     if (!channel.isLive) await this.#untilLive(channel, listener);
     return { close: () => this.#leave(channel, listener) };
   }
 
   onUp(session: Session): void {
     this.#session = session;
-    for (const channel of this.#channels.values()) this.#join(channel, session);
+    this.#joinAll();
   }
 
   onDown(): void {
@@ -90,6 +96,7 @@ export class Subscriber {
   rejectAll(reason: EchoMQError): void {
     for (const channel of this.#channels.values()) this.#settle(channel, reason);
     this.#channels.clear();
+    this.#rejoinTimer?.cancel();
   }
 
   #create(name: Bytes): Channel {
@@ -115,7 +122,16 @@ export class Subscriber {
     });
   }
 
-  #join(channel: Channel, session: Session): void {
+  #joinAll(): void {
+    this.#rejoinTimer?.cancel();
+    this.#rejoinTimer = undefined;
+    for (const channel of this.#channels.values()) this.#join(channel);
+  }
+
+  /** Sends `SUBSCRIBE`, unless the current session has confirmed it or is about to. */
+  #join(channel: Channel): void {
+    const session = this.#session;
+    if (session === undefined || channel.isLive || channel.requestedOn === session) return;
     const { clock } = this.#options.ports;
     channel.requestedOn = session;
     runOnSession(session, ["SUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).then(
@@ -128,6 +144,7 @@ export class Subscriber {
     if (channel.requestedOn === session) channel.requestedOn = undefined;
     if (this.#session !== session || this.#channels.get(channel.name) !== channel) return;
     channel.isLive = true;
+    this.#isRefusing = false;
     for (const { settle, onResumed } of channel.listeners) if (settle === undefined) onResumed?.();
     this.#settle(channel, undefined);
   }
@@ -142,9 +159,20 @@ export class Subscriber {
       return;
     }
     const isAwaited = [...channel.listeners].some((listener) => listener.settle !== undefined);
-    if (!isAwaited)
-      this.#options.ports.logger.error(error.message, { channel: textOf(channel.name), code: error.code });
+    const fields = { channel: textOf(channel.name), code: error.code };
+    if (isRefusedForNow(error)) this.#rejoinLater(error, fields);
+    else if (!isAwaited) this.#options.ports.logger.error(error.message, fields);
     this.#settle(channel, error);
+  }
+
+  /** Listeners from before a reconnect do not ask again. All channels share one timer and one warning. */
+  #rejoinLater(error: EchoMQError, fields: Readonly<Record<string, string>>): void {
+    const { clock, logger } = this.#options.ports;
+    if (!this.#isRefusing && this.#logThrottle.shouldLog(error.code)) {
+      logger.warn(`Could not subscribe, so events are missed until a retry succeeds: ${error.message}`, fields);
+    }
+    this.#isRefusing = true;
+    this.#rejoinTimer ??= clock.after(RESUBSCRIBE_MS, () => this.#joinAll(), { background: true });
   }
 
   #settle(channel: Channel, error: EchoMQError | undefined): void {

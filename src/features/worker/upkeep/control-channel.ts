@@ -2,12 +2,13 @@
  * Subscribes a worker to cancellations, pauses, signals and scheduler changes.
  *
  * Messages are only hints: renewals and heartbeats read the same state, so a lost message or missing ACL permission
- * only adds latency. A failed subscription is retried on reconnect.
+ * only adds latency. A failed subscription is retried.
  */
 
-import type { Engine, Subscription } from "../../../core/engine/engine.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { HintSubscription } from "../../command/hint-subscription.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { TurnLoop } from "../claim/turn-loop.ts";
 
@@ -37,17 +38,26 @@ export interface ControlChannelOptions {
 /** The subscription of one worker. */
 export class ControlChannel {
   readonly #options: ControlChannelOptions;
-  #subscription: Promise<Subscription | undefined> | undefined;
+  readonly #subscription: HintSubscription;
   #isStopped = false;
 
   constructor(options: ControlChannelOptions) {
     this.#options = options;
+    const { engine, channel, logger, onSubscribed } = options;
+    this.#subscription = new HintSubscription(
+      engine.ports.clock,
+      async () => {
+        const subscription = await engine.subscribe(channel, (message) => this.#onMessage(message), onSubscribed);
+        onSubscribed();
+        return subscription;
+      },
+      (error) => logger.debug("Could not subscribe to cancellations and pauses; polling for them instead", { error }),
+    );
   }
 
   /** Subscribes if needed. */
   start(): void {
-    if (this.#isStopped) return;
-    this.#subscription ??= this.#subscribe();
+    this.#subscription.start();
   }
 
   onReconnect(): void {
@@ -56,21 +66,7 @@ export class ControlChannel {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    const subscription = await this.#subscription;
-    await subscription?.close();
-  }
-
-  async #subscribe(): Promise<Subscription | undefined> {
-    const { engine, channel, logger, onSubscribed } = this.#options;
-    try {
-      const subscription = await engine.subscribe(channel, (message) => this.#onMessage(message), onSubscribed);
-      onSubscribed();
-      return subscription;
-    } catch (error) {
-      logger.debug("Could not subscribe to cancellations and pauses; polling for them instead", { error });
-      this.#subscription = undefined;
-      return undefined;
-    }
+    await this.#subscription.stop();
   }
 
   #onMessage(message: Bytes): void {

@@ -126,3 +126,35 @@ it("rejects unconfirmed subscriptions and silences the others when the engine en
   await clock.settle();
   expect([waiting, heard]).toEqual([{ code: "closed" }, []]);
 });
+
+it("repeats the subscriptions that a full server refuses after a reconnect, and logs one line each time", async () => {
+  const { clock, logger, subscriber, heard, session, connect, confirmed } = setup();
+  await confirmed();
+  const other = subscriber.subscribe("sport", () => {});
+  session.reply(2);
+  await other;
+  for (const times of [1, 2]) {
+    const next = connect();
+    for (let seconds = 0; seconds < 120; seconds += 2) {
+      expect(next.texts).toEqual(["SUBSCRIBE news", "SUBSCRIBE sport"]);
+      while (next.sent.length > 0) next.reject("OOM command not allowed");
+      await clock.advance(2000);
+    }
+    while (next.sent.length > 0) next.reply(1);
+    await clock.settle();
+    expect({ lines: logger.lines.length, resumed: heard.length }).toEqual({ lines: times, resumed: times });
+    expect(clock.timerCount).toBe(0);
+  }
+});
+
+it("does not repeat a refused subscription whose last listener has left", async () => {
+  const { clock, connect, confirmed } = setup();
+  const subscription = await confirmed();
+  const next = connect();
+  next.reject("OOM command not allowed");
+  await clock.settle();
+  void subscription.close();
+  next.reply(0);
+  await clock.advance(10_000);
+  expect(next.texts).toEqual([]);
+});
