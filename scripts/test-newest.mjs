@@ -1,9 +1,10 @@
 /**
  * `npm run test:newest`: runs the host recipes, the generated clients, the AI tests, Medusa and the release scripts
- * against the newest release of each outside package, and of npm. Arguments replace the list of test files.
+ * against the newest release of each outside package, and of npm. It also checks what the newest Valkey and Redis
+ * refuse when they are full. Arguments replace the list of test files.
  *
- * It needs Node.js 24, Chromium, PostgreSQL, Python, Go, Java and Maven. The release test also needs `npm run
- * build:native`.
+ * It needs Node.js 24, Chromium, PostgreSQL, Python, Go, Java, Maven and `micromamba`. The release test also needs
+ * `npm run build:native`.
  */
 
 import { execFileSync } from "node:child_process";

@@ -34,6 +34,15 @@ export async function condaServer(name: keyof typeof CONDA_SERVERS): Promise<Ser
   return { kind, program: await condaProgram({ name: `${kind}-server`, version }) };
 }
 
+/** The same for the newest release on conda-forge. */
+export async function newestCondaServer(kind: "valkey" | "redis"): Promise<ServerOptions> {
+  const name = `${kind}-server`;
+  const { stdout } = await promisify(execFile)("micromamba", ["search", "--json", "-c", "conda-forge", name]);
+  const { pkgs } = (JSON.parse(stdout) as { result: { pkgs: { version: string }[] } }).result;
+  const versions = pkgs.map(({ version }) => version).sort((a, b) => b.localeCompare(a, "en", { numeric: true }));
+  return { kind, program: await condaProgram({ name, version: versions[0]! }) };
+}
+
 /** Returns the path of a package's program, installing it on first use. */
 export async function condaProgram(wanted: { name: string; version: string; program?: string }): Promise<string> {
   const { name, version } = wanted;
