@@ -21,6 +21,11 @@ export interface Session {
   readonly address?: string | undefined;
   /** Client time of the last reply to a call or wait. Its receiver sets this, which saves the link a `PING`. */
   repliedAt?: number;
+  /**
+   * Client time at which the last command with a reply was issued. The time of the reply would prove nothing, because a
+   * frozen process reads it late.
+   */
+  aliveAt?: number;
   /** The server's authentication or database selection error, if any. */
   readonly loginRejection: Error | undefined;
   /** Ends the session; `onEnd` follows. `dead` skips waiting for an unresponsive peer. */

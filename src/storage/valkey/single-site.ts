@@ -100,6 +100,12 @@ export class SingleSite implements Site {
     this.#entryGroups.renew();
   }
 
+  replaceIfFrozen(): boolean {
+    if (this.#wakeGroups.hasListeners || this.#entryGroups.hasListeners) return false;
+    this.#options.subscriber.replaceIfFrozen(this.#links.get("subscriber"));
+    return this.#links.get("command")?.replaceIfFrozen() === true;
+  }
+
   startSubscriber(): void {
     this.#startLink("subscriber");
   }

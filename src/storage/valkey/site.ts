@@ -52,6 +52,12 @@ export interface Site {
   start(): void;
   /** Reconnects, because a read-only server may no longer be the primary. */
   renew(): void;
+  /**
+   * Reconnects the sockets that may have died while the process was frozen, and returns whether a command socket was
+   * among them. It does nothing while a worker or stream reader is listening: the renewal of a lease must not wait for
+   * a reconnect, because the event loop may be blocked again first.
+   */
+  replaceIfFrozen(): boolean;
   /** Opens the Pub/Sub socket. Idempotent. */
   startSubscriber(): void;
   /** One command runner per primary; absent for a single server. Rejects if a primary is unreachable. */

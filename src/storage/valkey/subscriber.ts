@@ -13,6 +13,7 @@ import { textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { runOnSession } from "./call/run-on-session.ts";
 import type { Session } from "./client-types.ts";
+import type { Link } from "./session/link.ts";
 
 /** Dependencies of {@link Subscriber}. */
 export interface SubscriberOptions {
@@ -90,6 +91,14 @@ export class Subscriber {
         this.#options.ports.logger.error("A channel listener failed.", { channel: textOf(name), error });
       }
     }
+  }
+
+  /** Keeps the socket if a listener cannot catch up, because the messages from the freeze may be waiting on it. */
+  replaceIfFrozen(link: Link | undefined): void {
+    if (link?.isFrozen !== true) return;
+    const listeners = [...this.#channels.values()].flatMap((channel) => [...channel.listeners]);
+    if (listeners.every(({ settle, onResumed }) => settle !== undefined || onResumed !== undefined))
+      link.replaceIfFrozen();
   }
 
   /** Ends all subscriptions and rejects unconfirmed ones with `reason`. */

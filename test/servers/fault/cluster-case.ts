@@ -10,7 +10,7 @@ import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.t
 import { last, PATIENCE, report } from "./fault-world.ts";
 
 /** A proxy in front of each node, which the client takes for the nodes themselves. */
-async function startProxies(cluster: TestCluster): Promise<FaultProxy[]> {
+export async function startProxies(cluster: TestCluster): Promise<FaultProxy[]> {
   const nodes = [...cluster.primaries, ...cluster.replicas];
   const proxies = await Promise.all(nodes.map(({ port }) => startFaultProxy({ port: port as number })));
   onTestFinished(async () => void (await Promise.all(proxies.map((proxy) => proxy.close()))));

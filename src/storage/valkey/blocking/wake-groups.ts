@@ -65,6 +65,10 @@ export class WakeGroups<Hub extends GroupHub<Listener, Armed>, Listener, Armed e
     this.#options = options;
   }
 
+  get hasListeners(): boolean {
+    return this.#groupOf.size > 0;
+  }
+
   /** Registers a listener; see `Engine.listenForWake`. */
   listen(key: Bytes, listener: Listener): Handle<Armed> {
     const group = this.#groupOf.get(key) ?? this.#roomiest() ?? this.#open();

@@ -22,7 +22,7 @@ import { WakeHub, type WakeHubOptions } from "../blocking/wake-hub.ts";
 import { runOnSession } from "../call/run-on-session.ts";
 import type { Client, Session } from "../client-types.ts";
 import { isFinalRejection, type RunCommand } from "../fence.ts";
-import { Link } from "../session/link.ts";
+import { FROZEN, Link } from "../session/link.ts";
 import type { Scope, Site, SiteOptions } from "../site.ts";
 import { parseAddress } from "./address.ts";
 import { keySlot } from "./call-slot.ts";
@@ -136,6 +136,13 @@ export class ClusterSite implements Site {
 
   renew(): void {
     this.#markStale();
+  }
+
+  /** Covers all nodes at once, because the version check of a new connection uses that of another node. */
+  replaceIfFrozen(): boolean {
+    if (this.#lines.size > 0) return false;
+    this.#options.subscriber.replaceIfFrozen(this.#subscriberLink);
+    return [...this.#nodes.values()].filter(({ link }) => link.replaceIfFrozen()).length > 0;
   }
 
   startSubscriber(): void {
@@ -416,7 +423,8 @@ export class ClusterSite implements Site {
   #onNodeDown(address: string, cause: unknown): void {
     this.#forget(address, cause);
     // The subscriber serves the queues of all nodes, and would take longer to notice a silent one by itself.
-    if (address === this.#subscriberAddress) this.#subscriberLink?.reopen("its node is unreachable");
+    if (address === this.#subscriberAddress && cause !== FROZEN)
+      this.#subscriberLink?.reopen("its node is unreachable");
     this.#options.onChange();
     this.#markStale();
   }

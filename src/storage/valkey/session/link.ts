@@ -15,6 +15,7 @@ import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import { LogThrottle } from "../../../core/support/log-throttle.ts";
 import { loggedHeadline } from "../../../core/support/logged-error.ts";
 import { timeoutAfter } from "../../../core/support/timeout-after.ts";
+import { canStall } from "../../../core/support/timer-time.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { runOnSession } from "../call/run-on-session.ts";
@@ -32,6 +33,15 @@ export const WAIT_MS_MAX = 15_000;
 
 /** Sockets that only receive are checked less often, because some services bill per request. */
 const QUIET_MS: Partial<Record<SocketRole, number>> = { blocking: WAIT_MS_MAX + 2000, subscriber: 15_000 };
+
+/**
+ * Heartbeats get replies, so only a frozen process sees this much silence, in ms. A NAT can drop an idle connection
+ * after four minutes, without telling either side.
+ */
+const FROZEN_MS = 180_000;
+
+/** Why {@link Link.replaceIfFrozen} has ended a session. */
+export const FROZEN: Error = new Error("it is being replaced after three minutes without a reply");
 
 /** Timeout for connecting and authenticating, and for each setup command, in ms. */
 export const OPEN_MS_MAX = 10_000;
@@ -110,6 +120,14 @@ export class Link {
     return new Error(`the server has not answered yet${doubt}`);
   }
 
+  /** Whether the process was frozen for so long that the connection may be dead. */
+  get isFrozen(): boolean {
+    const { clock } = this.#options.ports;
+    const aliveAt = this.#state === "up" ? this.#session?.aliveAt : undefined;
+    // Under fake timers, a test has moved the clock, and the delay before a reconnect would never end.
+    return aliveAt !== undefined && clock.now() - aliveAt >= FROZEN_MS && canStall(clock);
+  }
+
   /** Starts connecting. Idempotent. */
   start(): void {
     if (this.#state === "idle") this.#open();
@@ -140,6 +158,18 @@ export class Link {
     if (session === undefined || this.#state === "over") return;
     this.#isMoving = true;
     this.#giveUp(session, new Error(reason));
+  }
+
+  /** Reconnects if {@link Link.isFrozen}, and returns whether it does. */
+  replaceIfFrozen(): boolean {
+    const session = this.#session;
+    if (session === undefined || !this.isFrozen) return false;
+    this.#isMoving = true;
+    this.#verdict = FROZEN;
+    session.end("dead");
+    // The socket takes a moment to close, and no call may be given to it meanwhile.
+    if (this.#session === session) this.#ended(session, undefined);
+    return true;
   }
 
   /** Closes the link. Resolves when the socket has closed, or after one second. */
