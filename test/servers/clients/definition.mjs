@@ -1,0 +1,18 @@
+/** The definition of the queue `defined`. Only Node.js has it, so it is the source of several accepted differences. */
+
+const inCents = {
+  "~standard": {
+    version: 1,
+    vendor: "test",
+    validate: (data) =>
+      typeof data.price === "number"
+        ? { value: { ...data, price: data.price * 100 } }
+        : { issues: [{ message: "price must be a number" }] },
+  },
+};
+
+export const DEFINITION = {
+  jobs: { echo: { data: inCents, opts: { priority: 5 } }, run: {} },
+  lane: (data) => data.tenant,
+  limits: { lanes: { rate: { max: 1, duration: "1h" } } },
+};

@@ -1,0 +1,115 @@
+/** The Node.js client's test program. README.md describes its commands and handlers. */
+
+import { existsSync, writeSync } from "node:fs";
+import { setTimeout as pause, setImmediate as yieldLoop } from "node:timers/promises";
+import { closeOnSignal, defineQueue, Queue, UnrecoverableError, Worker } from "echomq";
+import { DEFINITION } from "./definition.mjs";
+
+const print = (line) => writeSync(1, `${line}\n`);
+
+async function waitFor(file, signal) {
+  if (file === undefined) return;
+  while (!existsSync(file)) await pause(10, undefined, { signal });
+}
+
+const VALUES = {
+  cycle() {
+    const list = [];
+    list.push(list);
+    return list;
+  },
+  nan: () => [0.5, Number.NaN],
+  large: () => "x".repeat(17 * 2 ** 20),
+  date: () => new Date(0),
+  series: () => ({ a: 1, b: 2 }),
+  datetime64: () => new Date(1000),
+  "datetime64[s]": () => new Date(1000),
+};
+
+const HANDLERS = {
+  echo: ({ data }) => data,
+  async run({ data, attempt }, { signal }) {
+    await waitFor(data.waitFor, signal);
+    if (attempt <= (data.failures ?? 0)) throw new Error("down");
+    return attempt;
+  },
+  reject() {
+    throw new UnrecoverableError("declined");
+  },
+  async crash({ data }, { signal }) {
+    await waitFor(data.waitFor, signal);
+    process.kill(process.pid, "SIGKILL");
+  },
+  value: ({ data }) => VALUES[data](),
+  async add({ data }) {
+    const queue = new Queue("mail", { connection: data.url ?? process.env.ECHOMQ_URL });
+    try {
+      await queue.add("welcome", 0);
+    } catch (cause) {
+      const wrappers = { error: Error, unrecoverable: UnrecoverableError };
+      throw data.wrap ? new wrappers[data.wrap]("no mail", { cause }) : cause;
+    } finally {
+      await queue.close();
+    }
+  },
+  async cache({ data }) {
+    const { Valkey } = await import("iovalkey");
+    const cache = new Valkey(data.url);
+    await cache.set("key", "value").finally(() => cache.disconnect());
+  },
+  group() {
+    throw new AggregateError([new Error("first"), new Error("second")], "both failed");
+  },
+  unprintable() {
+    throw Object.defineProperty(new Error(), "message", {
+      get() {
+        throw new Error("no text");
+      },
+    });
+  },
+  async compute({ data }) {
+    while (!existsSync(data.waitFor)) await yieldLoop();
+  },
+  async tidy({ id }, { signal }) {
+    try {
+      await pause(3_600_000, undefined, { signal });
+    } finally {
+      await pause(50);
+      print(`cleaned ${id}`);
+    }
+  },
+  finish: (_job, { signal }) => pause(3_600_000, undefined, { signal }).catch(() => "finished"),
+  hang: () => new Promise(() => {}),
+};
+
+function work(target, { shutdownTimeout, ...options }) {
+  const announced = Object.entries(HANDLERS).map(([name, handler]) => [
+    name,
+    (job, context) => {
+      print(`started ${job.id}`);
+      return handler(job, context);
+    },
+  ]);
+  const isDefined = typeof target !== "string";
+  const handlers = Object.fromEntries(announced.filter(([name]) => !isDefined || name in DEFINITION.jobs));
+  const worker = new Worker(target, isDefined ? target.handlers(handlers) : handlers, options);
+  closeOnSignal([worker], { timeout: shutdownTimeout });
+}
+
+async function call(target, calls) {
+  const queue = new Queue(target);
+  for (const [method, ...args] of calls) {
+    const reply = await queue[method](...args).catch((error) => ({ error: error.code }));
+    print(JSON.stringify(method === "add" && !reply.error ? reply.id : (reply ?? null)));
+  }
+  await queue.close();
+}
+
+const [command, name, argument] = process.argv.slice(2);
+const target = name === "defined" ? defineQueue(name, DEFINITION) : name;
+try {
+  await { work, call }[command](target, JSON.parse(argument));
+} catch (error) {
+  if (error.code === undefined) throw error;
+  print(JSON.stringify({ error: error.code }));
+}

@@ -1,0 +1,168 @@
+"""The Python client's test program. README.md describes its commands and handlers."""
+
+import asyncio
+import datetime
+import importlib
+import inspect
+import json
+import os
+import signal
+import sys
+import time
+from collections.abc import Callable
+from typing import Any
+
+from valkey import Valkey
+
+from echomq import EchoMQError, Job, Queue, UnrecoverableError, Worker
+
+
+def print_line(line: str) -> None:
+    """Writes it in one piece, because handlers run in parallel."""
+    os.write(1, f"{line}\n".encode())
+
+
+def wait_for(job: Job) -> None:
+    while "waitFor" in job.data and not os.path.exists(job.data["waitFor"]):
+        if job.stopped.wait(0.01):
+            raise InterruptedError("stopped")
+
+
+def cycle() -> object:
+    items: list[object] = []
+    items.append(items)
+    return items
+
+
+VALUES: dict[str, Callable[[], object]] = {
+    "cycle": cycle,
+    "nan": lambda: [0.5, float("nan")],
+    "large": lambda: "x" * (17 * 2**20),
+    "date": lambda: datetime.datetime.fromtimestamp(0, datetime.UTC),
+    "series": lambda: importlib.import_module("pandas").Series({"a": 1, "b": 2}),
+    "datetime64": lambda: importlib.import_module("numpy").datetime64(10**9, "ns"),
+    "datetime64[s]": lambda: importlib.import_module("numpy").datetime64(1, "s"),
+}
+
+
+def echo(job: Job) -> object:
+    return job.data
+
+
+def run(job: Job) -> int:
+    wait_for(job)
+    if job.attempt <= job.data.get("failures", 0):
+        raise ConnectionError("down")
+    return job.attempt
+
+
+def reject(job: Job) -> None:
+    raise UnrecoverableError("declined")
+
+
+def crash(job: Job) -> None:
+    wait_for(job)
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+def value(job: Job) -> object:
+    return VALUES[job.data]()
+
+
+def add(job: Job) -> None:
+    try:
+        with Queue("mail", job.data.get("url")) as queue:
+            queue.add("welcome", 0)
+    except Exception as cause:
+        if "wrap" not in job.data:
+            raise
+        raise {"error": RuntimeError, "unrecoverable": UnrecoverableError}[job.data["wrap"]]("no mail") from cause
+
+
+def cache(job: Job) -> None:
+    with Valkey.from_url(job.data["url"]) as client:
+        client.set("key", "value")
+
+
+def group(job: Job) -> None:
+    raise ExceptionGroup("both failed", [ValueError("first"), ValueError("second")])
+
+
+class UnprintableError(Exception):
+    def __str__(self) -> str:
+        raise ValueError("no text")
+
+
+def unprintable(job: Job) -> None:
+    raise UnprintableError
+
+
+def compute(job: Job) -> None:
+    while not os.path.exists(job.data["waitFor"]):
+        for _ in range(20_000):
+            sum(range(100))
+
+
+async def tidy(job: Job) -> None:
+    try:
+        await asyncio.sleep(3600)
+    finally:
+        await asyncio.sleep(0.05)
+        print_line(f"cleaned {job.id}")
+
+
+def finish(job: Job) -> str:
+    job.stopped.wait()
+    return "finished"
+
+
+def hang(job: Job) -> None:
+    time.sleep(3600)
+
+
+def announced(handler: Callable[[Job], Any]) -> Callable[[Job], object]:
+    def plain(job: Job) -> object:
+        print_line(f"started {job.id}")
+        return handler(job)
+
+    async def asynchronous(job: Job) -> object:
+        print_line(f"started {job.id}")
+        return await handler(job)
+
+    return asynchronous if inspect.iscoroutinefunction(handler) else plain
+
+
+def in_python(options: dict[str, Any]) -> dict[str, Any]:
+    """Converts options from the names and milliseconds of Node.js."""
+    if isinstance(backoff := options.get("backoff"), dict):
+        options = options | {"backoff": backoff["delay"], "backoffType": backoff["type"]}
+    durations = ("backoff", "delay", "keepResult", "lease", "shutdownTimeout", "timeout")
+    return {
+        "".join(f"_{letter.lower()}" if letter.isupper() else letter for letter in name): (
+            setting / 1000 if name in durations else setting
+        )
+        for name, setting in options.items()
+    }
+
+
+def work(name: str, options: dict[str, Any]) -> None:
+    handlers = (echo, run, reject, crash, value, add, cache, group, unprintable, compute, tidy, finish, hang)
+    Worker(name, {handler.__name__: announced(handler) for handler in handlers}, **in_python(options)).run()
+
+
+def call(name: str, calls: list[list[Any]]) -> None:
+    with Queue(name) as queue:
+        for method, *args in calls:
+            options = in_python(args.pop()) if method == "add" else {}
+            try:
+                print_line(json.dumps(getattr(queue, method)(*args, **options)))
+            except EchoMQError as error:
+                print_line(json.dumps({"error": error.code}))
+
+
+if __name__ == "__main__":
+    command, queue_name, argument = sys.argv[1:]
+    try:
+        (work if command == "work" else call)(queue_name, json.loads(argument))
+    except EchoMQError as refusal:
+        print_line(json.dumps({"error": refusal.code}))

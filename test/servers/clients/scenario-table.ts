@@ -1,0 +1,22 @@
+/** The scenarios that every client runs. */
+
+import type { Scenario } from "./scenario.ts";
+import { CALLED_JOBS } from "./scenarios/called-jobs.ts";
+import { CRASHES } from "./scenarios/crashes.ts";
+import { DIFFERENCES } from "./scenarios/differences.ts";
+import { FULL_SERVER } from "./scenarios/full-server.ts";
+import { PRODUCERS } from "./scenarios/producers.ts";
+import { RESULTS } from "./scenarios/results.ts";
+import { RETRIES } from "./scenarios/retries.ts";
+import { RUNNING } from "./scenarios/running.ts";
+
+export const SCENARIOS: readonly Scenario[] = [
+  ...RETRIES,
+  ...CALLED_JOBS,
+  ...RESULTS,
+  ...CRASHES,
+  ...FULL_SERVER,
+  ...RUNNING,
+  ...PRODUCERS,
+  ...DIFFERENCES,
+];

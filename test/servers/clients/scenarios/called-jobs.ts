@@ -1,0 +1,219 @@
+/** A job that a blocking workflow has called waits out an outage (E7 in docs/reference/workflows/blocking-rules.md). */
+
+import { ALWAYS, type ClientWorld, HOUR } from "../client-world.ts";
+import { startOrder } from "../order.ts";
+import type { Scenario } from "../scenario.ts";
+
+const STOP_LINE = /\n {4}at called job \(tries stop (\S+)\)$/;
+const FAILING = { failures: ALWAYS };
+const NO_WAIT = { backoff: 1 };
+
+async function lastError(world: ClientWorld, id: string): Promise<string> {
+  return (await world.queue.getJob(id))?.lastError ?? "";
+}
+
+/** The hours until the job's retries stop, according to the last line of its error. */
+async function hoursLeft(world: ClientWorld, id: string): Promise<number | "no line"> {
+  const time = STOP_LINE.exec(await lastError(world, id))?.[1];
+  return time === undefined ? "no line" : Math.round((Date.parse(time) - Date.now()) / HOUR);
+}
+
+/** Stands in for the passing of hours. The line is as a Node.js worker writes it. */
+async function stopRetriesAt(world: ClientWorld, id: string, unixMs: number): Promise<void> {
+  const error = `Error: down\n    at called job (tries stop ${new Date(unixMs).toISOString()})`;
+  await world.server.command("HSET", world.key(`job:${id}`), "last_error", error);
+}
+
+/** The parent stops waiting between two retries of its child. */
+function parentLeaves(how: "vanish" | "cancel", queueName: string): Scenario {
+  const where = queueName === "models" ? "the same queue" : "another queue";
+  const fate = how === "vanish" ? "gone" : "cancelled";
+  return {
+    title: `a called job dies at its next error if its parent in ${where} is ${fate}`,
+    expected: [
+      { state: "scheduled", runs: 3, retry: "in 5 to 10 minutes" },
+      { state: "dead", runs: 4 },
+    ],
+    async run(world) {
+      const order = await startOrder(world, "run", FAILING, { opts: NO_WAIT, queueName });
+      world.work();
+      const before = await world.outcome(order.child);
+      await order[how]();
+      return [before, await world.skipWait(order.child)];
+    },
+  };
+}
+
+export const CALLED_JOBS: readonly Scenario[] = [
+  {
+    title: "a called job is retried beyond its three attempts, and its workflow then continues",
+    expected: [
+      { state: "scheduled", runs: 3, retry: "in 5 to 10 minutes" },
+      { state: "scheduled", runs: 4, retry: "in 5 to 10 minutes" },
+      { state: "completed", runs: 5 },
+      { result: 5, isRefunded: false },
+    ],
+    async run(world) {
+      const { child, ending } = await startOrder(world, "run", { failures: 4 }, { opts: NO_WAIT });
+      world.work();
+      return [await world.outcome(child), await world.skipWait(child), await world.skipWait(child), await ending()];
+    },
+  },
+  {
+    title: "a called job first uses the worker's attempts and backoff",
+    expected: [
+      { state: "scheduled", runs: 1, retry: "in 1 h" },
+      { state: "scheduled", runs: 2, retry: "in 5 to 10 minutes" },
+    ],
+    async run(world) {
+      const { child } = await startOrder(world, "run", FAILING);
+      world.work({ attempts: 2, backoff: HOUR });
+      return [await world.outcome(child), await world.skipWait(child)];
+    },
+  },
+  {
+    title: "a called job that times out is retried like one that throws",
+    expected: { state: "scheduled", retry: "in 5 to 10 minutes" },
+    async run(world) {
+      const { child } = await startOrder(world, "run", { waitFor: world.gate().path }, { opts: { timeout: 50 } });
+      world.work({ attempts: 1 });
+      const { state, retry } = await world.outcome(child);
+      return { state, retry };
+    },
+  },
+  {
+    title: "a called job with its own attempts and backoff dies when they are used up, which undoes its workflow",
+    expected: [
+      { state: "scheduled", runs: 1, retry: "in 3 h" },
+      { state: "dead", runs: 2 },
+      { state: "dead", isRefunded: true },
+    ],
+    async run(world) {
+      const { child, ending } = await startOrder(world, "run", FAILING, { opts: { attempts: 2, backoff: 3 * HOUR } });
+      world.work({ attempts: 5, backoff: HOUR });
+      return [await world.outcome(child), await world.skipWait(child), await ending()];
+    },
+  },
+  {
+    title: "a called job dies of an UnrecoverableError, which undoes its workflow",
+    expected: [
+      { state: "dead", runs: 1 },
+      { state: "dead", isRefunded: true },
+    ],
+    async run(world) {
+      const { child, ending } = await startOrder(world, "reject", {});
+      world.work();
+      return [await world.outcome(child), await ending()];
+    },
+  },
+  {
+    title: "the child of a workflow that does not block gets only its attempts",
+    expected: [
+      { state: "dead", runs: 3 },
+      { state: "dead", isRefunded: true },
+    ],
+    async run(world) {
+      const { child, ending } = await startOrder(world, "run", FAILING, { opts: NO_WAIT, ifExhausted: "dead" });
+      world.work();
+      return [await world.outcome(child), await ending()];
+    },
+  },
+  {
+    title: "a called job's retries stop 22 hours after its first failure, and later failures keep that time",
+    expected: { first: 22, second: 9, third: 9 },
+    async run(world) {
+      const { child } = await startOrder(world, "run", FAILING, { opts: { backoff: HOUR } });
+      world.work();
+      await world.outcome(child);
+      const first = await hoursLeft(world, child);
+      await stopRetriesAt(world, child, Date.now() + 9 * HOUR);
+      await world.skipWait(child);
+      const second = await hoursLeft(world, child);
+      await world.skipWait(child);
+      return { first, second, third: await hoursLeft(world, child) };
+    },
+  },
+  {
+    title: "a retry that comes after the 22 hours fails without running, and a manual retry starts another 22",
+    expected: [
+      { state: "scheduled", runs: 1, retry: "only by hand" },
+      "Error: down",
+      { state: "scheduled", runs: 2, retry: "in 5 to 10 minutes" },
+      22,
+    ],
+    async run(world) {
+      const { child } = await startOrder(world, "run", FAILING, { opts: { backoff: HOUR } });
+      world.work();
+      await world.outcome(child);
+      await stopRetriesAt(world, child, Date.now() - HOUR);
+      const late = [await world.skipWait(child), await lastError(world, child)];
+      return [...late, await world.skipWait(child), await hoursLeft(world, child)];
+    },
+  },
+  {
+    title: "a retry during which the 22 hours end is the last",
+    expected: { retry: "only by hand", hoursLeft: "no line" },
+    isSlow: true,
+    async run(world) {
+      const gate = world.gate();
+      gate.open();
+      const { child } = await startOrder(world, "run", { ...FAILING, waitFor: gate.path });
+      world.work({ attempts: 1 });
+      await world.outcome(child);
+      gate.close();
+      // If a busy machine starts the retry after this time, the outcome is the same.
+      const stopAt = Date.now() + 3000;
+      await stopRetriesAt(world, child, stopAt);
+      await world.queue.promote(child);
+      await world.until(() => Date.now() > stopAt + 1000);
+      gate.open();
+      return { retry: (await world.outcome(child)).retry, hoursLeft: await hoursLeft(world, child) };
+    },
+  },
+  parentLeaves("vanish", "shop"),
+  parentLeaves("vanish", "models"),
+  parentLeaves("cancel", "shop"),
+  parentLeaves("cancel", "models"),
+  {
+    title: "a called job whose parent is gone and whose 22 hours have passed dies without running",
+    expected: { state: "dead", runs: 3 },
+    async run(world) {
+      const { child, vanish } = await startOrder(world, "run", FAILING, { opts: NO_WAIT });
+      world.work();
+      await world.outcome(child);
+      await vanish();
+      await stopRetriesAt(world, child, Date.now() - HOUR);
+      return await world.skipWait(child);
+    },
+  },
+  {
+    title: "a worker whose ACL hides the parent's queue assumes that the parent waits",
+    expected: { state: "scheduled", runs: 3, retry: "in 5 to 10 minutes" },
+    isSlow: true,
+    async run(world) {
+      const { child } = await startOrder(world, "run", FAILING, { opts: NO_WAIT });
+      const rules = ["on", ">secret", "+@all", "allchannels", `~${world.key("*")}`, "~{emq}:*"];
+      await world.server.command("ACL", "SETUSER", "models", ...rules);
+      world.work({}, `redis://models:secret@127.0.0.1:${world.server.port}`);
+      return await world.outcome(child);
+    },
+  },
+  {
+    title: "a called job that two workflows share is retried until both have stopped waiting",
+    expected: [
+      { state: "scheduled", runs: 4, retry: "in 5 to 10 minutes" },
+      { state: "dead", runs: 5 },
+    ],
+    async run(world) {
+      const opts = { ...NO_WAIT, jobId: "shared" };
+      const first = await startOrder(world, "run", FAILING, { opts });
+      const second = await startOrder(world, "run", FAILING, { opts, queueName: "market" });
+      world.work();
+      await world.outcome(first.child);
+      await first.cancel();
+      const withOneParent = await world.skipWait(first.child);
+      await second.cancel();
+      return [withOneParent, await world.skipWait(first.child)];
+    },
+  },
+];

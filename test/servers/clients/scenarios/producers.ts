@@ -1,0 +1,137 @@
+/** A producer's calls. Each that takes an ID also takes a `jobId`. */
+
+import { defineQueue, Queue, Worker } from "../../../../src/index.ts";
+import { type ClientWorld, HOUR, KEPT } from "../client-world.ts";
+import { startOrder } from "../order.ts";
+import type { Scenario } from "../scenario.ts";
+
+/** It needs escapes in a key (docs/protocol/jobs.md, "Deduplication and aliases"). */
+const JOB_ID = "order {7} 50%";
+
+/** Starts a Node.js workflow that charges, and ships once it gets the message `approve`. */
+async function waitingOrder(world: ClientWorld) {
+  const shop = defineQueue(world.queue.name, { workflows: { order: { ifExhausted: "block" } } });
+  const done: unknown[] = [];
+  const handlers = shop.handlers({
+    async order(_job, { step }) {
+      await step.run("charge", () => void done.push("charge"), { undo: () => void done.push("refund") });
+      const { data } = await step.wait("approve");
+      await step.run("ship", () => void done.push(`ship for ${String(data)}`));
+    },
+  });
+  world.closing(new Worker(shop, handlers, world.options));
+  const job = await world.closing(new Queue(shop, world.options)).add("order", {}, { jobId: JOB_ID });
+  await world.until(async () => (await job.getState()) === "scheduled");
+  return { id: job.id, done };
+}
+
+function byIdOrJobId(by: "ID" | "jobId"): Scenario[] {
+  const nameOf = ({ id }: { id: string }, jobId = JOB_ID) => (by === "ID" ? id : jobId);
+  return [
+    {
+      title: `cancel by ${by} removes a waiting job`,
+      expected: { replies: ["removed", "gone"], state: "absent" },
+      async run(world) {
+        const job = await world.queue.add("run", {}, { jobId: JOB_ID });
+        const cancel = ["cancel", nameOf(job)];
+        return { replies: await world.call([cancel, cancel]), state: await job.getState() };
+      },
+    },
+    {
+      title: `cancel by ${by} undoes a waiting workflow`,
+      expected: { reply: "marked", done: ["charge", "refund"] },
+      async run(world) {
+        const order = await waitingOrder(world);
+        const [reply] = await world.call([["cancel", nameOf(order)]]);
+        if (reply === "marked") await world.until(() => order.done.length === 2);
+        return { reply, done: order.done };
+      },
+    },
+    {
+      title: `send by ${by} reaches a waiting workflow`,
+      expected: { reply: "sent", done: ["charge", "ship for Ada"] },
+      async run(world) {
+        const order = await waitingOrder(world);
+        const [reply] = await world.call([["send", nameOf(order), "approve", "Ada"]]);
+        if (reply === "sent") await world.until(() => order.done.length === 2);
+        return { reply, done: order.done };
+      },
+    },
+    {
+      title: `result by ${by} returns a job's result, or fails with its death`,
+      expected: [7, { error: "job_failed" }],
+      async run(world) {
+        const good = await world.queue.add("good", {}, { ...KEPT, jobId: JOB_ID });
+        const bad = await world.queue.add("bad", {}, { attempts: 1, jobId: "bad" });
+        const handlers = { good: () => 7, bad: () => Promise.reject(new Error("down")) };
+        world.closing(new Worker(world.queue.name, handlers, world.options));
+        return await world.call([
+          ["result", nameOf(good)],
+          ["result", nameOf(bad, "bad")],
+        ]);
+      },
+    },
+  ];
+}
+
+export const PRODUCERS: readonly Scenario[] = [
+  ...byIdOrJobId("ID"),
+  ...byIdOrJobId("jobId"),
+  {
+    title: "a jobId that no job has is reported as missing",
+    expected: ["gone", "gone", { error: "job_removed" }],
+    run: (world) =>
+      world.call([
+        ["cancel", "order-8"],
+        ["send", "order-8", "approve", "Ada"],
+        ["result", "order-8"],
+      ]),
+  },
+  {
+    title: "cancelling a workflow also stops the job that it has called",
+    expected: { reply: "marked", ending: { state: "dead", isRefunded: true }, child: "absent" },
+    isSlow: true,
+    async run(world) {
+      const order = await startOrder(world, "run", {}, { queueName: world.queue.name });
+      const [reply] = await world.call([["cancel", order.id]]);
+      await world.until(async () => (await world.queue.getState(order.id)) === "dead");
+      return { reply, ending: await order.ending(), child: await world.queue.getState(order.child) };
+    },
+  },
+  {
+    title: "send to a dead workflow says that it has finished",
+    expected: ["finished"],
+    isSlow: true,
+    async run(world) {
+      const order = await waitingOrder(world);
+      await world.queue.cancel(order.id);
+      await world.until(async () => (await world.queue.getState(order.id)) === "dead");
+      return await world.call([["send", order.id, "approve", "Ada"]]);
+    },
+  },
+  {
+    title: "add stores a job with its options",
+    expected: { name: "run", data: { text: "żółw" }, lane: "acme", priority: 5, attempts: 7, dueInHours: 2 },
+    async run(world) {
+      const opts = { lane: "acme", priority: 5, attempts: 7, delay: 2 * HOUR };
+      const [id] = (await world.call([["add", "run", { text: "żółw" }, opts]])) as [string];
+      const { name, data, lane, priority, options } = (await world.queue.getJob(id))!;
+      const dueInHours = Math.round((await world.dueInMs(id)) / HOUR);
+      return { name, data, lane, priority, attempts: options.attempts, dueInHours };
+    },
+  },
+  {
+    title: "add lists its queue, so that the dashboard and the CLI find it",
+    expected: ["models"],
+    async run(world) {
+      await world.call([["add", "run", {}, {}]]);
+      return await world.server.command("SMEMBERS", "{emq}:queues");
+    },
+  },
+  {
+    title: "a URL whose password begins with a question mark is refused",
+    expected: [{ error: "invalid_connection" }],
+    // There is no call, so a client that misreads the URL has no reason to connect.
+    run: (world) => world.call([], `redis://user.invalid:?secret@127.0.0.1:${world.server.port}`),
+  },
+];

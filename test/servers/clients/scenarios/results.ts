@@ -1,0 +1,89 @@
+/** Finished work is never repeated because of its result (E8 in docs/reference/workflows/blocking-rules.md). */
+
+import { defineQueue, FlowProducer, type Handler, Queue, Worker } from "../../../../src/index.ts";
+import { KEPT } from "../client-world.ts";
+import { startOrder } from "../order.ts";
+import type { Scenario } from "../scenario.ts";
+
+const ONCE = { state: "completed", runs: 1 };
+const NO_RESULT = { ...ONCE, result: undefined };
+
+export const RESULTS: readonly Scenario[] = [
+  {
+    title: "a result reaches the caller unchanged",
+    expected: { text: "żółw 🐢", list: [1, 0.5, null, true] },
+    async run(world) {
+      const job = await world.queue.add("echo", { text: "żółw 🐢", list: [1, 0.5, null, true] }, KEPT);
+      world.work();
+      await world.outcome(job.id);
+      return await job.result();
+    },
+  },
+  {
+    title: "a job whose result cannot be encoded, or is too large, completes without it",
+    expected: { cycle: NO_RESULT, nan: NO_RESULT, large: NO_RESULT },
+    async run(world) {
+      world.work();
+      const returning = async (value: string) => {
+        const job = await world.queue.add("value", value, { ...KEPT, backoff: 1 });
+        return { ...(await world.outcome(job.id)), result: await job.result().catch(String) };
+      };
+      return { cycle: await returning("cycle"), nan: await returning("nan"), large: await returning("large") };
+    },
+  },
+  {
+    title: "a called job whose result cannot be stored completes, and blocks its workflow without undoing it",
+    expected: [ONCE, { blocked: "unstorable", isRefunded: false }],
+    async run(world) {
+      const { child, ending } = await startOrder(world, "value", "cycle", { opts: { backoff: 1 } });
+      world.work();
+      return [await world.outcome(child), await ending()];
+    },
+  },
+  {
+    title: "a workflow that does not block fails if the result of its call cannot be stored",
+    expected: [ONCE, { state: "dead", isRefunded: true }],
+    async run(world) {
+      const { child, ending } = await startOrder(world, "value", "cycle", { ifExhausted: "dead" });
+      world.work();
+      return [await world.outcome(child), await ending()];
+    },
+  },
+  {
+    title: "a flow's parent runs although its child's result cannot be stored",
+    expected: ["no result"],
+    async run(world) {
+      const { job } = await world.closing(new FlowProducer(world.options)).add({
+        name: "total",
+        queueName: "reports",
+        opts: { ...KEPT, attempts: 1 },
+        children: [{ name: "value", data: "cycle", queueName: world.queue.name, opts: { backoff: 1 } }],
+      });
+      const total: Handler = async (_job, { children }) =>
+        (await children.results()).map(({ result }) => result ?? "no result");
+      world.closing(new Worker("reports", { total }, world.options));
+      world.work();
+      return await job.result();
+    },
+  },
+  {
+    title: "children.run in a blocking workflow returns nothing for a result that cannot be stored",
+    expected: "continued",
+    async run(world) {
+      const shop = defineQueue("shop", { workflows: { order: { ifExhausted: "block", opts: { attempts: 1 } } } });
+      const models = defineQueue(world.queue.name, { jobs: { value: {} } });
+      const handlers = shop.handlers({
+        async order(_job, { children }) {
+          return (await children.run({ only: models.job("value", "cycle") })).only ?? "continued";
+        },
+      });
+      world.closing(new Worker(shop, handlers, world.options));
+      const queue = world.closing(new Queue(shop, world.options));
+      const job = await queue.add("order", {}, KEPT);
+      world.work();
+      const blocked = async () => (await queue.getJob(job.id))?.blocked;
+      await world.until(async () => (await job.getState()) === "completed" || (await blocked()) !== undefined);
+      return (await blocked())?.message ?? (await job.result());
+    },
+  },
+];
