@@ -17,7 +17,7 @@ interface Scope {
 }
 
 /** A value that follows a call through its callbacks and promises: the part of `AsyncLocalStorage` that is used. */
-interface ContextSlot<Value> {
+export interface ContextSlot<Value> {
   run<Result>(value: Value, action: () => Result): Result;
   getStore(): Value | undefined;
 }

@@ -1,13 +1,13 @@
 /** Warns when `cancelJobs` matches the job that has called it, as when a definition gives both the same tag. */
 
 import { isAwaitedByHandler } from "../../core/support/handler-tracker.ts";
-import { RunningStep } from "../steps/execution/running-step.ts";
+import { currentStep } from "../steps/execution/current-step.ts";
 import type { BulkSource } from "./bulk-actions.ts";
 import type { JobSummary } from "./job-summary.ts";
 
 /** A step knows its job. Outside one, only the caller's worker is known, because plain jobs have no async context. */
 export function warnOfCaller({ logger, queue }: BulkSource, active: readonly JobSummary[]): void {
-  const stepKey = RunningStep.current?.key;
+  const stepKey = currentStep.getStore()?.key;
   const caller = active.find(({ id, worker = "" }) => stepKey?.startsWith(id) ?? isAwaitedByHandler(worker));
   if (caller === undefined) return;
   const relation = stepKey === undefined ? "runs on the calling worker and may be the caller" : "has called it";

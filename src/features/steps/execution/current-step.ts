@@ -1,0 +1,6 @@
+/** The step whose function is the caller. It has its own file to keep `RunningStep` out of producer bundles. */
+
+import { type ContextSlot, createContextSlot } from "../../../core/engine/context-ports.ts";
+import type { RunningStep } from "./running-step.ts";
+
+export const currentStep: ContextSlot<RunningStep> = createContextSlot();
