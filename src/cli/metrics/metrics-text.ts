@@ -1,7 +1,7 @@
 /**
  * Formats queue readings in the Prometheus text format, under the same names as `echomq/prometheus`.
  *
- * It does not use `prom-client`, which is an optional peer: `npx echomq metrics` must work without it.
+ * It does not use a Prometheus client, which is an optional peer: `npx echomq metrics` must work without it.
  */
 
 import type { LaneStatus } from "../../features/lane/lane-status.ts";

@@ -1,5 +1,5 @@
 /**
- * Prometheus metrics for `echomq work --health`. `prom-client` is optional: only `/metrics` needs it.
+ * Prometheus metrics for `echomq work --health`. The Prometheus client is optional: only `/metrics` needs it.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";

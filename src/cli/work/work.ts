@@ -52,8 +52,8 @@ SIGTERM or Ctrl-C stops claiming jobs and finishes active ones. After --timeout,
 using an attempt. A second signal exits immediately. The exit code is 0 after SIGTERM, 130 after Ctrl-C.
 If stdout becomes unwritable, the worker shuts down gracefully with exit code 1.
 GET /healthz returns 200 while the worker is consuming, otherwise 503 with the reason. GET /livez returns 503 only
-when a restart would help, never for a server outage. GET /metrics returns Prometheus metrics if prom-client is
-installed.`;
+when a restart would help, never for a server outage. GET /metrics returns Prometheus metrics if
+@prometheus-io/client or prom-client is installed.`;
 
 /** Losing stdout counts as a failure, so that a supervisor restarts the worker. */
 const EXIT_OF: Readonly<Record<WorkSignal, number>> = {

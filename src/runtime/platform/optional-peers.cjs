@@ -11,7 +11,10 @@
  */
 exports.requirePeer = (name) => {
   try {
-    return name === "prom-client" ? require("prom-client") : require("@opentelemetry/api");
+    if (name === "prom-client") return require("prom-client");
+    // @ts-expect-error It needs Node.js 22, so this repository does not install it.
+    if (name === "@prometheus-io/client") return require("@prometheus-io/client");
+    return require("@opentelemetry/api");
   } catch (error) {
     // biome-ignore lint/complexity/noUselessCatch: bundlers need the `try`
     throw error;

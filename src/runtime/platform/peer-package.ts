@@ -5,27 +5,38 @@
 import { EchoMQError } from "../../protocol/errors.ts";
 import { requirePeer } from "./optional-peers.cjs";
 
+/** `prom-client` continues under this name. It is tried second, so that a program with both keeps its client. */
+const SUCCESSOR = "@prometheus-io/client";
+
 /**
- * Returns the package, typed by the caller.
+ * Returns the package or its successor, typed by the caller.
  *
- * @throws EchoMQError `missing_peer` if it is not installed. Other load errors are rethrown unchanged.
+ * @throws EchoMQError `missing_peer` if neither is installed. Other load errors are rethrown unchanged.
  */
 export function peerPackage<Module>(
   name: "prom-client" | "@opentelemetry/api",
   owner: string,
   load: (name: string) => unknown = requirePeer,
 ): Module {
-  try {
-    return load(name) as Module;
-  } catch (error) {
-    // The name matters: an installed peer that lacks a dependency fails with the same code.
-    const missing = /(?:Cannot find (?:module|package)|Dynamic require of) ["'](.+?)["']/.exec(
-      (error as Error).message,
-    );
-    if (missing?.[1] !== name) throw error;
-    throw new EchoMQError("missing_peer", `${owner} needs the package ${name}: npm install ${name}`, {
-      cause: error,
-      details: { package: name },
-    });
+  const names = name === "prom-client" ? [name, SUCCESSOR] : [name];
+  const errors: unknown[] = [];
+  for (const one of names) {
+    try {
+      return load(one) as Module;
+    } catch (error) {
+      // Tools report a missing package in many ways, so any error leads to the next name.
+      errors.push(error);
+    }
   }
+  // The name matters: an installed peer that lacks a dependency fails with the same code.
+  for (const [at, error] of errors.entries()) if (missingName(error) !== names[at]) throw error;
+  const install = name === "prom-client" ? `${SUCCESSOR} (or ${name} on Node.js 20)` : name;
+  throw new EchoMQError("missing_peer", `${owner} needs the package ${install}: npm install ${names.at(-1)}`, {
+    cause: errors[0],
+    details: { package: name },
+  });
+}
+
+function missingName(error: unknown): string | undefined {
+  return /(?:Cannot find (?:module|package)|Dynamic require of) ["'](.+?)["']/.exec((error as Error).message)?.[1];
 }

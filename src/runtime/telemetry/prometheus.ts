@@ -1,5 +1,5 @@
 /**
- * The `echomq/prometheus` entry point: queue and worker metrics for `prom-client`.
+ * The `echomq/prometheus` entry point: queue and worker metrics for `@prometheus-io/client` or `prom-client`.
  *
  * Process metrics (`echomq_process_…`) come from diagnostics channels and can be summed across processes. Queue metrics
  * are read from the server once per scrape, with a timeout, and are the same in every process. Label cardinality does
@@ -7,7 +7,7 @@
  */
 
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import type { Counter, Gauge, Histogram, Registry } from "prom-client";
+import type { Counter, Gauge, Histogram } from "prom-client";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { ALL_COUNT_WORDS, type CountName, type CountWord, type DeathWord } from "../../features/command/state-names.ts";
 import type { ServerMemory } from "../../features/memory/server-memory.ts";
@@ -21,6 +21,7 @@ import { ClosedQueues } from "./closed-queues.ts";
 import { LIMITER_GAUGES } from "./limiter-samples.ts";
 import { MEMORY_GAUGES } from "./memory-gauges.ts";
 import { countConnectionsDown, type DiagnosticsMessages } from "./node-diagnostics.ts";
+import type { AnyRegistry, Registry } from "./prometheus-registry.ts";
 import { QUEUE_STATES } from "./queue-states.ts";
 
 /** The subset of `Queue` that each scrape reads. */
@@ -43,8 +44,8 @@ export interface MeasuredQueue {
 export interface PrometheusOptions {
   /** Queues whose state is scraped. Default: none. Process metrics always cover all queues. */
   readonly queues?: readonly MeasuredQueue[];
-  /** The registry to use. Default: a new one. */
-  readonly registry?: Registry;
+  /** The registry to use, from either client. Default: a new one. */
+  readonly registry?: AnyRegistry;
   /** Ascending bucket bounds for both histograms, in seconds. Default: 5 ms to 10 min. */
   readonly buckets?: readonly number[];
   /** How long one scrape waits for the server, in ms, 1 to 60,000. Default 2000. */
@@ -76,9 +77,10 @@ const OPTIONS_TABLE = {
 };
 
 /**
- * Starts collecting Prometheus metrics.
+ * Starts collecting Prometheus metrics. It needs `@prometheus-io/client` or `prom-client`, and uses `prom-client` if
+ * both are installed.
  *
- * @throws EchoMQError `missing_peer` when `prom-client` is not installed, `unknown_option`, `invalid_option`; and
+ * @throws EchoMQError `missing_peer` when neither client is installed, `unknown_option`, `invalid_option`; and
  *   whatever the registry throws, for instance if it already has EchoMQ metrics.
  * @example
  * const metrics = prometheusMetrics({ queues: [mail, reports] });

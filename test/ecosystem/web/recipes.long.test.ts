@@ -4,18 +4,19 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readText, root } from "../../project/tidy/repository.ts";
+import { installPackages } from "../../support/install-packages.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { installFrameworks } from "./frameworks.ts";
 import { startProgram } from "./start-program.ts";
 
-function saveRecipe(name: string, nodeArguments: readonly string[]) {
-  const [folder, packages] = [tempFolder(), join(installFrameworks(), "node_modules")];
+function saveRecipe(name: string, nodeArguments: readonly string[], nest = installFrameworks()) {
+  const folder = tempFolder();
   const code = /^```(?:ts|typescript)\n(.*?)^```/ms.exec(readText(`docs/recipes/${name}.md`))![1]!;
   const save = (text: string) => writeFileSync(join(folder, "main.mts"), text);
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(root, join(folder, "node_modules/echomq"));
-  for (const one of ["@nestjs", "reflect-metadata", "tsx"])
-    symlinkSync(join(packages, one), join(folder, "node_modules", one));
+  for (const [one, from] of Object.entries({ "@nestjs": nest, "reflect-metadata": nest, tsx: installFrameworks() }))
+    symlinkSync(join(from, "node_modules", one), join(folder, "node_modules", one));
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions: { experimentalDecorators: true } }));
   save(code);
   const start = () =>
@@ -24,8 +25,13 @@ function saveRecipe(name: string, nodeArguments: readonly string[]) {
 }
 
 describe("recipes", { timeout: 240_000 }, () => {
-  it("NestJS finishes a running job before it closes the job's service", async () => {
-    const { prints, stop } = saveRecipe("nestjs", ["--import", "tsx"]).start();
+  it.for([
+    { version: 11, packages: "nestjs-11" },
+    { version: 12, packages: "frameworks" },
+  ])("NestJS $version finishes a running job before it closes the job's service", async ({ packages }) => {
+    const nest = join(import.meta.dirname, packages);
+    installPackages(nest);
+    const { prints, stop } = saveRecipe("nestjs", ["--import", "tsx"], nest).start();
     await prints(/sending to ada@example.com\n/);
     expect([await stop("SIGTERM"), await prints(/.*/s)]).toEqual([0, "sent\nmailer closed\n"]);
   });

@@ -4,9 +4,11 @@ import { expect, it } from "vitest";
 import { CONDA_SERVERS, OLDEST_PATCHES } from "../../support/server/conda-server.ts";
 import { readJson, readText, trackedFiles } from "../tidy/repository.ts";
 
+const TOOLCHAINS = "test/project/package/toolchains/package.json";
+
 /** The manifests that pin the packages of each test file. */
 const MANIFESTS: Readonly<Record<string, readonly string[]>> = {
-  "test/project/package/toolchains.long.test.ts": ["test/project/package/toolchains/package.json"],
+  "test/project/package/toolchains.long.test.ts": [TOOLCHAINS],
   "test/ecosystem/outbox/recipes.long.test.ts": [
     "test/ecosystem/outbox/libraries/package.json",
     "test/ecosystem/outbox/libraries/next/package.json",
@@ -31,12 +33,14 @@ const FRAMEWORKS: Readonly<Record<string, readonly [name: string, ...manifests: 
   Express: ["express", WEB],
   Fastify: ["fastify", WEB],
   Hono: ["hono", WEB],
-  NestJS: ["@nestjs/core", WEB],
+  NestJS: ["@nestjs/core", "test/ecosystem/web/nestjs-11/package.json", WEB],
   pino: ["pino", TOOLS],
   winston: ["winston", TOOLS],
   Sentry: ["@sentry/node", TOOLS],
   "OpenTelemetry SDK": ["@opentelemetry/sdk-trace", TOOLS],
   Effect: ["effect", TOOLS],
+  "`@prometheus-io/client`": ["@prometheus-io/client", TOOLCHAINS],
+  "`prom-client`": ["prom-client", TOOLCHAINS],
   "AI SDK": ["ai", "examples/assistant/package.json", AI],
   "`@ai-sdk/openai`": ["@ai-sdk/openai", AI],
   "`@ai-sdk/anthropic`": ["@ai-sdk/anthropic", AI],

@@ -10,6 +10,7 @@ import { cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { packedOf } from "../../../scripts/release/npm-pack.mjs";
+import { nodeProgram } from "../../../scripts/test/node-program.mjs";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder, uniqueFolder } from "../../support/temp-folder.ts";
 import { readJson, readText, root } from "../tidy/repository.ts";
@@ -182,6 +183,12 @@ describe("TypeScript", () => {
     for (const file of files) expect(await full.json(node, file.replace(/ts$/, "js"))).toBe(42);
   });
 
+  it("compiles echomq/prometheus without a Prometheus client", async () => {
+    bare.write("metrics.mts", 'export * from "echomq/prometheus";');
+    const flags = `--noEmit --strict --target es2021 --module node16 --types node --typeRoots`.split(" ");
+    expect(await bare.run(full.bin("tsc"), ...flags, join(full.folder, "node_modules/@types"), "metrics.mts")).toBe("");
+  });
+
   it("passes the tests of the workflow types", async () => {
     const assertions = JSON.stringify(join(root, "node_modules/expect-type/dist/index.js"));
     const header = `import { expectTypeOf } from ${assertions}; declare function test(...parts: unknown[]): void;`;
@@ -205,16 +212,24 @@ describe("Jest", () => {
 const ESBUILD_FLAGS = ["--bundle", "--minify", "--platform=node"];
 
 /** Bundles are written to an empty project, where they cannot fall back on `node_modules`. */
-describe.for([
-  ["esbuild", (to: string) => ["peers.mjs", ...ESBUILD_FLAGS, `--outfile=${to}/main.js`]],
-  ["webpack", (to: string) => ["./peers.mjs", "--mode=production", "--target=node", `--output-path=${to}`]],
-] as const)("%s", ([tool, argsFor]) => {
+const BUNDLERS = [
+  ["esbuild", (to: string) => [...ESBUILD_FLAGS, `--outfile=${to}/main.js`]],
+  ["webpack", (to: string) => ["--mode=production", "--target=node", `--output-path=${to}`]],
+] as const;
+
+describe.for(BUNDLERS)("%s", ([tool, argsFor]) => {
   it.for(["with", "without"])("makes a minified bundle %s the optional peers", async (peers) => {
     const target = emptyProject();
-    await (peers === "with" ? full : bare).run(full.bin(tool), ...argsFor(target.folder));
+    await (peers === "with" ? full : bare).run(full.bin(tool), "./peers.mjs", ...argsFor(target.folder));
     expect(await target.json(node, "main.js")).toEqual(peers === "with" ? WITH_PEERS : WITHOUT_PEERS);
   });
 });
+
+/** For an ESM bundle with the banner in the guide. */
+function esmFlags(to: string): string[] {
+  const [banner] = /^--banner:js=.*/m.exec(readText("docs/operate/compatibility.md"))!;
+  return [...ESBUILD_FLAGS, "--format=esm", banner.replaceAll('"', ""), `--outfile=${to}/main.mjs`];
+}
 
 describe("esbuild with ESM output", () => {
   const args = ["app.mjs", ...ESBUILD_FLAGS, "--format=esm"];
@@ -223,6 +238,92 @@ describe("esbuild with ESM output", () => {
     const target = emptyProject();
     await bare.run(full.bin("esbuild"), ...args, `--outfile=${target.folder}/main.mjs`);
     expect(await target.json(node, "main.mjs")).toEqual(RESULTS);
+  });
+
+  it("loads the optional peers with the banner in the guide", async () => {
+    const target = emptyProject();
+    await full.run(full.bin("esbuild"), "peers.mjs", ...esmFlags(target.folder));
+    expect(await target.json(node, "main.mjs")).toEqual(WITH_PEERS);
+  });
+});
+
+describe.for([
+  { installed: ["@prometheus-io/client"], own: "@prometheus-io/client", loaded: "@prometheus-io/client" },
+  { installed: ["prom-client"], own: "prom-client", loaded: "prom-client" },
+  { installed: ["prom-client", "@prometheus-io/client"], own: "prom-client", loaded: "prom-client" },
+  { installed: ["prom-client", "@prometheus-io/client"], own: "@prometheus-io/client", loaded: "prom-client" },
+])("a registry of $own, with $installed installed", ({ installed, own, loaded }) => {
+  const program = `
+    import { AggregatorRegistry, Registry } from "${own}";
+    import { Registry as Loaded } from "${loaded}";
+    import { Queue, Worker } from "echomq";
+    import { prometheusMetrics } from "echomq/prometheus";
+    const registry = new Registry();
+    const queue = new Queue("mail", { connection: "memory:" });
+    const metrics = prometheusMetrics({ registry, queues: [queue] });
+    const fresh: Loaded = prometheusMetrics().registry;
+    const worker = new Worker("mail", () => {}, { connection: "memory:" });
+    new Promise((resolve) => worker.once("completed", resolve)).then(async () => {
+      await worker.close();
+      const json = await registry.getMetricsAsJSON();
+      const [text, ofTwo] = [await metrics.text(), await AggregatorRegistry.aggregate([json, json]).metrics()];
+      metrics.stop();
+      const left = registry.getMetricsAsArray().length;
+      console.log(JSON.stringify({ isLoaded: fresh instanceof Loaded, text, ofTwo, left }));
+      await queue.close();
+    });
+    queue.add("send", {});
+    // @ts-expect-error The option is typed, although a client may be missing.
+    () => prometheusMetrics({ registry: "metrics" });
+    // @ts-expect-error So is the result.
+    () => metrics.registry.noSuchMethod();
+  `;
+  /** The totals of several processes are summed, but the queue's gauges are not. */
+  const series = (processes: number): unknown =>
+    expect.stringMatching(
+      [
+        `completed_total{queue="mail"} ${processes}`,
+        `wait_seconds_count{queue="mail"} ${processes}`,
+        'up{queue="mail"} 1\n',
+      ].join("\n[^]*_"),
+    );
+  const expected = { isLoaded: true, text: series(1), ofTwo: series(2), left: 0 };
+  let project: ConsumerProject;
+  let newNode: string;
+
+  beforeAll(async () => {
+    const { dependencies } = readJson("test/project/package/toolchains/package.json") as {
+      dependencies: Record<string, string>;
+    };
+    newNode = nodeProgram("24.22.3");
+    project = emptyProject();
+    const packages = [...installed, "@types/node"].map((name) => `${name}@${dependencies[name]}`);
+    await project.run("npm", "install", tarball, ...packages);
+    project.write("metrics.mts", program);
+    await project.run(
+      full.bin("tsc"),
+      ..."--strict --target es2021 --types node --module node16 metrics.mts".split(" "),
+    );
+  }, 600_000);
+
+  it("gets the metrics on Node.js, Bun and Deno", async () => {
+    expect(await project.json(newNode, "metrics.mjs")).toEqual(expected);
+    expect(await project.json(full.bin("bun"), "--no-install", "metrics.mjs")).toEqual(expected);
+    expect(await project.json(full.bin("deno"), "run", "--allow-all", "metrics.mjs")).toEqual(expected);
+  });
+
+  it.for(BUNDLERS)("gets them in a bundle from %s", async ([tool, argsFor]) => {
+    const target = emptyProject();
+    // Minifying takes most of webpack's time, and is tested above.
+    const flags = tool === "webpack" ? ["--no-optimization-minimize"] : [];
+    await project.run(full.bin(tool), "./metrics.mjs", ...argsFor(target.folder), ...flags);
+    expect(await target.json(newNode, "main.js")).toEqual(expected);
+  });
+
+  it("gets them in an ESM bundle from esbuild", async () => {
+    const target = emptyProject();
+    await project.run(full.bin("esbuild"), "metrics.mjs", ...esmFlags(target.folder));
+    expect(await target.json(newNode, "main.mjs")).toEqual(expected);
   });
 });
 

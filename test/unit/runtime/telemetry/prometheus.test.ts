@@ -160,20 +160,36 @@ it("serves the command line without a queue of its own", async () => {
   expect(samples(await metrics.text(), "echomq_queue_up", "of-the-command")).toEqual({ "": 1 });
 });
 
-it("says what to install if an optional package is missing, and rethrows other errors", () => {
-  const missing = Object.assign(new Error("Cannot find module 'prom-client'"), { code: "MODULE_NOT_FOUND" });
-  const load = (error: unknown) => () => {
-    throw error;
-  };
-  expect(() => peerPackage("prom-client", "echomq/prometheus", load(missing))).toThrow(
+/** Loads the client in a project that has these packages, each of which is a module or the error that it throws. */
+function clientAmong(packages: Record<string, string | Error>): unknown {
+  return peerPackage("prom-client", "echomq/prometheus", (name) => {
+    const found = packages[name] ?? new Error(`Cannot find module '${name}'`);
+    if (found instanceof Error) throw found;
+    return found;
+  });
+}
+
+it("loads either client, and prefers prom-client", () => {
+  expect(clientAmong({ "@prometheus-io/client": "new" })).toBe("new");
+  expect(clientAmong({ "@prometheus-io/client": "new", "prom-client": "old" })).toBe("old");
+  const yarnError = new Error("echomq tried to access prom-client (a peer dependency) but it isn't provided");
+  expect(clientAmong({ "@prometheus-io/client": "new", "prom-client": yarnError })).toBe("new");
+});
+
+it("says what to install if both clients are missing", () => {
+  expect(() => clientAmong({})).toThrow(
     expect.objectContaining({
       code: "missing_peer",
-      message: "echomq/prometheus needs the package prom-client: npm install prom-client",
+      message:
+        "echomq/prometheus needs the package @prometheus-io/client (or prom-client on Node.js 20): npm install @prometheus-io/client",
       details: { package: "prom-client" },
     }),
   );
-  const inner = Object.assign(new Error("Cannot find module 'tdigest'"), { code: "MODULE_NOT_FOUND" });
-  expect(() => peerPackage("prom-client", "echomq/prometheus", load(inner))).toThrow(inner);
+});
+
+it.each(["prom-client", "@prometheus-io/client"])("rethrows the error of a %s that lacks a dependency", (name) => {
+  const inner = new Error("Cannot find module 'tdigest'");
+  expect(() => clientAmong({ [name]: inner })).toThrow(inner);
 });
 
 it("starts failure counters at zero, and exports lifetime totals as counters", async () => {
