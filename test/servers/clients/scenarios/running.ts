@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { FlowProducer, Queue, Worker } from "../../../../src/index.ts";
-import { type ClientWorld, HOUR, KEPT } from "../client-world.ts";
+import { type ClientWorld, HOUR, KEPT, MINUTE } from "../client-world.ts";
 import type { Scenario } from "../scenario.ts";
 
 async function addMany(world: ClientWorld, count: number, name: string, data: object): Promise<string[]> {
@@ -10,15 +10,13 @@ async function addMany(world: ClientWorld, count: number, name: string, data: ob
   return jobs.map(({ id }) => id);
 }
 
-/** For each open TCP connection to the server, the seconds until its next keep-alive probe, or `none`. */
-function secondsToProbes(port: number): (number | "none" | "busy")[] {
+/** For each open TCP connection to this port, whether a keep-alive probe is due within a minute. */
+function areProbed(port: number): boolean[] {
   const rows = readFileSync("/proc/net/tcp", "utf8").split("\n");
   return rows.flatMap((row) => {
     const [, remotePort = "", timer, ticks = ""] = /^\s*\d+: \S+ \w+:(\w+) 01 \S+ (\w+):(\w+)/.exec(row) ?? [];
     if (Number.parseInt(remotePort, 16) !== port) return [];
-    if (timer === "02") return Number.parseInt(ticks, 16) / 100;
-    // Another timer, such as that of unacknowledged data, hides the one for probes.
-    return timer === "00" ? "none" : "busy";
+    return timer === "02" && Number.parseInt(ticks, 16) / 100 <= 60;
   });
 }
 
@@ -167,12 +165,14 @@ export const RUNNING: readonly Scenario[] = [
       const { id } = await world.queue.add("run", {}, KEPT);
       world.work();
       await world.outcome(id);
-      let probes: ReturnType<typeof secondsToProbes> = [];
+      // A socket shows no such timer while it connects, or while it has unacknowledged data.
+      const giveUpAt = Date.now() + MINUTE;
+      let probed: boolean[] = [];
       await world.until(() => {
-        probes = secondsToProbes(world.server.port!);
-        return probes.length > 0 && !probes.includes("busy");
+        probed = [...new Set(areProbed(world.server.port!))];
+        return String(probed) === "true" || Date.now() > giveUpAt;
       });
-      return [...new Set(probes.map((seconds) => typeof seconds === "number" && seconds <= 60))];
+      return probed;
     },
   },
 ];
