@@ -5,6 +5,7 @@ import { CALLED_JOBS } from "./scenarios/called-jobs.ts";
 import { CRASHES } from "./scenarios/crashes.ts";
 import { DIFFERENCES } from "./scenarios/differences.ts";
 import { FULL_SERVER } from "./scenarios/full-server.ts";
+import { GENERATED } from "./scenarios/generated.ts";
 import { PRODUCERS } from "./scenarios/producers.ts";
 import { RESULTS } from "./scenarios/results.ts";
 import { RETRIES } from "./scenarios/retries.ts";
@@ -19,4 +20,5 @@ export const SCENARIOS: readonly Scenario[] = [
   ...RUNNING,
   ...PRODUCERS,
   ...DIFFERENCES,
+  ...GENERATED,
 ];

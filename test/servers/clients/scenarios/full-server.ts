@@ -9,12 +9,12 @@ import type { Scenario } from "../scenario.ts";
 const ONE_ATTEMPT = { ...KEPT, attempts: 1 };
 
 /** The filler stands for another queue's backlog, beside which the memory of connections and scripts is small. */
-async function fill(server: TestServer): Promise<void> {
+export async function fill(server: TestServer): Promise<void> {
   await server.command("SETRANGE", "filler", String(32 * 2 ** 20), "x");
   await fillTo(server, 1.05);
 }
 
-const makeRoom = (server: TestServer) => server.command("CONFIG", "SET", "maxmemory", "0");
+export const makeRoom = (server: TestServer) => server.command("CONFIG", "SET", "maxmemory", "0");
 
 /** Waits until a claim of the job has ended. Returns `delayed` if that used no attempt, and otherwise its state. */
 async function afterFirstClaim(world: ClientWorld, id: string): Promise<string> {
