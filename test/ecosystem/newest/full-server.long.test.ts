@@ -29,8 +29,8 @@ const SENDERS = [
   {
     name: "the Python client",
     files: /^clients\/python\/echomq\/.*\.py$/,
-    sample: ["evalsha", "script|load", "blpop"],
-    handled: "hincrby set script|load",
+    sample: ["evalsha", "eval_ro", "script|load", "blpop"],
+    handled: "hincrby sadd set script|load",
   },
   { name: "the scripts", files: /^lua\/.*\.lua$/, sample: ["zrem", "publish"], handled: WRITES },
 ];
