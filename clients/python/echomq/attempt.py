@@ -14,7 +14,7 @@ from .errors import EchoMQError, drop_tracebacks, error_text, is_unrecoverable
 from .failures import Death
 from .job import Job
 from .lease import Lease
-from .outcomes import Completion, Delay, Failure, Outcome, Reporter, Requeue
+from .outcomes import CANCELLATION, Completion, Delay, Failure, Outcome, Reporter
 from .payload import decode, encode
 from .postponed import PostponedNames
 from .retries import rerun_seconds
@@ -31,7 +31,7 @@ class Attempt:
         self._reporter = reporter
         self._connection = reporter.connection
         self._postponed = postponed
-        self._is_cancelled = False
+        self.is_cancelled = False
         self._is_in_handler = False
         self._started_at: float | None = None
         self._wait_ms = self._time_waited()
@@ -53,21 +53,18 @@ class Attempt:
             _close_django_connections()
 
     def cancel(self) -> None:
-        self._is_cancelled = True
+        self.is_cancelled = True
         self.lease.stop_handler()
 
     def interrupt(self) -> bool:
-        """Stops the handler and discards its outcome. Returns whether the job still needs `requeue`."""
+        """Stops the handler and discards its outcome. Returns whether the job is left for the caller to requeue."""
         is_unfinished = self.lease.take_outcome()
         self.lease.stop_handler()
         return is_unfinished
 
-    def requeue(self) -> None:
-        self._report(Requeue(), may_wait=False)
-
     def _outcome_of(self, handler: Handler | None) -> Outcome:
         if self.lease.stopped.is_set():
-            return Requeue()
+            return CANCELLATION
         if handler is None:
             log.warning("No handler for job %s named %r: leaving it for another worker", self.claim.id, self.claim.name)
             return Delay(UNKNOWN_NAME_SECONDS, has_started=False)
@@ -103,6 +100,7 @@ class Attempt:
             if timer:
                 timer.cancel()
                 timer.join()
+        _refuse_unstarted_work(result)
         self._postponed.forget(self.claim.name)
         try:
             return Completion(None if result is None else encode(result))
@@ -113,7 +111,7 @@ class Attempt:
 
     def _outcome_of_error(self, error: BaseException) -> Outcome:
         if self.lease.stopped.is_set():
-            return Requeue()
+            return CANCELLATION
         if trouble.is_caused_by(error, trouble.is_full):
             self._postponed.note_refusal(self.claim, self.run_seconds)
         elif not trouble.is_caused_by(error, trouble.is_outage):
@@ -153,18 +151,21 @@ class Attempt:
 
     def _end(self, outcome: Outcome) -> None:
         """Only the first ending counts, so the outcome of a handler that was stopped is discarded."""
-        if self.lease.take_outcome():
-            self.lease.stop_handler()
-            self._report(outcome, may_wait=True)
-
-    def _report(self, outcome: Outcome, *, may_wait: bool) -> None:
+        if not self.lease.take_outcome():
+            return
+        self.lease.stop_handler()
         run_ms = self.run_seconds * 1000
-        try:
-            ending = Failure("cancelled") if self._is_cancelled else outcome
-            if state := self._reporter.report(self.claim, ending, may_wait=may_wait):
-                self._reporter.stats.record(self.claim.name, state, run_ms=run_ms, wait_ms=self._wait_ms)
-        finally:
-            self.lease.has_ended = True
+        if state := self._reporter.report(self.claim, CANCELLATION if self.is_cancelled else outcome):
+            self._reporter.stats.record(self.claim.name, state, run_ms=run_ms, wait_ms=self._wait_ms)
+        self.lease.has_ended = True
+
+
+def _refuse_unstarted_work(result: object) -> None:
+    """The call of such a function has run none of its code, so the job must not complete."""
+    if inspect.iscoroutine(result):
+        raise EchoMQError("invalid_payload", "The handler returned a coroutine that has not run: await it")
+    if inspect.isasyncgen(result) or (inspect.isgenerator(result) and result.gi_code.co_name != "<genexpr>"):
+        raise EchoMQError("invalid_payload", "The handler returned a generator that has not run: do not use yield")
 
 
 def _close_django_connections() -> None:

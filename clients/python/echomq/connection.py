@@ -69,8 +69,9 @@ class Connection:
             # Opens no socket. Without it, a misspelled parameter would only fail the first command.
             self._pool.connection_class(**self._pool.connection_kwargs)
         except (TypeError, ValueError, ValkeyError) as error:
-            # With an at sign, the parameter may be the rest of a password that contains a question mark.
-            problem = "check its name and value, and percent-encode any password" if "%40" in server.url else error
+            # The parameter may be the rest of a password that contains a question mark or an ampersand.
+            may_be_secret = "%40" in server.url or "password=" in url
+            problem = "check its name and value, and percent-encode any password" if may_be_secret else error
             raise EchoMQError("invalid_connection", f"Invalid connection URL parameter: {problem}") from None
         self._sockets = SocketLimit(self._pool.max_connections if "max_connections=" in server.url else None)
         self.may_resend = bool(self._pool.connection_kwargs.get("retry_on_timeout"))
@@ -171,7 +172,12 @@ class Connection:
             socket.send_command(*parts)
             return socket.read_response()
 
-        socket.on_connect()
+        try:
+            socket.on_connect()
+        except ResponseError as error:
+            # A server that does not know AUTH repeats its arguments.
+            error.args = (str(error).partition(", with args")[0],)
+            raise
         if ask("GET", "{emq}:version") is None:
             ask("SET", "{emq}:version", PROTOCOL_VERSION, "NX")
         if (found := ask("GET", "{emq}:version")) != PROTOCOL_VERSION:

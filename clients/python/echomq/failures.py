@@ -19,18 +19,26 @@ from .retries import ATTEMPTS_DEFAULT, BACKOFF_MS_DEFAULT, Backoff, attempts_in,
 CALLED_RETRIES_LAST = timedelta(hours=22)
 CALLED_DELAY_MS = (300_000, 600_000)
 STOP_LINE = re.compile(r"\n {4}at called job \(tries stop (\S+)\)\Z")
-UNTIL_MANUAL_RETRY = INTEGER_MAX
 
 
 class Retry(NamedTuple):
     error: str
     delay_ms: int
+    note: str = ""
+    """For the log, if the retry is no ordinary one."""
 
 
 class Death(NamedTuple):
     error: str
     note: str = ""
-    """Ends the line in the log."""
+    """For the log, if the job has not set the attempts that it has used."""
+
+
+def _stopped(error: str) -> Retry:
+    """Only an operator wakes such a job. Its error has no time any longer, so its next failure starts another day."""
+    return Retry(
+        error, INTEGER_MAX, "has failed for 22 hours, and its automatic retries have stopped. Retry its workflow"
+    )
 
 
 class Failures:
@@ -52,7 +60,7 @@ class Failures:
         if self._now() < stop_at:
             return None
         if parents.is_awaited(self._connection, self._claim.id):
-            return Retry(error, UNTIL_MANUAL_RETRY)
+            return _stopped(error)
         return self._death(error) if self._claim.attempt > self._attempts else None
 
     def after(self, error: str) -> Retry | Death:
@@ -66,16 +74,17 @@ class Failures:
             return Retry(error, delay_ms)
         _, stop_at = self._read_last_error()
         if is_spent and self._now() >= stop_at:
-            # Without the line, a failure after a manual retry starts another 22 hours.
-            return Retry(error, UNTIL_MANUAL_RETRY)
+            return _stopped(error)
         line = f"\n    at called job (tries stop {stop_at.isoformat(timespec='milliseconds').replace('+00:00', 'Z')})"
-        return Retry(error.encode()[: ERROR_BYTES_MAX - len(line)].decode(errors="ignore") + line, delay_ms)
+        note = "has used its attempts. A workflow waits for it, so it is now retried every five to ten minutes"
+        timed_error = error.encode()[: ERROR_BYTES_MAX - len(line)].decode(errors="ignore") + line
+        return Retry(timed_error, delay_ms, note if self._claim.attempt == self._attempts else "")
 
     def _death(self, error: str) -> Death:
         if self._is_called:
-            return Death(error, ": it has used its attempts, and no workflow waits for it")
+            return Death(error, " because it has used its attempts and no workflow waits for it")
         if self._chosen_attempts is None:
-            return Death(error, f" after the default of {ATTEMPTS_DEFAULT} attempts: set attempts on the job or Worker")
+            return Death(error, f" after {ATTEMPTS_DEFAULT} attempts, which is the default of Worker(attempts=...)")
         return Death(error)
 
     def _read_last_error(self) -> tuple[str, datetime]:

@@ -40,11 +40,8 @@ class Delay(NamedTuple):
     has_started: bool
 
 
-class Requeue:
-    """Uses no attempt."""
-
-
-Outcome = Completion | Failure | Retry | Death | Delay | Requeue
+Outcome = Completion | Failure | Retry | Death | Delay
+CANCELLATION = Failure("cancelled")
 
 
 @dataclass(frozen=True)
@@ -60,7 +57,7 @@ class Reporter:
     def failures_of(self, claim: Claim) -> Failures:
         return Failures(self.connection, claim, self.retry_defaults)
 
-    def report(self, claim: Claim, outcome: Outcome, *, may_wait: bool = True) -> str | None:
+    def report(self, claim: Claim, outcome: Outcome) -> str | None:
         """Sends an outcome, until a minute after any outage. The fencing token makes it safe to resend.
 
         Returns the job's new state if the attempt counts: `completed`, `scheduled` or `dead`.
@@ -71,17 +68,21 @@ class Reporter:
                 return self._send(claim, outcome)
             except ValkeyError as error:
                 is_late = time.monotonic() >= max(ended_at, self.connection.outage_at) + REPORT_SECONDS
-                if is_stale(error) or is_late or not may_wait:
+                if is_stale(error) or is_late:
                     log.warning("Could not report the outcome of job %s: %s", claim.id, error)
                     return None
             time.sleep(RETRY_SECONDS)
 
+    def requeue(self, claims: list[Claim], cancelled: list[Claim]) -> None:
+        """Gives jobs back with one call, which uses no attempt. The cancelled ones die instead."""
+        if claims:
+            self._turn("b", len(claims), *(part for claim in claims for part in (claim.id, claim.token)))
+        for claim in cancelled:
+            self._send(claim, CANCELLATION)
+
     def _send(self, claim: Claim, outcome: Outcome) -> str | None:
         if isinstance(outcome, Completion):
             return "completed" if self._call("job/ack", claim, *self._result_of(claim, outcome)) else None
-        if isinstance(outcome, Requeue):
-            self._call("job/giveback", claim)
-            return None
         # Only NACK stores a cancellation's reason and applies the job's retention, which may delete the job.
         cancel = self.connection.send("HGET", f"{self.connection.prefix}job:{claim.id}", "cancel")
         if cancel is not None:
@@ -91,8 +92,12 @@ class Reporter:
             return None
         decided = self.failures_of(claim).after(outcome.error) if isinstance(outcome, Failure) else outcome
         if isinstance(decided, Retry):
-            return str(self._call("job/retry", claim, decided.delay_ms, ATTEMPTS_MAX, decided.error).decode())
-        return self._fail_for_good(claim, decided.error, f"(failed){decided.note}")
+            state: str = self._call("job/retry", claim, decided.delay_ms, ATTEMPTS_MAX, decided.error).decode()
+            if state == "scheduled" and decided.note:
+                log.warning("Job %s %s", claim.id, decided.note)
+            return state
+        headline = decided.error.partition("\n")[0]
+        return self._fail_for_good(claim, decided.error, f"(failed){decided.note}: {headline!r}")
 
     def _fail_for_good(self, claim: Claim, error: str, logged_reason: str | None) -> str:
         state: str = self._call("job/nack", claim, error, "final").decode()
@@ -110,6 +115,9 @@ class Reporter:
         runs: list[Argument] = ["d", 1, claim.id, claim.token, math.ceil(delay.seconds * 1000)]
         if claim.expires_at is not None and not delay.has_started:
             runs = ["x", 1, claim.id, claim.token, claim.expires_at, *runs]
+        self._turn(*runs)
+
+    def _turn(self, *runs: Argument) -> None:
         self.connection.call("job/turn", self.worker_id, self.lease_ms, 0, *runs)
 
     def _call(self, command: str, claim: Claim, *args: Argument) -> Any:

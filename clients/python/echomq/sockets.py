@@ -3,6 +3,7 @@
 import os
 import threading
 import time
+from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -13,11 +14,37 @@ RESERVED_SOCKETS = 2
 """For a worker's loop and its renewal of leases."""
 
 
+class Line:
+    """Admits threads in order. With a semaphore, a thread that calls in a loop would keep all others waiting."""
+
+    def __init__(self, places: int) -> None:
+        self._places = places
+        self._lock = threading.Lock()
+        self._tickets: deque[threading.Lock] = deque()
+        """The first `places` are admitted. Each later one is locked until it moves up to them."""
+
+    @contextmanager
+    def admitted(self) -> Iterator[None]:
+        ticket = threading.Lock()
+        with self._lock:
+            if len(self._tickets) >= self._places:
+                ticket.acquire()
+            self._tickets.append(ticket)
+        try:
+            ticket.acquire()
+            yield
+        finally:
+            with self._lock:
+                if self._tickets.index(ticket) < self._places < len(self._tickets):
+                    self._tickets[self._places].release()
+                self._tickets.remove(ticket)
+
+
 class SocketLimit:
     def __init__(self, sockets_max: int | None) -> None:
         self._sockets_max = sockets_max or SOCKETS_DEFAULT
         self._reserving: set[threading.Thread] = set()
-        self._free: dict[int, threading.Semaphore] = {}
+        self._lines: dict[int, Line] = {}
         """By process, because a forked child has none of the threads that held sockets."""
         self._timed_out_at = 0.0
 
@@ -31,7 +58,7 @@ class SocketLimit:
             yield
             return
         asked_at = time.monotonic()
-        with self._semaphore():
+        with self._line().admitted():
             if self._timed_out_at > asked_at:
                 raise exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
             try:
@@ -40,8 +67,8 @@ class SocketLimit:
                 self._timed_out_at = time.monotonic()
                 raise
 
-    def _semaphore(self) -> threading.Semaphore:
-        if (pid := os.getpid()) not in self._free:
+    def _line(self) -> Line:
+        if (pid := os.getpid()) not in self._lines:
             shared = self._sockets_max - (RESERVED_SOCKETS if self._reserving else 0)
-            self._free.setdefault(pid, threading.Semaphore(max(shared, 1)))
-        return self._free[pid]
+            self._lines.setdefault(pid, Line(max(shared, 1)))
+        return self._lines[pid]

@@ -3,6 +3,7 @@
 A handler's own `valkey` client raises the same classes, so a connection marks the errors that it raises.
 """
 
+import ssl
 from collections.abc import Callable
 
 from valkey import exceptions
@@ -27,7 +28,10 @@ def is_demoted(error: BaseException) -> bool:
 
 
 def is_outage(error: BaseException) -> bool:
+    """The `valkey` package also raises `ConnectionError` for a wrong password or certificate, which do not pass."""
     if isinstance(error, exceptions.AuthenticationError | exceptions.AuthorizationError):
+        return False
+    if isinstance(error.__context__, ssl.SSLCertVerificationError):
         return False
     is_silent = isinstance(error, exceptions.ConnectionError | exceptions.TimeoutError)
     return is_silent or is_demoted(error) or _has_word(error, "BUSY", "NOREPLICAS", "MISCONF")

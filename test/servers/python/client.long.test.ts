@@ -636,6 +636,7 @@ print(*map(pool.connection_kwargs.get, ("client_name", "socket_keepalive", "sock
       "tls://:12?secret=x@db",
       "redis://ada:p@ss?secret@db",
       ":?secret@db:6380",
+      "redis://db?password=ab&secret=1",
       "unix://:?secret@/run/valkey.sock",
       "redis://:secret@db?colour=red",
       "redis://:secret@db?db=one",

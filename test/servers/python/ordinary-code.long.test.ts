@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import optionsSpec from "../../../spec/options.json" with { type: "json" };
 import { parseJobError } from "../../../src/features/job/job-error.ts";
 import { Queue } from "../../../src/index.ts";
+import type { SeenCommand } from "../../support/server/fault-proxy.ts";
 import { until } from "../../support/until.ts";
 import { CLIENT, openWorld, run, usePython } from "./python-world.ts";
 
@@ -122,6 +123,24 @@ Worker("models", resize).run()`);
 });
 
 describe.concurrent("a worker", () => {
+  it("fails a job whose handler returns its work unstarted, but not one with a lazy result", async (context) => {
+    const { queue, start, ended } = await openWorld(python, context);
+    start(`
+async def no_await(job):
+    return asyncio.sleep(0)
+def generator(job):
+    yield
+async def async_generator(job):
+    yield
+def lazy_result(job):
+    return (row for row in [1])
+Worker("models", lambda job: globals()[job.name](job)).run()`);
+    const names = ["no_await", "generator", "async_generator", "lazy_result"];
+    const jobs = await queue.addBulk(names.map((name) => ({ name, data: 0, opts: ONCE })));
+    const failed = { state: "dead", lastError: expect.stringContaining("that has not run") };
+    expect(await Promise.all(jobs.map(ended))).toMatchObject([failed, failed, failed, { state: "completed" }]);
+  });
+
   it("closes the Django connections of each job's thread", async (context) => {
     const { queue, start } = await openWorld(python, context);
     const worker = start(`
@@ -201,11 +220,27 @@ Worker("models", hold, concurrency=2).run()`);
     expect(fault.struck).toBe(1);
   });
 
+  it("requeues all its jobs with one call at the shutdown deadline, while its loop is held up", async (context) => {
+    const { proxy, queue, start } = await openWorld(python, context);
+    await queue.addBulk(Array.from({ length: 30 }, () => ({ name: "hang", data: 0 })));
+    const source = `Worker("models", lambda job: (say(), time.sleep(3600)), concurrency=30, shutdown_timeout=0).run()`;
+    const worker = start(source, "?commandTimeout=600000");
+    await worker.untilLines(30);
+    const isDeregistration = ({ parts }: SeenCommand) => parts.join(" ").includes("w 1 1000 0 ");
+    proxy.inject({ does: "lose-reply", to: { when: isDeregistration }, leaves: "silence" });
+    const requeues = [];
+    const count = ({ parts }: SeenCommand) => parts.includes("b") && requeues.push(parts[parts.indexOf("b") + 1]) < 0;
+    proxy.inject({ does: "reply-error", error: "ERR", to: { when: count } });
+    worker.child.kill("SIGTERM");
+    await until(() => worker.log.includes("30 jobs had not finished"));
+    expect([await queue.getJobCounts("pending"), requeues]).toEqual([{ pending: 30 }, ["30"]]);
+  });
+
   it("names the default attempts in the log of a death only where they applied", async (context) => {
     const { queue, start } = await openWorld(python, context);
     const source = (more: string) => `
 def fail(job):
-    raise UnrecoverableError if job.data else ValueError
+    raise (UnrecoverableError if job.data else ValueError)("bad")
 Worker("models", fail, backoff=0${more}).run()`;
     const deathLine = async (worker: { log: string }, data, opts = {}) => {
       const { id } = await queue.add("fail", data, opts);
@@ -213,12 +248,14 @@ Worker("models", fail, backoff=0${more}).run()`;
       return new RegExp(`${id} is (.*)`).exec(worker.log)[1];
     };
     const plain = start(source(""));
-    expect(await deathLine(plain, false)).toMatch(/^dead \(failed\) after the default of 3 attempts: set attempts/);
-    expect(await deathLine(plain, false, { attempts: 3 })).toBe("dead (failed)");
-    expect(await deathLine(plain, true)).toBe("dead (failed)");
+    expect(await deathLine(plain, false)).toBe(
+      "dead (failed) after 3 attempts, which is the default of Worker(attempts=...): 'ValueError: bad'",
+    );
+    expect(await deathLine(plain, false, { attempts: 3 })).toBe("dead (failed): 'ValueError: bad'");
+    expect(await deathLine(plain, true)).toBe("dead (failed): 'UnrecoverableError: bad'");
     plain.child.kill("SIGKILL");
     await plain.closed;
-    expect(await deathLine(start(source(", attempts=3")), false)).toBe("dead (failed)");
+    expect(await deathLine(start(source(", attempts=3")), false)).toBe("dead (failed): 'ValueError: bad'");
   });
 
   it("rejects invalid retry options", async (context) => {
@@ -283,5 +320,38 @@ Worker("models", suspect).run()`);
     worker.proceed();
     expect(await worker.untilLines(4)).toEqual(["started", "ended", "started", "ended"]);
     expect(await ended(job)).toMatchObject({ state: "completed" });
+  });
+
+  it("gives those turns in order, and claims other jobs after waiting 30 s for one", async (context) => {
+    const { start } = await openWorld(python, context);
+    const program = start(`
+from echomq.lease import Lease
+from echomq.suspects import Suspects
+now = 0
+time.monotonic = lambda: now
+class Suspect:
+    def __init__(self, name):
+        self.name, self.lease, self.run_seconds = name, Lease(name), 0
+def worker(*names):
+    suspects = Suspects()
+    suspects.waiting = [Suspect(name) for name in names]
+    return suspects
+def poll(*workers):
+    for each in workers:
+        if suspect := each.next(each.waiting):
+            each.note_start(suspect)
+            say(suspect.name)
+            started.append(suspect)
+imports, reports, mail, started = worker("import 1", "import 2"), worker("report"), worker("mail"), []
+poll(imports, reports, mail)
+started[0].lease.has_ended, now = True, 20
+poll(imports, reports, mail)
+say("mail is held up", mail.blocks_claims)
+now = 30
+say("mail is held up", mail.blocks_claims)
+now = 50
+poll(imports, mail)`);
+    await program.closed;
+    expect(program.lines).toEqual(["import 1", "report", "mail is held up True", "mail is held up False", "mail"]);
   });
 });

@@ -2,7 +2,9 @@
 
 import { describe, expect, it } from "vitest";
 import { FlowProducer, Queue } from "../../../src/index.ts";
+import { createAuthority } from "../../support/server/certificates.ts";
 import type { FaultProxy } from "../../support/server/fault-proxy.ts";
+import { startServer } from "../../support/server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { CLIENT, openWorld, usePython } from "./python-world.ts";
 
@@ -46,6 +48,24 @@ Worker("models", in_group).run()`);
     refuse(proxy, "NOPERM this user has no permissions", IS_ADD);
     expect(await ended(await queue.add("add", 0, { attempts: 1 }))).toMatchObject({ state: "dead", deferred: 0 });
   });
+});
+
+it.concurrent("a handler's add uses an attempt if the server's certificate is not trusted", async (context) => {
+  const { queue, start, ended } = await openWorld(python, context);
+  const authority = createAuthority();
+  context.onTestFinished(() => authority.remove());
+  const other = await startServer({ tcp: true, tls: { ...authority, ...authority.server, asksClients: false } });
+  context.onTestFinished(() => other.stop());
+  start(`Worker("models", lambda job: Queue("mail", "${other.url}").add("welcome", 0)).run()`);
+  expect(await ended(await queue.add("add", 0, { attempts: 1 }))).toMatchObject({ state: "dead", deferred: 0 });
+});
+
+it.concurrent("an error does not repeat the password if the server does not know AUTH", async (context) => {
+  const { proxy, start } = await openWorld(python, context);
+  refuse(proxy, "ERR unknown command 'AUTH', with args beginning with: 'secret'", { name: "AUTH" });
+  const program = start(`Queue("models").add("job", 0)`, "?password=secret");
+  await program.closed;
+  expect([program.log.includes("unknown command 'AUTH'"), program.log.includes("secret")]).toEqual([true, false]);
 });
 
 describe.concurrent("a job that is put back without running", () => {
@@ -162,6 +182,24 @@ for thread in [threading.Thread(target=add) for _ in range(60)]:
     stall.lift();
     await program.closed;
     expect([program.lines.slice(1), proxy.acceptedCount]).toEqual([Array(60).fill("JOB"), sockets]);
+  });
+
+  it("go to threads in the order in which they asked", async (context) => {
+    const { start } = await openWorld(python, context);
+    const program = start(`
+from echomq.sockets import Line
+line = Line(1)
+def call(name):
+    with line.admitted():
+        say(name)
+with line.admitted():
+    for name in "abc":
+        threading.Thread(target=call, args=[name]).start()
+        while len(line._tickets) < "abc".index(name) + 2:
+            time.sleep(0.001)
+call("again")`);
+    await program.closed;
+    expect(program.lines).toEqual(["a", "b", "c", "again"]);
   });
 
   it("do not make each waiting thread sit out a timeout of its own", async (context) => {
