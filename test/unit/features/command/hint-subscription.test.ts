@@ -37,6 +37,17 @@ describe.each([
     expect(attempts).toEqual(expected);
   });
 
+  it("tries again after a reconnect, whatever the error was", async () => {
+    await using world = createTestWorld();
+    const attempts = refuseSubscriptions(world, "NOPERM channel", 1);
+    const started = start(world);
+    await world.clock.advance(100);
+    world.faults.outage("1s");
+    await world.clock.advance(10_000);
+    await started.close();
+    expect(attempts).toEqual(["refused", "subscribed"]);
+  });
+
   it("stops trying when it closes", async () => {
     await using world = createTestWorld();
     const attempts = refuseSubscriptions(world, "OOM full", 9);

@@ -111,6 +111,19 @@ it("a codec that hangs in the children.add of a step still times out", async () 
   expect({ state: await queue.getState(id), failures }).toEqual({ state: "dead", failures: ["job_timeout"] });
 });
 
+it("a step that waits for children.add learns from its signal that the lease is lost", async () => {
+  let stepSignal: { readonly reason?: unknown } | undefined;
+  const order: Handler = (_, { step, children }) =>
+    step.run("split", ({ signal }) => {
+      stepSignal = signal;
+      return children.add({ letter: withCodec.job("send", 1) });
+    });
+  const { clock, queue } = await startOrder(8, order, { ...FULL, timeout: "5m" });
+  await queue.obliterate({ force: true });
+  await clock.advance("30s");
+  expect(stepSignal?.reason).toMatchObject({ code: "lease_lost" });
+});
+
 it.each<[string, Handler]>([
   ["codec of step.add", (_, { step }) => step.add("hang", withCodec.job("send", 1))],
   ["schema of step.add", (_, { step }) => step.add("hang", withSchema.job("send", 1))],

@@ -138,3 +138,17 @@ describe.each([
     expect(engines.flatMap(({ ports }) => ports.logger.lines)).toMatchObject([warning]);
   });
 });
+
+it.each([
+  { why: "would overlap", repeat: { overlap: "skip" }, opts: {} },
+  { why: "is deduplicated", repeat: {}, opts: { deduplication: { id: "report" } } },
+] as const)("missed occurrences are also logged if the last one $why", async ({ repeat, opts }) => {
+  const world = openSchedulerWorld();
+  const scheduler = await world.queue.upsertJobScheduler("report", { every: "1h", ...repeat }, { opts });
+  await scheduler.runNow();
+  await world.advance(4.5 * HOUR);
+  world.keeper();
+  await world.advance(0);
+  expect(await world.waitingSlots()).toEqual([0]);
+  expect(world.ports.logger.lines).toMatchObject([{ level: "warn", fields: { count: 3 } }]);
+});

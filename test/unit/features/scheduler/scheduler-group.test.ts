@@ -160,3 +160,10 @@ it("removes nothing if a write fails, and rejects only when its other writes hav
   expect(await stored).toEqual({ cause: error, ids: ["new", "old"] });
   expect(world.engine.sent("UNREPEAT")).toEqual([]);
 });
+
+it("does not report a scheduler as removed if another process has removed it first", async () => {
+  const world = openSchedulerWorld();
+  await world.queue.syncJobSchedulers("app", entries("first", "second"));
+  const queue = world.racedQueue("UNREPEAT", () => world.queue.removeJobScheduler("first"));
+  expect((await queue.syncJobSchedulers("app", [])).removed).toEqual(["second"]);
+});

@@ -1,13 +1,14 @@
 /** When an engine replaces its sockets because the process was frozen, in virtual time. */
 
 import { expect, it } from "vitest";
+import type { ValkeyEngineOptions } from "../../../../src/storage/valkey/valkey-engine.ts";
 import { FakeNetwork, HELD, outcomeOf, replyError } from "./fake-library.ts";
 
-async function setup({ isExact = false } = {}) {
+async function setup({ isExact = false, ...options }: Partial<ValkeyEngineOptions> & { isExact?: boolean } = {}) {
   const network = new FakeNetwork();
   let aheadMs = 0;
   const clock = { now: () => network.clock.now() + aheadMs, after: network.clock.after.bind(network.clock), isExact };
-  const engine = await network.connect({ ports: { ...network.ports, clock } });
+  const engine = await network.connect({ ...options, ports: { ...network.ports, clock } });
   /** No timer fires meanwhile. */
   const freeze = (ms: number) => {
     aheadMs += ms;
@@ -70,6 +71,31 @@ it("waits for a reply in flight, but does not take it as a sign of life", async 
   expect(await call()).toBe(1);
 });
 
+it("waits for a replica's confirmation of an add", async () => {
+  const durability = { replicas: 1, fsync: false, claims: false, timeoutMs: 3000 };
+  const { network, engine, freeze, call } = await setup({ durability });
+  network.on(/WAIT 1/, HELD);
+  const add = outcomeOf(engine.act("ADMIT", ["emq:{mail}:"], []));
+  await network.clock.settle();
+  freeze(600_000);
+  expect(await call()).toBe(0);
+  await network.release(/WAIT 1/, 1);
+  expect(add).toEqual({ value: 1 });
+});
+
+it("does not send a new subscription on the dead socket", async () => {
+  const { network, engine, freeze } = await setup();
+  await engine.subscribe(
+    "news",
+    () => {},
+    () => {},
+  );
+  const dead = network.sockets.find(({ channels }) => channels.has("news"));
+  freeze(600_000);
+  await Promise.all([engine.subscribe("sport", () => {}), network.clock.advance(100)]);
+  expect(dead?.channels).toEqual(new Set(["news"]));
+});
+
 it.each([
   { listener: "can catch up", onResumed: () => {}, opened: 2 },
   { listener: "would lose the unread messages", onResumed: undefined, opened: 1 },
@@ -89,6 +115,14 @@ it("does not hold up the calls of a worker whose event loop was blocked", async 
   await wake.close();
   freeze(600_000);
   expect(await call()).toBe(1);
+});
+
+it("keeps its socket while a stream reader is listening", async () => {
+  const { engine, freeze, call } = await setup();
+  engine.listenForEntries("emq:{mail}:events", { onEntry() {}, onLost() {} });
+  await call();
+  freeze(600_000);
+  expect(await call()).toBe(0);
 });
 
 it("keeps its socket when a test moves fake timers", async () => {

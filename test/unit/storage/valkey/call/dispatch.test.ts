@@ -314,6 +314,20 @@ describe("the dispatcher", () => {
     expect(told).toEqual(["a: permission"]);
   });
 
+  it("does not blame a full server for a missing script once a load has succeeded", () => {
+    const { dispatcher, act, session, told } = setup();
+    dispatcher.onUp(session);
+    for (const name of ["full", "flushed"]) {
+      act(name);
+      while (session.sent.length > 0) {
+        if (session.texts[0]?.startsWith("SCRIPT") !== true) session.reject("NOSCRIPT none");
+        else if (name === "full") session.reject("OOM full");
+        else session.reply("abc");
+      }
+    }
+    expect(told).toEqual(["full: out_of_memory", "flushed: refused"]);
+  });
+
   it("retries on a busy server with increasing delays until the deadline", async () => {
     const { dispatcher, act, session, told, ports } = setup({ timeoutMs: 300 });
     dispatcher.onUp(session);
