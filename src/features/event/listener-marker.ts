@@ -44,7 +44,13 @@ export class ListenerMarker {
       return;
     }
     // Do not overwrite the value: another subscriber may have requested results.
-    if ((await this.#engine.command(["SET", listeners, "0", ...expiry, "NX"])) !== null) return;
+    try {
+      if ((await this.#engine.command(["SET", listeners, "0", ...expiry, "NX"])) !== null) return;
+    } catch (error) {
+      // A full server refuses every `SET`, but still extends a key that exists.
+      if (!isEchoMQError(error, "out_of_memory")) throw error;
+      if ((await this.#engine.command(["EXISTS", listeners]).catch(() => 0)) === 0) throw error;
+    }
     await this.#extend();
   }
 

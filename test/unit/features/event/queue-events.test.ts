@@ -38,7 +38,7 @@ function receivedBy(events: QueueEventsCore): AnyQueueEvent[] {
 
 /** An engine in front of another whose commands and subscriptions can fail. */
 function faulty(inner: Engine) {
-  const faults: { error: EchoMQError | undefined; noSubscription?: EchoMQError } = { error: undefined };
+  const faults: { error: EchoMQError | undefined; noSubscription?: EchoMQError; isFull?: true } = { error: undefined };
   const listeners = new Set<(state: EngineState) => void>();
   const engine: Engine = {
     kind: inner.kind,
@@ -49,6 +49,7 @@ function faulty(inner: Engine) {
     act: (command, keys, args) => inner.act(command, keys, args),
     command: async (parts) => {
       if (faults.error !== undefined) throw faults.error;
+      if (faults.isFull && parts[0] === "SET") throw new EchoMQError("out_of_memory", "OOM command not allowed");
       return await inner.command(parts);
     },
     listenForWake: (key, listener) => inner.listenForWake(key, listener),
@@ -192,6 +193,42 @@ describe("QueueEvents", () => {
     comeBack();
     await clock.settle();
     expect(await store.command(["EXISTS", LISTENERS])).toBe(1);
+    await events.close();
+  });
+
+  it("keeps getting events from a full server, where a further listener can join it", async () => {
+    const { clock, listen, store, queue, worker } = setup();
+    const { engine, faults } = faulty(store);
+    const first = listen({}, engine);
+    await first.waitUntilReady();
+    await queue.add("a", 1);
+    faults.isFull = true;
+    const seen: unknown[] = [];
+    const listeners = [first, listen({}, engine)];
+    for (const events of listeners) {
+      void events.waitUntilReady().then(() => seen.push("ready"));
+      events.on("completed", () => seen.push("completed")).on("error", (error) => seen.push(error));
+    }
+    await clock.advance(10 * LISTENERS_MS);
+    const own = worker(() => {});
+    await clock.settle();
+    expect(seen).toEqual(["ready", "ready", "completed", "completed"]);
+    await Promise.all([own.close({ timeout: 0 }), ...listeners.map((events) => events.close())]);
+  });
+
+  it.each([
+    ["has lost its listener key", false],
+    ["wants results", true],
+  ])("reports a full server if it %s", async (_, results) => {
+    const { clock, listen, store } = setup();
+    const { engine, faults } = faulty(store);
+    const reported: unknown[] = [];
+    const events = listen({ results }, engine).on("error", (error) => reported.push(error));
+    await events.waitUntilReady();
+    faults.isFull = true;
+    if (!results) await store.command(["DEL", LISTENERS]);
+    await clock.advance(LISTENERS_HEARTBEAT_MS);
+    expect(reported).toMatchObject([{ code: "out_of_memory" }]);
     await events.close();
   });
 
