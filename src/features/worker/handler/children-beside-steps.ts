@@ -13,13 +13,6 @@ import { type ChildAccess, type Children, checkedWaitMs, type WaitOptions } from
 /** The part of a child's key that names the wait. A step's name has a size limit. */
 const LABEL_CHARACTERS_MAX = 60;
 
-/**
- * How many reads between two steps are left out of the job's timeout (rule S7). Further ones count, or a timer that
- * polls would hide a hang. A replay gets more, because the server may be slower now, and undos may lie ahead.
- */
-const UNTIMED_READS_MAX = 10;
-const UNTIMED_REPLAY_READS_MAX = 100;
-
 /** `runOf` returns the attempt's run if the job may have steps. */
 export function childrenBesideSteps(id: string, own: ChildAccess, runOf: () => StepRun | undefined): Children {
   /** Resolves to the run, if the job has steps. Those may begin in the same tick, as in `Promise.all`. */
@@ -58,16 +51,12 @@ export function childrenBesideSteps(id: string, own: ChildAccess, runOf: () => S
     return await (runOf()?.beforeOutcomes(results) ?? results);
   }
 
-  function isPolling(): boolean {
-    const steps = runOf();
-    if (steps === undefined) return false;
-    return steps.countRead() > (steps.isReplaying === true ? UNTIMED_REPLAY_READS_MAX : UNTIMED_READS_MAX);
-  }
+  const read = <Reply>(send: (isPolling: boolean) => Promise<Reply>) => runOf()?.readChildren(send) ?? send(false);
 
   return {
-    results: () => during(own.results(isPolling())),
-    failures: () => during(own.failures(isPolling())),
-    pending: () => during(own.pending(isPolling())),
+    results: () => read((isPolling) => own.results(isPolling)),
+    failures: () => read((isPolling) => own.failures(isPolling)),
+    pending: () => read((isPolling) => own.pending(isPolling)),
     async add(children) {
       // A dying job is only replayed for its undos.
       const steps = await stepsOf();

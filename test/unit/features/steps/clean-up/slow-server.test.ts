@@ -102,36 +102,57 @@ it.each(READS)("a handler that hangs times out, although a timer calls children.
 });
 
 it.each([
-  [10, []],
-  [11, ["job_timeout"]],
-])("a run that reads its children %i times after each step has the failures %j", async (times, expected) => {
+  [10, 1, []],
+  [11, 1, ["job_timeout"]],
+  [1000, 0, []],
+  [1001, 0, ["job_timeout"]],
+])("%i reads of children after each step, %i ms apart, have the failures %j", async (times, pauseMs, expected) => {
   const order: api.Handler = async (_, { step, children }) => {
+    await step.wait("approve", { timeout: "1m" });
     for (const read of READS) {
       await step.run(read, () => 1);
-      await repeat(times, () => children[read]());
+      await repeat(times, async () => {
+        if (pauseMs > 0) await sleep(clock, pauseMs);
+        await children[read]();
+      });
     }
   };
   const { clock, queue, id, failures } = await startOrder(250, order, { attempts: 1, removeOnComplete: false });
-  await clock.advance("30s");
+  await clock.advance("30m");
   expect(failures).toEqual(expected);
   expect(await queue.getState(id)).toBe(expected.length === 0 ? "completed" : "dead");
 });
 
-it.each([
-  [100, ["charge", "refund"]],
-  [Infinity, ["charge"]],
-])("a cancelled order whose replay reads its children %d times ends with %j", async (times, expected) => {
+type Replay = (context: Parameters<api.Handler>[1], pause: (ms: number) => Promise<void>) => Promise<void>;
+
+/** Cancels an order whose replay calls `replay` on the way to its charge. */
+async function cancelOrder(replay: Replay) {
   const { done, effect } = effectLog();
-  const order: api.Handler = async (_, { step, children, signal }) => {
-    await step.run("check", () => 1);
-    await repeat(done.length === 0 ? 0 : times, () => (signal.aborted ? never() : children.failures()));
-    await step.run("charge", effect("charge"), { undo: effect("refund") });
-    await step.wait("approve");
+  const order: api.Handler = async (_, context) => {
+    await context.step.run("check", () => 1);
+    if (done.length > 0) await replay(context, (ms) => sleep(clock, ms));
+    await context.step.run("charge", effect("charge"), { undo: effect("refund") });
+    await context.step.wait("approve");
   };
-  const { clock, queue, id } = await startOrder(60, order, { attempts: 1 });
+  const { clock, queue, id } = await startOrder(60, order, { attempts: 1, timeout: "2s" });
   await queue.cancel(id);
   await clock.advance("2m");
-  expect({ done, state: await queue.getState(id) }).toEqual({ done: expected, state: "dead" });
+  return { done, state: await queue.getState(id) };
+}
+
+it("a cancelled order is refunded although its replay reads its children 1100 times, one after another", async () => {
+  const outcome = await cancelOrder(({ children }, pause) =>
+    repeat(1100, () => children.results().then(() => pause(1))),
+  );
+  expect(outcome).toEqual({ done: ["charge", "refund"], state: "dead" });
+});
+
+it("a replay that hangs ends, although a timer keeps a read of its children open", { tags: "slow" }, async () => {
+  const outcome = await cancelOrder(async ({ children, signal }, pause) => {
+    for (; !signal.aborted; await pause(50)) children.failures().catch(() => {});
+    await never();
+  });
+  expect(outcome).toEqual({ done: ["charge"], state: "dead" });
 });
 
 it("a handler that adds children in an endless loop times out after an hour", { tags: "slow" }, async () => {
