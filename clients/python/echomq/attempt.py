@@ -161,11 +161,11 @@ class Attempt:
 
 
 def _refuse_unstarted_work(result: object) -> None:
-    """The call of such a function has run none of its code, so the job must not complete."""
-    if inspect.iscoroutine(result):
-        raise EchoMQError("invalid_payload", "The handler returned a coroutine that has not run: await it")
+    """Such a result stands for work that is not done, so the job must not complete."""
+    if inspect.isawaitable(result):
+        raise EchoMQError("invalid_payload", "The handler returned a coroutine or future: await it")
     if inspect.isasyncgen(result) or (inspect.isgenerator(result) and result.gi_code.co_name != "<genexpr>"):
-        raise EchoMQError("invalid_payload", "The handler returned a generator that has not run: do not use yield")
+        raise EchoMQError("invalid_payload", "The handler returned a generator, which has not run: do not use yield")
 
 
 def _close_django_connections() -> None:

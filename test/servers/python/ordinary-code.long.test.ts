@@ -128,6 +128,8 @@ describe.concurrent("a worker", () => {
     start(`
 async def no_await(job):
     return asyncio.sleep(0)
+async def no_await_of_future(job):
+    return asyncio.gather(asyncio.sleep(0))
 def generator(job):
     yield
 async def async_generator(job):
@@ -135,10 +137,10 @@ async def async_generator(job):
 def lazy_result(job):
     return (row for row in [1])
 Worker("models", lambda job: globals()[job.name](job)).run()`);
-    const names = ["no_await", "generator", "async_generator", "lazy_result"];
+    const names = ["no_await", "no_await_of_future", "generator", "async_generator", "lazy_result"];
     const jobs = await queue.addBulk(names.map((name) => ({ name, data: 0, opts: ONCE })));
-    const failed = { state: "dead", lastError: expect.stringContaining("that has not run") };
-    expect(await Promise.all(jobs.map(ended))).toMatchObject([failed, failed, failed, { state: "completed" }]);
+    const failed = { state: "dead", lastError: expect.stringContaining("The handler returned a") };
+    expect(await Promise.all(jobs.map(ended))).toMatchObject([failed, failed, failed, failed, { state: "completed" }]);
   });
 
   it("closes the Django connections of each job's thread", async (context) => {
