@@ -545,6 +545,26 @@ describe("trouble on the server's side", { ...PATIENT, concurrent: true }, () =>
     await run(PYTHON, ["-c", `from echomq import Queue; Queue("${name}", "${url}").add("second", 0)`]);
     expect([fault.struck, await queue.count()]).toEqual([1, 2]);
   });
+
+  it("a message that valkey-py resends is delivered once", async (context) => {
+    const { server, proxy, name, queue, closing } = await behindProxy(context);
+    const job = await queue.add("flow", 0);
+    // This loads the script, so that the reply which is lost is that of a message that was stored.
+    await queue.send(job.id, "vote", "first");
+    const fault = proxy.inject({ does: "lose-reply", to: { script: "SSEND" }, leaves: "silence", times: 1 });
+    const url = `${proxy.url}?retry_on_timeout=true&socket_timeout=2`;
+    const program = `from echomq import Queue; print(Queue("${name}", "${url}").send("${job.id}", "vote", "second"))`;
+    const { stdout } = await run(PYTHON, ["-c", program]);
+    await queue.send(job.id, "vote", "third");
+    const votes: Handler = async (_, { step }) => [
+      await step.wait("first", { for: "vote" }),
+      await step.wait("second", { for: "vote" }),
+      await step.wait("third", { for: "vote" }),
+    ];
+    closing(new Worker(name, votes, { connection: server.url }));
+    expect(await job.result()).toMatchObject([{ data: "first" }, { data: "second" }, { data: "third" }]);
+    expect([fault.struck, stdout.trim()]).toEqual([1, "sent"]);
+  });
 });
 
 describe("a served folder whose reads fail for a while", () => {
@@ -621,6 +641,14 @@ from echomq.connection import Connection
 pool = Connection("q", "redis://db?client_name=api@web-1&socket_keepalive=false&socket_timeout=3&max_connections=5")._pool
 print(*map(pool.connection_kwargs.get, ("client_name", "socket_keepalive", "socket_timeout")), pool.max_connections)`;
     expect((await run(PYTHON, ["-c", program])).stdout.trim()).toBe("api@web-1 False 3.0 5");
+  });
+
+  it("cannot set a command timeout that an idle worker's wait for jobs would exceed", async () => {
+    const program = `
+from echomq.connection import Connection
+for ms in (500, 2500):
+    print(Connection("q", f"redis://db?commandTimeout={ms}")._pool.connection_kwargs["socket_timeout"])`;
+    expect((await run(PYTHON, ["-c", program])).stdout.trim().split("\n").map(Number)).toEqual([2, 2.5]);
   });
 
   it("is rejected at once if Python cannot use it, without showing the password", async () => {

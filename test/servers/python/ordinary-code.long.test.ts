@@ -33,6 +33,20 @@ Worker("models", {"gather": gather, "group": group, "callback": callback}).run()
     await until(() => worker.log.split("raised SystemExit").length === 4);
   });
 
+  it("fails only its own job if it is KeyboardInterrupt in a task", async (context) => {
+    const { queue, start, ended } = await openWorld(python, context);
+    start(`
+async def interrupt():
+    raise KeyboardInterrupt("aborted")
+async def ask(job):
+    if job.data:
+        await asyncio.create_task(interrupt())
+Worker("models", ask).run()`);
+    const jobs = await queue.addBulk([true, false].map((data) => ({ name: "ask", data, opts: ONCE })));
+    const interrupted = { state: "dead", lastError: expect.stringContaining("KeyboardInterrupt: aborted") };
+    expect(await Promise.all(jobs.map(ended))).toMatchObject([interrupted, { state: "completed" }]);
+  });
+
   it.for([
     ["its text cannot be read", "def __str__(self): sys.exit()"],
     ["it looks every attribute up in a dictionary", "def __getattr__(self, name): return {}[name]"],

@@ -48,6 +48,20 @@ Worker("models", in_group).run()`);
     refuse(proxy, "NOPERM this user has no permissions", IS_ADD);
     expect(await ended(await queue.add("add", 0, { attempts: 1 }))).toMatchObject({ state: "dead", deferred: 0 });
   });
+
+  it("uses an attempt if its refusal is grouped with an error of the handler's own", async (context) => {
+    const { proxy, queue, start, ended } = await openWorld(python, context);
+    const fault = proxy.inject({ does: "reply-error", error: OOM, to: IS_ADD, times: 1 });
+    start(`${ADDS}
+def in_group(job):
+    try:
+        add(job)
+    except Exception as refusal:
+        raise ExceptionGroup("both failed", [refusal, ValueError("bad row")])
+Worker("models", in_group).run()`);
+    const { state, deferred } = await ended(await queue.add("add", 0, { attempts: 1 }));
+    expect({ state, deferred, refusals: fault.struck }).toEqual({ state: "dead", deferred: 0, refusals: 1 });
+  });
 });
 
 it.concurrent("a handler's add uses an attempt if the server's certificate is not trusted", async (context) => {
@@ -210,6 +224,24 @@ call("again")`);
     program.proceed();
     await program.closed;
     expect([program.lines.slice(1), proxy.acceptedCount]).toEqual([Array(60).fill("TimeoutError"), 10]);
+  });
+
+  it("are replaced after a failover behind one address, so that an add reaches the new primary", async (context) => {
+    const { server, proxy, options, closing, start } = await openWorld(python, context);
+    const promoted = await startServer({ tcp: true });
+    context.onTestFinished(() => promoted.stop());
+    const program = start(`
+queue = Queue("models")
+say(queue.add("before", 0))
+input()
+queue.add("after", 0)`);
+    await program.untilLines(1);
+    proxy.target = { port: promoted.port };
+    await server.command("REPLICAOF", "127.0.0.1", String(promoted.port));
+    program.proceed();
+    await program.closed;
+    const added = await closing(new Queue("models", { ...options, connection: promoted.url })).getJobs("pending");
+    expect(added.map(({ name }) => name)).toEqual(["after"]);
   });
 
   it.for([

@@ -1,6 +1,6 @@
 /** What becomes of the jobs of a worker that crashes (docs/protocol/prefetch.md, "Crash suspects"). */
 
-import { type ClientWorld, type Gate, KEPT } from "../client-world.ts";
+import { type ClientWorld, type Gate, HOUR, KEPT } from "../client-world.ts";
 import type { Scenario } from "../scenario.ts";
 
 /** Recovers the jobs of a crashed worker at once. */
@@ -49,9 +49,48 @@ function poisonJob(position: number): Scenario {
   };
 }
 
+/** A worker with a running job claims one that has been through two crashes. */
+async function claimSuspect(world: ClientWorld) {
+  const gate = world.gate();
+  const running = await world.queue.add("run", { waitFor: gate.path }, KEPT);
+  const suspect = await world.queue.add("run", {}, { ...KEPT, delay: HOUR });
+  await world.server.command("HSET", world.key(`job:${suspect.id}`), "attempts", "2", "stalled", "2");
+  const worker = world.work({ concurrency: 2, shutdownTimeout: HOUR });
+  await world.until(async () => world.runs() === 1 && (await world.queue.workers()).length === 1);
+  await world.queue.promote(suspect.id);
+  await world.until(async () => ["active", "completed"].includes(await suspect.getState()));
+  return { gate, running, suspect, worker };
+}
+
 export const CRASHES: readonly Scenario[] = [
   poisonJob(0),
   { ...poisonJob(2), isSlow: true },
+  {
+    title: "a job that is one crash from the limit waits for the jobs that are already running",
+    expected: { runsBesideOther: 0, afterwards: { state: "completed", runs: 1 } },
+    isSlow: true,
+    async run(world) {
+      const { gate, suspect } = await claimSuspect(world);
+      const claimedAt = Date.now();
+      await world.until(async () => (await world.queue.workers()).some(({ askedAt }) => askedAt > claimedAt));
+      const runsBesideOther = world.runs(suspect.id);
+      gate.open();
+      return { runsBesideOther, afterwards: await world.outcome(suspect.id) };
+    },
+  },
+  {
+    title: "a shutdown requeues a job that is waiting to run alone",
+    expected: { running: "completed", suspect: "pending", runs: 1 },
+    isSlow: true,
+    async run(world) {
+      const { gate, running, suspect, worker } = await claimSuspect(world);
+      const stopped = worker.stop("SIGTERM");
+      await world.until(async () => (await world.queue.workers()).length === 0);
+      gate.open();
+      await stopped;
+      return { running: await running.getState(), suspect: await suspect.getState(), runs: world.runs() };
+    },
+  },
   {
     title: "a worker recovers the job of one that crashed, which uses no attempt",
     expected: { state: "completed", runs: 2, result: 1 },

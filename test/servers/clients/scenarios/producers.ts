@@ -1,6 +1,6 @@
 /** A producer's calls. Each that takes an ID also takes a `jobId`. */
 
-import { defineQueue, Queue, Worker } from "../../../../src/index.ts";
+import { defineQueue, type Handler, Queue, Worker } from "../../../../src/index.ts";
 import { type ClientWorld, HOUR, KEPT } from "../client-world.ts";
 import { startOrder } from "../order.ts";
 import type { Scenario } from "../scenario.ts";
@@ -86,6 +86,35 @@ export const PRODUCERS: readonly Scenario[] = [
         ["send", "order-8", "approve", "Ada"],
         ["result", "order-8"],
       ]),
+  },
+  {
+    title: "result by jobId returns the kept result of a job that has been deleted",
+    expected: [7],
+    async run(world) {
+      const job = await world.queue.add("good", {}, { jobId: JOB_ID, keepResult: HOUR, removeOnComplete: true });
+      world.closing(new Worker(world.queue.name, () => 7, world.options));
+      await job.result();
+      return await world.call([["result", JOB_ID]]);
+    },
+  },
+  {
+    title: "cancelling a dead workflow stops the job that it has called",
+    expected: { reply: "gone", child: "absent" },
+    isSlow: true,
+    async run(world) {
+      const order: Handler = (_job, { step }) =>
+        Promise.all([
+          step.call("ship", { queueName: world.queue.name, name: "ship", opts: { jobId: "shipment", delay: HOUR } }),
+          step.run("label", () => Promise.reject(new Error("down"))),
+        ]);
+      world.closing(new Worker(world.queue.name, { order }, world.options));
+      const { id } = await world.queue.add("order", {}, { attempts: 1 });
+      await world.outcome(id);
+      const child = (await world.queue.getJob("shipment"))!;
+      const [reply] = await world.call([["cancel", id]]);
+      await world.until(async () => (await child.getState()) !== "scheduled");
+      return { reply, child: await child.getState() };
+    },
   },
   {
     title: "cancelling a workflow also stops the job that it has called",

@@ -32,6 +32,16 @@ export const RESULTS: readonly Scenario[] = [
     },
   },
   {
+    title: "a job that no step has called stores no marker for such a result, because older clients cannot read it",
+    expected: { ...ONCE, stored: "" },
+    async run(world) {
+      const { id } = await world.queue.add("value", "cycle", KEPT);
+      world.work();
+      const outcome = await world.outcome(id);
+      return { ...outcome, stored: (await world.server.command("HGET", world.key(`job:${id}`), "result")) ?? "" };
+    },
+  },
+  {
     title: "a called job whose result cannot be stored completes, and blocks its workflow without undoing it",
     expected: [ONCE, { blocked: "unstorable", isRefunded: false }],
     async run(world) {

@@ -121,6 +121,23 @@ export const RUNNING: readonly Scenario[] = [
     },
   },
   {
+    title: "at the shutdown deadline, a cancelled job whose handler has not stopped is dead",
+    expected: { state: "dead", deathReason: "cancelled" },
+    isSlow: true,
+    async run(world) {
+      const { id } = await world.queue.add("compute", { waitFor: world.gate().path });
+      // This leaves time for a renewal, from which a worker may learn of the cancellation.
+      const worker = world.work({ shutdownTimeout: 2000 });
+      await world.until(() => world.runs() === 1);
+      await world.queue.cancel(id);
+      // The handler may keep its process alive.
+      void worker.stop("SIGTERM");
+      await world.until(async () => worker.hasExited || (await world.queue.getState(id)) !== "active");
+      const { state, deathReason } = (await world.queue.getJob(id))!;
+      return { state, deathReason };
+    },
+  },
+  {
     title: "32 handlers that compute for longer than a lease keep their jobs",
     expected: { completed: 32, runs: 32 },
     isSlow: true,
