@@ -151,13 +151,12 @@ class Connection:
                     raise refusal from None
         return sha
 
-    def _exchange(self, run: Callable[[], Any]) -> Any:
+    def _exchange(self, call: Callable[[], Any]) -> Any:
         # A frozen process, such as a serverless function, sends no keep-alive probes, and its monotonic clock may stop.
         if time.time() - self._replied_at > FROZEN_SECONDS:
             self._pool.disconnect(inuse_connections=False)
         try:
-            with self._sockets.taken():
-                reply = run()
+            reply = self._sockets.run(call)
         except ValkeyError as error:
             trouble.mark(error)
             # After a failover behind one address, only new sockets reach the new primary.

@@ -4,8 +4,8 @@ import os
 import threading
 import time
 from collections import deque
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
+from typing import Any
 
 from valkey import exceptions
 
@@ -23,8 +23,7 @@ class Line:
         self._tickets: deque[threading.Lock] = deque()
         """The first `places` are admitted. Each later one is locked until it moves up to them."""
 
-    @contextmanager
-    def admitted(self) -> Iterator[None]:
+    def run(self, call: Callable[[], Any]) -> Any:
         ticket = threading.Lock()
         with self._lock:
             if len(self._tickets) >= self._places:
@@ -32,7 +31,7 @@ class Line:
             self._tickets.append(ticket)
         try:
             ticket.acquire()
-            yield
+            return call()
         finally:
             with self._lock:
                 if self._tickets.index(ticket) < self._places < len(self._tickets):
@@ -51,21 +50,22 @@ class SocketLimit:
     def reserve(self) -> None:
         self._reserving.add(threading.current_thread())
 
-    @contextmanager
-    def taken(self) -> Iterator[None]:
-        """Waits for a socket. A timeout also fails the calls that wait, or each would sit out one of its own."""
+    def run(self, call: Callable[[], Any]) -> Any:
+        """Waits for a socket, and makes the call."""
         if threading.current_thread() in self._reserving:
-            yield
-            return
+            return call()
         asked_at = time.monotonic()
-        with self._line().admitted():
-            if self._timed_out_at > asked_at:
-                raise exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
-            try:
-                yield
-            except exceptions.TimeoutError:
-                self._timed_out_at = time.monotonic()
-                raise
+        return self._line().run(lambda: self._call_unless_timed_out(call, asked_at))
+
+    def _call_unless_timed_out(self, call: Callable[[], Any], asked_at: float) -> Any:
+        """A timeout also fails the calls that were waiting, or each would sit out one of its own."""
+        if self._timed_out_at > asked_at:
+            raise exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
+        try:
+            return call()
+        except exceptions.TimeoutError:
+            self._timed_out_at = time.monotonic()
+            raise
 
     def _line(self) -> Line:
         if (pid := os.getpid()) not in self._lines:

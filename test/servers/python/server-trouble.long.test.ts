@@ -204,13 +204,13 @@ for thread in [threading.Thread(target=add) for _ in range(60)]:
 from echomq.sockets import Line
 line = Line(1)
 def call(name):
-    with line.admitted():
-        say(name)
-with line.admitted():
+    line.run(lambda: say(name))
+def let_others_line_up():
     for name in "abc":
         threading.Thread(target=call, args=[name]).start()
         while len(line._tickets) < "abc".index(name) + 2:
             time.sleep(0.001)
+line.run(let_others_line_up)
 call("again")`);
     await program.closed;
     expect(program.lines).toEqual(["a", "b", "c", "again"]);
