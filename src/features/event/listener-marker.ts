@@ -49,7 +49,8 @@ export class ListenerMarker {
     } catch (error) {
       // A full server refuses every `SET`, but still extends a key that exists.
       if (!isEchoMQError(error, "out_of_memory")) throw error;
-      if ((await this.#engine.command(["EXISTS", listeners]).catch(() => 0)) === 0) throw error;
+      // A subscriber that wants results cannot renew their deadline, and would get events that seem to have none.
+      if ((await this.#engine.command(["GET", listeners]).catch(() => null)) !== "0") throw error;
     }
     await this.#extend();
   }

@@ -216,6 +216,22 @@ describe("QueueEvents", () => {
     await Promise.all([own.close({ timeout: 0 }), ...listeners.map((events) => events.close())]);
   });
 
+  it("does not keep events coming without their results for another listener that wants them", async () => {
+    const { clock, listen, store, queue, worker } = setup();
+    const { engine, faults } = faulty(store);
+    const listeners = [listen({ results: true }, engine), listen({}, engine)];
+    const results: unknown[] = [];
+    for (const events of listeners) await events.on("error", () => {}).waitUntilReady();
+    listeners[0].on("completed", (event) => results.push(event));
+    await queue.add("a", 1);
+    faults.isFull = true;
+    await clock.advance(2 * LISTENERS_MS);
+    const own = worker(() => 7);
+    await clock.settle();
+    expect(results).toEqual([]);
+    await Promise.all([own.close({ timeout: 0 }), ...listeners.map((events) => events.close())]);
+  });
+
   it.each([
     ["has lost its listener key", false],
     ["wants results", true],
