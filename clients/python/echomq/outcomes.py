@@ -76,9 +76,13 @@ class Reporter:
     def requeue(self, claims: list[Claim], cancelled: list[Claim]) -> None:
         """Gives jobs back with one call, which uses no attempt. The cancelled ones die instead."""
         if claims:
-            self._turn("b", len(claims), *(part for claim in claims for part in (claim.id, claim.token)))
+            self.turn("b", len(claims), *(part for claim in claims for part in (claim.id, claim.token)))
         for claim in cancelled:
             self._send(claim, CANCELLATION)
+
+    def turn(self, *runs: Argument, want: int = 0) -> Any:
+        """Sends these runs of `TURN`, and claims up to `want` jobs."""
+        return self.connection.call("job/turn", self.worker_id, self.lease_ms, want, *runs)
 
     def _send(self, claim: Claim, outcome: Outcome) -> str | None:
         if isinstance(outcome, Completion):
@@ -115,10 +119,7 @@ class Reporter:
         runs: list[Argument] = ["d", 1, claim.id, claim.token, math.ceil(delay.seconds * 1000)]
         if claim.expires_at is not None and not delay.has_started:
             runs = ["x", 1, claim.id, claim.token, claim.expires_at, *runs]
-        self._turn(*runs)
-
-    def _turn(self, *runs: Argument) -> None:
-        self.connection.call("job/turn", self.worker_id, self.lease_ms, 0, *runs)
+        self.turn(*runs)
 
     def _call(self, command: str, claim: Claim, *args: Argument) -> Any:
         return self.connection.call(command, claim.id, claim.token, *args, job=claim.id)
