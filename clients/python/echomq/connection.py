@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
 from importlib.resources import files
-from typing import Any
+from typing import Any, NamedTuple
 
 from valkey import Valkey
 from valkey.exceptions import NoPermissionError, NoScriptError, ResponseError, ValkeyError
@@ -24,6 +24,14 @@ Argument = bytes | str | int
 DEMOTED_TRIES = 3
 REGISTER_SECONDS = 60
 FROZEN_SECONDS = 180
+
+
+class Call(NamedTuple):
+    """A protocol command, as for `Connection.call`."""
+
+    command: str
+    args: tuple[Argument, ...]
+    job: str = ""
 
 
 def key_prefix(queue: str) -> str:
@@ -132,6 +140,20 @@ class Connection:
             # Reloading the digest that a Node.js client is pipelining could reorder its calls, so load a copy.
             sha = self._digests[command] = self._load_script(script + b"-- Python\n")
             return self.send("EVALSHA", sha, len(keys), *keys, *args)
+
+    def call_together(self, calls: list[Call]) -> list[Any]:
+        """Runs commands of this queue in order, in one round trip. A refusal is returned in place of its reply.
+
+        A command whose script the server lacks is not run: `call` loads the script.
+        """
+        pipeline = self._client.pipeline(transaction=False)
+        for command, args, job in calls:
+            spec, _, sha = _load(command)
+            head = [f"EMQ.{spec['verb']}"] if self._is_native else ["EVALSHA", self._digests.get(command, sha)]
+            keys = [self.prefix + key["type"].replace("<id>", job) for key in spec["keys"]]
+            pipeline.execute_command(*head, len(keys), *keys, *args)
+        replies: list[Any] = self._exchange(lambda: pipeline.execute(raise_on_error=False))
+        return replies
 
     def close(self) -> None:
         self._client.close()
