@@ -8,6 +8,7 @@ from valkey.exceptions import ResponseError
 from .connection import Connection
 from .errors import EchoMQError
 from .payload import decode
+from .trouble import OtherSlotError
 
 SIGNALS_MAX = 100
 log = logging.getLogger("echomq")
@@ -32,6 +33,8 @@ def deliver_signals(connection: Connection) -> bool:
         try:
             _deliver(connection, signal)
             has_delivered = True
+        except OtherSlotError:  # The signal stays until the parent's cluster primary is back.
+            failures += 1
         except ResponseError as error:
             failures += 1
             log.warning("Could not notify the parent of a finished job: %s", error)

@@ -1,6 +1,5 @@
 """Bounds the sockets of a connection pool, which would otherwise open and keep one for each thread in a call."""
 
-import os
 import threading
 import time
 from collections import deque
@@ -8,6 +7,8 @@ from collections.abc import Callable
 from typing import Any
 
 from valkey import exceptions
+
+from . import trouble
 
 SOCKETS_DEFAULT = 10
 RESERVED_SOCKETS = 2
@@ -40,35 +41,28 @@ class Line:
 
 
 class SocketLimit:
-    def __init__(self, sockets_max: int | None) -> None:
-        self._sockets_max = sockets_max or SOCKETS_DEFAULT
-        self._reserving: set[threading.Thread] = set()
-        self._lines: dict[int, Line] = {}
-        """By process, because a forked child has none of the threads that held sockets."""
-        self._timed_out_at = 0.0
+    """The threads in `reserving` never wait behind others."""
 
-    def reserve(self) -> None:
-        self._reserving.add(threading.current_thread())
+    def __init__(self, sockets_max: int | None, reserving: set[threading.Thread]) -> None:
+        self._reserving = reserving
+        self._line = Line(max((sockets_max or SOCKETS_DEFAULT) - (RESERVED_SOCKETS if reserving else 0), 1))
+        self._timed_out_at = 0.0
 
     def run(self, call: Callable[[], Any]) -> Any:
         """Waits for a socket, and makes the call."""
         if threading.current_thread() in self._reserving:
             return call()
         asked_at = time.monotonic()
-        return self._line().run(lambda: self._call_unless_timed_out(call, asked_at))
+        return self._line.run(lambda: self._call_unless_timed_out(call, asked_at))
 
     def _call_unless_timed_out(self, call: Callable[[], Any], asked_at: float) -> Any:
         """A timeout also fails the calls that were waiting, or each would sit out one of its own."""
         if self._timed_out_at > asked_at:
-            raise exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
+            error = exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
+            trouble.mark_unsent(error)
+            raise error
         try:
             return call()
         except exceptions.TimeoutError:
             self._timed_out_at = time.monotonic()
             raise
-
-    def _line(self) -> Line:
-        if (pid := os.getpid()) not in self._lines:
-            shared = self._sockets_max - (RESERVED_SOCKETS if self._reserving else 0)
-            self._lines.setdefault(pid, Line(max(shared, 1)))
-        return self._lines[pid]

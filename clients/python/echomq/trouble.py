@@ -11,10 +11,39 @@ from valkey import exceptions
 from .errors import DEPTH_MAX, UnrecoverableError
 
 MARK = "_is_from_echomq"
+UNSENT = "_is_unsent"
+REFUSALS = ("BUSY", "NOREPLICAS", "MISCONF", "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "UNBLOCKED")
+
+
+class OtherSlotError(exceptions.ConnectionError):
+    """A cluster cannot serve a key outside the queue's own hash slot now. The queue itself may still work."""
 
 
 def mark(error: exceptions.ValkeyError) -> None:
     setattr(error, MARK, True)
+
+
+def mark_unsent(error: BaseException) -> None:
+    setattr(error, UNSENT, True)
+
+
+def unsent(message: str) -> exceptions.ConnectionError:
+    mark_unsent(error := exceptions.ConnectionError(message))
+    return error
+
+
+def is_unsent(error: BaseException) -> bool:
+    return UNSENT in vars(error)
+
+
+def is_refused(reply: object) -> bool:
+    """Whether the server says that it did not run the call, but may later (docs/protocol/calls.md)."""
+    return isinstance(reply, exceptions.ResponseError) and (is_demoted(reply) or _has_word(reply, *REFUSALS))
+
+
+def can_resend(error: BaseException) -> bool:
+    """A call whose reply was lost may have run, so it is never sent again."""
+    return is_refused(error) or (is_unsent(error) and is_outage(error))
 
 
 def is_full(error: BaseException) -> bool:
@@ -33,8 +62,7 @@ def is_outage(error: BaseException) -> bool:
         return False
     if isinstance(error.__context__, ssl.SSLCertVerificationError):
         return False
-    is_silent = isinstance(error, exceptions.ConnectionError | exceptions.TimeoutError)
-    return is_silent or is_demoted(error) or _has_word(error, "BUSY", "NOREPLICAS", "MISCONF")
+    return isinstance(error, exceptions.ConnectionError | exceptions.TimeoutError) or is_refused(error)
 
 
 def is_caused_by(error: BaseException, matches: Callable[[BaseException], bool], depth: int = 0) -> bool:

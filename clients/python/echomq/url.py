@@ -9,19 +9,29 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
+from valkey import ConnectionPool
+from valkey.exceptions import ValkeyError
+
 from .errors import EchoMQError
 
+Address = tuple[str, int]
 VARIABLE = r"(?:export\s+)?[A-Z][A-Z\d_]*\s*(?:=|:\s)\s*"
 ADDRESS = r"(?:[^/\s]*@)?(?:(?:[\w.-]+|\[[\da-f:.]+\]):\d+|localhost|[\w-]+(?:\.[\w-]+){2,})(?:[/?].*)?"
+SEVERAL = r"(valkeys?|rediss?)-(cluster|sentinel)://([^@/?#]*@|)([^/?#@]+)((?:/[^?#@]*)?)([?#].*|)"
+FORMS = "redis://, rediss://, unix:, valkey-cluster://host:port,host:port or valkey-sentinel://host:port,host:port/name"
 SCHEMES = {
     **dict.fromkeys(("valkey", "redis", "tcp"), "valkey"),
     **dict.fromkeys(("valkeys", "rediss", "tls", "redis+tls", "redis+ssl"), "valkeys"),
     **dict.fromkeys(("unix", "redis+unix", "redis+socket"), "unix"),
 }
 NODE_ONLY_PARAMETERS = (
-    *("client", "protocol", "family", "offline", "maxRetriesPerRequest"),
+    *("client", "protocol", "family", "maxRetriesPerRequest"),
     *("enableReadyCheck", "lazyConnect", "keepAlive", "connectionName"),
 )
+UNSUPPORTED_OPTIONS = {
+    **{name: name for name in ("durability", "natMap", "isReadonly", "maxPending", "credentials", "fsync")},
+    "wireVersion": "shared mode (wireVersion)",
+}
 CLI_FLAGS = {
     **{"-u": "url", "-h": "host", "-p": "port", "-n": "db"},
     **{"-a": "password", "--pass": "password", "--user": "username"},
@@ -35,16 +45,26 @@ COMMAND_SECONDS_MIN = 2
 KEEP_ALIVE_SECONDS = 10
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, repr=False)
 class Server:
-    url: str
-    """For `Valkey.from_url`. It keeps the parameters that belong to valkey-py."""
+    kind: str
+    """`server`, `sentinel` or `cluster`."""
     options: dict[str, Any]
+    """For a `ConnectionPool`."""
     may_use_module: bool
+    wait_seconds: float
+    """How long a call waits for a failover or a migration."""
+    addresses: list[Address]
+    """The sentinels, or the cluster nodes to start from."""
+    primary_name: str
+    sentinel_options: dict[str, Any]
 
 
 def parse(given: str) -> Server:
     text, overrides = _read_form(_env_value(given))
+    if embedded := re.match("(?:memory|file):", text):
+        raise _invalid(f"Python does not support {embedded[0]} stores. Connect to a server, such as `echomq serve`")
+    text, kind, addresses, primary_name = _split_several(text)
     try:
         parts = urlsplit(_with_scheme(text))
         port = parts.port
@@ -52,7 +72,7 @@ def parse(given: str) -> Server:
         raise _invalid("its host or port is malformed. Percent-encode any password") from None
     scheme = SCHEMES.get(parts.scheme)
     if scheme is None:
-        raise _invalid("use redis://, rediss:// or unix:. Cluster, Sentinel, memory: and file: need Node.js")
+        raise _invalid(f"use {FORMS}")
     if parts.fragment or (scheme != "unix" and not re.fullmatch(r"/?\d*/?", parts.path)):
         raise _invalid("its path must be a database number. Percent-encode any password")
     # A question mark in a password starts the query, where the host then ends up in the name of a parameter.
@@ -60,6 +80,9 @@ def parse(given: str) -> Server:
         raise _invalid("its password contains a question mark. Percent-encode it")
     # A plus sign in a password is not a space.
     query = dict(parse_qsl(parts.query.replace("+", "%2B"))) | overrides
+    for name, feature in UNSUPPORTED_OPTIONS.items():
+        if any(re.match(rf"{name}\b", each) for each in query):
+            raise _invalid(f"Python does not support {feature}")
     for name in NODE_ONLY_PARAMETERS:
         query.pop(name, None)
     options: dict[str, Any] = {
@@ -69,18 +92,79 @@ def parse(given: str) -> Server:
         "socket_connect_timeout": _take_seconds(query, "connectTimeout"),
     }
     may_use_module = query.pop("native", "auto") != "off"
-    if tls := _take_tls(query, is_default=scheme == "valkeys"):
-        if scheme == "unix":
-            raise _invalid("a Unix socket cannot use TLS")
-        options |= tls
+    is_waiting = query.pop("offline", "wait") != "fail"
+    # A parameter may be the rest of a password that contains a question mark or an ampersand.
+    may_be_secret = "password=" in given.lower() or "%40" in urlencode(query)
+    if scheme != "unix":
+        # Without probes, a NAT or a load balancer forgets an idle connection. macOS has its own name for the delay.
+        idle = getattr(socket, "TCP_KEEPIDLE", getattr(socket, "TCP_KEEPALIVE", None))
+        options |= {"socket_keepalive": True, "socket_keepalive_options": {idle: KEEP_ALIVE_SECONDS} if idle else {}}
+    sentinel_options = _take_sentinel_options(query, options, may_be_secret) if kind == "sentinel" else {}
+    tls = _take_tls(query, is_default=scheme == "valkeys")
+    if sentinel_options.get("ssl_cert_reqs") and not tls:
+        query = {name: value for name, value in query.items() if not name.startswith("ssl_")}
     if scheme == "unix":
-        return Server(f"unix://{parts.path}?{urlencode(query)}", options, may_use_module)
-    # Without probes, a NAT or a load balancer forgets an idle connection. macOS has its own name for the delay.
-    idle = getattr(socket, "TCP_KEEPIDLE", getattr(socket, "TCP_KEEPALIVE", None))
-    options |= {"socket_keepalive": True, "socket_keepalive_options": {idle: KEEP_ALIVE_SECONDS} if idle else {}}
-    host = query.pop("host", parts.hostname or "localhost")
-    address = f"{f'[{host}]' if ':' in host else host}:{query.pop('port', port or 6379)}"
-    return Server(f"valkey{'s' if tls else ''}://{address}{parts.path}?{urlencode(query)}", options, may_use_module)
+        if tls:
+            raise _invalid("a Unix socket cannot use TLS")
+        url = f"unix://{parts.path}"
+    else:
+        if addresses and query.keys() & {"host", "port"}:
+            raise _invalid("a list of addresses cannot be combined with a host or a port")
+        host = query.pop("host", parts.hostname or "localhost")
+        url = f"valkey{'s' if tls else ''}://{_bracketed(host)}:{query.pop('port', port or 6379)}{parts.path}"
+    options = _resolve(f"{url}?{urlencode(query)}", options | tls, may_be_secret)
+    if kind == "cluster" and options.get("db"):
+        raise _invalid("a cluster supports only database 0")
+    wait_seconds = options["socket_timeout"] if is_waiting else 0
+    return Server(kind, options, may_use_module, wait_seconds, addresses, primary_name, sentinel_options)
+
+
+def _resolve(url: str, options: dict[str, Any], may_be_secret: bool) -> dict[str, Any]:
+    """Adds the parameters that belong to valkey-py."""
+    try:
+        pool = ConnectionPool.from_url(url, **options)
+        # Opens no socket. Without it, a misspelled parameter would only fail the first command.
+        pool.connection_class(**pool.connection_kwargs)
+    except (TypeError, ValueError, ValkeyError) as error:
+        problem = "check its name and value, and percent-encode any password" if may_be_secret else error
+        raise EchoMQError("invalid_connection", f"Invalid connection URL parameter: {problem}") from None
+    limit = {"max_connections": pool.max_connections} if "max_connections=" in url else {}
+    return {"connection_class": pool.connection_class, **pool.connection_kwargs, **limit}
+
+
+def _split_several(text: str) -> tuple[str, str, list[Address], str]:
+    """Returns a URL with one host, and `kind`, `addresses` and `primary_name`. Standard parsers reject a host list."""
+    if not (found := re.fullmatch(SEVERAL, text)):
+        return text, "server", [], ""
+    scheme, kind, user, hosts, path, rest = found.groups()
+    name = ""
+    if kind == "sentinel":
+        name, _, db = path[1:].partition("/")
+        path = f"/{db}"
+        if not name:
+            raise _invalid("put the primary's name after the sentinels, as in valkey-sentinel://host:port/name")
+    addresses = []
+    for each in hosts.split(","):
+        address = re.fullmatch(r"(?:([\w.-]+)|\[([\da-fA-F:.]+)\])(?::(\d{0,5}))?", each.rstrip())
+        port = int(address[3] or (26379 if name else 6379)) if address else 0
+        if not (address and 0 < port < 2**16):
+            raise _invalid("a host or port is malformed. Percent-encode any password")
+        addresses.append((address[1] or address[2], port))
+    return f"{scheme}://{user}unused{path}{rest}", kind, addresses, unquote(name)
+
+
+def _take_sentinel_options(query: dict[str, str], options: dict[str, Any], may_be_secret: bool) -> dict[str, Any]:
+    """The primary's login is never sent to a sentinel. With `sentinelTls`, the two share their certificates."""
+    login = {name: query.pop(f"sentinel{name.title()}", None) or None for name in ("username", "password")}
+    own = {name: value for name, value in query.items() if name.startswith("ssl_")}
+    is_tls = _is_on("sentinelTls", query.pop("sentinelTls", "false"))
+    tls = _take_tls(own, is_default=True) if is_tls else {}
+    url = f"valkeys://unused?{urlencode(own)}" if is_tls else "valkey://unused"
+    return _resolve(url, options | login | tls, may_be_secret)
+
+
+def _bracketed(host: str) -> str:
+    return f"[{host}]" if ":" in host else host
 
 
 def _env_value(given: str) -> str:
@@ -106,6 +190,7 @@ def _read_form(text: str) -> tuple[str, dict[str, str]]:
 def _read_command(flags: str) -> tuple[str, dict[str, str]]:
     words = (word[2] if word[1] else word[0] for word in re.finditer(r"([\"'])(.*?)\1(?!\S)|\S+", flags))
     values: dict[str, str] = {}
+    is_cluster = False
     for flag in words:
         if flag in CLI_FLAGS and (value := next(words, None)) is not None:
             values[CLI_FLAGS[flag]] = value
@@ -113,10 +198,15 @@ def _read_command(flags: str) -> tuple[str, dict[str, str]]:
             values["tls"] = "true"
         elif flag == "--insecure":
             values["ssl_cert_reqs"] = "none"
+        elif flag == "-c":
+            is_cluster = True
         elif flag != "--no-auth-warning":
-            raise _invalid(f"the supported redis-cli flags are {', '.join(CLI_FLAGS)}, --tls and --insecure")
+            raise _invalid(f"the supported redis-cli flags are {', '.join(CLI_FLAGS)}, -c, --tls and --insecure")
     if "tls" not in values:
         values.pop("ssl_cert_reqs", None)
+    if is_cluster:
+        url = values.pop("url", "") or f"redis://{_bracketed(values.pop('host', 'localhost'))}:{values.pop('port', '')}"
+        return url.replace("://", "-cluster://", 1), values
     return values.pop("url", "localhost"), values
 
 
@@ -149,12 +239,15 @@ def _take_seconds(query: dict[str, str], name: str) -> float:
     return int(ms) / 1000
 
 
+def _is_on(name: str, switch: str) -> bool:
+    if switch.lower() not in ("true", "1", "false", "0"):
+        raise _invalid(f"{name} must be true or false")
+    return switch.lower() in ("true", "1")
+
+
 def _take_tls(query: dict[str, str], *, is_default: bool) -> dict[str, Any]:
     """Returns the TLS options, or none without TLS."""
-    switch = query.pop("tls", query.pop("ssl", str(is_default))).lower()
-    if switch not in ("true", "1", "false", "0"):
-        raise _invalid("tls must be true or false")
-    if switch in ("false", "0") and "ssl_cert_reqs" not in query:
+    if not _is_on("tls", query.pop("tls", query.pop("ssl", str(is_default)))) and "ssl_cert_reqs" not in query:
         return {}
     check = query.pop("ssl_cert_reqs", "required").lower().removeprefix("cert_")
     if check not in ("none", "optional", "required"):

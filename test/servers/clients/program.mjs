@@ -105,10 +105,20 @@ async function call(target, calls) {
   await queue.close();
 }
 
+async function produce(target, { count, until }) {
+  const queue = new Queue(target);
+  for (let made = 0; made < count && !existsSync(until); made++) {
+    const adding = queue.add("echo", 0, { removeOnComplete: false });
+    print(await adding.then(({ id }) => id).catch((error) => `failed ${error.message}`));
+    await pause(5);
+  }
+  await queue.close();
+}
+
 const [command, name, argument] = process.argv.slice(2);
 const target = name === "defined" ? defineQueue(name, DEFINITION) : name;
 try {
-  await { work, call }[command](target, JSON.parse(argument));
+  await { work, call, produce }[command](target, JSON.parse(argument));
 } catch (error) {
   if (error.code === undefined) throw error;
   print(JSON.stringify({ error: error.code }));

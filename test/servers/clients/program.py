@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from valkey import Valkey
+from valkey import Valkey, ValkeyError
 
 from echomq import EchoMQError, Job, Queue, UnrecoverableError, Worker
 
@@ -160,9 +160,21 @@ def call(name: str, calls: list[list[Any]]) -> None:
                 print_line(json.dumps({"error": error.code}))
 
 
+def produce(name: str, options: dict[str, Any]) -> None:
+    with Queue(name) as queue:
+        for _ in range(options["count"]):
+            if os.path.exists(options["until"]):
+                return
+            try:
+                print_line(queue.add("echo", 0, remove_on_complete=False))
+            except ValkeyError as error:
+                print_line(f"failed {error}")
+            time.sleep(0.005)
+
+
 if __name__ == "__main__":
     command, queue_name, argument = sys.argv[1:]
     try:
-        (work if command == "work" else call)(queue_name, json.loads(argument))
+        {"work": work, "call": call, "produce": produce}[command](queue_name, json.loads(argument))
     except EchoMQError as refusal:
         print_line(json.dumps({"error": refusal.code}))

@@ -5,7 +5,8 @@ import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Queue, Worker } from "../../../src/index.ts";
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { slot } from "../../../src/protocol/slot.ts";
-import { startCluster, type TestCluster } from "../../support/server/start-cluster.ts";
+import { beginMove, KEYS_PER_MOVE } from "../../support/server/move-slot.ts";
+import { startCluster } from "../../support/server/start-cluster.ts";
 import type { TestServer } from "../../support/server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { newIds } from "../integration/connection/whole-api.ts";
@@ -13,44 +14,10 @@ import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.t
 
 const QUEUE = "moving";
 const SLOT = slot(`emq:{${QUEUE}}:`);
-/** Keys that one MIGRATE takes. */
-const KEYS_PER_MOVE = 4;
 /** Jobs that stay in the queue, so that it takes several moves however well the workers keep up. */
 const DISTANT_JOBS = 3 * KEYS_PER_MOVE;
 /** Calls wait for the whole migration, which a busy machine can stretch beyond the default timeout. */
 const COMMAND_TIMEOUT_MS = 120_000;
-
-/** Starts the migration. From now on, keys may be on either node. */
-async function beginMove(cluster: TestCluster, from: TestServer, to: TestServer): Promise<void> {
-  await to.command("CLUSTER", "SETSLOT", String(SLOT), "IMPORTING", await cluster.idOf(from));
-  await from.command("CLUSTER", "SETSLOT", String(SLOT), "MIGRATING", await cluster.idOf(to));
-}
-
-async function moveKeys(from: TestServer, to: TestServer, keys: readonly string[]): Promise<void> {
-  await from.command("MIGRATE", "127.0.0.1", String(to.port), "", "0", "60000", "KEYS", ...keys);
-}
-
-/** Moves some keys; false when there are none left. */
-async function moveSome(from: TestServer, to: TestServer): Promise<boolean> {
-  const keys = (await from.command("CLUSTER", "GETKEYSINSLOT", String(SLOT), String(KEYS_PER_MOVE))) as string[];
-  if (keys.length === 0) return false;
-  await moveKeys(from, to, keys);
-  return true;
-}
-
-/** Moves the remaining keys, including any created meanwhile. Returns the number of moves. */
-async function moveRest(from: TestServer, to: TestServer): Promise<number> {
-  let moves = 0;
-  while (await moveSome(from, to)) moves += 1;
-  return moves;
-}
-
-async function endMove(cluster: TestCluster, to: TestServer): Promise<void> {
-  const id = await cluster.idOf(to);
-  const others = cluster.primaries.filter((node) => node !== to);
-  for (const node of [to, ...others]) await node.command("CLUSTER", "SETSLOT", String(SLOT), "NODE", id);
-  await cluster.untilReceived();
-}
 
 /** Counts a node's error replies of one class. */
 async function rejectionCount(node: TestServer, word: string): Promise<number> {
@@ -95,9 +62,8 @@ describe("a slot migration under load", () => {
     const producers = [produce(), produce()];
     await until(() => runs.size > 50);
 
-    await beginMove(cluster, from, to);
-    expect(await moveRest(from, to)).toBeGreaterThan(2);
-    await endMove(cluster, to);
+    const move = await beginMove(cluster, SLOT, to);
+    expect(await move.finish()).toBeGreaterThan(2);
     const moved = added.length;
     await until(() => added.length > moved + 50);
     flow.isOn = false;
@@ -122,20 +88,15 @@ describe("a slot migration under load", () => {
     const newId = newIds();
     const items = Array.from({ length: 60 }, () => ({ id: newId(), payload: "x" }));
     await jobs.enqueueMany(QUEUE, items);
-    await beginMove(cluster, from, to);
-    await moveKeys(
-      from,
-      to,
-      items.slice(0, KEYS_PER_MOVE).map(({ id }) => `emq:{${QUEUE}}:job:${id}`),
-    );
+    const move = await beginMove(cluster, SLOT, to);
+    await move.keys(items.slice(0, KEYS_PER_MOVE).map(({ id }) => `emq:{${QUEUE}}:job:${id}`));
     // Its keys are now split between the nodes, so both reject the command without effect.
     const claims = jobs.claimBatch(QUEUE, 60, 600_000);
     const rows = await Promise.all(items.map(({ id }) => jobs.getRow(QUEUE, id)));
     expect(rows.every((row) => row?.get("payload") === "x")).toBe(true);
     await until(async () => (await rejectionCount(from, "TRYAGAIN")) + (await rejectionCount(to, "TRYAGAIN")) > 0);
     expect(await rejectionCount(from, "ASK")).toBeGreaterThan(0);
-    await moveRest(from, to);
-    await endMove(cluster, to);
+    await move.finish();
     expect(await claims).toHaveLength(60);
     for (const { id } of items) expect(await jobs.complete(QUEUE, id, 1)).toBe("ok");
     expect(await checkInvariants(engine, QUEUE)).toEqual([]);

@@ -593,14 +593,16 @@ describe("a connection string", PATIENT, () => {
   const script = `
 import json, sys
 from echomq import EchoMQError
-from echomq.connection import Connection
+from echomq.url import parse
 def read(text):
     try:
-        pool = Connection("q", text)._pool
+        server = parse(text)
     except EchoMQError as error:
         return [error.code, "secret" in str(error)]
-    get = pool.connection_kwargs.get
+    get = server.options.get
     place = {"path": get("path")} if get("path") else {"host": get("host"), "port": get("port")}
+    if server.addresses:
+        place = [server.primary_name, [{"host": host, "port": port} for host, port in server.addresses]]
     return [place, get("db", 0), get("username"), get("password"), get("ssl_check_hostname")]
 print(json.dumps([read(text) for text in sys.argv[1:]]))`;
   const read = async (texts: string[]): Promise<unknown> =>
@@ -626,10 +628,22 @@ print(json.dumps([read(text) for text in sys.argv[1:]]))`;
       "redis-cli --tls -u redis://default:secret@db:6379",
       "$ valkey-cli -h ::1 -p 1 \\\n -a 'two words' -n 5 --tls --insecure",
       "cache.example.net,password=abc=,ssl=True,abortConnect=False",
+      "valkey-cluster://a:1,b,[::1]:3,[::1]",
+      "rediss-cluster://ada:p%40ss@a:1,b:2/0?connectTimeout=500",
+      "redis-cluster://a:1/?password=a+b&tls=true",
+      "valkeys-cluster://a?ssl_cert_reqs=none&db=0",
+      "redis-cli -c",
+      "redis-cli -c -h ::1 -p 7000 -a secret --tls",
+      "valkey-cli -u rediss://:secret@a:7000 -c",
+      "valkey-sentinel://a,b:2,[::1]/main",
+      "ECHOMQ_URL='redis-sentinel://ada:secret@a:1,b:2/my%2Fprimary/3'",
+      "valkeys-sentinel://:secret@a/main/?db=2&offline=fail",
+      "rediss-sentinel://a/0/1",
     ];
     const inNode = texts.map((text) => {
-      const options = Object.entries(normalizeConnection(text)).filter(([name]) => name !== "native");
-      const { place, db, username, password, tls } = parseConnection(Object.fromEntries(options));
+      const options = Object.entries(normalizeConnection(text)).filter(([name]) => !/^(?:native|offline)$/.test(name));
+      const { db, username, password, tls, cluster, sentinel, ...rest } = parseConnection(Object.fromEntries(options));
+      const place = (cluster ?? sentinel) ? [sentinel?.name ?? "", cluster ?? sentinel?.sentinels] : rest.place;
       return [place, db, username ?? null, password ?? null, tls ? tls["rejectUnauthorized"] !== false : null];
     });
     expect(await read(texts)).toEqual(inNode);
@@ -637,25 +651,38 @@ print(json.dumps([read(text) for text in sys.argv[1:]]))`;
 
   it("takes the parameters of the valkey package", async () => {
     const program = `
-from echomq.connection import Connection
-pool = Connection("q", "redis://db?client_name=api@web-1&socket_keepalive=false&socket_timeout=3&max_connections=5")._pool
-print(*map(pool.connection_kwargs.get, ("client_name", "socket_keepalive", "socket_timeout")), pool.max_connections)`;
+from echomq.url import parse
+options = parse("redis://db?client_name=api@web-1&socket_keepalive=false&socket_timeout=3&max_connections=5").options
+print(*map(options.get, ("client_name", "socket_keepalive", "socket_timeout", "max_connections")))`;
     expect((await run(PYTHON, ["-c", program])).stdout.trim()).toBe("api@web-1 False 3.0 5");
   });
 
   it("cannot set a command timeout that an idle worker's wait for jobs would exceed", async () => {
     const program = `
-from echomq.connection import Connection
+from echomq.url import parse
 for ms in (500, 2500):
-    print(Connection("q", f"redis://db?commandTimeout={ms}")._pool.connection_kwargs["socket_timeout"])`;
+    print(parse(f"redis://db?commandTimeout={ms}").options["socket_timeout"])`;
     expect((await run(PYTHON, ["-c", program])).stdout.trim().split("\n").map(Number)).toEqual([2, 2.5]);
   });
 
   it("is rejected at once if Python cannot use it, without showing the password", async () => {
     const texts = [
       "memory:",
-      "valkey-cluster://:secret@a:1,b:2",
-      "redis-cli -c -a secret",
+      "valkey-cluster://:secret@a:1,b:2/1",
+      "valkey-cluster://:secret@a:1,,b:2",
+      "valkey-cluster://:secret@a:65536",
+      "valkey-cluster://ada:secret/x@a:1",
+      "valkey-cluster://ada:12?secret@a:1",
+      "valkey-cluster://ada:12?secret=x@a:1",
+      "valkey-cluster://a:1?sentinelPassword=secret",
+      "valkey-sentinel://:secret@a:1",
+      "valkey-sentinel://ada:12/secret@a:1/main",
+      "valkey-sentinel://ada:12#secret@a:1/main",
+      "valkey-sentinel://a/main?sentinelPassword=ab&secret=1",
+      "valkey-sentinel://:secret@a/main/one",
+      "valkey-sentinel://:secret@a/main?sentinelTls=maybe",
+      "redis://:secret@a:1,b:2",
+      "redis-cli -c -a secret -n 1",
       "redis://:secret/x@db",
       "redis://:secret#x@db",
       "redis://:?secret@db:6380/0",
@@ -672,6 +699,19 @@ for ms in (500, 2500):
       "A=redis://:secret@db\nB=1",
     ];
     expect(await read(texts)).toEqual(texts.map(() => ["invalid_connection", false]));
+  });
+
+  it.for([
+    ["memory:", "memory: stores"],
+    ["file:./jobs", "file: stores"],
+    ["redis://db?password=secret&durability=1", "durability"],
+    ["valkey-sentinel://:secret@a/main?durability.replicas=1", "durability"],
+    ["valkey-cluster://a?natMap=1", "natMap"],
+    ["redis://db?wireVersion=echomq:3.0.0", "shared mode"],
+    ["redis://db?isReadonly=true", "isReadonly"],
+  ])("%s is rejected with the name of what Python lacks", async ([text, name]) => {
+    const program = "import sys, echomq; echomq.Queue('q', sys.argv[1])";
+    await expect(run(PYTHON, ["-c", program, text])).rejects.toThrow(`Python does not support ${name}`);
   });
 });
 

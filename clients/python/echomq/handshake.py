@@ -1,0 +1,57 @@
+"""What a new socket does before its first command (docs/protocol/fence.md)."""
+
+from collections.abc import Callable
+from typing import Any
+
+from valkey.exceptions import ResponseError
+
+from .errors import EchoMQError
+from .primary import Argument
+from .url import Address
+
+PROTOCOL_VERSION = b"echomq:4.0.0"
+LOOKUP_SECONDS = 2
+
+
+def ask(socket: Any, *parts: Argument) -> Any:
+    socket.send_command(*parts)
+    return socket.read_response()
+
+
+def log_in(socket: Any) -> None:
+    try:
+        socket.on_connect()
+    except ResponseError as error:
+        # A server that does not know AUTH repeats its arguments.
+        error.args = (str(error).partition(", with args")[0],)
+        raise
+
+
+def lookup_socket(address: Address, options: dict[str, Any]) -> Any:
+    """Returns a socket outside any pool, with short timeouts. It connects for its first command."""
+    own: dict[str, Any] = {
+        "host": address[0],
+        "port": address[1],
+        "lib_name": None,
+        "lib_version": None,
+        "retry_on_timeout": False,
+    }
+    options = options | own | {"socket_timeout": LOOKUP_SECONDS, "socket_connect_timeout": LOOKUP_SECONDS}
+    options.pop("max_connections", None)
+    return options.pop("connection_class")(**options, valkey_connect_func=log_in)
+
+
+def check_version(send: Callable[..., Any]) -> None:
+    if (found := send("GET", "{emq}:version")) is None:
+        send("SET", "{emq}:version", PROTOCOL_VERSION, "NX")
+        found = send("GET", "{emq}:version")
+    if found != PROTOCOL_VERSION:
+        raise EchoMQError("fence", f"The server uses protocol {found!r}, but this client needs echomq:4.0.0")
+
+
+def has_module(socket: Any, prefix: str) -> bool:
+    try:
+        ask(socket, "EMQ.TAKE", 1, prefix)
+    except ResponseError as error:
+        return "takes 2 keys" in str(error)
+    return False

@@ -1,0 +1,103 @@
+"""Chooses the server for a call, and sends the call again if it is certain that it did not run.
+
+The Sentinel and Cluster clients of the `valkey` package are not used. They repeat a command whose reply was lost, keep
+writing to a replaced primary, and need commands that the documented ACL rules do not allow.
+"""
+
+import random
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from typing import Any
+
+from valkey import exceptions
+
+from . import handshake, trouble
+from .primary import Primary
+from .url import Address, Server
+
+Request = Callable[[Primary, bool], Any]
+"""Makes a call. The flag is `is_asked`."""
+DEMOTED_TRIES = 3
+PAUSE_SECONDS_MIN = 0.01
+PAUSE_SECONDS_MAX = 0.5
+RESERVED_WAIT_SECONDS = 1
+"""A worker's loop must learn of an outage, so that it renews its leases before it looks for stalled jobs."""
+
+
+class Topology:
+    """Belongs to one process. Its constructor opens no socket."""
+
+    def __init__(self, server: Server, prefix: str, reserving: set[threading.Thread]) -> None:
+        self._server = server
+        self._prefix = prefix
+        self._reserving = reserving
+        self._primaries: dict[Address | None, Primary] = {}
+        self._lock = threading.Lock()
+
+    def run(self, key: bytes | str, request: Request) -> Any:
+        raise NotImplementedError
+
+    def close(self) -> None:
+        for primary in self._primaries.copy().values():
+            primary.pool.disconnect()
+
+    def _primary_at(self, address: Address | None) -> Primary:
+        if (known := self._primaries.get(address)) is not None:
+            return known
+        place = {"host": address[0], "port": address[1]} if address else {}
+        created = Primary(self._server.options | place, self._prepare, self._reserving)
+        return self._primaries.setdefault(address, created)
+
+    def _keep_only(self, addresses: set[Address]) -> None:
+        for address in self._primaries.copy().keys() - addresses:
+            self._primaries.pop(address).pool.disconnect(inuse_connections=False)
+
+    def _prepare(self, socket: Any) -> bool:
+        handshake.log_in(socket)
+        self._check(socket)
+        return self._server.may_use_module and handshake.has_module(socket, self._prefix)
+
+    def _check(self, socket: Any) -> None:
+        handshake.check_version(partial(handshake.ask, socket))
+
+    def _retry(self, attempt: Callable[[], Any]) -> Any:
+        """Waits out a failover or a migration, for up to the command timeout."""
+        wait = self._server.wait_seconds
+        if threading.current_thread() in self._reserving:
+            wait = min(wait, RESERVED_WAIT_SECONDS)
+        deadline, pause = time.monotonic() + wait, PAUSE_SECONDS_MIN
+        while True:
+            try:
+                return attempt()
+            except exceptions.ValkeyError as error:
+                if not trouble.can_resend(error) or time.monotonic() + pause > deadline:
+                    raise
+            time.sleep(pause * random.SystemRandom().uniform(0.5, 1))
+            pause = min(pause * 2, PAUSE_SECONDS_MAX)
+
+    @contextmanager
+    def _looking_up(self) -> Iterator[None]:
+        """Lets one thread at a time look for a primary."""
+        if not self._lock.acquire(timeout=2 * handshake.LOOKUP_SECONDS):
+            raise trouble.unsent("The call was not sent, because the search for the primary takes too long")
+        try:
+            yield
+        except exceptions.ValkeyError as error:
+            trouble.mark_unsent(error)
+            raise
+        finally:
+            self._lock.release()
+
+
+class OneServer(Topology):
+    def run(self, key: bytes | str, request: Request) -> Any:
+        for tries_left in reversed(range(DEMOTED_TRIES)):
+            try:
+                return request(self._primary_at(None), False)
+            except exceptions.ValkeyError as error:
+                # A replica has written nothing, so it is safe to send the command again.
+                if not (tries_left and trouble.is_demoted(error)):
+                    raise

@@ -1,0 +1,48 @@
+/** Failovers that lose no write of the server's own, so that any lost or repeated job is a client's fault. */
+
+import { until } from "../until.ts";
+import type { TestCluster } from "./start-cluster.ts";
+import type { SentinelSet } from "./start-sentinel.ts";
+import type { TestServer } from "./start-server.ts";
+
+/** `planned` leaves the old primary running, and `killed` ends it with SIGKILL. */
+export type Failover = "planned" | "killed";
+
+export function sentinelUrl({ sentinels, name }: SentinelSet): string {
+  return `valkey-sentinel://${sentinels.map(({ port }) => `127.0.0.1:${port}`).join(",")}/${name}`;
+}
+
+/** Resolves once every sentinel names the replica. Start them with a long `downAfterMs`. */
+export async function failOverSentinel(set: SentinelSet, how: Failover): Promise<void> {
+  const { name, primary, replica, sentinels } = set;
+  if (how === "killed") {
+    await killOnceReplicated(primary);
+    for (const each of sentinels) await each.command("SENTINEL", "SET", name, "down-after-milliseconds", "1500");
+  } else {
+    // The last one leads, so that a client which listens only to the first is caught.
+    await until(async () => (await sentinels.at(-1)?.command("SENTINEL", "FAILOVER", name).catch(String)) === "OK");
+  }
+  for (const each of sentinels) {
+    const named = async () => String(await each.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name));
+    await until(async () => (await named()) === `127.0.0.1,${replica.port}`);
+  }
+}
+
+/** Resolves once the slot's replica is its primary. */
+export async function failOverCluster(cluster: TestCluster, slot: number, how: Failover): Promise<void> {
+  const primary = await cluster.ownerOf(slot);
+  const replica = cluster.replicas[cluster.primaries.indexOf(primary)] as TestServer;
+  if (how === "killed") await killOnceReplicated(primary);
+  await replica.command("CLUSTER", "FAILOVER", ...(how === "killed" ? ["TAKEOVER"] : []));
+  await until(async () => (await cluster.ownerOf(slot, replica)) === replica);
+}
+
+/** The calls that are in flight lose their connection. */
+async function killOnceReplicated(primary: TestServer): Promise<void> {
+  await primary.command("CLIENT", "PAUSE", "600000", "WRITE");
+  await until(async () => {
+    const info = String(await primary.command("INFO", "replication"));
+    return /master_repl_offset:(\d+)/.exec(info)?.[1] === /state=online,offset=(\d+)/.exec(info)?.[1];
+  });
+  await primary.kill();
+}
