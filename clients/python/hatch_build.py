@@ -5,7 +5,7 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-FOLDERS = ("lua/job", "lua/flow", "lua/steps", "spec/job", "spec/flow", "spec/steps")
+FOLDERS = [f"{kind}/{group}" for kind in ("lua", "spec") for group in ("job", "flow", "read", "steps")]
 
 
 class ProtocolFiles(BuildHookInterface):

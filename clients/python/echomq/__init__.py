@@ -1,9 +1,10 @@
 """Add and process EchoMQ jobs from Python."""
 
+from .async_queue import AsyncQueue
 from .errors import EchoMQError, UnrecoverableError
 from .job import Job
 from .options import JobOptions
 from .queue import Queue
 from .worker import Worker
 
-__all__ = ["EchoMQError", "Job", "JobOptions", "Queue", "UnrecoverableError", "Worker"]
+__all__ = ["AsyncQueue", "EchoMQError", "Job", "JobOptions", "Queue", "UnrecoverableError", "Worker"]

@@ -26,13 +26,16 @@ def created_at(job_id: str) -> int:
 
 
 def is_job_id(text: object) -> bool:
-    """Whether this is a generated ID, and not a custom `jobId`."""
+    """Whether this is a generated ID, and not a custom `job_id`."""
     return isinstance(text, str) and re.fullmatch("JOB[0-9A-Za-z]{11}", text) is not None and text <= ID_MAX
 
 
-def alias_key(alias: str | int, kind: Literal["id", "rs"]) -> str:
-    """Returns the key, without the queue's prefix, that maps a `jobId` to its job (`id`) or its kept result (`rs`)."""
+def alias_name(alias: str | int, kind: Literal["id", "rs"]) -> str:
+    """Returns the name that maps a `job_id` to its job (`id`) or its kept result (`rs`)."""
+    if is_job_id(alias):
+        raise EchoMQError("invalid_job_id", f"{alias!r} looks like a generated ID: choose another job_id")
     escaped = re.sub("[%{}\0]", lambda found: f"%{ord(found[0]):02X}", str(alias))
-    if type(alias) is bool or not isinstance(alias, str | int) or not 0 < len(escaped.encode()) <= ALIAS_BYTES_MAX:
-        raise EchoMQError("invalid_job_id", f"A jobId must be an integer or 1 to 252 bytes of text, not {alias!r}")
-    return f"de:%{kind}:{escaped}"
+    is_text = isinstance(alias, str | int) and type(alias) is not bool and not re.search("[\ud800-\udfff]", escaped)
+    if not is_text or not 0 < len(escaped.encode()) <= ALIAS_BYTES_MAX:
+        raise EchoMQError("invalid_job_id", f"A job_id must be an integer or 1 to 252 bytes of text, not {alias!r}")
+    return f"%{kind}:{escaped}"

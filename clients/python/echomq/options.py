@@ -12,6 +12,7 @@ ATTEMPTS_MAX = 2**31
 class JobOptions(TypedDict, total=False):
     """Options of `Queue.add`. Durations are in seconds."""
 
+    job_id: str | int
     delay: float
     priority: int
     lane: str
@@ -64,4 +65,6 @@ def stored_options(options: JobOptions) -> dict[str, object]:
         stored["removeOnComplete"] = keep if isinstance(keep, bool) else integer("remove_on_complete", keep, 0)
     if (keep := options.get("remove_on_fail")) is not None:
         stored["removeOnFail"] = keep if isinstance(keep, bool) else integer("remove_on_fail", keep, 0)
+    if "job_id" in options:
+        stored["jobId"] = str(options["job_id"])  # A claim returns the options, so this is how the handler learns it.
     return stored

@@ -1,5 +1,6 @@
 """Encodes payloads and results as plain JSON (docs/protocol/payload.md)."""
 
+import io
 import json
 from typing import Any
 
@@ -19,9 +20,19 @@ def _to_plain(value: Any) -> object:
     raise TypeError(f"it contains an object of type {type(value).__name__}")
 
 
-def encode(value: object) -> bytes:
+_ENCODER = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_plain)
+
+
+def _encode_in_pieces(value: object) -> str:
+    text = io.StringIO()
+    text.writelines(_ENCODER.iterencode(value))
+    return text.getvalue()
+
+
+def encode(value: object, *, shares_gil: bool = False) -> bytes:
+    """`shares_gil` is slower, but lets other threads run meanwhile, such as that of an event loop."""
     try:
-        text = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_plain)
+        text = _encode_in_pieces(value) if shares_gil else _ENCODER.encode(value)
     except Exception as error:  # Also whatever a `tolist` method raises.
         raise EchoMQError("invalid_payload", f"The value cannot be encoded as JSON: {message_of(error)}") from None
     # JavaScript strings can contain half of a surrogate pair, which only a JSON escape can represent.

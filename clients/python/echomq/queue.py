@@ -2,21 +2,43 @@
 
 import time
 import uuid
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Literal, Self, Unpack, cast
 
 from valkey.exceptions import ResponseError, ValkeyError
 
-from . import flows, ids
+from . import flows, ids, results
 from .connection import Argument, Connection
 from .errors import EchoMQError
 from .options import JobOptions, checked_name, integer, milliseconds, stored_options
-from .payload import decode, encode
+from .payload import encode
+from .results import ResultWait
 
-BACKLOG_FULL = 5  # The verdict of ADMIT for a job that a backlog cap rejects.
+ALIAS_HELD, BACKLOG_FULL = 1, 5  # Verdicts of ADMIT.
 ID_TRIES = 12
-POLL_SECONDS_MAX = 0.25
+CancelOutcome = Literal["marked", "removed", "gone"]
+JobState = Literal["pending", "active", "scheduled", "awaiting_children", "completed", "dead", "absent", "unknown"]
 SendOutcome = Literal["sent", "duplicate", "finished", "gone"]
+
+
+def _admit_values(name: str, options: JobOptions, wait_ms: int) -> dict[str, Argument]:
+    """Returns a job's values by their letters, in the order of spec/job/admit.json."""
+    values: dict[str, Argument] = {"n": checked_name("The job name", name, "invalid_name")}
+    if "priority" in options:
+        values["p"] = integer("priority", options["priority"], 0, 2**21)
+    if "lane" in options:
+        values["g"] = checked_name("lane", options["lane"], "invalid_lane")
+    alias = ids.alias_name(options["job_id"], "id") if "job_id" in options else None
+    if stored := stored_options(options):
+        values["o"] = encode(stored)
+    if delay := options.get("delay"):
+        values["i"] = milliseconds("delay", delay)
+    if alias:
+        values["j"] = alias
+    if wait_ms:
+        values["r"] = wait_ms
+    return values
 
 
 class Queue:
@@ -24,62 +46,37 @@ class Queue:
 
     def __init__(self, name: str, url: str | None = None) -> None:
         self._connection = Connection(name, url)
+        self._encode: Callable[[object], bytes] = encode
 
     def add(self, name: str, data: object, **options: Unpack[JobOptions]) -> str:
-        """Adds a job and returns its ID. After a connection error, the job may or may not have been stored."""
-        payload = encode(data)
-        values: dict[str, Argument] = {"n": checked_name("The job name", name, "invalid_name")}
-        if "priority" in options:
-            values["p"] = integer("priority", options["priority"], 0, 2**21)
-        if "lane" in options:
-            values["g"] = checked_name("lane", options["lane"], "invalid_lane")
-        if stored := stored_options(options):
-            values["o"] = encode(stored)
-        if delay := options.get("delay"):
-            values["i"] = milliseconds("delay", delay)
-        self._connection.register_queue()
-        for _ in range(ID_TRIES):
-            counter = self._connection.send("HINCRBY", "{emq}:ids", "next", 1)
-            job_id = ids.job_id(self._connection.server_time(), counter)
-            is_in_use = self._connection.call("job/admit", "".join(values), 1, job_id, payload, *values.values())
-            if is_in_use and is_in_use[1][0] == BACKLOG_FULL:
-                full = "The queue" if is_in_use[1][1] == b"queue" else f"Lane {options.get('lane')!r}"
-                raise EchoMQError("backlog_full", f"{full} has reached its maxWaiting limit, so the job was not added")
-            if not is_in_use or self._was_resent(job_id, name, payload):
-                return job_id
-        raise EchoMQError("id_collision", f"The job was not added, because {ID_TRIES} new IDs were all in use")
+        """Adds a job and returns its ID, or that of the job which already has its `job_id`.
+
+        After a connection error, the job may or may not have been stored.
+        """
+        return self._add(name, data, options)
 
     def add_and_wait(self, name: str, data: object, *, wait: float = 60, **options: Unpack[JobOptions]) -> Any:
         """Adds a job and returns its result, waiting up to `wait` seconds."""
-        milliseconds("wait", wait, most=86_400)
-        options.setdefault("keep_result", 60)
-        return self.result(self.add(name, data, **options), wait=wait)
+        return self._finish(self._add_awaited(name, data, wait, options))
 
     def result(self, job_id: str | int, *, wait: float = 60) -> Any:
-        """Waits for a job's result, by ID or `jobId`. A job that may finish before this call needs `keep_result`."""
-        wait_ms = milliseconds("wait", wait, most=86_400)
-        removed = f"Job {job_id} was removed, or finished without keep_result"
-        if (target := self._find(job_id) or self._find(job_id, "rs")) is None:
-            raise EchoMQError("job_removed", removed)
-        deadline, pause = time.monotonic() + wait, 0.002
-        while True:
-            state, outcome = self._connection.call("job/result", target, wait_ms, job=target)
-            kind, body = outcome[:1], outcome[1:]
-            if kind in (b"c", b"r"):
-                return decode(body) if body else None
-            if kind == b"k":
-                raise EchoMQError("job_failed", f"Job {job_id} is dead: {body.decode(errors='replace')}")
-            if kind == b"l":
-                raise EchoMQError("result_too_large", f"The result of job {job_id} is above 1 MiB: retain the job")
-            if state == b"absent":
-                raise EchoMQError("job_removed", removed)
-            if time.monotonic() >= deadline:
-                raise EchoMQError("result_timeout", f"Job {job_id} did not finish within {wait} seconds")
-            time.sleep(pause)
-            pause = min(pause * 2, POLL_SECONDS_MAX)
+        """Waits for a job's result, by ID or `job_id`. A job that may finish before this call needs `keep_result`."""
+        return self._finish(self._start_wait(job_id, wait))
 
-    def cancel(self, job_id: str | int, reason: str = "") -> Literal["marked", "removed", "gone"]:
-        """Removes a waiting job, or marks an active one so that it stops, by ID or `jobId`. Bulk retries skip it."""
+    def state(self, job_id: str | int) -> JobState:
+        """Returns a job's state, by ID or `job_id`. A job that was deleted when it completed is `absent`."""
+        if (target := self._find(job_id)) is None:
+            return "absent"
+        state = self._connection.call("read/state", target, job=target)
+        if state == b"scheduled":
+            # The schedule also holds the timeouts of waiting parents. Any third state means that the job has moved.
+            state = self._connection.send("HGET", f"{self._connection.prefix}job:{target}", "state")
+            if state not in (b"scheduled", b"awaiting_children"):
+                state = self._connection.call("read/state", target, job=target)
+        return cast(JobState, state.decode())
+
+    def cancel(self, job_id: str | int, reason: str = "") -> CancelOutcome:
+        """Removes a waiting job, or marks an active one so that it stops, by ID or `job_id`. Bulk retries skip it."""
         if (target := self._find(job_id)) is None:
             return "gone"
         reply = self._connection.call("job/cancel", target, reason, "fail_withdraw", job=target)
@@ -93,9 +90,9 @@ class Queue:
         return "marked" if reply == 1 else "removed" if reply == 2 else "gone"
 
     def send(self, job_id: str | int, name: str, data: object = None, *, key: str | None = None) -> SendOutcome:
-        """Sends a message to the `step.wait` of the job with this ID or `jobId`. `key` makes a repeat harmless."""
+        """Sends a message to the `step.wait` of the job with this ID or `job_id`. `key` makes a repeat harmless."""
         checked_name("The message name", name, "invalid_name")
-        payload = encode(data)
+        payload = self._encode(data)
         if key is not None:
             checked_name("The message key", key, "invalid_name")
         if (target := self._find(job_id)) is None:
@@ -114,16 +111,57 @@ class Queue:
     def close(self) -> None:
         self._connection.close()
 
+    def _add(self, name: str, data: object, options: JobOptions, wait_ms: int = 0) -> str:
+        payload = self._encode(data)
+        values = _admit_values(name, options, wait_ms)
+        self._connection.register_queue()
+        for _ in range(ID_TRIES):
+            counter = self._connection.send("HINCRBY", "{emq}:ids", "next", 1)
+            job_id = ids.job_id(self._connection.server_time(), counter)
+            reply = self._connection.call("job/admit", "".join(values), 1, job_id, payload, *values.values())
+            if not reply:
+                return job_id
+            verdict, detail, *_ = reply[1]
+            if verdict == ALIAS_HELD:
+                return str(detail.decode())
+            if verdict == BACKLOG_FULL:
+                full = "The queue" if detail == b"queue" else f"Lane {options.get('lane')!r}"
+                raise EchoMQError("backlog_full", f"{full} has reached its maxWaiting limit, so the job was not added")
+            if self._was_resent(job_id, name, payload):
+                return job_id
+        raise EchoMQError("id_collision", f"The job was not added, because {ID_TRIES} new IDs were all in use")
+
+    def _add_awaited(self, name: str, data: object, wait: float, options: JobOptions) -> ResultWait:
+        """The add itself asks for the result, because an existing job without `keep_result` may finish at once."""
+        options.setdefault("keep_result", 60)
+        job_id = self._add(name, data, options, results.wait_ms(wait))
+        return ResultWait(job_id, job_id, wait)
+
+    def _start_wait(self, job_id: str | int, wait: float) -> ResultWait:
+        results.wait_ms(wait)
+        if (target := self._find(job_id) or self._find(job_id, "rs")) is None:
+            raise results.removed(job_id)
+        started = ResultWait(job_id, target, wait)
+        started.ask(self._connection)
+        return started
+
+    def _finish(self, wait: ResultWait) -> Any:
+        while not wait.outcome.done():
+            time.sleep(max(wait.next_poll_at() - time.monotonic(), 0))
+            with wait.surviving_outage():
+                wait.ask(self._connection)
+        return wait.outcome.result()
+
     def _deliver(self, target: str, name: str, payload: bytes | str, key: str) -> str:
         """Passes `any`, which resumes a suspended job whatever it waited for: new code may wait for other names."""
         reply = self._connection.call("steps/ssend", target, name, payload, key, "any", job=target)
         return cast(bytes, reply).decode()
 
     def _find(self, job_id: str | int, kind: Literal["id", "rs"] = "id") -> str | None:
-        """Returns the ID for an ID or a custom `jobId`, or `None` if no job has that `jobId`."""
+        """Returns the ID for an ID or a custom `job_id`, or `None` if no job has that `job_id`."""
         if ids.is_job_id(job_id):
             return str(job_id)
-        found = self._connection.send("GET", self._connection.prefix + ids.alias_key(job_id, kind))
+        found = self._connection.send("GET", f"{self._connection.prefix}de:{ids.alias_name(job_id, kind)}")
         return None if found is None else str(found.decode())
 
     def _was_resent(self, job_id: str, name: str, payload: bytes) -> bool:

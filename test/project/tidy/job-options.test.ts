@@ -90,7 +90,7 @@ describe("every job option", () => {
     const snakeCase = (name: string) => name.replaceAll(/[A-Z]+/g, (word) => `_${word.toLowerCase()}`);
     expectMissing(
       ALL.filter((name) => !members?.includes(` ${snakeCase(name)}: `)),
-      `id retryOnDisconnect deduplication debounce jobId replaceFinished idempotencyKey idempotencyKeyTTL
+      `id retryOnDisconnect deduplication debounce replaceFinished idempotencyKey idempotencyKeyTTL
        concurrencyKey lifo expireIn ttl deadline cost sizeLimit keepLogs tags`,
     );
   });

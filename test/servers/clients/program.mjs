@@ -98,9 +98,14 @@ function work(target, { shutdownTimeout, ...options }) {
 
 async function call(target, calls) {
   const queue = new Queue(target);
+  const adapted = {
+    add: async (...args) => (await queue.add(...args)).id,
+    addAndWait: (name, data, opts) => queue.addAndWait(name, data, { opts }),
+    state: (id) => queue.getState(id),
+  };
   for (const [method, ...args] of calls) {
-    const reply = await queue[method](...args).catch((error) => ({ error: error.code }));
-    print(JSON.stringify(method === "add" && !reply.error ? reply.id : (reply ?? null)));
+    const reply = adapted[method]?.(...args) ?? queue[method](...args);
+    print(JSON.stringify((await reply.catch((error) => ({ error: error.code }))) ?? null));
   }
   await queue.close();
 }

@@ -14,7 +14,7 @@ from typing import Any
 
 from valkey import Valkey, ValkeyError
 
-from echomq import EchoMQError, Job, Queue, UnrecoverableError, Worker
+from echomq import AsyncQueue, EchoMQError, Job, Queue, UnrecoverableError, Worker
 
 
 def print_line(line: str) -> None:
@@ -151,13 +151,20 @@ def work(name: str, options: dict[str, Any]) -> None:
 
 
 def call(name: str, calls: list[list[Any]]) -> None:
-    with Queue(name) as queue:
-        for method, *args in calls:
-            options = in_python(args.pop()) if method == "add" else {}
-            try:
-                print_line(json.dumps(getattr(queue, method)(*args, **options)))
-            except EchoMQError as error:
-                print_line(json.dumps({"error": error.code}))
+    """With the variable PRODUCER=async, each call goes through one `AsyncQueue`, on an event loop of its own."""
+    queue = AsyncQueue(name) if os.environ.get("PRODUCER") == "async" else Queue(name)
+
+    def invoke(method: str, *args: object, **options: object) -> object:
+        reply = getattr(queue, method)(*args, **options)
+        return asyncio.run(reply) if isinstance(queue, AsyncQueue) else reply
+
+    for method, *args in calls:
+        options = in_python(args.pop()) if method.startswith("add") else {}
+        try:
+            print_line(json.dumps(invoke(method.replace("AndWait", "_and_wait"), *args, **options)))
+        except EchoMQError as error:
+            print_line(json.dumps({"error": error.code}))
+    invoke("close")
 
 
 def produce(name: str, options: dict[str, Any]) -> None:

@@ -9,6 +9,7 @@ import { startServer } from "../../support/server/start-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 import { ClientWorld } from "./client-world.ts";
 import type { Scenario } from "./scenario.ts";
+import { PRODUCERS } from "./scenarios/producers.ts";
 
 const run = promisify(execFile);
 const quoted = (...words: string[]) => words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
@@ -32,10 +33,13 @@ export function runScenarios(scenarios: readonly Scenario[], packages: readonly 
       await run("python3", ["-m", "venv", venv]);
       await run(python, ["-m", "pip", "install", "--quiet", join(root, "clients/python"), ...packages]);
     }, 600_000);
+    const program = quoted(python, join(import.meta.dirname, "program.py"));
     addTests(
-      quoted(python, join(import.meta.dirname, "program.py")),
+      program,
       scenarios.map((scenario) => ({ ...scenario, ...scenario.python })),
     );
+    const producers = scenarios.filter((scenario) => PRODUCERS.includes(scenario));
+    if (producers.length > 0) describe("AsyncQueue", () => addTests(`env PRODUCER=async ${program}`, producers));
   });
 }
 

@@ -25,6 +25,31 @@ async function waitingOrder(world: ClientWorld) {
   return { id: job.id, done };
 }
 
+const STATES = ["completed", "dead", "awaiting_children", "active", "pending", "scheduled"];
+
+/** Returns a job for each of `STATES`, with that state as its name and `jobId`. */
+async function jobsInEveryState(world: ClientWorld) {
+  const untilClosed = new Promise((resolve) => world.closing({ close: async () => resolve(0) }));
+  const handlers: Record<string, Handler> = {
+    completed: () => 7,
+    dead: () => Promise.reject(new Error("down")),
+    // With a timeout, the parent is also in the schedule.
+    awaiting_children: (_job, { children }) =>
+      children.run({ parcel: { queueName: "other", name: "ship" } }, { timeout: HOUR }),
+    // It takes the only slot, so the next job waits.
+    active: () => untilClosed,
+  };
+  world.closing(new Worker(world.queue.name, handlers, { ...world.options, concurrency: 1 }));
+  const jobs: { id: string }[] = [];
+  for (const state of STATES) {
+    const delay = state === "scheduled" ? HOUR : 0;
+    const job = await world.queue.add(state, {}, { ...KEPT, jobId: state, attempts: 1, delay });
+    await world.until(async () => (await job.getState()) === state);
+    jobs.push(job);
+  }
+  return jobs;
+}
+
 function byIdOrJobId(by: "ID" | "jobId"): Scenario[] {
   const nameOf = ({ id }: { id: string }, jobId = JOB_ID) => (by === "ID" ? id : jobId);
   return [
@@ -58,6 +83,17 @@ function byIdOrJobId(by: "ID" | "jobId"): Scenario[] {
       },
     },
     {
+      title: `state by ${by} names every state of a job`,
+      expected: [...STATES, "absent"],
+      async run(world) {
+        const jobs = await jobsInEveryState(world);
+        const gone = await world.queue.add("run", {}, { jobId: "gone", delay: HOUR });
+        await world.queue.cancel(gone.id);
+        const names = [...jobs.map((job, at) => nameOf(job, STATES[at])), nameOf(gone, "gone")];
+        return await world.call(names.map((name) => ["state", name]));
+      },
+    },
+    {
       title: `result by ${by} returns a job's result, or fails with its death`,
       expected: [7, { error: "job_failed" }],
       async run(world) {
@@ -77,6 +113,80 @@ function byIdOrJobId(by: "ID" | "jobId"): Scenario[] {
 export const PRODUCERS: readonly Scenario[] = [
   ...byIdOrJobId("ID"),
   ...byIdOrJobId("jobId"),
+  {
+    title: "add with a jobId stores a job that Node.js finds by it, and whose handler sees it",
+    expected: { isFound: true, seen: JOB_ID },
+    async run(world) {
+      const [id] = await world.call([["add", "run", {}, { jobId: JOB_ID, keepResult: HOUR }]]);
+      const isFound = (await world.queue.getJob(JOB_ID))?.id === id;
+      world.closing(new Worker(world.queue.name, (job) => job.jobId, world.options));
+      return { isFound, seen: await world.queue.result(JOB_ID) };
+    },
+  },
+  {
+    title: "add with the jobId of a job in any state returns that job's ID, and changes nothing",
+    expected: STATES.map((state) => ({ isSame: true, state, hasNewData: false })),
+    async run(world) {
+      const jobs = await jobsInEveryState(world);
+      const ids = await world.call(STATES.map((jobId) => ["add", "run", "new", { jobId }]));
+      return await Promise.all(
+        jobs.map(async ({ id }, at) => ({
+          isSame: ids[at] === id,
+          state: await world.queue.getState(id),
+          hasNewData: (await world.queue.getJob(id))?.data === "new",
+        })),
+      );
+    },
+  },
+  {
+    title: "addAndWait with the jobId of a finished job gives its result or its death",
+    expected: [7, { error: "job_failed" }],
+    async run(world) {
+      await jobsInEveryState(world);
+      return await world.call(["completed", "dead"].map((jobId) => ["addAndWait", "run", {}, { jobId }]));
+    },
+  },
+  {
+    title: "addAndWait with the jobId of a waiting job gets its result, although that job keeps none",
+    expected: ["first"],
+    async run(world) {
+      const { id } = await world.queue.add("echo", "first", { jobId: JOB_ID });
+      const replies = world.call([["addAndWait", "echo", "second", { jobId: JOB_ID }]]);
+      await world.until(async () => (await world.server.command("HEXISTS", world.key(`job:${id}`), "wait")) === 1);
+      world.closing(new Worker(world.queue.name, ({ data }) => data, world.options));
+      return await replies;
+    },
+  },
+  {
+    title: "a jobId is free again once its job is deleted, even if the result is kept",
+    expected: ["first", "absent", "second", "second"],
+    async run(world) {
+      world.closing(new Worker(world.queue.name, ({ data }) => data, world.options));
+      return await world.call([
+        ["addAndWait", "echo", "first", { jobId: JOB_ID }],
+        ["state", JOB_ID],
+        ["addAndWait", "echo", "second", { jobId: JOB_ID }],
+        ["result", JOB_ID],
+      ]);
+    },
+  },
+  {
+    title: "an integer is the same jobId as its digits",
+    expected: { jobs: 2, jobIds: ["0", "0", "-7", "-7"] },
+    async run(world) {
+      const ids = await world.call([0, "0", "-7", -7].map((jobId) => ["add", "run", {}, { jobId }]));
+      const jobs = await Promise.all(ids.map((id) => world.queue.getJob(id as string)));
+      return { jobs: new Set(ids).size, jobIds: jobs.map((job) => job?.jobId) };
+    },
+  },
+  {
+    title: "add refuses a jobId that looks like a generated ID, is too long, or is neither text nor an integer",
+    expected: Array.from({ length: 7 }, () => ({ error: "invalid_job_id" })),
+    run: (world) =>
+      world.call(
+        ["JOB0KHTOWnGLuC", "", "%".repeat(85), "\ud800", 1.5, true, null].map((jobId) => ["add", "run", {}, { jobId }]),
+      ),
+  },
   {
     title: "a jobId that no job has is reported as missing",
     expected: ["gone", "gone", { error: "job_removed" }],

@@ -1,0 +1,81 @@
+"""Polls for the results of jobs. `Queue` and `AsyncQueue` differ only in how they pass the time between polls."""
+
+import time
+from collections.abc import Iterator
+from concurrent.futures import Future
+from contextlib import contextmanager
+from typing import Any
+
+from valkey.exceptions import ValkeyError
+
+from . import trouble
+from .connection import Call, Connection
+from .errors import EchoMQError
+from .options import milliseconds
+from .payload import decode
+
+POLL_SECONDS_MIN = 1 / 512
+POLL_SECONDS_MAX = 1 / 4
+
+
+def wait_ms(wait: float) -> int:
+    return milliseconds("wait", wait, most=86_400)
+
+
+def removed(job_id: str | int) -> EchoMQError:
+    return EchoMQError("job_removed", f"Job {job_id} was removed, or finished without keep_result")
+
+
+class ResultWait:
+    """One caller's wait. `job_id` is the name that the caller used, and `target` the job's generated ID."""
+
+    def __init__(self, job_id: str | int, target: str, wait: float) -> None:
+        self.call = Call("job/result", (target, wait_ms(wait)), target)
+        self.outcome: Future[Any] = Future()
+        self._job_id = job_id
+        self._wait = wait
+        self._deadline = time.monotonic() + wait
+        self._pause = POLL_SECONDS_MIN
+
+    def next_poll_at(self) -> float:
+        """Returns a multiple of the growing pause, so that many waits are due at the same monotonic time."""
+        pause, self._pause = self._pause, min(self._pause * 2, POLL_SECONDS_MAX)
+        return (time.monotonic() // pause + 1) * pause
+
+    @contextmanager
+    def surviving_outage(self) -> Iterator[None]:
+        """The server keeps the result for the whole wait, so a later poll can still read it."""
+        try:
+            yield
+        except ValkeyError as error:
+            if not self.outcome.done() and (not trouble.is_outage(error) or time.monotonic() >= self._deadline):
+                raise
+
+    def ask(self, connection: Connection) -> None:
+        self.take(*connection.call(self.call.command, *self.call.args, job=self.call.job))
+
+    def take(self, state: bytes, outcome: bytes) -> None:
+        """Ends the wait if this reply of RESULT does."""
+        kind, body = outcome[:1], outcome[1:]
+        try:
+            if kind in (b"c", b"r"):
+                self.outcome.set_result(decode(body) if body else None)
+            elif kind == b"k":
+                raise EchoMQError("job_failed", f"Job {self._job_id} is dead: {body.decode(errors='replace')}")
+            elif kind == b"l":
+                message = f"The result of job {self._job_id} is above 1 MiB: retain the job"
+                raise EchoMQError("result_too_large", message)
+            elif state == b"absent":
+                raise removed(self._job_id)
+            elif time.monotonic() >= self._deadline:
+                raise EchoMQError("result_timeout", f"Job {self._job_id} did not finish within {self._wait} seconds")
+        except EchoMQError as error:
+            self.outcome.set_exception(error)
+
+
+def poll_together(connection: Connection, waits: list[ResultWait]) -> None:
+    for wait, reply in zip(waits, connection.call_together([wait.call for wait in waits]), strict=True):
+        if isinstance(reply, Exception):
+            wait.ask(connection)  # This loads a missing script, or raises the error.
+        else:
+            wait.take(*reply)
