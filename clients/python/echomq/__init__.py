@@ -5,6 +5,17 @@ from .errors import EchoMQError, UnrecoverableError
 from .job import Job
 from .options import JobOptions
 from .queue import Queue
+from .waits import RateLimitError, Snooze
 from .worker import Worker
 
-__all__ = ["AsyncQueue", "EchoMQError", "Job", "JobOptions", "Queue", "UnrecoverableError", "Worker"]
+__all__ = [
+    "AsyncQueue",
+    "EchoMQError",
+    "Job",
+    "JobOptions",
+    "Queue",
+    "RateLimitError",
+    "Snooze",
+    "UnrecoverableError",
+    "Worker",
+]

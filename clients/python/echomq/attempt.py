@@ -8,18 +8,23 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 
-from . import event_loop, flows, ids, trouble
+from . import event_loop, flows, ids, throttled_log, trouble
 from .claim import Claim
 from .errors import EchoMQError, drop_tracebacks, error_text, is_unrecoverable
 from .failures import Death
 from .job import Job
+from .job_logs import JobLog
 from .lease import Lease
 from .outcomes import CANCELLATION, Completion, Delay, Failure, Outcome, Reporter
+from .output import RESULT_PART, Output
 from .payload import decode, encode
 from .postponed import PostponedNames
 from .retries import rerun_seconds
+from .waits import RateLimitError, Snooze, wait_in
 
 Handler = Callable[[Job], object]
+LONG_LIMIT_SECONDS = 14 * 86_400
+REFUSALS_WARNED = 5
 UNKNOWN_NAME_SECONDS = 1
 log = logging.getLogger("echomq")
 
@@ -31,7 +36,11 @@ class Attempt:
         self._reporter = reporter
         self._connection = reporter.connection
         self._postponed = postponed
+        self._output = Output(reporter.outputs, claim, self.lease)
+        self._logs = JobLog(reporter.logs, claim)
         self.is_cancelled = False
+        self.outcome: Outcome | None = None
+        self._run_ms = 0.0
         self._is_in_handler = False
         self._started_at: float | None = None
         self._wait_ms = self._time_waited()
@@ -39,6 +48,11 @@ class Attempt:
     @property
     def run_seconds(self) -> float:
         return 0 if self._started_at is None else time.monotonic() - self._started_at
+
+    @property
+    def has_written(self) -> bool:
+        """Whether output or log lines must go ahead of the outcome."""
+        return bool(self._output.entries) or self._logs.has_unsent
 
     def is_stuck(self, *, since: float) -> bool:
         """Whether the handler is still running although it was told to stop before that time."""
@@ -51,6 +65,35 @@ class Attempt:
             self._end(self._outcome_of(handler))
         finally:
             _close_django_connections()
+
+    def needs_thread(self, handler: Handler) -> bool:
+        """An async handler needs none, unless a timer watches it, or a call of the server or a pause may precede it."""
+        claim = self.claim
+        if not inspect.iscoroutinefunction(handler) or self._postponed.has(claim.name):
+            return True
+        is_retried_call = "called" in claim.options and claim.attempt > 1
+        return is_retried_call or bool(claim.options.get("timeout")) or "runsIf" in claim.options
+
+    async def run_on_loop(self, handler: Handler) -> bool:
+        """Like `run`, but it never calls the server. Returns whether `outcome` is left for the caller to report."""
+        self._started_at = time.monotonic()
+        if self.lease.stopped.is_set():
+            return self._decide(CANCELLATION)
+        try:
+            return self._decide(await self._await(handler))
+        except BaseException as error:  # Includes sys.exit(), which would stop the loop.
+            return self._decide(self._outcome_after(error))
+
+    def report(self) -> None:
+        """Blocks until the server has the outcome."""
+        if self.outcome is not None:
+            self._logs.finish()
+            self.note_reported(self._reporter.report(self.claim, self.outcome, self._output))
+
+    def note_reported(self, state: str | None) -> None:
+        if state is not None:
+            self._reporter.stats.record(self.claim.name, state, run_ms=self._run_ms, wait_ms=self._wait_ms)
+        self.lease.has_ended = True
 
     def cancel(self) -> None:
         self.is_cancelled = True
@@ -74,9 +117,7 @@ class Attempt:
         try:
             return self._outcome_without_handler() or self._call(handler)
         except BaseException as error:  # Includes sys.exit(), which would silently end only this thread.
-            outcome = self._outcome_of_error(error)
-            drop_tracebacks(error)
-            return outcome
+            return self._outcome_after(error)
 
     def _outcome_without_handler(self) -> Outcome | None:
         claim, lease = self.claim, self.lease
@@ -87,8 +128,7 @@ class Attempt:
         return self._reporter.failures_of(claim).before_handler()
 
     def _call(self, handler: Handler) -> Completion:
-        job = Job(self._connection, self.claim, self.lease)
-        job.data = decode(self.claim.payload)
+        job = self._new_job()
         timer = self._start_timer()
         self._is_in_handler = True
         try:
@@ -100,6 +140,26 @@ class Attempt:
             if timer:
                 timer.cancel()
                 timer.join()
+        return self._completion(result)
+
+    async def _await(self, handler: Handler) -> Completion:
+        job = self._new_job()
+        self._is_in_handler = True
+        try:
+            result = handler(job)
+            if inspect.iscoroutine(result):
+                result = await event_loop.until_stopped(result, self.lease.stop_future)
+        finally:
+            self._is_in_handler = False
+        return self._completion(result)
+
+    def _new_job(self) -> Job:
+        job = Job(self._connection, self.claim, self.lease, self._output, self._logs)
+        job.data = decode(self.claim.payload)
+        self._output.discard_earlier()
+        return job
+
+    def _completion(self, result: object) -> Completion:
         _refuse_unstarted_work(result)
         self._postponed.forget(self.claim.name)
         try:
@@ -107,11 +167,20 @@ class Attempt:
         except EchoMQError as error:  # The work is done, so the job must not run again.
             if not self.lease.stopped.is_set():
                 log.warning("Job %s completes without a result. %s", self.claim.id, error)
+            if error.code == "payload_too_large":
+                self._output.omit(RESULT_PART)
             return Completion(encoding_error=error_text(error))
+
+    def _outcome_after(self, error: BaseException) -> Outcome:
+        outcome = self._outcome_of_error(error)
+        drop_tracebacks(error)
+        return outcome
 
     def _outcome_of_error(self, error: BaseException) -> Outcome:
         if self.lease.stopped.is_set():
             return CANCELLATION
+        if (wait := wait_in(error)) is not None:
+            return self._delay_for(wait)
         if trouble.is_caused_by(error, trouble.is_full):
             self._postponed.note_refusal(self.claim, self.run_seconds)
         elif not trouble.is_caused_by(error, trouble.is_outage):
@@ -123,6 +192,13 @@ class Attempt:
                 log.warning("Job %s failed: %s", self.claim.id, text)
             return Death(text) if is_unrecoverable(error) else Failure(text)
         return self._rerun(error_text(error).partition("\n")[0])
+
+    def _delay_for(self, wait: Snooze | RateLimitError) -> Delay:
+        if isinstance(wait, Snooze):
+            self._postponed.forget(self.claim.name)
+            return Delay(wait.seconds, has_started=True)
+        _warn_of_rate_limit(self.claim, wait.seconds)
+        return Delay(wait.seconds, has_started=True, scope=wait.scope)
 
     def _rerun(self, cause: str) -> Delay:
         log.warning("A server failure interrupted job %s. It will rerun and use no attempt: %s", self.claim.id, cause)
@@ -150,18 +226,34 @@ class Attempt:
         self._end(self._rerun(error) if self.lease.has_met_outage else Failure(error))
 
     def _end(self, outcome: Outcome) -> None:
+        if self._decide(outcome):
+            self.report()
+
+    def _decide(self, outcome: Outcome) -> bool:
         """Only the first ending counts, so the outcome of a handler that was stopped is discarded."""
         if not self.lease.take_outcome():
-            return
+            return False
         self.lease.stop_handler()
-        run_ms = self.run_seconds * 1000
-        if state := self._reporter.report(self.claim, CANCELLATION if self.is_cancelled else outcome):
-            self._reporter.stats.record(self.claim.name, state, run_ms=run_ms, wait_ms=self._wait_ms)
-        self.lease.has_ended = True
+        self._run_ms = self.run_seconds * 1000
+        self.outcome = CANCELLATION if self.is_cancelled else outcome
+        return True
+
+
+def _warn_of_rate_limit(claim: Claim, seconds: float) -> None:
+    """A job goes first again after each wait, so one that a provider always refuses stops its queue or lane."""
+    if not 0 < seconds <= LONG_LIMIT_SECONDS:
+        lift = "To end a wait early, run `echomq resume QUEUE --lift-rate-limit`"
+        throttled_log.warn(f"Job %s raised a RateLimitError of %d seconds. {lift} (suspicious_wait)", claim.id, seconds)
+    elif (runs := claim.interruptions + 1) % REFUSALS_WARNED == 0:
+        cause = "Job %s raised a RateLimitError, and has now been put back %d times."
+        advice = "If the provider refuses this job alone, it holds up the others until you run `echomq cancel QUEUE %s`"
+        throttled_log.warn(f"{cause} {advice}", claim.id, runs, claim.id)
 
 
 def _refuse_unstarted_work(result: object) -> None:
     """Such a result stands for work that is not done, so the job must not complete."""
+    if isinstance(result, Snooze | RateLimitError):
+        raise EchoMQError("invalid_payload", f"The handler returned {type(result).__name__}: raise it")
     if inspect.isawaitable(result):
         raise EchoMQError("invalid_payload", "The handler returned a coroutine or future: await it")
     if inspect.isasyncgen(result) or (inspect.isgenerator(result) and result.gi_code.co_name != "<genexpr>"):

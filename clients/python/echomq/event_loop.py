@@ -6,10 +6,14 @@ import os
 import threading
 from collections.abc import Coroutine
 from concurrent.futures import Future
+from contextlib import suppress
+from contextvars import Context
 from functools import cache
 from typing import Any
 
 _starting = threading.Lock()
+_tasks: set[asyncio.Task[None]] = set()
+"""The loop holds its tasks only weakly."""
 log = logging.getLogger("echomq")
 
 
@@ -30,25 +34,61 @@ def _run_forever(loop: asyncio.AbstractEventLoop) -> None:
             log.warning("An asyncio task or callback raised %s. The worker keeps running", type(error).__name__)
 
 
+def start(coroutines: list[Coroutine[Any, Any, None]]) -> None:
+    """Runs each in a task with no context variables, as in a new thread. One call wakes the loop only once."""
+    loop = _loop()
+
+    def create_tasks() -> None:
+        for coroutine in coroutines:
+            task = loop.create_task(coroutine, context=Context())
+            _tasks.add(task)
+            task.add_done_callback(_tasks.discard)
+
+    loop.call_soon_threadsafe(create_tasks)
+
+
 def run(coroutine: Coroutine[Any, Any, object], stop: Future[None]) -> object:
     """Blocks until the coroutine has ended, including its cleanup. It is cancelled when `stop` is done."""
-    with _starting:
-        loop = _shared_loop(os.getpid())
     ended = threading.Event()
     results: list[object] = []
     errors: list[BaseException] = []
 
     async def supervise() -> None:
-        if task := asyncio.current_task():
-            stop.add_done_callback(lambda _: loop.call_soon_threadsafe(task.cancel))
         try:
-            results.append(await coroutine)
+            results.append(await until_stopped(coroutine, stop))
         except BaseException as error:
             errors.append(error)
         ended.set()
 
-    asyncio.run_coroutine_threadsafe(supervise(), loop)
+    asyncio.run_coroutine_threadsafe(supervise(), _loop())
     ended.wait()
     if errors:
         raise errors.pop()
     return results.pop()
+
+
+async def until_stopped(coroutine: Coroutine[Any, Any, object], stop: Future[None]) -> object:
+    """Awaits the coroutine, and cancels the current task if `stop` is done meanwhile."""
+    task = asyncio.current_task()
+
+    def cancel(_: object) -> None:
+        if running := task:
+            running.get_loop().call_soon_threadsafe(running.cancel)
+
+    stop.add_done_callback(cancel)
+    try:
+        return await coroutine
+    finally:
+        task = None
+
+
+def is_running_here() -> bool:
+    """Whether blocking this thread would block an event loop."""
+    with suppress(RuntimeError):
+        return asyncio.get_running_loop().is_running()
+    return False
+
+
+def _loop() -> asyncio.AbstractEventLoop:
+    with _starting:
+        return _shared_loop(os.getpid())

@@ -30,6 +30,11 @@ class Lease:
         self.stopped = threading.Event()
         self.stop_future: Future[None] = Future()
 
+    @property
+    def is_over(self) -> bool:
+        """Whether the attempt's outcome is decided, although it may not have been reported yet."""
+        return self._outcome.locked()
+
     def take_outcome(self) -> bool:
         """True once: for the first of the handler's outcome, the timeout, a lost lease and the shutdown deadline."""
         return self._outcome.acquire(blocking=False)

@@ -3,8 +3,7 @@
 import logging
 import math
 import time
-from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from valkey.exceptions import ValkeyError
 
@@ -12,12 +11,15 @@ from . import parents
 from .claim import Claim
 from .connection import Argument, Connection, is_stale
 from .failures import Death, Failures, Retry
+from .job_logs import LogWriter
 from .lease import RETRY_SECONDS
 from .options import ATTEMPTS_MAX
+from .output import Output, OutputWriter
 from .payload import DROPPED_RESULT
 from .stats import Stats
 
 DEADLINE_REASON = b"deadline exceeded"
+DELAY_LETTERS = {"job": "d", "lane": "g", "queue": "l"}
 REPORT_SECONDS = 60
 log = logging.getLogger("echomq")
 
@@ -38,34 +40,42 @@ class Delay(NamedTuple):
 
     seconds: float
     has_started: bool
+    scope: Literal["job", "lane", "queue"] = "job"
+    """What waits."""
 
 
 Outcome = Completion | Failure | Retry | Death | Delay
 CANCELLATION = Failure("cancelled")
 
 
-@dataclass(frozen=True)
 class Reporter:
-    """Reports the outcomes of one worker."""
+    """Reports the outcomes of one worker, and what its handlers write."""
 
-    connection: Connection
-    stats: Stats
-    worker_id: str
-    lease_ms: int
-    retry_defaults: dict[str, Any]
+    def __init__(self, connection: Connection, worker_id: str, lease_ms: int, retry_defaults: dict[str, Any]) -> None:
+        self.connection = connection
+        self.stats = Stats(connection)
+        self.logs = LogWriter(connection)
+        self.outputs = OutputWriter(connection, worker_id)
+        self._worker_id = worker_id
+        self._lease_ms = lease_ms
+        self._retry_defaults = retry_defaults
 
     def failures_of(self, claim: Claim) -> Failures:
-        return Failures(self.connection, claim, self.retry_defaults)
+        return Failures(self.connection, claim, self._retry_defaults)
 
-    def report(self, claim: Claim, outcome: Outcome) -> str | None:
-        """Sends an outcome, until a minute after any outage. The fencing token makes it safe to resend.
+    def report(self, claim: Claim, outcome: Outcome, output: Output) -> str | None:
+        """Sends the rest of the output and then the outcome, until a minute after any outage. Both are safe to resend.
 
         Returns the job's new state if the attempt counts: `completed`, `scheduled` or `dead`.
         """
         ended_at = time.monotonic()
         while True:
             try:
-                return self._send(claim, outcome)
+                if self.outputs.finish(output):
+                    return self._send(claim, outcome)
+                # The server would accept the outcome of a stalled job, whose watchers would then miss chunks.
+                log.warning("Job %s was removed or lost its lease before its output was stored", claim.id)
+                return None
             except ValkeyError as error:
                 is_late = time.monotonic() >= max(ended_at, self.connection.outage_at) + REPORT_SECONDS
                 if is_stale(error) or is_late:
@@ -82,7 +92,7 @@ class Reporter:
 
     def turn(self, *runs: Argument, want: int = 0) -> Any:
         """Sends these runs of `TURN`, and claims up to `want` jobs."""
-        return self.connection.call("job/turn", self.worker_id, self.lease_ms, want, *runs)
+        return self.connection.call("job/turn", self._worker_id, self._lease_ms, want, *runs)
 
     def _send(self, claim: Claim, outcome: Outcome) -> str | None:
         if isinstance(outcome, Completion):
@@ -116,7 +126,7 @@ class Reporter:
         return [] if completion.result is None else [completion.result]
 
     def _delay(self, claim: Claim, delay: Delay) -> None:
-        runs: list[Argument] = ["d", 1, claim.id, claim.token, math.ceil(delay.seconds * 1000)]
+        runs: list[Argument] = [DELAY_LETTERS[delay.scope], 1, claim.id, claim.token, math.ceil(delay.seconds * 1000)]
         if claim.expires_at is not None and not delay.has_started:
             runs = ["x", 1, claim.id, claim.token, claim.expires_at, *runs]
         self.turn(*runs)

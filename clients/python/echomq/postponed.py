@@ -47,6 +47,10 @@ class PostponedNames:
         self._names: dict[str, Refusals] = {}
         self._next_log = 0.0
 
+    def has(self, name: str) -> bool:
+        """Whether the last run of this name was refused."""
+        return name in self._names
+
     def check(self, claim: Claim) -> Postponement | None:
         """Returns None if the job may run now."""
         with self._lock:

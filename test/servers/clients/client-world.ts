@@ -126,6 +126,16 @@ export class ClientWorld {
     return await this.outcome(id);
   }
 
+  /** Follows a job to its end. Returns the chunks that a watcher got, and the types of its other events of output. */
+  async watch(id: string, seen: unknown[] = []): Promise<unknown[]> {
+    for await (const event of this.queue.watch(id)) {
+      if (event.type === "output") seen.push(event.data);
+      else if (event.type === "omitted") seen.push(`omitted ${event.what}`);
+      else if (event.type !== "state") seen.push(event.type);
+    }
+    return seen;
+  }
+
   /** The time until a scheduled job is due. It is negative for any other job. */
   async dueInMs(id: string): Promise<number> {
     return Number(await this.server.command("ZSCORE", this.key("schedule"), id)) - Date.now();

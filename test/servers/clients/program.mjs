@@ -2,7 +2,7 @@
 
 import { existsSync, writeSync } from "node:fs";
 import { setTimeout as pause, setImmediate as yieldLoop } from "node:timers/promises";
-import { closeOnSignal, defineQueue, Queue, UnrecoverableError, Worker } from "echomq";
+import { closeOnSignal, defineQueue, Queue, RateLimitError, snooze, UnrecoverableError, Worker } from "echomq";
 import { DEFINITION } from "./definition.mjs";
 
 const print = (line) => writeSync(1, `${line}\n`);
@@ -32,6 +32,23 @@ const HANDLERS = {
     await waitFor(data.waitFor, signal);
     if (attempt <= (data.failures ?? 0)) throw new Error("down");
     return attempt;
+  },
+  async wait({ data, token, attempt }, { signal }) {
+    await waitFor(data.waitFor, signal);
+    if (token > 1) return attempt;
+    const wait = data.headers ? new Headers(data.headers) : data.until ? new Date(data.until) : data.ms;
+    throw data.scope ? new RateLimitError(wait, { scope: data.scope }) : snooze(wait);
+  },
+  async write(job, context) {
+    for (const chunk of job.data.output?.[job.attempt - 1] ?? []) void context.output(chunk ?? undefined);
+    for (const line of job.data.log ?? []) await context.log(line);
+    const attempt = await HANDLERS.run(job, context);
+    for (const chunk of job.data.lastOutput ?? []) void context.output(chunk);
+    return attempt;
+  },
+  async flood({ data }, { output }) {
+    for (let count = 0; count < data.count; count++) void output("x".repeat(data.size));
+    return await output(data.value ? VALUES[data.value]() : undefined).catch(({ code }) => code);
   },
   reject() {
     throw new UnrecoverableError("declined");

@@ -14,7 +14,7 @@ from typing import Any
 
 from valkey import Valkey, ValkeyError
 
-from echomq import AsyncQueue, EchoMQError, Job, Queue, UnrecoverableError, Worker
+from echomq import AsyncQueue, EchoMQError, Job, Queue, RateLimitError, Snooze, UnrecoverableError, Worker
 
 
 def print_line(line: str) -> None:
@@ -54,6 +54,37 @@ def run(job: Job) -> int:
     if job.attempt <= job.data.get("failures", 0):
         raise ConnectionError("down")
     return job.attempt
+
+
+def wait(job: Job) -> int:
+    wait_for(job)
+    if job.token > 1:
+        return job.attempt
+    until = datetime.datetime.fromisoformat(job.data["until"]) if "until" in job.data else None
+    asked = job.data.get("headers") or until or job.data["ms"] / 1000
+    raise RateLimitError(asked, scope=job.data["scope"]) if "scope" in job.data else Snooze(asked)
+
+
+def write(job: Job) -> int:
+    for chunks in job.data.get("output", [])[job.attempt - 1 : job.attempt]:
+        for chunk in chunks:
+            job.output(chunk)
+    for line in job.data.get("log", []):
+        job.log(line)
+    attempt = run(job)
+    for chunk in job.data.get("lastOutput", []):
+        job.output(chunk)
+    return attempt
+
+
+def flood(job: Job) -> str | None:
+    for _ in range(job.data["count"]):
+        job.output("x" * job.data["size"])
+    try:
+        job.output(VALUES[job.data["value"]]() if "value" in job.data else None)
+    except EchoMQError as error:
+        return error.code
+    return None
 
 
 def reject(job: Job) -> None:
@@ -127,9 +158,17 @@ def announced(handler: Callable[[Job], Any]) -> Callable[[Job], object]:
 
     async def asynchronous(job: Job) -> object:
         print_line(f"started {job.id}")
-        return await handler(job)
+        if inspect.iscoroutinefunction(handler):
+            return await handler(job)
+        if handler in (add, cache, write):
+            return await asyncio.to_thread(handler, job)
+        while isinstance(job.data, dict) and "waitFor" in job.data and not os.path.exists(job.data["waitFor"]):
+            await asyncio.sleep(0.01)
+        return handler(job)
 
-    return asynchronous if inspect.iscoroutinefunction(handler) else plain
+    # With the variable HANDLERS=async, every handler that is not about threads becomes a coroutine.
+    is_converted = os.environ.get("HANDLERS") == "async" and handler not in (compute, finish, hang)
+    return asynchronous if is_converted or inspect.iscoroutinefunction(handler) else plain
 
 
 def in_python(options: dict[str, Any]) -> dict[str, Any]:
@@ -146,7 +185,8 @@ def in_python(options: dict[str, Any]) -> dict[str, Any]:
 
 
 def work(name: str, options: dict[str, Any]) -> None:
-    handlers = (echo, run, reject, crash, value, add, cache, group, unprintable, compute, tidy, finish, hang)
+    handlers = [echo, run, wait, write, flood, reject, crash, value, add, cache, group, unprintable, compute, tidy]
+    handlers += [finish, hang]
     Worker(name, {handler.__name__: announced(handler) for handler in handlers}, **in_python(options)).run()
 
 

@@ -9,7 +9,6 @@ import { startServer } from "../../support/server/start-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 import { ClientWorld } from "./client-world.ts";
 import type { Scenario } from "./scenario.ts";
-import { PRODUCERS } from "./scenarios/producers.ts";
 
 const run = promisify(execFile);
 const quoted = (...words: string[]) => words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
@@ -38,8 +37,9 @@ export function runScenarios(scenarios: readonly Scenario[], packages: readonly 
       program,
       scenarios.map((scenario) => ({ ...scenario, ...scenario.python })),
     );
-    const producers = scenarios.filter((scenario) => PRODUCERS.includes(scenario));
-    if (producers.length > 0) describe("AsyncQueue", () => addTests(`env PRODUCER=async ${program}`, producers));
+    const shared = scenarios.filter(({ python }) => python === undefined);
+    describe("with AsyncQueue and async handlers", () =>
+      addTests(`env PRODUCER=async HANDLERS=async ${program}`, shared));
   });
 }
 

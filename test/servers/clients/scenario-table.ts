@@ -6,10 +6,12 @@ import { CRASHES } from "./scenarios/crashes.ts";
 import { DIFFERENCES } from "./scenarios/differences.ts";
 import { FULL_SERVER } from "./scenarios/full-server.ts";
 import { GENERATED } from "./scenarios/generated.ts";
+import { OUTPUT } from "./scenarios/output.ts";
 import { PRODUCERS } from "./scenarios/producers.ts";
 import { RESULTS } from "./scenarios/results.ts";
 import { RETRIES } from "./scenarios/retries.ts";
 import { RUNNING } from "./scenarios/running.ts";
+import { WAITS } from "./scenarios/waits.ts";
 
 export const SCENARIOS: readonly Scenario[] = [
   ...RETRIES,
@@ -18,6 +20,8 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CRASHES,
   ...FULL_SERVER,
   ...RUNNING,
+  ...WAITS,
+  ...OUTPUT,
   ...PRODUCERS,
   ...DIFFERENCES,
   ...GENERATED,

@@ -8,19 +8,24 @@ import { type ClientWorld, KEPT, MINUTE } from "../client-world.ts";
 import { type Order, startOrder } from "../order.ts";
 import type { Scenario } from "../scenario.ts";
 import { fill, makeRoom } from "./full-server.ts";
+import { shownBy } from "./output.ts";
 
 type Program = ReturnType<typeof drawProgram>;
 type PlannedJob = Program["jobs"][number];
 
+/** What each attempt of a `write` job writes first. */
+const OUTPUT = [[1, 2, 3], [4], [], [5, 6], [], [7]];
+
 function drawProgram({ int, oneOf, times, chance }: Draw) {
   const job = (name: string) => ({
     name,
-    failures: name === "run" ? int(0, 5) : 0,
+    failures: name === "run" || name === "write" ? int(0, 5) : 0,
+    scope: oneOf(undefined, "lane", "queue"),
     attempts: oneOf(undefined, undefined, 1, 4),
     lane: oneOf(undefined, "acme", "globex"),
     isCalled: name !== "crash" && chance(0.3),
   });
-  const jobs = times(10, 20, () => job(oneOf("run", "run", "run", "reject", "value", "add")));
+  const jobs = times(10, 20, () => job(oneOf("run", "run", "write", "write", "wait", "reject", "value", "add")));
   if (chance()) jobs.splice(int(0, jobs.length), 0, job("crash"));
   return {
     jobs,
@@ -42,13 +47,14 @@ function predict({ name, failures, attempts, isCalled }: PlannedJob, { worker }:
   if (name === "value") return { state: "completed", ...ofOrder({ blocked: "unstorable", isRefunded: false }) };
   if (failures >= (attempts ?? worker.attempts ?? 3)) return isCalled && !attempts ? { state: "scheduled" } : dead;
   // The result of `run` is its attempt, so it shows that no fault has used one.
-  const result = name === "run" ? failures + 1 : undefined;
-  return { state: "completed", result, ...ofOrder({ result, isRefunded: false }) };
+  const result = name === "add" ? undefined : failures + 1;
+  const written = name === "write" && { chunks: [...OUTPUT[failures]!, "end"] };
+  return { state: "completed", result, ...written, ...ofOrder({ result, isRefunded: false }) };
 }
 
 async function addJob(world: ClientWorld, job: PlannedJob, at: number): Promise<{ id: string; order?: Order }> {
-  const { name, failures, attempts, lane, isCalled } = job;
-  const data = name === "value" ? "cycle" : { failures };
+  const { name, failures, scope, attempts, lane, isCalled } = job;
+  const data = name === "value" ? "cycle" : { failures, scope, ms: 20, output: OUTPUT, lastOutput: ["end"] };
   if (!isCalled) return { id: (await world.queue.add(name, data, { ...KEPT, attempts, lane })).id };
   const order = await startOrder(world, name, data, { opts: { attempts, lane }, queueName: `shop-${at}` });
   return { id: order.child, order };
@@ -97,10 +103,12 @@ function generated(seed: number, isSlow: boolean): Scenario {
         added.map(({ id }) => id),
       );
       const ends = [];
-      for (const { id, order } of added) {
+      for (const [at, { id, order }] of added.entries()) {
         const state = await world.queue.getState(id);
         const result = state === "completed" ? await world.queue.result(id) : undefined;
-        ends.push({ state, result, order: state === "scheduled" ? undefined : await order?.ending() });
+        const hasOutput = state === "completed" && program.jobs[at]!.name === "write";
+        const chunks = hasOutput ? shownBy(await world.watch(id)) : undefined;
+        ends.push({ state, result, chunks, order: state === "scheduled" ? undefined : await order?.ending() });
       }
       return ends;
     },

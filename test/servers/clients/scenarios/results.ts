@@ -1,14 +1,46 @@
 /** Finished work is never repeated because of its result (E8 in docs/reference/workflows/blocking-rules.md). */
 
 import { defineQueue, FlowProducer, type Handler, Queue, Worker } from "../../../../src/index.ts";
-import { KEPT } from "../client-world.ts";
+import { HOUR, KEPT } from "../client-world.ts";
 import { startOrder } from "../order.ts";
 import type { Scenario } from "../scenario.ts";
 
 const ONCE = { state: "completed", runs: 1 };
 const NO_RESULT = { ...ONCE, result: undefined };
 
+const RETENTIONS = [
+  [{}, "deleted"],
+  [{ keepResult: HOUR }, "result kept"],
+  [KEPT, "kept"],
+  [{ removeOnComplete: true }, "deleted"],
+  [{ removeOnComplete: 100 }, "kept"],
+  [{ removeOnComplete: { count: 100 } }, "kept"],
+  [{ removeOnComplete: { age: HOUR } }, "kept for a time"],
+  [{}, "deleted"],
+] as const;
+
 export const RESULTS: readonly Scenario[] = [
+  ...[false, true].map(
+    (queueKeeps): Scenario => ({
+      title: `jobs that finish together each follow their own retention, or else ${queueKeeps ? "the queue's" : "none"}`,
+      expected: RETENTIONS.map(([opts, fate]) =>
+        queueKeeps && !("removeOnComplete" in opts) ? "kept" : (fate as string),
+      ),
+      async run(world) {
+        if (queueKeeps) await world.server.command("HSET", world.key("meta"), "keep_n", "100");
+        const jobs = await world.queue.addBulk(RETENTIONS.map(([opts], data) => ({ name: "echo", data, opts })));
+        world.work({ concurrency: 4 });
+        const fates = [];
+        for (const [at, { id }] of jobs.entries()) {
+          const { state } = await world.outcome(id);
+          const expires = (await world.server.command("ZSCORE", world.key("expiry"), id)) !== null;
+          if ((await world.queue.result(id).catch(String)) !== at) fates.push("deleted");
+          else fates.push(state === "absent" ? "result kept" : expires ? "kept for a time" : "kept");
+        }
+        return fates;
+      },
+    }),
+  ),
   {
     title: "a result reaches the caller unchanged",
     expected: { text: "żółw 🐢", list: [1, 0.5, null, true] },
