@@ -170,6 +170,36 @@ describe("a CSV file", () => {
   });
 
   it.each([
+    [
+      "title\nWelcome\nPricing\n\nHome | Acme\nAbout | Acme\n",
+      5,
+      ["Welcome", "Pricing", "Home | Acme", "About | Acme"],
+    ],
+    ['tags\r\nred\r\n""\r\nred;blue\r\nblue\r\n', 4, ["red", "red;blue", "blue"]],
+    ["title\n\nHome | Acme\nAbout | Acme\n", 3, ["Home | Acme", "About | Acme"]],
+  ])(
+    "refuses %j, whose empty cell could also end a title, until it gets --header-line",
+    async (content, row, values) => {
+      const advice = `--header-line ${row} if the column names are there, or --header-line 1 if the file has one column`;
+      expect(await add("list.csv", content)).toMatchObject({ data: [], err: expect.stringContaining(advice) });
+      const { data } = await add("list.csv", content, "--header-line", "1");
+      expect(data.flatMap((job) => Object.values(job as Record<string, string>))).toEqual(values);
+    },
+  );
+
+  it.each([
+    ["Report\n\na;b\n1;2\n"],
+    ["Report;\nMarch;\n;\na;b\n1;2\n"],
+    ["Report\nMarch\n\na,b\n1,2\n"],
+    ['Report\nMarch\n\n"a";"b"\n"1";"2"\n'],
+    ["# Made by us\n# in March\n\na|b\n1|2\n"],
+    ["Report\nMarch\n\na;b\n1;2\n", "--delimiter", ";"],
+    ["Report\nMarch\n\na;b\n1;2\n", "--header-line", "4"],
+  ])("still skips the title of %j", async (content, ...flags) => {
+    expect((await add("list.csv", content, ...flags)).data).toEqual([{ a: "1", b: "2" }]);
+  });
+
+  it.each([
     ["UUIDs", "fb6f1c52-7a1e-4c0b-9d55-1f2e3a4b5c6d\n9c1d7e80-2b3f-4a6d-8e41-7a6b5c4d3e2f"],
     ["customer IDs", "cus_N4f8Kq21\ncus_P7x2Lm90"],
     ["customer IDs of letters", "cus_NffrFeufnv\ncus_P7x2Lm90ab"],
