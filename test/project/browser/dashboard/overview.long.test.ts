@@ -55,6 +55,7 @@ describe.skipIf(whyNoChromium())(withReason("the overview", whyNoChromium()), ()
     await page.locator("summary", { hasText: "An error blocks 1 workflow." }).click();
     await see(`echomq explain orders ${id}`);
     await see("If this dashboard shows another one, add --url");
+    expect(await page.getByRole("link", { name: /^Blocked\s*1$/ }).getAttribute("href")).toBe("#/failures");
     await expectAccessible(page, SCREENS);
     for (const [name, target] of [
       ["billing: No workers", "#/workers?queue=billing"],

@@ -102,6 +102,12 @@ describe("the overview", () => {
     expect([namesOf(queues), totals.pending, totals.dead]).toEqual([names, 7, 0]);
   });
 
+  it("counts the blocked workflows of all queues, whatever blocks them", async () => {
+    const blocked = { mismatch: 1, failing: 2, stopped: 4 };
+    const samples = [sampleOf("a", { blocked }), sampleOf("b", { blocked }), sampleOf("c")];
+    expect((await read(samples, { search: "c" })).blockedCount).toBe(14);
+  });
+
   it.each([
     [50, 0, 50, undefined],
     [51, 0, 50, 50],
