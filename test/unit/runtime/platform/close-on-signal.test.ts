@@ -15,7 +15,10 @@ const SIGNAL = "SIGUSR2";
 describe("closeOnSignal", () => {
   beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] }));
   afterEach(() => {
+    // This process lives on, which each shutdown would log.
+    const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
     vi.runAllTimers();
+    write.mockRestore();
     vi.useRealTimers();
     // A shutdown that is left running would end the event streams of later tests in this thread.
     endAtShutdown(() => expect.fail("A shutdown is still running"))();
@@ -77,6 +80,30 @@ describe("closeOnSignal", () => {
       'echomq error: Could not close item 0 of closeOnSignal ("mail") error=no\n',
       "echomq warn: The timeout has passed, and item 1 of closeOnSignal is still closing\n",
     ]);
+  });
+
+  it("logs once that the process is still running, five seconds after its last call has finished", async () => {
+    const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    onTestFinished(() => write.mockRestore());
+    const slow = { close: () => new Promise<void>((resolve) => setTimeout(resolve, 10_000)) };
+    closeOnSignal({ close: async () => {} }, { signals: [SIGNAL] });
+    closeOnSignal(slow, { signals: [SIGNAL], onClosed() {} });
+    process.emit(SIGNAL);
+    await vi.advanceTimersByTimeAsync(14_999);
+    expect(write).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(1);
+    expect(write.mock.calls.flat()).toEqual([expect.stringMatching(/still running .* Limiter/)]);
+  });
+
+  it("lets a process exit without that line", async () => {
+    const program = `
+      import { closeOnSignal } from "./dist/runtime/platform/close-on-signal.js";
+      const timer = setInterval(() => {}, 1000);
+      closeOnSignal({ close: async () => clearInterval(timer) });
+      process.emit("SIGTERM", "SIGTERM");
+    `;
+    const run = promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], { cwd: root });
+    expect((await run).stderr).toBe("");
   });
 
   it.each(["finishes", "hangs"])("closes queues only after an HTTP server whose request %s", async (ending) => {

@@ -14,6 +14,8 @@ const NEXT = "next-server (v16.5.3)";
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] }));
 afterEach(() => {
+  // This process lives on, which each shutdown would log.
+  vi.spyOn(process.stderr, "write").mockReturnValue(true);
   vi.runAllTimers();
   // Restoring a spy on `setTimeout` puts the fake one back, so the real timers come after it.
   vi.restoreAllMocks().useRealTimers().unstubAllEnvs().unstubAllGlobals();
