@@ -11,6 +11,7 @@ import { within } from "../../core/support/with-deadline.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { Attempt } from "./attempt/attempt.ts";
+import type { LoadPorts } from "./handler/handler-host.ts";
 import { LimitsKeeper } from "./limits/limits-keeper.ts";
 import type { WorkerReporter } from "./reporting/worker-reporter.ts";
 import type { WorkerState } from "./reporting/worker-state.ts";
@@ -84,7 +85,10 @@ export class WorkerLifecycle {
     const { host } = this.#parts.handlers;
     let ready = this.#status.ready();
     if (this.#parts.definition?.limits !== undefined) ready = ready.then(() => this.#limits.ready());
-    return host === undefined ? ready : Promise.all([ready, host.ready()]).then(() => {});
+    if (host === undefined) return ready;
+    const loading = host.ready();
+    (this.#ports as LoadPorts).onLoading?.(loading);
+    return Promise.all([ready, loading]).then(() => {});
   }
 
   /** Starts the worker once. Resolves when it closes or fails permanently. */

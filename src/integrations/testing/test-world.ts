@@ -455,7 +455,10 @@ export class TestWorld implements AsyncDisposable {
 
 function createParts(options: TestWorldOptions, patienceMs: number): WorldParts {
   const engine: WorldEngine = createWorldEngine(options, {
-    extraPorts: (ports) => (options.now === undefined ? clockWarning(ports) : {}),
+    extraPorts: (ports) => ({
+      ...(options.now === undefined && clockWarning(ports)),
+      onLoading: (loading: Promise<void>) => time.onLoading(loading),
+    }),
     onCall: () => time.onCall(),
     // An add from a handler would deadlock if it waited for the world to become idle.
     afterAdding: () => (options.inline === true && !engine.book.isBusy ? time.rest() : undefined),

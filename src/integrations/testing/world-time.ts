@@ -50,6 +50,7 @@ export class WorldTime {
   readonly #options: WorldTimeOptions;
   #calls = 0;
   #onceCalled: (() => void)[] = [];
+  #loads: Promise<unknown> | undefined;
 
   constructor(options: WorldTimeOptions) {
     this.#options = options;
@@ -61,6 +62,14 @@ export class WorldTime {
     if (this.#onceCalled.length > 0) for (const notify of this.#onceCalled.splice(0)) notify();
   };
 
+  /** Keeps the world from being idle while a sandbox loads. Its `startTimeout` bounds that, in real time. */
+  onLoading(loading: Promise<void>): void {
+    const loads = Promise.allSettled([this.#loads, loading]).then(() => {
+      if (this.#loads === loads) this.#loads = undefined;
+    });
+    this.#loads = loads;
+  }
+
   /**
    * Resolves when the world is idle or `isEnough` returns true.
    * @throws Error if a running handler shows no activity for longer than `patience`.
@@ -71,6 +80,10 @@ export class WorldTime {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       await this.#settle(callsMax, endless);
       if (isEnough()) return;
+      if (this.#loads !== undefined) {
+        await this.#loads;
+        continue;
+      }
       const before = this.#calls;
       const [held] = await book().heldJobs();
       if (this.#calls !== before) continue;

@@ -71,3 +71,8 @@ export abstract class HandlerHost {
   /** Ends all handlers. Idempotent, and never rejects. */
   abstract stop(): Promise<void>;
 }
+
+/** The port through which a test world learns that handlers are loading, which takes real time. */
+export interface LoadPorts {
+  readonly onLoading?: (loading: Promise<void>) => void;
+}
