@@ -33,7 +33,7 @@ const RESULT: ServerCommandSpec = {
 /** The reported outcome of a job. */
 export type ResultReport =
   | { readonly outcome: "completed"; readonly result: unknown }
-  | { readonly outcome: "dead"; readonly error: string }
+  | { readonly outcome: "dead"; readonly error: string; readonly cancelled?: unknown }
   /** `why` is only for the text. */
   | { readonly outcome: "unfinished"; readonly why?: string | undefined }
   | { readonly outcome: "gone" | "too-large" };
@@ -72,7 +72,7 @@ export async function resultReport(result: Promise<unknown>): Promise<ResultRepo
     if (!isEchoMQError(error)) throw error;
     switch (error.code) {
       case "job_failed":
-        return { outcome: "dead", error: String(error.details["error"]) };
+        return { outcome: "dead", error: String(error.details["error"]), cancelled: error.details["cancelled"] };
       case "job_removed":
         return { outcome: "gone" };
       case "result_timeout":
@@ -114,6 +114,7 @@ function writeReport(host: Host, id: string, report: ResultReport): void {
     return;
   }
   const why = report.outcome === "unfinished" ? (report.why ?? "") : "";
-  const text = report.outcome === "dead" ? report.error : TEXTS[report.outcome] + why;
+  const cause = report.outcome === "dead" && report.cancelled === true ? "was cancelled: " : "";
+  const text = report.outcome === "dead" ? cause + report.error : TEXTS[report.outcome] + why;
   host.error.write(`${paint(host.error, "bad", report.outcome)}  ${printable(id)} ${printable(text)}\n`);
 }

@@ -48,6 +48,12 @@ export function resultTimeout(id: string, cause: TimeoutCause | undefined): Echo
   return new EchoMQError("result_timeout", message, { details: { id, ...cause?.details } });
 }
 
+/** The error of a wait for a job that is dead. */
+export function jobFailed(id: string, error: string, isCancelled: boolean): EchoMQError {
+  const details = { id, error, ...(isCancelled && { cancelled: true }) };
+  return new EchoMQError("job_failed", `Job ${id} ${isCancelled ? "was cancelled" : "is dead"}: ${error}`, { details });
+}
+
 /** The decoding settings of a queue. */
 export interface ValueReader {
   readonly codec: PayloadCodec;
@@ -66,10 +72,8 @@ export async function resultValue(id: string, outcome: Outcome, reader: ValueRea
     case "completed":
       if (outcome.result === undefined) return undefined;
       return await reader.codec.decodeResult(outcome.result, reader.payloadBytesMax);
-    case "dead": {
-      const error = textOf(outcome.error);
-      throw new EchoMQError("job_failed", `Job ${id} is dead: ${error}`, { details: { ...details, error } });
-    }
+    case "dead":
+      throw jobFailed(id, textOf(outcome.error), false);
     case "too-large":
       throw new EchoMQError(
         "result_too_large",
@@ -79,8 +83,8 @@ export async function resultValue(id: string, outcome: Outcome, reader: ValueRea
     case "absent":
       throw new EchoMQError(
         "job_removed",
-        `Job ${id} was removed, or it finished before result() reached the server and its result was not kept. ` +
-          "Use addAndWait(), or add the job with keepResult",
+        `Job ${id} was cancelled or removed, or it finished before result() reached the server and its result was ` +
+          "not kept. Use addAndWait(), or add the job with keepResult",
         { details },
       );
   }

@@ -17,6 +17,7 @@ import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isJobId, outputAliasName, resultAliasName } from "../deduplication/dedup-name.ts";
 import type { ValueReader } from "../job/result-value.ts";
+import { wasCancelled } from "../job/was-cancelled.ts";
 import { readBlocked } from "../recovery/retry/blocked-jobs.ts";
 import { type Position, parseCursor } from "./watch-cursor.ts";
 import type { WatchEvent, WatchOptions } from "./watch-event.ts";
@@ -128,14 +129,16 @@ export class JobWatches {
   }
 
   async #read(id: string, job: WatchedJob, inbox: WatchInbox, stop: Stop): Promise<WatchEvent[]> {
+    const { engine, queue: queueName } = this.#options;
     const keys = [this.#keys.row(id), this.#keys.base];
     inbox.noteRead();
-    const reply = await this.#retrying(stop, () =>
-      this.#options.engine.act("OWATCH", keys, [id, ...job.readArguments]),
-    );
+    const reply = await this.#retrying(stop, () => engine.act("OWATCH", keys, [id, ...job.readArguments]));
     if (reply === undefined || stop.isStopped) return [];
     const events = job.applyRead(reply);
     if (events.length > 0) inbox.noteChange();
+    const last = events.at(-1);
+    if (last?.type === "dead" && (await wasCancelled(engine, { id, queueName }, last.error)))
+      Object.assign(last, { cancelled: true });
     return events;
   }
 

@@ -32,12 +32,12 @@ export type JobChange<Chunk = unknown, Result = unknown> =
       readonly part: string;
     }
   | { readonly type: "completed"; readonly result: Result | undefined }
-  | { readonly type: "dead"; readonly error: string }
+  | { readonly type: "dead"; readonly error: string; readonly cancelled?: true }
   | { readonly type: "gone" };
 
 /**
  * What `watch` yields. An `output` event has one chunk, and the `step` that wrote it, if any. On `reset`, discard the
  * chunks with the same `part`, or all of them if it is `undefined`. `omitted` stands for chunks or a result that could
- * not be stored. `completed`, `dead` and `gone` end the watch.
+ * not be stored. `completed`, `dead` and `gone` end the watch. `dead` has `cancelled` if the job was cancelled.
  */
 export type WatchEvent<Chunk = unknown, Result = unknown> = JobChange<Chunk, Result> & { readonly cursor: string };

@@ -1,7 +1,7 @@
 /** Translates a job's events into the chunks of one message of the SDK, from its `start` to its `finish`. */
 
-import type { SentEvent } from "../../api/watch-response.ts";
 import { parseCursor } from "../../features/output/watch-cursor.ts";
+import type { WatchEvent } from "../../features/output/watch-event.ts";
 import { AnswerSteps, isToolOutcome } from "./answer-steps.ts";
 import { type AnswerChunk, errorChunk, PieceJoiner } from "./stored-chunk.ts";
 
@@ -17,7 +17,7 @@ export class AnswerChunks {
   readonly #stepOfPart = new Map<string, string | undefined>();
   readonly #completed = new Set<string | undefined>();
 
-  of(event: SentEvent<AnswerChunk>): AnswerChunk[] {
+  of(event: WatchEvent<AnswerChunk>): AnswerChunk[] {
     switch (event.type) {
       case "output":
         return this.#output(event);
@@ -55,7 +55,7 @@ export class AnswerChunks {
     return this.#steps.commit();
   }
 
-  #output({ part, step, cursor, data: stored }: SentEvent<AnswerChunk> & { type: "output" }): AnswerChunk[] {
+  #output({ part, step, cursor, data: stored }: WatchEvent<AnswerChunk> & { type: "output" }): AnswerChunk[] {
     const data = this.#steps.accepts(part) ? this.#pieces.add(stored) : undefined;
     if (data === undefined) return [];
     this.#hasOutput = true;

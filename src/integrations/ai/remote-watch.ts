@@ -1,9 +1,9 @@
 /** Reads the events of `watchResponse`. Unlike `EventSource`, it sends headers and continues after a 502. */
 
-import type { SentEvent } from "../../api/watch-response.ts";
 import { sleep } from "../../core/support/sleep.ts";
 import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { parseCursor } from "../../features/output/watch-cursor.ts";
+import type { WatchEvent } from "../../features/output/watch-event.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { BrowserPorts, RequestOptions } from "./browser-ports.ts";
 
@@ -26,7 +26,7 @@ interface Source extends BrowserPorts, RequestOptions {
 }
 
 /** Ends after the job's last event, or on `signal`. Throws for a response that a retry cannot change. */
-export async function* remoteWatch<Chunk>(source: Source): AsyncGenerator<SentEvent<Chunk>, void, undefined> {
+export async function* remoteWatch<Chunk>(source: Source): AsyncGenerator<WatchEvent<Chunk>, void, undefined> {
   const { url, headers, signal, clock, mayBeBlocked } = source;
   let cursor: string | undefined;
   let failuresLeft = FIRST_FAILURES_MAX;
@@ -53,15 +53,15 @@ export async function* remoteWatch<Chunk>(source: Source): AsyncGenerator<SentEv
   }
 }
 
-function isLast({ type }: SentEvent): boolean {
+function isLast({ type }: WatchEvent): boolean {
   return type === "completed" || type === "dead" || type === "gone";
 }
 
 /** Skips the events up to `cursor` in a watch that has started from the beginning. */
 async function* eventsAfter<Chunk>(
   cursor: string,
-  events: AsyncIterable<SentEvent<Chunk>>,
-): AsyncGenerator<SentEvent<Chunk>, void, undefined> {
+  events: AsyncIterable<WatchEvent<Chunk>>,
+): AsyncGenerator<WatchEvent<Chunk>, void, undefined> {
   const known = parseCursor(cursor);
   let isSkipping = known.length > 0;
   for await (const event of events) {
@@ -87,7 +87,7 @@ async function* eventsAfter<Chunk>(
 }
 
 /** Returns the events of one connection, which a network error only ends, or `undefined` if there is no response. */
-async function connect<Chunk>(source: Source): Promise<AsyncIterable<SentEvent<Chunk>> | undefined> {
+async function connect<Chunk>(source: Source): Promise<AsyncIterable<WatchEvent<Chunk>> | undefined> {
   const { url, headers, credentials, signal, clock, request } = source;
   const connection = new AbortController();
   const cut = (): void => {
@@ -111,7 +111,7 @@ async function connect<Chunk>(source: Source): Promise<AsyncIterable<SentEvent<C
         const lines = (rest + text).split("\n");
         rest = lines.pop() ?? "";
         for (const line of lines) {
-          if (line.startsWith("data: ")) yield JSON.parse(line.slice("data: ".length)) as SentEvent<Chunk>;
+          if (line.startsWith("data: ")) yield JSON.parse(line.slice("data: ".length)) as WatchEvent<Chunk>;
         }
       }
     } finally {

@@ -47,6 +47,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     accounting.noJobIsLost,
     accounting.deathsAreReportedOnce,
     accounting.addAndWaitGetsItsResult,
+    accounting.addAndWaitNamesCancellation,
     accounting.schemasAlwaysApply,
     tags.tagsFindTheirJobs,
   ],

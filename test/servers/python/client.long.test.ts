@@ -311,7 +311,7 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         });
         const cancelled = await started("stoppable");
         await queue.cancel(cancelled.id, "not needed");
-        expect(await cancelled.result().catch(String)).toContain("is dead: not needed");
+        expect(await cancelled.result().catch(String)).toContain("was cancelled: not needed");
         const unfinished = await started("stoppable");
         worker.kill("SIGTERM");
         expect(await once(worker, "exit")).toEqual([0, null]);

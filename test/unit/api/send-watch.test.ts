@@ -145,14 +145,12 @@ it.each([
 });
 
 it.each([
-  ["was cancelled", async () => ({ deathReason: "cancelled" }), ',"cancelled":true'],
-  ["failed", async () => ({ deathReason: "failed" }), ""],
-  ["cannot be read", () => Promise.reject(new Error("no")), ""],
-  ["has no reader", undefined, ""],
-])("sends the first line of the error of a dead job that %s", async (_, getJob, mark) => {
-  const { queue, response } = setup({ type: "dead", error: "Error: no\n    at secret" });
-  await sendWatch(Object.assign(queue, { getJob }), "job", response);
-  expect(response.calls[1]).toBe(`id: c\ndata: {"type":"dead","error":"Error: no","cursor":"c"${mark}}\n\n`);
+  ["was cancelled", { cancelled: true }, ',"cancelled":true'],
+  ["failed", {}, ""],
+])("sends the first line of the error of a dead job that %s", async (_, fields, mark) => {
+  const { queue, response } = setup({ type: "dead", error: "Error: no\n    at secret", ...fields });
+  await sendWatch(queue, "job", response);
+  expect(response.calls[1]).toBe(`id: c\ndata: {"type":"dead","error":"Error: no"${mark},"cursor":"c"}\n\n`);
 });
 
 it("sends the first line of the error that blocks a job", async () => {

@@ -147,6 +147,20 @@ export function* addAndWaitGetsItsResult(facts: Facts): Iterable<string> {
   }
 }
 
+export function* addAndWaitNamesCancellation(facts: Facts): Iterable<string> {
+  // After a retry, the job may have died for another reason.
+  if (facts.history.isDisrupted || facts.callsTo("retry retryDead retryJobs retryFlow").length > 0) return;
+  for (const { error, end } of facts.callsTo("addAndWait")) {
+    if (error?.code !== "job_failed") continue;
+    const dead = facts.final.find(({ id, state }) => id === error.details["id"] && state === "dead");
+    const death = facts.eventsOf("dead").find(({ id }) => id === dead?.id);
+    // The wait gives up reading the reason after 500 ms.
+    if (dead === undefined || death === undefined || end.at - death.at > 400) continue;
+    if ((dead.deathReason === "cancelled") !== (error.details["cancelled"] === true))
+      yield `addAndWait said "${error.message}", but the job's deathReason is ${dead.deathReason}`;
+  }
+}
+
 export function* retentionHolds(facts: Facts): Iterable<string> {
   const keepsAny = /"removeOnComplete"|"callback"/.test(JSON.stringify(facts.program));
   for (const job of facts.final) if (job.state === "completed" && !keepsAny) yield `${nameOf(job)} was kept by default`;

@@ -44,6 +44,15 @@ describe("result", () => {
     expect((await runJson(["result", "mail", id])).json).toMatchObject({ outcome: "dead", error: "no such address" });
   });
 
+  it("says that a job was cancelled", async () => {
+    const { run, runJson, queue, claim } = setup();
+    const { id } = await queue.add("welcome", {});
+    await claim();
+    await queue.cancel(id, "unsubscribed", { force: true });
+    expect((await run(["result", "mail", id])).err).toBe(`dead  ${id} was cancelled: unsubscribed\n`);
+    expect((await runJson(["result", "mail", id])).json).toMatchObject({ error: "unsubscribed", cancelled: true });
+  });
+
   it("does not wait without --wait", async () => {
     const { runJson, queue } = setup();
     const { id } = await queue.add("welcome", {});

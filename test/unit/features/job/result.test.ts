@@ -191,7 +191,8 @@ describe("result", () => {
     await removed.remove();
     await queue.jobs.cancel("q", cancelled.id, "enough");
     await clock.settle();
-    for (const wait of waits) expect(wait.error).toMatchObject({ code: "job_removed" });
+    const message = expect.stringContaining("was cancelled or removed");
+    for (const wait of waits) expect(wait.error).toMatchObject({ code: "job_removed", message });
     for (const id of ["JOB00000000001", "an alias of none"]) {
       expect(await errorOf(() => queue.result(id))).toMatchObject({ code: "job_removed", details: { id } });
     }

@@ -340,7 +340,7 @@ describe("a request", () => {
 
 describe("a job", () => {
   it("is read with its lane and progress, and cancelled with a reason", async () => {
-    const { call, world, queue } = setup();
+    const { call, send, world, queue } = setup();
     const { id } = await call("jobs?lane=a", { name: "wait", data: [1] });
     await world.drain();
     const job = { id, state: "scheduled", name: "wait", lane: "a", data: [1], progress: 40 };
@@ -348,6 +348,17 @@ describe("a job", () => {
     expect(await call(`jobs/${id}/cancel`, { reason: "changed my mind" })).toEqual({ outcome: "marked" });
     await world.drain();
     expect((await queue.getJob(id))?.lastError).toContain("changed my mind");
+    expect(await call(`jobs/${id}`)).toEqual({ ...job, state: "dead", error: "changed my mind", cancelled: true });
+    expect(await (await send(`jobs/${id}/events`)).text()).toContain('"cancelled":true');
+  });
+
+  it("that was cancelled and deleted still says so", async () => {
+    const { call, queue, world } = setup();
+    const { id } = await queue.add("wait", {}, { removeOnFail: true, keepResult: "1m" });
+    await world.drain();
+    await call(`jobs/${id}/cancel`, {});
+    await world.drain();
+    expect(await call(`jobs/${id}`)).toEqual({ state: "dead", error: "no reason was given", cancelled: true });
   });
 
   it("that was deleted still has its error, or says that its result was too large", async () => {
@@ -414,7 +425,7 @@ describe("the OpenAPI document", () => {
   const fieldsOf = (content: Record<string, Content> | undefined) =>
     Object.keys(content?.["application/json"]?.schema?.properties ?? {}).join(" ");
   const [id, lane, key] = ["path id!", "query lane", "header Idempotency-Key"];
-  const job = "state id name lane data progress result isResultOmitted error";
+  const job = "state id name lane data progress result isResultOmitted error cancelled";
 
   it.each([
     ["post", "/jobs", "addJob", [lane, key], true, "name data opts", "id outcome"],
