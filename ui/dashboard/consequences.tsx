@@ -23,8 +23,18 @@ const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
     "The retry skips these jobs. Check their messages: one could be a late payment.",
   ],
   parent_gave_up: ["A parent has given up on", "It may have refunded or replaced the work that this retry does."],
+  parent_stays_dead: ["Parents stay dead:", "To finish the flow, open a parent and choose Retry flow."],
   outlives_key: ["Automatic retries have stopped for", LATE_RETRY],
   repeats_undone: ["Undone steps run again in", "For example, a charge that was refunded is made again."],
+  repeats_completed: [
+    "Completed work is not undone in",
+    "A step that runs again gets a new idempotency key, so it can pay twice. No undo reverses the first payment.",
+  ],
+  risks_undos: [
+    "Earlier steps can be undone in",
+    "A failure or cancellation now runs their undos, which can refund a delivered order.",
+  ],
+  deletes_child: ["Completed children are deleted:", "Their results are lost, because new children take their jobId."],
   keeps_reversed: [
     "Earlier results are kept in",
     "Further steps ran after a failure. If they reversed a step, as a refund does, retry from that step.",

@@ -23,7 +23,8 @@ export function consequenceLogger(host: Host): Logger {
     const isPrinted = fields?.["consequence"] !== undefined || code === "UNSUPPORTED_SERVER";
     if (!isPrinted || printed.has(message)) return;
     printed.add(message);
-    host.error.write(`${printable(message.replace("the messages option", "--messages"))}\n`);
+    const text = message.replace("the messages option", "--messages").replace("use retryFlow", "use retry --flow");
+    host.error.write(`${printable(text)}\n`);
   };
   return { ...SILENT_LOGGER, warn };
 }

@@ -104,6 +104,9 @@ export class BulkRetry {
     for (const id of inOrder) {
       const job = { id, queueName: this.#source.queue };
       if (await skips.isLeftBehind(job)) this.#retrier.consequences.add("parent_gave_up", job);
+      // A root in this queue may still get its turn.
+      const root = await skips.failedRoot(job);
+      if (root.queueName !== job.queueName) this.#retrier.consequences.add("parent_stays_dead", root);
     }
     return inOrder;
   }

@@ -10,6 +10,7 @@ import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { type JobPlace, keyOf, readFields } from "../../command/job-place.ts";
 import { readParents } from "../../flow/read/flow-parents.ts";
+import type { ConsequenceKind } from "../../job/consequences.ts";
 import { type JobMarks, readMarks } from "../../job/job-marks.ts";
 import { isOfWorkflow } from "../../job/stored-options.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
@@ -50,13 +51,18 @@ export async function withAncestors(engine: Engine, job: JobPlace): Promise<Rela
   return [...family.values()];
 }
 
-/** Whether an ancestor has given up on a job. If the ACL hides a parent's queue, the job's own mark decides. */
-export async function isGivenUp(engine: Engine, job: JobPlace): Promise<boolean> {
+/** The warnings for retrying a job without its ancestors. If the ACL hides their queue, the job's own mark decides. */
+export async function readParentWarnings(engine: Engine, job: JobPlace): Promise<[ConsequenceKind, JobPlace][]> {
   try {
-    return (await withAncestors(engine, job))[0]?.isGivenUp === true;
+    const [own, ...ancestors] = await withAncestors(engine, job);
+    if (own?.isGivenUp === true) return [["parent_gave_up", job]];
+    const dead = ancestors.filter(({ marks }) => marks.state === "dead");
+    // The advice is `retryFlow`, which would override a cancellation.
+    if (own?.marks.state !== "dead" || dead.some(({ marks }) => marks.status !== "failed")) return [];
+    return dead.map((parent) => ["parent_stays_dead", parent.job]);
   } catch (error) {
     if (!isEchoMQError(error, "permission")) throw error;
-    return (await readMarks(engine, job)).isAbandoned;
+    return (await readMarks(engine, job)).isAbandoned ? [["parent_gave_up", job]] : [];
   }
 }
 

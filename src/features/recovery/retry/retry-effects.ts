@@ -8,7 +8,7 @@ import { placeOf } from "../../flow/read/flow-children.ts";
 import { readMarks } from "../../job/job-marks.ts";
 import { isBlocked } from "../../steps/blocking/block-state.ts";
 import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import { byStart, counterOf, publicName, type StepJournal } from "../../steps/journal/journal.ts";
+import { byStart, counterOf, owesUndo, publicName, type StepJournal } from "../../steps/journal/journal.ts";
 import { FIELD } from "../../steps/journal/journal-fields.ts";
 import { readEntries } from "../../steps/journal/journal-reader.ts";
 import { storedMessageOf } from "../../steps/journal/returned-messages.ts";
@@ -19,6 +19,8 @@ import { applyOperatorChanges } from "../journal/operator-changes.ts";
 import { isStale, readReopening } from "../journal/reopen-state.ts";
 import { mayHaveRolledBack } from "../journal/retry-changes.ts";
 import { isUndone, type Named } from "../journal/retry-updates.ts";
+import { readRepeatedWork, workNotUndone } from "./repeated-work.ts";
+import { readDeletedResults, readPermitted, supersededChildren } from "./superseded-children.ts";
 
 /** The kinds of step that have an effect outside the job. */
 const WORK_KINDS = ["run", "call", "children"];
@@ -29,7 +31,14 @@ export interface RetryEffects {
   /** The job's fencing token and the step to run again, on which the rest depends. */
   readonly token: Bytes;
   readonly from: Bytes;
+  readonly isCompleted: boolean;
   readonly repeatsUndone: boolean;
+  /** The jobs whose completed work it discards without an undo: this one, or those that it called. */
+  readonly repeated: readonly JobPlace[];
+  /** Whether a completed job keeps steps that it would undo if it now gave up. */
+  readonly risksUndos: boolean;
+  /** The completed descendants that the job's next run deletes. */
+  readonly deleted: readonly JobPlace[];
   /** Whether it keeps work from before a caught failure, although the handler went on to work that may reverse it. */
   readonly keepsReversed: boolean;
   /** The discarded waits that hold a message, in the order in which they ended. */
@@ -68,7 +77,10 @@ export async function readRetryEffects(
   const work = before.filter(([, step]) => step.state === "completed" && WORK_KINDS.includes(step.kind));
   const hasReacted =
     state === "dead" && from === "" && mayHaveRolledBack(journal) && work.some(([, { after }]) => after >= failedAt);
+  const notUndone = workNotUndone(journal);
   applyOperatorChanges(journal);
+  const discarded = notUndone.filter(([name]) => !entries.has(name));
+  const superseded = supersededChildren(new Map(before), entries);
   const holding = before.filter(([, { message, redelivered }]) => message !== undefined && redelivered === undefined);
   const caughtAt =
     readReopening(journal).lastCaught > 0
@@ -87,33 +99,37 @@ export async function readRetryEffects(
     job,
     token: attempts ?? "0",
     from,
+    isCompleted: state === "completed",
     repeatsUndone: undone.some(([name]) => !entries.has(name)),
+    repeated: await readRepeatedWork(engine, job, discarded),
+    risksUndos: state === "completed" && notUndone.some(([name]) => owesUndo(journal, name)),
+    deleted: await readPermitted(superseded, (child) => readDeletedResults(engine, child)),
     keepsReversed: hasReacted && work.some(([name, { after }]) => after < failedAt && entries.has(name)),
     waits,
     undecided,
     fits: count <= SSEND_BUFFERED_MAX && bytes <= SSEND_BUFFERED_BYTES_MAX,
     doubledWait: before.find(([name]) => entries.get(name)?.redelivered !== undefined)?.[0],
-    redoesCall: before.some(([name, { child }]) => child !== undefined && !entries.has(name)),
+    redoesCall: superseded.length > 0,
     calls: childrenIn(journal, "waiting"),
   };
 }
 
 /**
- * Returns the steps that a retry with `fromStep` would discard or reopen, in the order in which they started, or
+ * Returns the steps that a retry would discard or reopen, in the order in which they started, or
  * `undefined` unless the job is finished or blocked.
  *
  * @throws EchoMQError `invalid_step` if the job has no such step.
  */
-export async function readRedoneSteps(engine: Engine, job: JobPlace, fromStep: string): Promise<string[] | undefined> {
+export async function readRedoneSteps(engine: Engine, job: JobPlace, fromStep?: string): Promise<string[] | undefined> {
   const read = await readEntries(new StepCommands(engine, job));
   if (read === "gone") return undefined;
   const { journal, state } = read;
   if (state === "dead" || state === "completed") journal.fields.set(FIELD.retry, state);
   else if (!isBlocked(journal)) return undefined;
-  if (!journal.entries.has(fromStep))
+  if (fromStep !== undefined && !journal.entries.has(fromStep))
     throw invalidStep(fromStep, `is not a step of job ${job.id}. List them with getSteps.`);
   const before = [...journal.entries].sort(([, a], [, b]) => byStart(a, b));
-  journal.fields.set(FIELD.from, bytesOf(fromStep));
+  if (fromStep !== undefined) journal.fields.set(FIELD.from, bytesOf(fromStep));
   applyOperatorChanges(journal);
   const changed = before.filter(([name, { state }]) => journal.entries.get(name)?.state !== state);
   return changed.filter(([, { kind }]) => kind !== "undo").map(([name]) => publicName(name));

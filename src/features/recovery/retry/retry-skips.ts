@@ -105,6 +105,14 @@ export class RetrySkips {
     return await this.isLeftBehind(child.parent, seen.add(keyOf(job)));
   }
 
+  /** The topmost of a job's failed ancestors, or the job itself. After `find`, this reads nothing. */
+  async failedRoot(job: JobPlace, seen: Set<string> = new Set()): Promise<JobPlace> {
+    const { parent } = await this.#read(job);
+    if (parent === undefined || seen.has(keyOf(job)) || (await this.#read(parent)).marks.status !== "failed")
+      return job;
+    return await this.failedRoot(parent, seen.add(keyOf(job)));
+  }
+
   async #findInDescendants(member: Member, isParent: boolean, seen: Set<string>): Promise<SkipCause> {
     const { job, marks, reason, calls = [], replaced = [] } = member;
     if (reason !== undefined) return { reason, job };

@@ -165,6 +165,13 @@ it("retry reruns a completed job only with --completed, from a step or from the 
   expect((await retry("--clean-up")).err).not.toContain("--completed");
   for (const flag of ["--flow", "--clean-up"]) expect((await retry("--completed", flag)).code).toBe(2);
   expect((await run(["retry", "mail", "--all", "--completed"])).code).toBe(2);
+  expect(await retry("--completed", "--dry-run")).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/would run again.*\n {2}go\n {2}load\n {2}answer\n$/),
+    err: expect.stringMatching(/^The retry discards completed work .*\nThe retry discards messages .*--messages.*\n$/),
+  });
+  const chosen = await runJson(["retry", "mail", id, "--completed", "--dry-run", "--messages", "discard"]);
+  expect(chosen.json).toEqual({ queue: "mail", id, steps: ["go", "load", "answer"] });
   expect((await retry("--completed", ...fromAnswer, "--dry-run")).out).toMatch(/would run again.*\n {2}answer\n$/);
   expect(await retry("--completed", ...fromAnswer)).toMatchObject({
     code: 0,

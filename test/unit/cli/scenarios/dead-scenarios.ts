@@ -32,9 +32,27 @@ export const DEAD: Scenario[] = [
       start({}, { removeOnComplete: false });
       await cli("result", id);
       await cli("retry", id);
+      expect(await cli("retry", id, "--completed", "--dry-run")).toMatch(/^The job would run again/);
       expect(ledger).toEqual(["mail"]);
       await cli("retry", id, "--completed");
       expect(ledger).toEqual(["mail", "mail"]);
+    },
+  },
+  {
+    name: "the retry of a dead child names its dead parent, and the flag that finishes the flow",
+    covers: [],
+    async run({ ledger, down, world, work, start, advance, cli }) {
+      down.add("mail");
+      start({ report: work("report") });
+      await using flows = new FlowProducer({ connection: world.connection });
+      const flow = await flows.add({ queueName: QUEUE, name: "report", children: [{ queueName: QUEUE, name: MAIL }] });
+      await advance("1s");
+      down.clear();
+      const warning = new RegExp(`leaves parents dead: 1 job \\(${flow.job.id} in .* use retry --flow on a parent`);
+      expect(await cli("retry", flow.children[0].job.id)).toMatch(warning);
+      expect(ledger).toEqual(["mail"]);
+      await cli("retry", flow.job.id, "--flow");
+      expect(ledger).toEqual(["mail", "report"]);
     },
   },
   {

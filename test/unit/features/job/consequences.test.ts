@@ -116,9 +116,9 @@ it.each([
 });
 
 it.each([
-  [undefined, 1],
-  ["charge", 0],
-])("after a refund in a catch block, a retry from %s gives %i warnings", async (fromStep, count) => {
+  [undefined, "pass fromStep"],
+  ["charge", "can pay twice"],
+])("after a refund in a catch block, a retry from %s warns only with %j", async (fromStep, text) => {
   const { queue, run, warnings } = outageWorld((call) => ({
     async manual(_, { step }) {
       await step.run("charge", call("charge"));
@@ -129,5 +129,5 @@ it.each([
     },
   }));
   await queue.retry(await run("manual"), { fromStep });
-  expect(warnings).toEqual(Array(count).fill(expect.stringContaining("pass fromStep")));
+  expect(warnings).toEqual([expect.stringContaining(text)]);
 });

@@ -101,10 +101,13 @@ it("retryFlow refuses a workflow that is over, also from its parent", async () =
     await expect(queue.retryFlow(each)).rejects.toMatchObject({ details: { reason: "over" } });
 });
 
-it.each(["retry", "retryFlow"] as const)("%s runs a child that is still wanted without a warning", async (method) => {
+it.each([
+  ["retry", ["parent_stays_dead"]],
+  ["retryFlow", []],
+] as const)("%s runs a child that is still wanted, and warns of %j", async (method, kinds) => {
   const { queue, shipId, done, settled, consequences } = await failed(calls);
   await settled<unknown>(queue[method](shipId));
-  expect([done, consequences()]).toEqual([["ship"], []]);
+  expect([done, consequences()]).toEqual([["ship"], kinds]);
 });
 
 const ORDERS = [

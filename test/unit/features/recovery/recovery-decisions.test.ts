@@ -14,7 +14,7 @@ import {
 import { reopened } from "../../../../src/features/recovery/journal/retry-updates.ts";
 import { abandonChildren } from "../../../../src/features/recovery/retry/abandoned-calls.ts";
 import { countBlockedJobs, tryBlockedJobs } from "../../../../src/features/recovery/retry/blocked-jobs.ts";
-import { isGivenUp } from "../../../../src/features/recovery/retry/flow-ancestors.ts";
+import { readParentWarnings } from "../../../../src/features/recovery/retry/flow-ancestors.ts";
 import { FlowRetrier } from "../../../../src/features/recovery/retry/flow-retry.ts";
 import { parseJournal } from "../../../../src/features/steps/journal/journal.ts";
 import type { StepEntry } from "../../../../src/features/steps/journal/step-entry.ts";
@@ -211,11 +211,11 @@ describe("on a server", () => {
       failCalls(engine, "command", { error, only: ([, key = ""]) => key.includes("{p}") });
     };
     failParentReads(DENIED);
-    expect(await isGivenUp(engine, child)).toBe(false);
+    expect(await readParentWarnings(engine, child)).toEqual([]);
     await abandonChildren(engine.store, { id: job.id, queueName: "p" });
-    expect(await isGivenUp(engine, child)).toBe(true);
+    expect(await readParentWarnings(engine, child)).toEqual([["parent_gave_up", child]]);
     failParentReads(broken());
-    await expect(isGivenUp(engine, child)).rejects.toMatchObject({ code: "disconnected" });
+    await expect(readParentWarnings(engine, child)).rejects.toMatchObject({ code: "disconnected" });
   });
 
   it.each([

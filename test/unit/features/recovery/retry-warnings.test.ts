@@ -60,12 +60,12 @@ it.each<[string, Code, { messages?: "discard" | "redeliver"; fromStep?: string }
   ["a message after the undone step", inTurn(charge, sign, ship), { messages: "discard" }, ["repeats_undone"]],
   ["a rollback that stays", inTurn(charge, (step) => step.rollback("back"), ship), {}, []],
   ["a repaid function", inTurn(pay, shipOr(repay)), {}, ["keeps_reversed"]],
-  ["a repaid function", inTurn(pay, shipOr(repay)), { fromStep: "ship" }, []],
+  ["a repaid function", inTurn(pay, shipOr(repay)), { fromStep: "ship" }, ["repeats_completed"]],
   ["a repaid call", inTurn(calls("pay"), shipOr(repay)), {}, ["keeps_reversed"]],
   ["a repayment by children", inTurn(pay, shipOr(requires("repay"))), {}, ["keeps_reversed"]],
   ["a reaction without earlier work", inTurn(nap, shipOr(repay)), {}, []],
   ["a reaction that does no work", inTurn(pay, shipOr(nap)), {}, []],
-  ["a reaction after work that was undone", inTurn(charge, shipOr(repay)), {}, ["repeats_undone"]],
+  ["a reaction after work that was undone", inTurn(charge, shipOr(repay)), {}, ["repeats_undone", "repeats_completed"]],
   ["a message before a rethrow", shipOr(sign), {}, ["risks_messages"]],
   ["a message before a rethrow", shipOr(sign), { messages: "redeliver" }, []],
   ["a message before a rethrow", shipOr(sign), { messages: "discard" }, []],
@@ -97,7 +97,7 @@ it("does not warn of a child that has already been retried", async () => {
   const { queue, consequences } = await dead(calls("signed"));
   const { jobs } = await queue.searchJobs({ name: "signed" });
   await queue.retry(jobs[0]!.id, { messages: "redeliver" });
-  expect([await queue.retryJobs({}), consequences()]).toEqual([1, ["repeats_undone"]]);
+  expect([await queue.retryJobs({}), consequences()]).toEqual([1, ["repeats_undone", "parent_stays_dead"]]);
 });
 
 it("a retry that is refused warns of nothing", async () => {

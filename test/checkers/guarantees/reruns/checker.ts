@@ -1,0 +1,59 @@
+/** Checks ledgers against the rule that a retry warns of what it repeats, undoes and deletes, and of nothing else. */
+
+import type { Target } from "../target.ts";
+import { generateProgram, type Program } from "./program.ts";
+import { type Effect, type Ledger, runProgram } from "./runner.ts";
+
+/** The work that ran again with a new key, although no undo has reversed it or one of the calls that led to it. */
+function repeatedWork({ effects, undos }: Ledger): Effect[] {
+  const isUndone = ({ key, calls }: Effect) =>
+    undos.some((undo) => undo.key === key || (!undo.isAfterRetry && calls.includes(undo.key)));
+  const isRepeated = ({ name, key }: Effect) => effects.some((later) => later.name === name && later.key !== key);
+  return effects.filter((effect) => !effect.isAfterRetry && isRepeated(effect) && !isUndone(effect));
+}
+
+function* repeatedWorkIsWarnedOf({ parts }: Program, ledger: Ledger): Iterable<string> {
+  const [repeated] = repeatedWork(ledger);
+  const isWarned = ledger.warnings.has("repeats_completed");
+  if (repeated !== undefined && !isWarned) yield `${repeated.name} was repeated without a warning`;
+  // A race can be won before its loser gets to a discarded step.
+  const hasRace = JSON.stringify(parts).includes('"race"');
+  if (repeated === undefined && isWarned && !hasRace) yield "the retry warned of completed work, but repeated none";
+}
+
+function* earlierUndosAreWarnedOf({ ending }: Program, ledger: Ledger): Iterable<string> {
+  const { id, effects, undos, warnings, wasCompleted } = ledger;
+  const isNew = (key: string) =>
+    effects.some((each) => each.isAfterRetry && (each.key === key || each.calls[0] === key));
+  const undo = undos.find(({ key, job, isAfterRetry }) => wasCompleted && job === id && isAfterRetry && !isNew(key));
+  const isWarned = warnings.has("risks_undos");
+  if (undo !== undefined && !isWarned) yield `${undo.key} of a completed job was undone without a warning`;
+  if (undo === undefined && isWarned && (ending !== "complete" || !wasCompleted))
+    yield "the retry warned of undos, but none ran";
+}
+
+function* deletedChildrenAreNamed(_: Program, { deleted, warnings }: Ledger): Iterable<string> {
+  const { count = 0, ids = [] } = warnings.get("deletes_child") ?? {};
+  if (count !== deleted.length || ids.some((id) => !deleted.includes(id)))
+    yield `the retry deleted [${deleted.join()}], but warned of ${count}: [${ids.join()}]`;
+}
+
+const RULES = [repeatedWorkIsWarnedOf, earlierUndosAreWarnedOf, deletedChildrenAreNamed];
+
+/** Runs and checks the programs of these seeds. Returns the kinds of warning, or throws a report of a failure. */
+export async function checkReruns(target: Target, seeds: Iterable<number>): Promise<Set<unknown>> {
+  const kinds = new Set<unknown>();
+  for (const seed of seeds) {
+    const program = generateProgram(seed);
+    const ledger = await runProgram(program, target);
+    const violations = RULES.flatMap((rule) => [...rule(program, ledger)]);
+    const report = [
+      ...violations,
+      JSON.stringify(program),
+      JSON.stringify({ ...ledger, warnings: [...ledger.warnings] }),
+    ];
+    if (violations.length > 0) throw new Error(report.join("\n"));
+    for (const kind of ledger.warnings.keys()) kinds.add(kind);
+  }
+  return kinds;
+}

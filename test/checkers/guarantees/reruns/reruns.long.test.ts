@@ -1,0 +1,17 @@
+/** A retry warns of what it repeats, undoes and deletes. */
+
+import { expect, it } from "vitest";
+import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { randomSeeds } from "../current-build.ts";
+import { memoryTarget } from "../target.ts";
+import { checkReruns } from "./checker.ts";
+
+it("on the embedded engine", async () => {
+  const kinds = await checkReruns(memoryTarget(currentBuild()), randomSeeds(150));
+  expect([...kinds]).toEqual(expect.arrayContaining(["repeats_completed", "risks_undos", "deletes_child"]));
+});
+
+it("the checker finds the warnings that 0.11.0 lacks", async () => {
+  const target = memoryTarget(await releasedBuild("0.11.0"));
+  await expect(checkReruns(target, randomSeeds(150))).rejects.toThrow("without a warning");
+});

@@ -1,0 +1,135 @@
+/** Runs a program, and keeps a ledger of its effects, its warnings and the completed jobs that are gone afterwards. */
+
+import type * as Api from "../../../../src/index.ts";
+import { SILENT, type Stage, type Target } from "../target.ts";
+import type { Part, Program } from "./program.ts";
+
+/** The work of a function or a called job. `key` is its idempotency key, or the job's ID. */
+export interface Effect {
+  readonly name: string;
+  readonly key: string;
+  readonly isAfterRetry: boolean;
+  /** The names of the calls that led to it, outermost first. */
+  readonly calls: readonly string[];
+}
+
+export interface Ledger {
+  effects: Effect[];
+  /** `key` is that of the effect or the name of a call, and `job` the one that undid it. */
+  readonly undos: { readonly key: string; readonly job: string; readonly isAfterRetry: boolean }[];
+  readonly warnings: Map<unknown, { readonly count: number; readonly ids: string[] }>;
+  readonly deleted: string[];
+  id?: string;
+  wasCompleted?: boolean;
+  isRetried: boolean;
+}
+
+interface JobData {
+  readonly parts: readonly Part[];
+  readonly calls: readonly string[];
+}
+
+export async function runProgram(program: Program, target: Target): Promise<Ledger> {
+  const stage = target.open(program.seed);
+  const ledger: Ledger = { effects: [], undos: [], warnings: new Map(), deleted: [], isRetried: false };
+  await stage.drive(run(program, target, stage, ledger));
+  return ledger;
+}
+
+function handlerOf({ failing, ending }: Program, api: typeof Api, queueName: string, ledger: Ledger): Api.Handler {
+  return async (job, { step: top, children }) => {
+    const { parts, calls } = job.data as JobData;
+    const undone = (key: string) => void ledger.undos.push({ key, job: job.id, isAfterRetry: ledger.isRetried });
+    const work = (name: string, key: string) => {
+      if (name === failing?.name && !ledger.isRetried)
+        throw failing.isFinal ? new api.UnrecoverableError("Declined") : new Error("Down");
+      ledger.effects.push({ name, key, isAfterRetry: ledger.isRetried, calls });
+    };
+    if (job.name === "part") return work(calls.at(-1)!, job.id);
+    const inTurn = async (step: Api.Step, all: readonly Part[]) => {
+      for (const each of all) await perform(step, each);
+    };
+    const perform = (step: Api.Step, part: Part): Promise<unknown> => {
+      switch (part.kind) {
+        case "run": {
+          const undo = part.hasUndo && { undo: ({ stepKey }: { stepKey: string }) => undone(stepKey) };
+          return step.run(part.name, ({ key }) => work(part.name, key), { ...undo, commit: part.isCommit });
+        }
+        case "call": {
+          const data = { parts: part.parts, calls: [...calls, part.name] };
+          const child = { queueName, name: "flow", data, opts: part.hasJobId ? { jobId: part.name } : {} };
+          return step.call(part.name, child, part.hasUndo ? { undo: () => undone(part.name) } : {});
+        }
+        case "children":
+          return children.run({ [part.name]: { queueName, name: "part", data: { calls: [...calls, part.name] } } });
+        case "sequence":
+          return inTurn(step, part.parts);
+        case "parallel":
+          return Promise.all(part.parts.map((each) => perform(step, each)));
+        case "shield":
+          return step.shield((shielded) => inTurn(shielded, part.parts));
+        case "race":
+          return step.race(part.name, {
+            loser: (branch) => inTurn(branch, part.parts).then(() => branch.wait(`${part.name}-lost`)),
+            winner: (branch) => branch.sleep(`${part.name}-won`, 10),
+          });
+        case "sleep":
+          return step.sleep(part.name, 1);
+        case "hook":
+          return step.onFailure(part.name, () => {});
+        case "rollback":
+          return step.rollback(part.name);
+      }
+    };
+    await inTurn(top, parts);
+    if (calls.length > 0) return work(calls.at(-1)!, job.id);
+    if (!ledger.isRetried) return;
+    if (ending === "fail") throw new api.UnrecoverableError("Rejected");
+    if (ending === "cancel") await top.wait("end");
+  };
+}
+
+async function run(program: Program, target: Target, stage: Stage, ledger: Ledger): Promise<void> {
+  const { api } = target.build;
+  const { engine: connection } = stage;
+  const name = `${stage.prefix}orders`;
+  const warn: Api.Logger["warn"] = (_, { consequence, count, ids } = {}) =>
+    void ledger.warnings.set(consequence, { count: count as number, ids: ids as string[] });
+  const queue = new api.Queue(name, { connection, logger: { ...SILENT, warn } });
+  const options = { connection, logger: SILENT, concurrency: 20, attempts: 1, removeOnComplete: false };
+  const workflows = program.blocks ? ({ flow: { ifExhausted: "block" } } as const) : {};
+  const worker = new api.Worker(name, handlerOf(program, api, name, ledger), { ...options, workflows });
+  /** Waits until only blocked jobs and those that wait for them or for a message are unfinished. */
+  const settle = async () => {
+    for (let quiet = 0; quiet < 2; ) {
+      await new Promise<void>((resolve) => connection.ports.clock.after(2 * target.unitMs, resolve));
+      quiet = Object.values(await queue.getJobCounts("pending", "active")).some(Boolean) ? 0 : quiet + 1;
+    }
+  };
+  try {
+    const { id } = await queue.add("flow", { parts: program.parts, calls: [] });
+    await settle();
+    const completed = (await queue.searchJobs({ state: "completed" }, { limit: 1000 })).jobs.map((job) => job.id);
+    Object.assign(ledger, { id, wasCompleted: completed.includes(id) });
+    // A child that was cancelled as its handler returned has not completed.
+    ledger.effects = ledger.effects.filter((each) => !each.name.startsWith("call") || completed.includes(each.key));
+    await queue.pause();
+    ledger.isRetried = await retry(program, queue, id, ledger.wasCompleted ? "completed" : "dead");
+    await queue.resume();
+    await settle();
+    if (program.ending === "cancel" && ledger.isRetried) await queue.cancel(id).then(settle);
+    for (const each of completed) if ((await queue.getState(each)) === "absent") ledger.deleted.push(each);
+  } finally {
+    await Promise.all([worker.close({ timeout: 0 }), queue.close()]);
+  }
+}
+
+async function retry(program: Program, queue: Api.Queue, id: string, state: Api.RetryState): Promise<boolean> {
+  if (program.isBulk) return (await queue.retryJobs({ id })) > 0;
+  const steps = ((await queue.getSteps(id)) as Api.StepInfo[]).filter(({ kind }) => kind === "run" || kind === "call");
+  const fromStep = program.fromStep === undefined ? undefined : steps[program.fromStep % steps.length]!.name;
+  const outcome = await queue.retry(id, { state, fromStep }).catch((error: Api.EchoMQError) => {
+    if (error.details["reason"] !== "over" && error.code !== "clean_up_failed") throw error;
+  });
+  return outcome === "ok";
+}

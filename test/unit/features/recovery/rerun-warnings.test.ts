@@ -1,0 +1,129 @@
+/** A retry warns of the completed work that it repeats, can undo or deletes, and of a parent that it leaves dead. */
+
+import { describe, expect, it, onTestFinished } from "vitest";
+import { EchoMQError, FlowProducer, type JobOptions } from "../../../../src/index.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
+import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
+
+const order =
+  (commit: boolean): Code =>
+  async (step, work) => {
+    await step.onFailure("page", work("page"));
+    await step.run("charge", work("charge"), { undo: work("refund") });
+    await step.run("pack", work("pack"), { commit });
+    await step.run("mail", work("mail"));
+    await step.sleep("rest", 1);
+  };
+
+it.each<[string, Code, string | undefined, string[]]>([
+  ["from the start", order(false), undefined, ["repeats_completed"]],
+  ["from its only undo", order(false), "charge", ["repeats_completed"]],
+  ["after an undo", order(false), "mail", ["repeats_completed", "risks_undos"]],
+  ["after all its work", order(false), "rest", ["risks_undos"]],
+  ["after a commit", order(true), "mail", ["repeats_completed"]],
+  ["with only a hook", (step, work) => step.onFailure("page", work("page")), undefined, []],
+  ["with children that stay", (_step, _work, { children }) => children.run({ mail: child("mail") }), undefined, []],
+  ["without steps", () => {}, undefined, []],
+])("rerunning a completed job %s", async (_, flow, fromStep, kinds) => {
+  const { queue, run, consequences } = loggedWorld({ flow });
+  const outcome = await queue.retry(await run(), { state: "completed", fromStep });
+  expect({ outcome, kinds: consequences() }).toEqual({ outcome: "ok", kinds });
+});
+
+describe("the child of a call that runs again", () => {
+  async function called(opts: JobOptions) {
+    const site = loggedWorld({ flow: (step) => step.call("refund", { queueName: "bank", name: "refund", opts }) });
+    const bank = site.world.queue("bank");
+    site.world.worker("bank", () => "paid", { removeOnComplete: false });
+    const id = await site.run();
+    const rerun = () => site.settled(site.queue.retry(id, { state: "completed", messages: "discard" }));
+    return { ...site, bank, rerun, childId: await site.childOf(id) };
+  }
+
+  it("is named with its queue if its jobId gets it deleted", async () => {
+    const { bank, rerun, childId, warned } = await called({ jobId: "refund-7" });
+    await rerun();
+    expect(warned(`${childId} in "bank"`)).toMatchObject([{ consequence: "deletes_child", ids: [childId] }]);
+    expect(await bank.getState(childId)).toBe("absent");
+  });
+
+  it("is not named if it stays", async () => {
+    const { bank, rerun, childId, consequences } = await called({});
+    await rerun();
+    expect(consequences()).toEqual(["repeats_completed"]);
+    expect(await bank.getState(childId)).toBe("completed");
+  });
+
+  it("does not stop the retry if the ACL hides its queue", async () => {
+    const { engine, worker, rerun, consequences } = await called({ jobId: "refund-7" });
+    await worker.close();
+    const error = new EchoMQError("permission", "NOPERM");
+    failCalls(engine, "command", { error, only: ([, key = ""]) => key.includes("{bank}") });
+    expect({ outcome: await rerun(), kinds: consequences() }).toEqual({ outcome: "ok", kinds: ["repeats_completed"] });
+  });
+
+  it("is named if it died after work that its successor repeats", async () => {
+    const { queue, run, childOf, settled, done, warned } = loggedWorld({
+      flow: (step) => step.call("parcel", child("parcel")),
+      parcel: (step, work) => step.run("pay", work("pay")).then(() => step.run("ship", work("ship"))),
+    });
+    const id = await run();
+    const childId = await childOf(id);
+    await settled(queue.retry(id, { fromStep: "parcel" }));
+    expect({ done, warned: warned("completed work") }).toMatchObject({
+      done: ["pay", "pay"],
+      warned: [{ ids: [childId] }],
+    });
+  });
+});
+
+describe("the retry of a flow's dead child", () => {
+  async function deadFlow(rootQueue: string, opts: JobOptions = {}) {
+    const site = loggedWorld({}, { worker: { removeOnComplete: true } });
+    const flows = new FlowProducer({ connection: site.engine });
+    onTestFinished(() => flows.close());
+    site.world.worker("reports", () => void site.done.push("report"));
+    const root = { queueName: rootQueue, name: "report" };
+    const { job, children } = await site.settled(flows.add({ ...root, children: [child("ship", opts)] }));
+    site.down.clear();
+    return { ...site, flows, parent: { id: job.id, queueName: rootQueue }, childId: children[0].job.id };
+  }
+
+  it.each(["retry", "retryDead", "retryJobs"])("by %s names a parent that stays dead, and the cure", async (method) => {
+    const { queue, flows, parent, childId, settled, done, warned } = await deadFlow("reports");
+    if (method === "retry") await settled(queue.retry(childId));
+    else await settled(method === "retryDead" ? queue.retryDead() : queue.retryJobs({}));
+    expect(warned("retryFlow")).toMatchObject([
+      { consequence: "parent_stays_dead", queue: "reports", ids: [parent.id] },
+    ]);
+    expect(done).toEqual(["ship"]);
+    await settled(flows.retryFlow(parent));
+    expect(done).toEqual(["ship", "report"]);
+  });
+
+  it("names a workflow that called it, whose retry then does not repeat the child", async () => {
+    const flow: Code = (step, work) => step.call("ship", child("ship")).then(() => step.run("mail", work("mail")));
+    const site = loggedWorld({ flow }, { worker: { removeOnComplete: true } });
+    const id = await site.run();
+    site.down.clear();
+    await site.settled(site.queue.retry(await site.childOf(id)));
+    await site.settled(site.queue.retryFlow(id));
+    expect([site.done, site.warned("retryFlow")]).toMatchObject([["ship", "mail"], [{ ids: [id] }]]);
+  });
+
+  it("does not warn of a parent that the same bulk retry requeues", async () => {
+    const { queue, consequences } = await deadFlow("q");
+    expect({ count: await queue.retryDead(), kinds: consequences() }).toEqual({ count: 2, kinds: [] });
+  });
+
+  it("does not warn of a parent that went on without it", async () => {
+    const { queue, childId, consequences } = await deadFlow("reports", { onFailure: "ignore" });
+    expect({ outcome: await queue.retry(childId), kinds: consequences() }).toEqual({ outcome: "ok", kinds: [] });
+  });
+
+  it("does not suggest retrying a parent that was cancelled", async () => {
+    const { queue, parent, childId, consequences } = await deadFlow("q");
+    await queue.cancel(parent.id);
+    expect({ outcome: await queue.retry(childId), kinds: consequences() }).toEqual({ outcome: "ok", kinds: [] });
+  });
+});
