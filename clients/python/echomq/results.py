@@ -3,7 +3,7 @@
 import time
 from collections.abc import Iterator
 from concurrent.futures import Future
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Any
 
 from valkey.exceptions import ValkeyError
@@ -12,6 +12,7 @@ from . import trouble
 from .connection import Call, Connection
 from .errors import EchoMQError
 from .options import milliseconds
+from .outcomes import DEADLINE_REASON
 from .payload import decode
 
 POLL_SECONDS_MIN = 1 / 512
@@ -23,7 +24,7 @@ def wait_ms(wait: float) -> int:
 
 
 def removed(job_id: str | int) -> EchoMQError:
-    return EchoMQError("job_removed", f"Job {job_id} was removed, or finished without keep_result")
+    return EchoMQError("job_removed", f"Job {job_id} was cancelled or removed, or finished without keep_result")
 
 
 class ResultWait:
@@ -52,16 +53,17 @@ class ResultWait:
                 raise
 
     def ask(self, connection: Connection) -> None:
-        self.take(*connection.call(self.call.command, *self.call.args, job=self.call.job))
+        self.take(connection, *connection.call(self.call.command, *self.call.args, job=self.call.job))
 
-    def take(self, state: bytes, outcome: bytes) -> None:
+    def take(self, connection: Connection, state: bytes, outcome: bytes) -> None:
         """Ends the wait if this reply of RESULT does."""
         kind, body = outcome[:1], outcome[1:]
         try:
             if kind in (b"c", b"r"):
                 self.outcome.set_result(decode(body) if body else None)
             elif kind == b"k":
-                raise EchoMQError("job_failed", f"Job {self._job_id} is dead: {body.decode(errors='replace')}")
+                fate = "was cancelled" if self._was_cancelled(connection, body) else "is dead"
+                raise EchoMQError("job_failed", f"Job {self._job_id} {fate}: {body.decode(errors='replace')}")
             elif kind == b"l":
                 message = f"The result of job {self._job_id} is above 1 MiB: retain the job"
                 raise EchoMQError("result_too_large", message)
@@ -72,10 +74,18 @@ class ResultWait:
         except EchoMQError as error:
             self.outcome.set_exception(error)
 
+    def _was_cancelled(self, connection: Connection, error: bytes) -> bool:
+        """Of a job that is deleted or cannot be read, only the error is known."""
+        with suppress(ValkeyError):
+            state, reason = connection.send("HMGET", f"{connection.prefix}job:{self.call.job}", "state", "cancel")
+            if state == b"dead":
+                return reason not in (None, DEADLINE_REASON)
+        return error == b"no reason was given"
+
 
 def poll_together(connection: Connection, waits: list[ResultWait]) -> None:
     for wait, reply in zip(waits, connection.call_together([wait.call for wait in waits]), strict=True):
         if isinstance(reply, Exception):
             wait.ask(connection)  # This loads a missing script, or raises the error.
         else:
-            wait.take(*reply)
+            wait.take(connection, *reply)

@@ -122,7 +122,8 @@ async function call(target, calls) {
   };
   for (const [method, ...args] of calls) {
     const reply = adapted[method]?.(...args) ?? queue[method](...args);
-    print(JSON.stringify((await reply.catch((error) => ({ error: error.code }))) ?? null));
+    const failure = (error) => ({ error: error.code, cancelled: error.details?.cancelled });
+    print(JSON.stringify((await reply.catch(failure)) ?? null));
   }
   await queue.close();
 }

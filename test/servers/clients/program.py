@@ -203,7 +203,8 @@ def call(name: str, calls: list[list[Any]]) -> None:
         try:
             print_line(json.dumps(invoke(method.replace("AndWait", "_and_wait"), *args, **options)))
         except EchoMQError as error:
-            print_line(json.dumps({"error": error.code}))
+            mark = {"cancelled": True} if " was cancelled: " in str(error) else {}
+            print_line(json.dumps({"error": error.code, **mark}))
     invoke("close")
 
 

@@ -1,12 +1,14 @@
 /** A producer's calls. Each that takes an ID also takes a `jobId`. */
 
-import { defineQueue, type Handler, Queue, Worker } from "../../../../src/index.ts";
+import { defineQueue, type Handler, type JobOptions, Queue, Worker } from "../../../../src/index.ts";
 import { type ClientWorld, HOUR, KEPT } from "../client-world.ts";
 import { startOrder } from "../order.ts";
 import type { Scenario } from "../scenario.ts";
 
 /** It needs escapes in a key (docs/protocol/jobs.md, "Deduplication and aliases"). */
 const JOB_ID = "order {7} 50%";
+
+const CANCELLED = { error: "job_failed", cancelled: true };
 
 /** Starts a Node.js workflow that charges, and ships once it gets the message `approve`. */
 async function waitingOrder(world: ClientWorld) {
@@ -205,6 +207,27 @@ export const PRODUCERS: readonly Scenario[] = [
       world.closing(new Worker(world.queue.name, () => 7, world.options));
       await job.result();
       return await world.call([["result", JOB_ID]]);
+    },
+  },
+  {
+    title: "result says that a job was cancelled, but not one that has missed its deadline",
+    expected: [CANCELLED, CANCELLED, CANCELLED, { error: "job_failed" }],
+    async run(world) {
+      const nap: Handler = (_job, { step }) => step.sleep("nap", HOUR);
+      world.closing(new Worker(world.queue.name, { nap }, world.options));
+      const cancelled = async (options: JobOptions, reason?: string) => {
+        const job = await world.queue.add("nap", {}, options);
+        await world.until(async () => (await job.getState()) === "scheduled");
+        await world.queue.cancel(job.id, reason);
+        return job;
+      };
+      const jobs = await Promise.all([
+        cancelled({}),
+        cancelled({}, "sold out"),
+        cancelled({ removeOnFail: true, keepResult: HOUR }),
+        world.queue.add("nap", {}, { deadline: 1 }),
+      ]);
+      return await world.call(jobs.map(({ id }) => ["result", id]));
     },
   },
   {
