@@ -1,4 +1,4 @@
-"""Generates job IDs (spec/ids.json), and encodes custom ones (docs/protocol/jobs.md)."""
+"""Encodes job IDs (spec/ids.json), and custom ones (docs/protocol/jobs.md)."""
 
 import re
 import string
@@ -7,16 +7,20 @@ from typing import Literal
 from .errors import EchoMQError
 
 ALPHABET = string.digits + string.ascii_uppercase + string.ascii_lowercase
+WEIGHTS = [62**place for place in range(10, -1, -1)]
 EPOCH_MS = 1_704_067_200_000
 ID_MAX = "JOBAzL8n0Y58m7"
 ALIAS_BYTES_MAX = 252
+NODES = 1024
+POSITIONS_PER_NODE = 2048
+POSITIONS = NODES * POSITIONS_PER_NODE
 
 
 def job_id(unix_ms: int, counter: int) -> str:
     """Returns the ID for a server time and a reply of `HINCRBY {emq}:ids next 1`."""
-    node, offset = divmod((counter - 1) % 2**21, 2048)
+    node, offset = divmod((counter - 1) % POSITIONS, POSITIONS_PER_NODE)
     number = (unix_ms - EPOCH_MS) << 22 | node << 12 | (2048 + offset)
-    return "JOB" + "".join(ALPHABET[number // 62**place % 62] for place in range(10, -1, -1))
+    return "JOB" + "".join([ALPHABET[number // weight % 62] for weight in WEIGHTS])
 
 
 def created_at(job_id: str) -> int:

@@ -1,5 +1,6 @@
 """Adds jobs, cancels them, sends them messages and waits for their results."""
 
+import os
 import time
 import uuid
 from collections.abc import Callable
@@ -11,6 +12,7 @@ from valkey.exceptions import ResponseError, ValkeyError
 from . import flows, ids, results
 from .connection import Argument, Connection
 from .errors import EchoMQError
+from .id_generator import generator_for
 from .options import JobOptions, checked_name, integer, milliseconds, stored_options
 from .payload import encode
 from .results import ResultWait
@@ -46,6 +48,7 @@ class Queue:
 
     def __init__(self, name: str, url: str | None = None) -> None:
         self._connection = Connection(name, url)
+        self._url = url or os.environ["ECHOMQ_URL"]
         self._encode: Callable[[object], bytes] = encode
 
     def add(self, name: str, data: object, **options: Unpack[JobOptions]) -> str:
@@ -115,9 +118,8 @@ class Queue:
         payload = self._encode(data)
         values = _admit_values(name, options, wait_ms)
         self._connection.register_queue()
-        for _ in range(ID_TRIES):
-            counter = self._connection.send("HINCRBY", "{emq}:ids", "next", 1)
-            job_id = ids.job_id(self._connection.server_time(), counter)
+        for tries in range(ID_TRIES):
+            job_id = generator_for(self._url).generate(self._connection, is_after_collision=tries > 0)
             reply = self._connection.call("job/admit", "".join(values), 1, job_id, payload, *values.values())
             if not reply:
                 return job_id

@@ -30,6 +30,9 @@ RESERVED_WAIT_SECONDS = 1
 class Topology:
     """Belongs to one process. Its constructor opens no socket."""
 
+    connected_at = 0.0
+    """The monotonic time at which the process last opened a socket to a primary."""
+
     def __init__(self, server: Server, prefix: str, reserving: set[threading.Thread]) -> None:
         self._server = server
         self._prefix = prefix
@@ -56,6 +59,7 @@ class Topology:
             self._primaries.pop(address).pool.disconnect(inuse_connections=False)
 
     def _prepare(self, socket: Any) -> bool:
+        Topology.connected_at = time.monotonic()
         handshake.log_in(socket)
         self._check(socket)
         return self._server.may_use_module and handshake.has_module(socket, self._prefix)

@@ -91,6 +91,25 @@ asyncio.run(main())`,
     expect(await queue.getJobs("pending")).toMatchObject([{ data: [7] }]);
   });
 
+  it("does not hold the GIL for as long as a large payload takes to encode", async (context) => {
+    const { start } = await openWorld(python, context);
+    const program = start(`${SET_UP}
+turns, marks = 0, []
+class Mark:
+    def tolist(self):
+        marks.append(turns)
+async def main():
+    global turns
+    add = asyncio.create_task(queue.add("job", [Mark(), [[0.5]] * 500_000, Mark()]))
+    while not add.done():
+        await asyncio.sleep(0.005)
+        turns += 1
+    say(marks[1] - marks[0])
+asyncio.run(main())`);
+    await program.closed;
+    expect(Number(program.lines[0])).toBeGreaterThan(3);
+  });
+
   it("works on several loops, after close, and in a forked child", async (context) => {
     const { options, closing, start } = await openWorld(python, context);
     closing(new Worker("models", ({ data }) => data, options));

@@ -18,7 +18,7 @@ def add(job):
 `;
 
 const refuse = (proxy: FaultProxy, error, to) => proxy.inject({ does: "reply-error", error, to });
-const IS_ADD = { name: "HINCRBY" };
+const IS_ADD = { script: "ADMIT" };
 
 describe.concurrent("a handler's add", () => {
   it.for([
