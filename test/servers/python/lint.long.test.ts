@@ -6,7 +6,7 @@ import { root } from "../../project/tidy/repository.ts";
 import { CLIENT, run, usePython } from "./python-world.ts";
 
 const python = usePython(`${CLIENT}[dev]`);
-const programs = ["python", "clients"].map((folder) => join(root, "test/servers", folder));
+const programs = ["test/servers/python", "test/servers/clients", "bench/python"].map((folder) => join(root, folder));
 
 it.each([
   ["ruff check --no-cache", programs],
