@@ -4,6 +4,7 @@ import { describe, expect, it, type TestContext } from "vitest";
 import { addBase62 } from "../../../src/protocol/base62.ts";
 import { idParts } from "../../../src/protocol/id.ts";
 import { startServer } from "../../support/server/start-server.ts";
+import { PASSWORD, rulesWith } from "../integration/connection/access-lines.ts";
 import { CLIENT, openWorld, usePython } from "./python-world.ts";
 
 const python = usePython(CLIENT);
@@ -56,6 +57,25 @@ say(len(trips) / 200)`,
     );
     expect(Number(lines[0])).toBeGreaterThanOrEqual(1);
     expect(Number(lines[0])).toBeLessThanOrEqual(tripsMax);
+  });
+
+  it("needs only the documented ACL rules, also with a job_id, a state and a wait", async (context) => {
+    const { server, start } = await openWorld(python, context);
+    const url = server.url.replace("://", `://producer:${PASSWORD}@`);
+    for (const rule of rulesWith([], "models")) await server.command(...rule);
+    const program = start(`
+queue = Queue("models", "${url}")
+say(queue.add("job", 0, job_id=7, delay=60) == queue.add("job", 0, job_id=7), queue.state(7))
+input()
+try:
+    queue.add_and_wait("job", 0, job_id=7, wait=0.01)
+except EchoMQError as error:
+    say(error.code)`);
+    await program.untilLines(1);
+    for (const rule of rulesWith(["Waiting for results"], "models")) await server.command(...rule);
+    program.proceed();
+    await program.closed;
+    expect(program.lines).toEqual(["True scheduled", "result_timeout"]);
   });
 
   it("keeps the order of a process's jobs within a millisecond, across queues and blocks", async (context) => {
