@@ -96,7 +96,9 @@ class Cluster(Topology):
                     if "cluster support disabled" in str(error) and not self._ranges:
                         advice = f"The server {address[0]}:{address[1]} is not a cluster node: connect with valkey://"
                         raise EchoMQError("invalid_connection", advice) from None
-                    if address == self._nodes[-1] or time.monotonic() > deadline:
+                    # All nodes share their logins and certificates.
+                    is_final = not (self._ranges or trouble.is_outage(error))
+                    if is_final or address == self._nodes[-1] or time.monotonic() > deadline:
                         raise
                 finally:
                     self._refresh_at = time.monotonic() + REFRESH_SECONDS

@@ -42,8 +42,9 @@ def is_stale(error: Exception) -> bool:
 
 
 def _keys_of(command: str, prefix: str, job: str) -> Command:
-    keys = [prefix + key["type"].replace("<id>", job) for key in load(command)[0]["keys"]]
-    return len(keys), *keys
+    """They are encoded here, which is several times as fast as in valkey-py."""
+    keys = [(prefix + key["type"].replace("<id>", job)).encode() for key in load(command)[0]["keys"]]
+    return b"%d" % len(keys), *keys
 
 
 class Connection:

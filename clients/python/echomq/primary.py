@@ -21,11 +21,15 @@ FROZEN_SECONDS = 180
 
 
 @cache
-def load(command: str) -> tuple[Any, bytes, str]:
+def load(command: str) -> tuple[Any, bytes, bytes]:
     """Returns a protocol command's spec, script and digest."""
     script = files("echomq").joinpath(f"lua/{command}.lua").read_bytes()
     spec = json.loads(files("echomq").joinpath(f"spec/{command}.json").read_bytes())
-    return spec, script, hashlib.sha1(script, usedforsecurity=False).hexdigest()
+    return spec, script, _digest(script)
+
+
+def _digest(script: bytes) -> bytes:
+    return hashlib.sha1(script, usedforsecurity=False).hexdigest().encode()
 
 
 class Pool(ConnectionPool):
@@ -58,7 +62,7 @@ class Primary:
         self._client = Valkey.from_pool(self.pool)
         self._sockets = SocketLimit(options.get("max_connections"), reserving)
         self._prepare = prepare
-        self._digests: dict[str, str] = {}
+        self._digests: dict[str, bytes] = {}
         self._is_native = False
         self._replied_at = time.time()
 
@@ -107,8 +111,7 @@ class Primary:
             sha = self._digests[command] = self._load_script(script + b"-- Python\n")
             return self.send(("EVALSHA", sha, *rest), is_asked)
 
-    def _load_script(self, script: bytes) -> str:
-        sha = hashlib.sha1(script, usedforsecurity=False).hexdigest()
+    def _load_script(self, script: bytes) -> bytes:
         try:
             self.send(("SCRIPT LOAD", script))
         except ResponseError as refusal:
@@ -120,7 +123,7 @@ class Primary:
             except ResponseError as error:
                 if isinstance(error, NoPermissionError) or trouble.is_full(error) or "unknown command" in str(error):
                     raise refusal from None
-        return sha
+        return _digest(script)
 
     def _exchange(self, call: Callable[[], Any]) -> Any:
         # A frozen process, such as a serverless function, sends no keep-alive probes, and its monotonic clock may stop.

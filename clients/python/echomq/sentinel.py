@@ -139,7 +139,9 @@ class Sentinels(Topology):
                     self._prefer(sentinel)
                     return answer[0].decode(), int(answer[1])
             except ValkeyError as error:
-                failure = AuthenticationError(LOGIN_ADVICE) if isinstance(error, AuthenticationError) else error
+                # A dead sentinel must not hide a wrong password or certificate.
+                if trouble.is_outage(failure):
+                    failure = AuthenticationError(LOGIN_ADVICE) if isinstance(error, AuthenticationError) else error
             finally:
                 socket.disconnect()
         raise failure

@@ -50,7 +50,7 @@ class SocketLimit:
 
     def run(self, call: Callable[[], Any]) -> Any:
         """Waits for a socket, and makes the call."""
-        if threading.current_thread() in self._reserving:
+        if self._reserving and threading.current_thread() in self._reserving:
             return call()
         asked_at = time.monotonic()
         return self._line.run(lambda: self._call_unless_timed_out(call, asked_at))

@@ -20,11 +20,13 @@ const ADDS_MAX = 20_000;
 /** Jobs that must run before the event, and again after it. */
 const JOBS_AROUND = 100;
 
+/** An add fails if its connection ends while it is in flight, or if it times out. */
+const FAILED_ADDS_MAX = { planned: 1, killed: 1, frozen: 10, migration: 0 };
+
 interface Deployment {
   readonly url: string;
   readonly event: () => Promise<unknown>;
-  /** How many adds may fail, because they were in flight when their connection broke. */
-  readonly failedMax: number;
+  readonly how: Failover | "migration";
 }
 
 type Deploy = (context: TestContext) => Promise<Deployment>;
@@ -34,7 +36,7 @@ const sentinel =
   async ({ onTestFinished }) => {
     const set = await startSentinel({ downAfterMs: 600_000 });
     onTestFinished(() => set.stop());
-    return { url: sentinelUrl(set), event: () => failOverSentinel(set, how), failedMax: 1 };
+    return { url: sentinelUrl(set), event: () => failOverSentinel(set, how), how };
   };
 
 const cluster =
@@ -52,14 +54,16 @@ const cluster =
       await move.finish();
     };
     const event = how === "migration" ? migrate : () => failOverCluster(nodes, SLOT, how);
-    return { url: nodes.url, event, failedMax: how === "killed" ? 1 : 0 };
+    return { url: nodes.url, event, how };
   };
 
 const DEPLOYMENTS = {
   "a planned Sentinel failover": sentinel("planned"),
   "a Sentinel failover after SIGKILL": sentinel("killed"),
+  "a Sentinel failover of a frozen primary": sentinel("frozen"),
   "a planned cluster failover": cluster("planned"),
   "a cluster failover after SIGKILL": cluster("killed"),
+  "a cluster failover of a frozen primary": cluster("frozen"),
   "a migration of the queue's slot": cluster("migration"),
 };
 
@@ -71,11 +75,11 @@ describe.for([
   ["Python", `'${usePython(CLIENT)}' '${join(import.meta.dirname, "program.py")}'`],
 ])("%s", ([, command]) => {
   it.for(Object.entries(DEPLOYMENTS))("loses and repeats no job in %s", async ([, deploy], context) => {
-    const { url, event, failedMax } = await deploy(context);
+    const { url, event, how } = await deploy(context);
     const start = (verb: string, options: object) => {
       const args = [verb, QUEUE, JSON.stringify(options)];
-      // A busy machine can stretch a failover beyond the default timeout.
-      const patient = `${url}?commandTimeout=100000`;
+      // A busy machine can stretch a failover beyond the default timeout, which only silence needs.
+      const patient = `${url}?commandTimeout=${how === "frozen" ? 5000 : 100_000}`;
       const program = new ClientProcess({ command, args, url: patient, path: join(folder, String(started++)) });
       context.onTestFinished(async ({ task }) => {
         await program.stop("SIGKILL");
@@ -110,7 +114,7 @@ describe.for([
     context
       .expect({
         hasWorkerExited: worker.hasExited,
-        failed: failed.slice(failedMax),
+        failed: failed.slice(FAILED_ADDS_MAX[how]),
         lost: added.filter((id, at) => !ran.has(id) || states[at] !== "completed"),
         repeats: worker.started.length - ran.size,
         copies: Math.max(0, ran.size - producer.lines.length),

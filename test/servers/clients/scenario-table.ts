@@ -11,6 +11,7 @@ import { PRODUCERS } from "./scenarios/producers.ts";
 import { RESULTS } from "./scenarios/results.ts";
 import { RETRIES } from "./scenarios/retries.ts";
 import { RUNNING } from "./scenarios/running.ts";
+import { TOPOLOGIES } from "./scenarios/topologies.ts";
 import { WAITS } from "./scenarios/waits.ts";
 
 export const SCENARIOS: readonly Scenario[] = [
@@ -23,6 +24,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...WAITS,
   ...OUTPUT,
   ...PRODUCERS,
+  ...TOPOLOGIES,
   ...DIFFERENCES,
   ...GENERATED,
 ];

@@ -36,8 +36,36 @@ export function usePython(...requirements: string[]): string {
   return python;
 }
 
+/** Runs a program until the test ends. */
+export function startProgram(python: string, url: string, source: string, { onTestFinished }: TestContext) {
+  const child = spawn(python, ["-c", PRELUDE + source], { env: { ...process.env, ECHOMQ_URL: url } });
+  let output = "";
+  const program = {
+    child,
+    log: "",
+    closed: once(child, "close"),
+    get lines() {
+      return output.split("\n").slice(0, -1);
+    },
+    /** Lets the program pass its next `input()`. */
+    proceed: () => void child.stdin.write("\n"),
+    async untilLines(count: number) {
+      await until(() => program.lines.length >= count || program.log);
+      return program.lines;
+    },
+  };
+  child.stdout.on("data", (text) => (output += String(text)));
+  child.stderr.on("data", (text) => (program.log += String(text)));
+  onTestFinished(({ task }) => {
+    child.kill("SIGKILL");
+    if (task.result?.state === "fail") process.stderr.write(program.log.slice(-10_000));
+  });
+  return program;
+}
+
 /** Python reaches the server through the proxy, and Node.js directly. Everything ends with the test. */
-export async function openWorld(python: string, { onTestFinished }: TestContext) {
+export async function openWorld(python: string, context: TestContext) {
+  const { onTestFinished } = context;
   const server = await startServer({ tcp: true });
   onTestFinished(() => server.stop());
   const proxy = await startFaultProxy({ port: server.port });
@@ -49,31 +77,7 @@ export async function openWorld(python: string, { onTestFinished }: TestContext)
   };
   const queue = closing(new Queue("models", { ...options, defaultJobOptions: { removeOnComplete: false } }));
 
-  const start = (source: string, query = "") => {
-    const child = spawn(python, ["-c", PRELUDE + source], { env: { ...process.env, ECHOMQ_URL: proxy.url + query } });
-    let output = "";
-    const program = {
-      child,
-      log: "",
-      closed: once(child, "close"),
-      get lines() {
-        return output.split("\n").slice(0, -1);
-      },
-      /** Lets the program pass its next `input()`. */
-      proceed: () => void child.stdin.write("\n"),
-      async untilLines(count: number) {
-        await until(() => program.lines.length >= count || program.log);
-        return program.lines;
-      },
-    };
-    child.stdout.on("data", (text) => (output += String(text)));
-    child.stderr.on("data", (text) => (program.log += String(text)));
-    onTestFinished(({ task }) => {
-      child.kill("SIGKILL");
-      if (task.result?.state === "fail") process.stderr.write(program.log.slice(-10_000));
-    });
-    return program;
-  };
+  const start = (source: string, query = "") => startProgram(python, proxy.url + query, source, context);
 
   /** Waits until a job has finished. */
   const ended = async ({ id }: { id: string }) => {

@@ -5,8 +5,8 @@ import type { TestCluster } from "./start-cluster.ts";
 import type { SentinelSet } from "./start-sentinel.ts";
 import type { TestServer } from "./start-server.ts";
 
-/** `planned` leaves the old primary running, and `killed` ends it with SIGKILL. */
-export type Failover = "planned" | "killed";
+/** `planned` leaves the old primary running, `killed` ends it with SIGKILL, and `frozen` silences it. */
+export type Failover = "planned" | "killed" | "frozen";
 
 export function sentinelUrl({ sentinels, name }: SentinelSet): string {
   return `valkey-sentinel://${sentinels.map(({ port }) => `127.0.0.1:${port}`).join(",")}/${name}`;
@@ -15,8 +15,8 @@ export function sentinelUrl({ sentinels, name }: SentinelSet): string {
 /** Resolves once every sentinel names the replica. Start them with a long `downAfterMs`. */
 export async function failOverSentinel(set: SentinelSet, how: Failover): Promise<void> {
   const { name, primary, replica, sentinels } = set;
-  if (how === "killed") {
-    await killOnceReplicated(primary);
+  if (how !== "planned") {
+    await endOnceReplicated(primary, how);
     for (const each of sentinels) await each.command("SENTINEL", "SET", name, "down-after-milliseconds", "1500");
   } else {
     // The last one leads, so that a client which listens only to the first is caught.
@@ -32,17 +32,18 @@ export async function failOverSentinel(set: SentinelSet, how: Failover): Promise
 export async function failOverCluster(cluster: TestCluster, slot: number, how: Failover): Promise<void> {
   const primary = await cluster.ownerOf(slot);
   const replica = cluster.replicas[cluster.primaries.indexOf(primary)] as TestServer;
-  if (how === "killed") await killOnceReplicated(primary);
-  await replica.command("CLUSTER", "FAILOVER", ...(how === "killed" ? ["TAKEOVER"] : []));
+  if (how !== "planned") await endOnceReplicated(primary, how);
+  await replica.command("CLUSTER", "FAILOVER", ...(how === "planned" ? [] : ["TAKEOVER"]));
   await until(async () => (await cluster.ownerOf(slot, replica)) === replica);
 }
 
-/** The calls that are in flight lose their connection. */
-async function killOnceReplicated(primary: TestServer): Promise<void> {
+/** The calls that are in flight get no reply. */
+async function endOnceReplicated(primary: TestServer, how: Failover): Promise<void> {
   await primary.command("CLIENT", "PAUSE", "600000", "WRITE");
   await until(async () => {
     const info = String(await primary.command("INFO", "replication"));
     return /master_repl_offset:(\d+)/.exec(info)?.[1] === /state=online,offset=(\d+)/.exec(info)?.[1];
   });
-  await primary.kill();
+  if (how === "frozen") primary.freeze();
+  else await primary.kill();
 }

@@ -1,0 +1,43 @@
+/** Sentinel and Cluster at their smallest. ../failover.long.test.ts puts them through failovers. */
+
+import { type ServerOptions, startServer } from "../../../support/server/start-server.ts";
+import type { ClientWorld } from "../client-world.ts";
+import type { Scenario } from "../scenario.ts";
+
+const whyNot = process.env["ECHOMQ_TEST_CLIENT"] ? "a client need not support Sentinel or Cluster" : undefined;
+
+async function serve(world: ClientWorld, options: ServerOptions) {
+  const server = await startServer({ tcp: true, ...options });
+  world.closing({ close: () => server.stop() });
+  return server;
+}
+
+async function roundTrip(world: ClientWorld, url: string): Promise<unknown> {
+  world.work({}, url);
+  const [id] = await world.call([["add", "echo", "hello", { keepResult: 600_000 }]], url);
+  return await world.call([["result", id]], url);
+}
+
+export const TOPOLOGIES: readonly Scenario[] = [
+  {
+    title: "a producer and a worker find their primary through Sentinel",
+    expected: ["hello"],
+    whyNot,
+    async run(world) {
+      const configFile = `sentinel monitor main 127.0.0.1 ${world.server.port} 2\n`;
+      const { port } = await serve(world, { configFile, args: ["--sentinel"] });
+      return await roundTrip(world, `valkey-sentinel://127.0.0.1:${port}/main`);
+    },
+  },
+  {
+    title: "a producer and a worker wait for a cluster that is starting",
+    expected: ["hello"],
+    whyNot,
+    async run(world) {
+      const node = await serve(world, { hasBus: true, config: { "cluster-enabled": "yes" } });
+      // It answers CLUSTERDOWN for its first two seconds.
+      await node.command("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+      return await roundTrip(world, `valkey-cluster://127.0.0.1:${node.port}`);
+    },
+  },
+];
