@@ -36,6 +36,8 @@ export interface WorkerBaseOptions {
   readonly onPause: () => void;
   /** Called with the jobs of each child that a handler adds. */
   readonly onAdded: (jobs: readonly AddedFlowJob[]) => void;
+  /** Publishes the end of a step's function or an undo. `onError` receives what a subscriber throws. */
+  readonly onStepEnd: (message: object, onError: (error: unknown) => void) => void;
 }
 
 /** The shared objects of one worker. */

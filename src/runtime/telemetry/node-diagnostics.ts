@@ -9,6 +9,7 @@ import type { ConnectionStatus, Engine, EngineState } from "../../core/engine/en
 import type { Clock } from "../../core/engine/ports.ts";
 import { passive } from "../../core/support/emitter.ts";
 import type { AddedJob } from "../../features/job/job.ts";
+import type { StepEnd } from "../../features/steps/journal/step-times.ts";
 import type { WorkerCore } from "../../features/worker/worker.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { processWide } from "../../protocol/package-copies.ts";
@@ -32,6 +33,8 @@ export interface DiagnosticsMessages {
   };
   /** A job's lease expired before it was acknowledged. */
   "emq:job:lost": { readonly queue: string; readonly id: string; readonly worker: string; readonly why: string };
+  /** A step's function or an undo has ended. `step` is the whole name, which can contain IDs or personal data. */
+  "emq:step:end": JobMessage & { readonly step: string } & StepEnd;
   /** A worker was created. */
   "emq:worker:start": { readonly queue: string; readonly worker: string };
   /** A worker has been closed. */
@@ -74,6 +77,7 @@ interface JobMessage {
 /** The required subset of a Node.js diagnostics channel. */
 interface Channel {
   readonly hasSubscribers: boolean;
+  readonly _subscribers?: readonly ((message: unknown, name: string) => unknown)[];
   publish(message: unknown): void;
 }
 
@@ -98,6 +102,7 @@ const channels = {
   complete: channel("emq:job:complete"),
   fail: channel("emq:job:fail"),
   lost: channel("emq:job:lost"),
+  stepEnd: channel("emq:step:end"),
   workerStart: channel("emq:worker:start"),
   workerStop: channel("emq:worker:stop"),
   queueOpen: channel("emq:queue:open"),
@@ -187,6 +192,17 @@ export function publishAdded<Added extends AddedJob<unknown, string> | readonly 
 export function publishFlow(jobs: readonly DiagnosticsMessages["emq:job:add"][]): void {
   if (!channels.add.hasSubscribers) return;
   for (const { queue, id, name, outcome } of jobs) channels.add.publish({ queue, id, name, outcome });
+}
+
+/**
+ * Publishes the end of a step's function. `publish` would turn a subscriber's error into an uncaught exception, which
+ * ends the process before the result is stored, so that a payment would be repeated. Node.js has no public way to catch
+ * it, so the subscribers are called directly where the runtime lists them.
+ */
+export function publishStepEnd(message: object, onError: (error: unknown) => void): void {
+  if (!channels.stepEnd.hasSubscribers) return;
+  const { _subscribers: subscribers = [() => channels.stepEnd.publish(message)] } = channels.stepEnd;
+  for (const each of subscribers) new Promise((resolve) => resolve(each(message, "emq:step:end"))).catch(onError);
 }
 
 /** Publishes the events of a worker and its jobs. */

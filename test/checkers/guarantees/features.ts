@@ -390,7 +390,7 @@ const ADDS: Record<string, Feature> = {
   "step cache": {
     since: "0.5.0",
     covers: "WorkerOptions.stepCacheBytes",
-    job: (t) => ({ workflow: { ...FEATURES["steps"]!.job!(t).workflow!, paddingBytes: 33_000 } }),
+    job: (t) => ({ workflow: { ...FEATURES["steps"]!.job!(t).workflow!, paddingBytes: 33_000, isInterrupted: true } }),
     worker: ({ oneOf }) => ({ options: { stepCacheBytes: oneOf(0, 50_000, 2 ** 20) } }),
   },
   "spawn timeout": {

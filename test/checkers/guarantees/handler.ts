@@ -4,7 +4,7 @@
  */
 
 import type * as Api from "../../../src/index.ts";
-import type { Outcome, Report } from "./history.ts";
+import type { Outcome, Report, StepMessage } from "./history.ts";
 import type { JobSpec, Misstep } from "./program.ts";
 
 export type JobData = JobSpec & { readonly work?: string; readonly isParent?: boolean };
@@ -177,16 +177,21 @@ async function followSteps(current: Run, workflow: Workflow): Promise<void> {
     host.report({ type: "step value", run, step: name, value: JSON.stringify(value ?? null) });
   const work = ({ key, attempt }: Api.StepContext) => {
     host.report({ type: "step ran", run, step: "work", key });
+    noteEnd(current, "work", { outcome: attempt <= workflow.failures ? "failed" : "completed" });
     if (attempt <= workflow.failures) throw withSecret(new Error("scripted failure"));
     return run;
   };
   host.report({ type: "end", run, outcome: "suspended" });
   const { paddingBytes, resultBytes, hasHook } = workflow;
-  const cleanUp = (of: "undo" | "failure hook") => () => host.report({ type: "clean-up", run, of });
+  const cleanUp = (of: "undo" | "failure hook") => () => {
+    host.report({ type: "clean-up", run, of });
+    noteEnd(current, of === "undo" ? "large" : "notice", { isUndo: true });
+  };
   if (hasHook === true) await step.onFailure("notice", cleanUp("failure hook"));
   if (resultBytes !== undefined) {
     const large = ({ key }: Api.StepContext) => {
       host.report({ type: "step ran", run, step: "large", key });
+      noteEnd(current, "large");
       return `result of ${run} `.padEnd(resultBytes, ".");
     };
     const text = await step.run("large", large, hasHook === true ? { undo: cleanUp("undo") } : {});
@@ -194,16 +199,53 @@ async function followSteps(current: Run, workflow: Workflow): Promise<void> {
     if (author === undefined) host.report({ type: "wrong value", run, of: "step result" });
     received("large", author);
   }
-  if (paddingBytes !== undefined) await step.run("padding", () => "x".repeat(paddingBytes));
+  if (paddingBytes !== undefined) await runNoted(current, "padding", "x".repeat(paddingBytes));
+  if (workflow.isInterrupted === true) await interruptSteps(current);
   if (workflow.poll !== undefined) await hangWhilePolling(current, workflow.poll);
   const [result] = await Promise.all([step.run("work", work, workflow.run), step.sleep("rest", workflow.sleepMs)]);
   received("work", result);
   for (const name of ["first", "second"]) received(name, await step.wait(name, { timeout: 1, ...workflow.wait }));
 }
 
+function noteEnd({ run, host }: Run, step: string, end: Partial<Pick<StepMessage, "isUndo" | "outcome">> = {}): void {
+  host.report({ type: "step ended", run, step, isUndo: false, outcome: "completed", ...end });
+}
+
+function runNoted(
+  current: Run,
+  name: string,
+  result: unknown,
+  step: Pick<Api.Step, "run"> = current.context.step,
+): Promise<unknown> {
+  return step.run(name, () => {
+    noteEnd(current, name);
+    return result;
+  });
+}
+
+/** One function snoozes at its first call in the job's first run, and another loses a race. */
+async function interruptSteps(current: Run): Promise<void> {
+  const { step, token } = current.context;
+  let calls = 0;
+  await step.run("ready", () => {
+    const isEarly = token === 1 && ++calls === 1;
+    noteEnd(current, "ready", { outcome: isEarly ? "postponed" : "completed" });
+    if (isEarly) throw current.host.api.snooze(1);
+  });
+  const hang = async ({ signal }: Api.StepContext) => {
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+    noteEnd(current, "slow", { outcome: codeOf(signal.reason) === "job_timeout" ? "failed" : "aborted" });
+    signal.throwIfAborted();
+  };
+  await step.race("race", {
+    slow: (step) => step.run("slow", hang),
+    quick: (step) => runNoted(current, "quick", 1, step),
+  });
+}
+
 async function hangWhilePolling(current: Run, { read, everyMs, ms }: NonNullable<Workflow["poll"]>): Promise<void> {
-  const { step, children, signal, token } = current.context;
-  await step.run("check", () => 1);
+  const { children, signal, token } = current.context;
+  await runNoted(current, "check", 1);
   if (token > 1) return;
   let polledMs = 0;
   for (; polledMs < ms && !signal.aborted; polledMs += everyMs) {

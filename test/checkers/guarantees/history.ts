@@ -1,5 +1,6 @@
 /** What handlers and callers saw while a program ran. The runner writes it, and the oracle reads nothing else. */
 
+import type { DiagnosticsMessages } from "../../../src/index.ts";
 import type { FolderReport } from "./folder/folder-plan.ts";
 import type { FreezeReport } from "./freezes.ts";
 import type { Options, Step } from "./program.ts";
@@ -65,6 +66,8 @@ export interface Sighting {
   readonly foundBy?: readonly string[];
 }
 
+export type StepMessage = DiagnosticsMessages["emq:step:end"];
+
 export type Report =
   | StartEvent
   | CallEvent
@@ -77,6 +80,9 @@ export type Report =
   /** A durable step's function started, or the handler received a step's value. */
   | { readonly type: "step ran"; readonly run: string; readonly step: string; readonly key: string }
   | { readonly type: "step value"; readonly run: string; readonly step: string; readonly value: string }
+  /** A step's function or an undo has ended, and what `emq:step:end` must say of it. */
+  | ({ readonly type: "step ended"; readonly run: string } & Pick<StepMessage, "step" | "isUndo" | "outcome">)
+  | ({ readonly type: "step published" } & StepMessage)
   | { readonly type: "wrong value"; readonly run: string; readonly of: "payload" | "step result" }
   | { readonly type: "clean-up"; readonly run: string; readonly of: "undo" | "failure hook" }
   | { readonly type: "abort"; readonly run: string; readonly code: string }
@@ -115,6 +121,8 @@ export interface History {
   readonly isDisrupted?: boolean;
   /** Whether the build has the worker event `dead`. */
   readonly reportsDeaths?: boolean;
+  /** Whether the build has the channel `emq:step:end`. */
+  readonly publishesSteps?: boolean;
 }
 
 /** One line per event, for failure messages. */

@@ -77,6 +77,16 @@ it("workflows keep the guarantees when their replays time out, also in a clean-u
   expect(timeoutsInCleanUp).toBeGreaterThan(0);
 });
 
+it("steps publish each outcome of a call", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const programs = Array.from({ length: 10 }, (_, seed) => programFor(target, seed, ["step cache"]));
+  const outcomes = new Set<string>();
+  await checkAll(programs, target, ({ history: { events } }) => {
+    for (const event of events) if (event.type === "step published") outcomes.add(event.outcome);
+  });
+  expect([...outcomes].sort()).toEqual(["aborted", "completed", "failed", "postponed"]);
+});
+
 it("lifting rate limits keeps the guarantees of paused, ordered and limited lanes", { timeout: 600_000 }, async () => {
   const target = memoryTarget(currentBuild());
   const features = ["lift rate limit", "lane limit", "lane rate", "pause lane", "ordered lane"];

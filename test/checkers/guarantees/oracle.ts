@@ -19,7 +19,8 @@ import * as tags from "./rules/tags.ts";
 
 /**
  * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, 12 in
- * live-output.md, 13 in stall-rules.md, 14 in file-storage.md, and 15 in monitoring.md.
+ * live-output.md, 13 in stall-rules.md, 14 in file-storage.md, 15 in monitoring.md, and 16 in
+ * diagnostics-channels.md.
  */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
@@ -68,6 +69,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   13: Object.values(freezes),
   14: Object.values(folder),
   15: Object.values(logs),
+  16: [steps.callsArePublishedOnce],
 };
 
 export interface Violation {

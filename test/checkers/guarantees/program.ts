@@ -59,6 +59,8 @@ export interface JobSpec {
     readonly resultBytes?: number;
     /** It begins with `step.onFailure`. */
     readonly hasHook?: boolean;
+    /** One of its functions snoozes, and another loses a race. */
+    readonly isInterrupted?: boolean;
     /** The `runs` that follow its first one wait for `ms` before their steps. */
     readonly slowReplay?: { readonly runs: number; readonly ms: number };
     /** Its first run hangs after a step for `ms`, or until it is aborted, while a timer reads its children. */

@@ -9,7 +9,7 @@ import type { JobData } from "./handler.ts";
 import type { Event, History, Sighting } from "./history.ts";
 import { type CallStep, jobsOf, type Program, QUEUES, type QueueName, type Step } from "./program.ts";
 import { Session, UNFINISHED } from "./session.ts";
-import type { Target } from "./target.ts";
+import { isAtLeast, type Target } from "./target.ts";
 import { WorkerFleet } from "./worker-fleet.ts";
 
 const POLL_UNITS = 10;
@@ -44,6 +44,7 @@ export async function runProgram(program: Program, target: Target): Promise<Hist
     isVirtual: session.hasExactTiming,
     isDisrupted: session.isDisrupted,
     reportsDeaths: fleet.reportsDeaths,
+    publishesSteps: isAtLeast(target, "0.12.0"),
   };
 }
 

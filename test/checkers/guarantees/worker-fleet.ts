@@ -1,10 +1,11 @@
 /** Starts, crashes and closes the workers of one program. */
 
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { inspect } from "node:util";
 import type * as Api from "../../../src/index.ts";
 import { workerTimes } from "./freezes.ts";
 import { createHandlers, type Job, SECRET } from "./handler.ts";
-import type { Event, Report } from "./history.ts";
+import type { Event, Report, StepMessage } from "./history.ts";
 import { QUEUES, type QueueName, takesDefinition, type WorkerStep } from "./program.ts";
 import { SandboxModules } from "./sandbox-module.ts";
 import type { Session } from "./session.ts";
@@ -34,7 +35,15 @@ export class WorkerFleet {
 
   constructor(session: Session) {
     this.#session = session;
+    subscribe("emq:step:end", this.#onStepEnd);
   }
+
+  /** Programs that run side by side share the channel. */
+  readonly #onStepEnd = (published: unknown): void => {
+    const message = published as StepMessage;
+    const [name] = [...this.#members].find(([, { worker }]) => worker.id === message.worker) ?? [];
+    if (name !== undefined) this.#session.report({ type: "step published", ...message, worker: name });
+  };
 
   get reportsDeaths(): boolean {
     return isAtLeast(this.#session.target, "0.5.0");
@@ -117,6 +126,7 @@ export class WorkerFleet {
       ...workers.map(({ worker }) => worker.close({ timeout: 0 })),
       ...this.#helpers.map((each) => each.close()),
     ]);
+    unsubscribe("emq:step:end", this.#onStepEnd);
     const events = this.sandboxEvents();
     this.#sandboxes?.remove();
     return events;

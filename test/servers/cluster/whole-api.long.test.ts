@@ -35,6 +35,7 @@ const HIDDEN: ReadonlySet<PropertyKey> = new Set<PropertyKey>([
   "occurrence",
   "requeueUnstarted",
   "onFlowAdded",
+  "publishStepEnd",
 ]);
 
 /** Which members of which classes were used, and which they have. */

@@ -285,6 +285,7 @@ export class OpenSteps {
       isByCancel && cancelMarksOf(ledger.journal).thrownReason === undefined
         ? [ledger.mark(FIELD.cancelled, bytesOf(reason))]
         : [];
+    tasks.reportCancelled([call]);
     tasks.spawn(tasks.record(call, { ...call.entry, state: "cancelled", lost: undefined, lostTo }, ...marks));
   }
 

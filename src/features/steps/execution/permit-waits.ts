@@ -23,6 +23,8 @@ export class PermitWaits {
   readonly #onChange: OnPermitWait;
   /** The work and the waits before `#workingSince`, in turn. */
   readonly #lengths: number[] = [];
+  readonly #startedAt: number;
+  #waitedMs = 0;
   #workingSince: number;
   #wait: { readonly limiter: string; readonly since: number } | undefined;
   #asking = 0;
@@ -31,6 +33,7 @@ export class PermitWaits {
 
   constructor(clock: Clock, startedAt: number, onChange: OnPermitWait) {
     this.#clock = clock;
+    this.#startedAt = startedAt;
     this.#workingSince = startedAt;
     this.#onChange = onChange;
   }
@@ -58,6 +61,11 @@ export class PermitWaits {
     return (lengths[0] ?? 0) < WAIT_MS_MIN ? lengths.slice(2) : lengths;
   }
 
+  /** Unlike the stored times, these count even the shortest wait. */
+  get totals(): { readonly workMs: number; readonly waitedMs: number } {
+    return { workMs: Math.max(0, this.#clock.now() - this.#startedAt - this.#waitedMs), waitedMs: this.#waitedMs };
+  }
+
   #count(limiter: string, asking: number, using: number): void {
     this.#asking += asking;
     this.#using += using;
@@ -71,6 +79,7 @@ export class PermitWaits {
   #endWait(): void {
     const [wait, now] = [this.#wait, this.#clock.now()];
     this.#wait = undefined;
+    this.#waitedMs += Math.max(0, now - (wait?.since ?? now));
     if (wait === undefined || now - wait.since < WAIT_MS_MIN) return;
     const [worked = 0, waited = 0] = this.#lengths.splice(2 * (WAITS_MAX - 1));
     this.#lengths.push(worked + wait.since - this.#workingSince, waited + now - wait.since);

@@ -51,6 +51,11 @@ export class RetryCharges {
     return entry.dueAt !== undefined && entry.dueAt < until && this.appliesTo(entry) ? until : undefined;
   }
 
+  /** The end of the latest refusal, if the step's next call is a retry, and otherwise 0. */
+  refusedUntil({ kind, failed = 0 }: StepEntry): number {
+    return kind === "run" && failed > 0 ? this.#refusal.until : 0;
+  }
+
   /** Returns whether the step may run now. Otherwise it is handed back to the run, which uses no attempt. */
   async charge(call: FunctionCall): Promise<boolean> {
     const { mayStart, onIdle, onWaiting } = this.#owner;

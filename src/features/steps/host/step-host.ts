@@ -13,6 +13,7 @@ import type { JournalField } from "../journal/journal-fields.ts";
 import type { Activity } from "../journal/running-note.ts";
 import type { PollRequest, Signals, Suspension } from "../journal/step-commands.ts";
 import type { StepChild, StepEntry } from "../journal/step-entry.ts";
+import type { StepEnd } from "../journal/step-times.ts";
 import type { Outgoing } from "./outgoing.ts";
 
 /** What a run needs to start. */
@@ -124,11 +125,11 @@ export interface StepHost {
   excuseServerWaits(limitMs: number): Promise<number>;
   /**
    * Records that a step's function starts or, without `startedAt`, has ended. It also extends the timeout, which saves
-   * a sandbox a message. `hasReturned`: it has ended without an error.
+   * a sandbox a message. `hasReturned`: it has ended without an error. `end` is published.
    */
   noteFunction(
     name: string,
-    change: { readonly startedAt?: number; readonly hasReturned?: boolean; readonly remainingMs: number },
+    change: Readonly<{ startedAt?: number; hasReturned?: boolean; end?: StepEnd | undefined; remainingMs: number }>,
   ): void;
   /** Records that a running function waits for a permit, or works again. */
   notePermitWait(name: string, activity: Activity): void;

@@ -46,6 +46,8 @@ export interface StepCall<Kind extends StepKind = StepKind> {
   isTimedFromRun?: boolean;
   /** Its function has returned in this run, even if the result could not be stored. */
   hasReturned?: boolean;
+  /** Its function has been called in this run, and it has not waited since. */
+  wasCalled?: boolean;
   /** It is a call that has missed its deadline. */
   isLate?: boolean;
   /** Its children were cancelled, and it waits only for them to end. */

@@ -2,6 +2,7 @@
 
 import { type Facts, type Moment, nameOf, type Run } from "../facts.ts";
 import { isUndone } from "../folder/folder-facts.ts";
+import type { StepMessage } from "../history.ts";
 import { mayBeResent } from "./exclusivity.ts";
 
 /** The step events of each run that was not cut off before them, in pairs of an earlier and a later one of a job. */
@@ -78,4 +79,23 @@ export function* keysOutlastJobs(facts: Facts): Iterable<string> {
     const keys = step.do === "send" ? (result as string[]) : [];
     for (const key of keys.filter((each, at) => keys.indexOf(each) < at)) yield `the message ${key} was accepted twice`;
   }
+}
+
+/** Each call of a function or an undo has one message with its outcome, and nothing else has one. */
+export function* callsArePublishedOnce(facts: Facts): Iterable<string> {
+  if (facts.history.publishesSteps !== true) return;
+  const textOf = (end: Omit<StepMessage, "queue" | "workMs" | "waitMs">) =>
+    `${end.isUndo ? "undo" : "step"} ${end.step} of ${end.name} ${end.id} ${end.outcome} in ${end.worker}`;
+  const unmatched = facts
+    .eventsOf("step published")
+    .flatMap((message) => (message.outcome === "cancelled" ? [] : textOf(message)));
+  for (const end of facts.eventsOf("step ended")) {
+    const run = facts.runs.find((each) => each.run === end.run)!;
+    const text = textOf({ ...run, ...end });
+    // A sandbox can be killed between the end of a function and its report.
+    const mayBeKilled = facts.worker(run.worker)?.options?.["sandbox"] !== undefined && (run.isCutOff || run.abort);
+    if (unmatched.includes(text)) unmatched.splice(unmatched.indexOf(text), 1);
+    else if (!mayBeKilled) yield `${text}, which was not published`;
+  }
+  for (const text of unmatched) yield `no call matches the message that ${text}`;
 }

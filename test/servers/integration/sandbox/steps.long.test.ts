@@ -1,5 +1,6 @@
 /** Steps in a sandbox behave like those in the worker's thread. */
 
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { context, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
@@ -139,4 +140,28 @@ it("a sandbox reports the failed attempts of steps and undos, and likely mistake
     { step: undefined, willRetry: false },
   ]);
   expect(logs).toEqual([expect.stringContaining("unversioned_workflow")]);
+});
+
+it.each(MODES)("the calls in a %s are published in the worker's thread", async (sandbox) => {
+  const module = writeModule(`
+    import { RateLimitError, UnrecoverableError } from "echomq";
+    let calls = 0;
+    export default async (job, { step }) => {
+      await step.run("charge", () => { if (++calls === 1) throw new RateLimitError(20); }, { undo() {} });
+      await step.sleep("rest", 1);
+      await step.run("ship", () => { throw new UnrecoverableError(); });
+    };`);
+  const { queue, worker, fail } = sandboxed(module, { sandbox });
+  const messages: unknown[] = [];
+  const listener = (message: unknown) => void messages.push(message);
+  subscribe("emq:step:end", listener);
+  onTestFinished(() => void unsubscribe("emq:step:end", listener));
+  await fail("order");
+  const job = { queue: queue.name, name: "order", worker: worker.id, workMs: expect.any(Number) as number };
+  expect(messages).toMatchObject([
+    { ...job, step: "charge", isUndo: false, outcome: "postponed", waitMs: 20 },
+    { ...job, step: "charge", isUndo: false, outcome: "completed", waitMs: 0 },
+    { ...job, step: "ship", isUndo: false, outcome: "failed", waitMs: 0 },
+    { ...job, step: "charge", isUndo: true, outcome: "completed", waitMs: 0 },
+  ]);
 });
