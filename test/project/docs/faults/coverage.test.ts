@@ -32,6 +32,7 @@ const UNCHECKED: Readonly<Record<string, string>> = {
   "docs/recipes/object-storage.md": "Its codec uploads, not its handler, and an object is named after its content.",
   "docs/recipes/outage-recovery.md": NO_HANDLER,
   "docs/recipes/scale-from-zero.md": NO_HANDLER,
+  "docs/recipes/step-metrics.md": NO_HANDLER,
   "docs/recipes/testing-bullmq.md": "checkFaults cannot check BullMQ's workers.",
   "docs/recipes/web-frameworks.md": NO_HANDLER,
   "docs/recipes/workflow-state.md": NO_EFFECT,
