@@ -27,6 +27,7 @@ const FILES = [
   "test/ecosystem/web/recipes",
   "test/ecosystem/web/send-watch",
   "test/project/package/release",
+  "test/servers/python/readme.long",
 ];
 
 const prefix = join(root, "node_modules/.cache/echomq/newest-npm");
