@@ -21,6 +21,15 @@ it.each([true, false])("drain runs the job of a sandboxed worker with autorun: %
   expect(await world.drain()).toEqual({ completed: 1, failed: [] });
 });
 
+it("drain waits for every sandbox, also if a later one loads first", { tags: "slow" }, async () => {
+  const { world, file, queue } = setup();
+  const slow = writeModule("await new Promise((resolve) => setTimeout(resolve, 500)); export default () => 1;");
+  world.worker("q", slow as never, { sandbox: "thread" });
+  world.worker("other", file as never, { sandbox: "thread" });
+  await queue.add("hash", {});
+  expect(await world.drain()).toEqual({ completed: 1, failed: [] });
+});
+
 it("time stands still while the sandbox of a worker on the world's connection loads", async () => {
   const { world, file, queue } = setup();
   const worker = new echomq.Worker("q", file, { sandbox: "thread", connection: world.connection });

@@ -184,6 +184,20 @@ it("retry reruns a completed job only with --completed, from a step or from the 
   expect({ load: load.mock.calls.length, answer: answer.mock.calls.length }).toEqual({ load: 2, answer: 3 });
 });
 
+it("retry --from-step --dry-run gives the same warnings as the retry", async () => {
+  const { run, queue, id } = await workflow("go", async (_, { step }) => {
+    await step.wait("go");
+    await step.run("charge", () => 1, { undo: () => {} });
+    await step.run("mail", () => 1);
+  });
+  await queue.send(id, "go");
+  await queue.result(id);
+  const retry = ["retry", "mail", id, "--completed", "--from-step", "mail"];
+  const { err } = await run([...retry, "--dry-run"]);
+  expect(err).toMatch(/^The retry discards completed work .*\nThe retry reopens .* runs earlier undos.*\n$/);
+  expect(await run(retry)).toMatchObject({ code: 0, err });
+});
+
 it("a refused retry --from-step names the step that is in the way, and announces no rerun", async () => {
   const fail = (message: string) => () => Promise.reject(new UnrecoverableError(message));
   const { run, queue, id } = await workflow("ship", async (_, { step }) => {

@@ -62,17 +62,41 @@ describe("the child of a call that runs again", () => {
     expect({ outcome: await rerun(), kinds: consequences() }).toEqual({ outcome: "ok", kinds: ["repeats_completed"] });
   });
 
-  it("is named if it died after work that its successor repeats", async () => {
-    const { queue, run, childOf, settled, done, warned } = loggedWorld({
+  it.each([
+    ["that has no undo", false],
+    ["whose undo has failed", true],
+  ])("is named if its successor repeats work %s", async (_, hasUndo) => {
+    const { queue, run, childOf, settled, down, done, warned } = loggedWorld({
       flow: (step) => step.call("parcel", child("parcel")),
-      parcel: (step, work) => step.run("pay", work("pay")).then(() => step.run("ship", work("ship"))),
+      parcel: (step, work) =>
+        step
+          .run("pay", work("pay"), hasUndo ? { undo: work("refund") } : {})
+          .then(() => step.run("ship", work("ship"))),
     });
+    down.add("refund");
     const id = await run();
     const childId = await childOf(id);
     await settled(queue.retry(id, { fromStep: "parcel" }));
     expect({ done, warned: warned("completed work") }).toMatchObject({
       done: ["pay", "pay"],
       warned: [{ ids: [childId] }],
+    });
+  });
+
+  it("has its own completed child named, if that is deleted with it", async () => {
+    const { queue, run, childOf, settled, warned } = loggedWorld({
+      flow: (step) => step.call("parcel", child("parcel")),
+      async parcel(step, work) {
+        await step.call("label", child("label", { jobId: "label-7" }), { undo: work("void") });
+        await step.run("ship", work("ship"));
+      },
+    });
+    const id = await run();
+    const labelId = await childOf(await childOf(id));
+    await settled(queue.retry(id, { fromStep: "parcel" }));
+    expect({ state: await queue.getState(labelId), warned: warned("deletes completed children") }).toMatchObject({
+      state: "absent",
+      warned: [{ ids: [labelId] }],
     });
   });
 });
