@@ -1,6 +1,7 @@
 """Reads what a job's parents expect of it (docs/protocol/flows.md).
 
-The worker's ACL may not let it read a parent's queue. It then assumes the answer with which no work is undone.
+The worker's ACL may not let it read a parent's queue, or that queue's cluster primary may be down. It then assumes the
+answer with which no work is undone.
 """
 
 import re
@@ -9,6 +10,7 @@ from typing import NamedTuple
 from valkey.exceptions import NoPermissionError
 
 from .connection import Connection
+from .trouble import OtherSlotError
 
 STEP_CALL = re.compile(rb"id\0[^\0]*\0[^\0]*\0step:\d+:\d+(?:\0|\Z)")
 
@@ -23,7 +25,7 @@ def is_awaited(connection: Connection, job_id: str) -> bool:
     """Whether a parent that has not been cancelled still waits for this job."""
     try:
         return any(_is_waiting(connection, link) for link in _read_links(connection, job_id))
-    except NoPermissionError:
+    except (NoPermissionError, OtherSlotError):
         return True
 
 
@@ -32,7 +34,7 @@ def is_called_by_step(connection: Connection, job_id: str) -> bool:
     try:
         links = _read_links(connection, job_id)
         return any(STEP_CALL.match(connection.send("HGET", key + b":children", child) or b"") for key, child in links)
-    except NoPermissionError:
+    except (NoPermissionError, OtherSlotError):
         return True
 
 

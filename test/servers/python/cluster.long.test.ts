@@ -1,7 +1,7 @@
 /** The Python client on a cluster. clients/failover.long.test.ts has failovers and a migration under load. */
 
 import { describe, it, type TestContext } from "vitest";
-import { FlowProducer } from "../../../src/index.ts";
+import { defineQueue, FlowProducer, Worker } from "../../../src/index.ts";
 import { slot } from "../../../src/protocol/slot.ts";
 import { createAuthority } from "../../support/server/certificates.ts";
 import { startFaultProxy } from "../../support/server/fault-proxy.ts";
@@ -182,6 +182,30 @@ it.for(["kill", "freeze"] as const)("serves a queue after a %s of the shared key
   context.expect(await startProducer(python, url, context)(ROUND_TRIP)).toBe("7");
   await (how === "kill" ? victim.start() : victim.thaw());
   await until(async () => (await parent.queue.getState(parent.id)) === "pending");
+});
+
+it("reports the outcomes of called jobs while their workflow's primary is down", async (context) => {
+  const cluster = await startLopsidedCluster();
+  context.onTestFinished(() => cluster.stop());
+  const shop = defineQueue(cluster.victimQueue, { workflows: { order: { ifExhausted: "block" } } });
+  const models = defineQueue("models", { jobs: { fail: {}, date: {} } });
+  const names = ["fail", "date"] as const;
+  const handlers = shop.handlers({
+    order: (_job, { step }) =>
+      Promise.all(names.map((name) => step.call(name, models.job(name, 0, { jobId: name, removeOnComplete: false })))),
+  });
+  const workflows = new Worker(shop, handlers, { connection: cluster.url });
+  await openQueue(cluster.url, context, shop.name).add("order", 0);
+  const queue = openQueue(cluster.url, context);
+  await until(async () => (await queue.count()) === 2);
+  await workflows.close();
+  await cluster.victim.kill();
+
+  const program = `Worker("models", {"fail": lambda job: 1 / 0, "date": lambda job: {1}}, attempts=1).run()`;
+  startProgram(python, cluster.url, program, context);
+  const states = async () => String(await Promise.all(names.map((name) => queue.getState(name))));
+  await until(async () => (await states()) === "scheduled,completed" || (await states()));
+  context.expect(await queue.getJob("fail")).toMatchObject({ stalled: 0 });
 });
 
 it.skipIf(whyNoNative())(withReason("uses the native module where it is loaded", whyNoNative()), async (context) => {
