@@ -41,5 +41,5 @@ def alias_name(alias: str | int, kind: Literal["id", "rs"]) -> str:
     escaped = re.sub("[%{}\0]", lambda found: f"%{ord(found[0]):02X}", str(alias))
     is_text = isinstance(alias, str | int) and type(alias) is not bool and not re.search("[\ud800-\udfff]", escaped)
     if not is_text or not 0 < len(escaped.encode()) <= ALIAS_BYTES_MAX:
-        raise EchoMQError("invalid_job_id", f"A job_id must be an integer or 1 to 252 bytes of text, not {alias!r}")
+        raise EchoMQError("invalid_job_id", f"A job_id must be an int, or a str of 1 to 252 bytes, not {alias!r}")
     return f"%{kind}:{escaped}"

@@ -17,7 +17,8 @@ def _to_plain(value: Any) -> object:
     """Converts the arrays and numbers of NumPy, PyTorch and similar libraries."""
     if hasattr(value, "tolist"):
         return value.tolist()
-    raise TypeError(f"it contains an object of type {type(value).__name__}")
+    advice = '. Use its model_dump(mode="json")' if hasattr(value, "model_dump") else ""
+    raise TypeError(f"it contains an object of type {type(value).__name__}{advice}")
 
 
 _ENCODER = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_plain)

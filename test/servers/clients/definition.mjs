@@ -1,5 +1,7 @@
 /** The definition of the queue `defined`. Only Node.js has it, so it is the source of several accepted differences. */
 
+import { typed } from "echomq";
+
 const inCents = {
   "~standard": {
     version: 1,
@@ -13,6 +15,7 @@ const inCents = {
 
 export const DEFINITION = {
   jobs: { echo: { data: inCents, opts: { priority: 5 } }, run: {} },
+  workflows: { reject: { ifExhausted: "block", messages: { approve: typed() } } },
   lane: (data) => data.tenant,
   limits: { lanes: { rate: { max: 1, duration: "1h" } } },
 };

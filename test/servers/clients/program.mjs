@@ -108,7 +108,9 @@ function work(target, { shutdownTimeout, ...options }) {
     },
   ]);
   const isDefined = typeof target !== "string";
-  const handlers = Object.fromEntries(announced.filter(([name]) => !isDefined || name in DEFINITION.jobs));
+  const handlers = Object.fromEntries(
+    announced.filter(([name]) => !isDefined || name in DEFINITION.jobs || name in DEFINITION.workflows),
+  );
   const worker = new Worker(target, isDefined ? target.handlers(handlers) : handlers, options);
   closeOnSignal([worker], { timeout: shutdownTimeout });
 }

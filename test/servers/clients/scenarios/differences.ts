@@ -47,6 +47,18 @@ export const DIFFERENCES: readonly Scenario[] = [
     },
   },
   {
+    title: "a dead job of a defined queue keeps a message for its retry",
+    expected: ["kept"],
+    python: { row: "A message to a dead job of a defined queue", expected: ["finished"] },
+    async run(world) {
+      useDefinition(world);
+      const { id } = await world.queue.add("reject", {});
+      world.work();
+      await world.outcome(id);
+      return await world.call([["send", id, "approve", {}]]);
+    },
+  },
+  {
     title: "a handler gets the output of the definition's schema",
     expected: { tenant: "acme", price: 500 },
     python: { row: "A schema's transforms", expected: { tenant: "acme", price: 5 } },
