@@ -9,10 +9,11 @@ import { failing } from "../../features/steps/step-world.ts";
 import { setupStore } from "../store.ts";
 
 /** An approved order that has died at its first try to ship. */
-async function deadOrder(undo: () => unknown = () => {}) {
+async function deadOrder(undo: () => unknown = () => {}, release?: () => void) {
   const store = setupStore();
   let tries = 0;
   const order: Handler = async (_, { step }) => {
+    if (release !== undefined) await step.run("reserve", () => 1, { undo: release });
     await step.run("charge", () => 1, { undo, undoAttempts: 1 });
     await step.wait("approve");
     await step.run("ship", () => tries++ === 0 && failing("down")());
@@ -35,6 +36,14 @@ it.each(["retry mail order", "retry mail --all", "retry mail order --flow", "sea
     await reach("completed");
   },
 );
+
+it("a dry run refuses what the retry refuses", async () => {
+  const { run } = await deadOrder(failing("down"), () => {});
+  const line = ["retry", "mail", "order", "--from-step", "ship"];
+  const preview = await run([...line, "--dry-run"]);
+  expect(preview).toMatchObject({ code: 1, out: "", err: expect.stringContaining('undo of step "charge"') });
+  expect(await run(line)).toEqual(preview);
+});
 
 it("a retry without --messages names that flag", async () => {
   const { run } = await deadOrder();
