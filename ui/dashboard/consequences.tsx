@@ -32,7 +32,7 @@ const TEXTS: Record<Consequence["kind"], [title: string, text: string]> = {
   ],
   risks_undos: [
     "Earlier steps can be undone in",
-    "A failure or cancellation now runs their undos, which can refund a delivered order.",
+    "A failure or cancellation now runs their undos and failure hooks, which can refund a delivered order.",
   ],
   deletes_child: ["Completed children are deleted:", "Their results are lost, because new children take their jobId."],
   keeps_reversed: [

@@ -35,7 +35,7 @@ export interface RetryEffects {
   readonly repeatsUndone: boolean;
   /** The jobs whose completed work it discards without an undo: this one, or those that it called. */
   readonly repeated: readonly JobPlace[];
-  /** Whether a completed job keeps steps that it would undo if it now gave up. */
+  /** Whether a completed job keeps undos or failure hooks that would run if it now gave up. */
   readonly risksUndos: boolean;
   /** The completed descendants that the job's next run deletes. */
   readonly deleted: readonly JobPlace[];
@@ -102,7 +102,7 @@ export async function readRetryEffects(
     isCompleted: state === "completed",
     repeatsUndone: undone.some(([name]) => !entries.has(name)),
     repeated: await readRepeatedWork(engine, job, discarded),
-    risksUndos: state === "completed" && notUndone.some(([name]) => owesUndo(journal, name)),
+    risksUndos: state === "completed" && before.some(([name]) => owesUndo(journal, name)),
     deleted: await readPermitted(superseded, (child) => readDeletedResults(engine, child)),
     keepsReversed: hasReacted && work.some(([name, { after }]) => after < failedAt && entries.has(name)),
     waits,

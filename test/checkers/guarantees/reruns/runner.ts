@@ -76,7 +76,7 @@ function handlerOf({ failing, ending }: Program, api: typeof Api, queueName: str
         case "sleep":
           return step.sleep(part.name, 1);
         case "hook":
-          return step.onFailure(part.name, () => {});
+          return step.onFailure(part.name, () => undone(part.name));
         case "rollback":
           return step.rollback(part.name);
       }
@@ -113,15 +113,25 @@ async function run(program: Program, target: Target, stage: Stage, ledger: Ledge
     Object.assign(ledger, { id, wasCompleted: completed.includes(id) });
     // A child that was cancelled as its handler returned has not completed.
     ledger.effects = ledger.effects.filter((each) => !each.name.startsWith("call") || completed.includes(each.key));
+    const earlierHooks = await hooksOf(queue, id);
     await queue.pause();
     ledger.isRetried = await retry(program, queue, id, ledger.wasCompleted ? "completed" : "dead");
     await queue.resume();
     await settle();
     if (program.ending === "cancel" && ledger.isRetried) await queue.cancel(id).then(settle);
+    for (const [hook, at] of await hooksOf(queue, id))
+      if (earlierHooks.get(hook) !== at) ledger.effects.push({ name: hook, key: hook, isAfterRetry: true, calls: [] });
     for (const each of completed) if ((await queue.getState(each)) === "absent") ledger.deleted.push(each);
   } finally {
     await Promise.all([worker.close({ timeout: 0 }), queue.close()]);
   }
+}
+
+/** When each failure hook was registered, which tells one that the retry has kept from a new one. */
+async function hooksOf(queue: Api.Queue, id: string): Promise<Map<string, number>> {
+  const steps = (await queue.getSteps(id)) as Api.StepInfo[];
+  const hooks = steps.filter(({ name, kind }) => name.startsWith("hook") && kind !== "undo");
+  return new Map(hooks.map(({ name, startedAt }) => [name, startedAt]));
 }
 
 async function retry(program: Program, queue: Api.Queue, id: string, state: Api.RetryState): Promise<boolean> {

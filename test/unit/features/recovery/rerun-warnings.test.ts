@@ -6,9 +6,9 @@ import { failCalls } from "../../../support/fail-calls.ts";
 import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
 
 const order =
-  (commit: boolean): Code =>
+  (commit: boolean, hasHook = false): Code =>
   async (step, work) => {
-    await step.onFailure("page", work("page"));
+    if (hasHook) await step.onFailure("mark failed", work("mark failed"));
     await step.run("charge", work("charge"), { undo: work("refund") });
     await step.run("pack", work("pack"), { commit });
     await step.run("mail", work("mail"));
@@ -21,6 +21,7 @@ it.each<[string, Code, string | undefined, string[]]>([
   ["after an undo", order(false), "mail", ["repeats_completed", "risks_undos"]],
   ["after all its work", order(false), "rest", ["risks_undos"]],
   ["after a commit", order(true), "mail", ["repeats_completed"]],
+  ["after a hook, which outlasts a commit", order(true, true), "mail", ["repeats_completed", "risks_undos"]],
   ["with only a hook", (step, work) => step.onFailure("page", work("page")), undefined, []],
   ["with children that stay", (_step, _work, { children }) => children.run({ mail: child("mail") }), undefined, []],
   ["without steps", () => {}, undefined, []],
