@@ -7,6 +7,7 @@ import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { NO_REASON } from "../../protocol/shared-values.ts";
 import type { Outcome } from "../command/result-outcome.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 
@@ -51,7 +52,10 @@ export function resultTimeout(id: string, cause: TimeoutCause | undefined): Echo
 /** The error of a wait for a job that is dead. */
 export function jobFailed(id: string, error: string, isCancelled: boolean): EchoMQError {
   const details = { id, error, ...(isCancelled && { cancelled: true }) };
-  return new EchoMQError("job_failed", `Job ${id} ${isCancelled ? "was cancelled" : "is dead"}: ${error}`, { details });
+  // A parent inherits the error of its child.
+  const cause = error === NO_REASON ? "a required child was cancelled" : error;
+  const fate = isCancelled ? `was cancelled: ${error}` : `is dead: ${cause}`;
+  return new EchoMQError("job_failed", `Job ${id} ${fate}`, { details });
 }
 
 /** The decoding settings of a queue. */

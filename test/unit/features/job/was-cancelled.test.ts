@@ -1,7 +1,7 @@
 /** A wait and a watch tell a cancelled job from one that has failed. */
 
 import { expect, it, vi } from "vitest";
-import type { Handler, JobOptions } from "../../../../src/index.ts";
+import { FlowProducer, type Handler, type JobOptions } from "../../../../src/index.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { collect } from "../output/watcher.ts";
 import { failing, stepWorld, timedWorld } from "../steps/step-world.ts";
@@ -59,6 +59,19 @@ it("knows only the error of a job that was deleted when it died", async () => {
   expect(await deathOf(sleeping, { removeOnFail: true }, {})).toMatchObject({ cancelled: true });
   const death = await deathOf(sleeping, { removeOnFail: true }, { reason: "sold out" });
   expect(death).toEqual({ message: "Job order is dead: sold out", error: "sold out" });
+});
+
+it("says that a flow's parent died of a child that was cancelled without a reason", async () => {
+  const { world, queue } = timedWorld("1m", running);
+  await using flows = new FlowProducer({ connection: world.connection });
+  const part = { queueName: queue.name, name: "flow" };
+  const { job, children } = await flows.add({ ...part, children: [part] });
+  await world.clock.advance(10);
+  await queue.cancel(children[0].job.id);
+  await world.clock.advance(10);
+  const { message, details } = await errorOf(() => queue.result(job.id));
+  expect(message).toBe(`Job ${job.id} is dead: a required child was cancelled`);
+  expect(details).toEqual({ id: job.id, error: NO_REASON });
 });
 
 it("does not call a missed deadline a cancellation", async () => {
