@@ -176,6 +176,7 @@ describe("a CSV file", () => {
       ["Welcome", "Pricing", "Home | Acme", "About | Acme"],
     ],
     ['tags\r\nred\r\n""\r\nred;blue\r\nblue\r\n', 4, ["red", "red;blue", "blue"]],
+    ["tags\n\nred;blue\ngreen\n", 3, ["red;blue", "green"]],
     ["title\n\nHome | Acme\nAbout | Acme\n", 3, ["Home | Acme", "About | Acme"]],
   ])(
     "refuses %j, whose empty cell could also end a title, until it gets --header-line",
