@@ -5,6 +5,7 @@
 import type { ConnectionStatus, EngineState } from "../../core/engine/engine.ts";
 import { FOLDER_RETRY_MS, isFolderUnavailable, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
 import type { Ports } from "../../core/engine/ports.ts";
+import { closingWorkers } from "../../core/support/closing-workers.ts";
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { within } from "../../core/support/with-deadline.ts";
@@ -124,7 +125,10 @@ export class WorkerLifecycle {
   close(timeoutMs: number): Promise<void> {
     this.#deadline ??= new CloseDeadline(this.#ports.clock, timeoutMs);
     this.#deadline.bringForward(timeoutMs);
-    this.#closing ??= this.#close(this.#deadline);
+    if (this.#closing !== undefined) return this.#closing;
+    const closing: Promise<void> = this.#close(this.#deadline).finally(() => closingWorkers().delete(closing));
+    closingWorkers().add(closing);
+    this.#closing = closing;
     return this.#closing;
   }
 

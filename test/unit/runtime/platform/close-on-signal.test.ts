@@ -6,6 +6,8 @@ import { createServer, get, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { closingWorkers } from "../../../../src/core/support/closing-workers.ts";
+import { Queue, Worker } from "../../../../src/index.ts";
 import { closeOnSignal } from "../../../../src/runtime/platform/close-on-signal.ts";
 import { endAtShutdown } from "../../../../src/runtime/platform/open-streams.ts";
 import { root } from "../../../project/tidy/repository.ts";
@@ -13,7 +15,11 @@ import { root } from "../../../project/tidy/repository.ts";
 const SIGNAL = "SIGUSR2";
 
 describe("closeOnSignal", () => {
-  beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] }));
+  beforeEach(() => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] });
+    // An earlier test in this thread may have stopped its clock while a worker was closing.
+    closingWorkers().clear();
+  });
   afterEach(() => {
     // This process lives on, which each shutdown would log.
     const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
@@ -93,6 +99,25 @@ describe("closeOnSignal", () => {
     expect(write).not.toHaveBeenCalled();
     await vi.advanceTimersByTimeAsync(1);
     expect(write.mock.calls.flat()).toEqual([expect.stringMatching(/still running .* Limiter/)]);
+  });
+
+  it("counts those seconds from the end of a worker that onClosed closes", async () => {
+    const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    onTestFinished(() => write.mockRestore());
+    const options = { connection: "memory:" };
+    const worker = new Worker("slow", () => new Promise((resolve) => setTimeout(resolve, 8000)), options);
+    const queue = new Queue("slow", options);
+    await Promise.all([queue.add("job", {}), new Promise((resolve) => worker.once("active", resolve))]);
+    const onClosed = () => void worker.close().then(() => queue.close());
+    closeOnSignal({ close: async () => {} }, { signals: [SIGNAL], onClosed });
+    process.emit(SIGNAL);
+    await vi.advanceTimersByTimeAsync(8100);
+    await worker.close();
+    await vi.advanceTimersByTimeAsync(4000);
+    const lines = () => write.mock.calls.flat().filter((line) => String(line).includes("still running"));
+    expect(lines()).toEqual([]);
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(lines()).toHaveLength(1);
   });
 
   it("lets a process exit without that line", async () => {
