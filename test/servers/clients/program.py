@@ -199,7 +199,7 @@ def call(name: str, calls: list[list[Any]]) -> None:
         return asyncio.run(reply) if isinstance(queue, AsyncQueue) else reply
 
     for method, *args in calls:
-        options = in_python(args.pop()) if method.startswith("add") else {}
+        options = in_python(args.pop()) if method.startswith("add") or len(args) == 4 else {}
         try:
             print_line(json.dumps(invoke(method.replace("AndWait", "_and_wait"), *args, **options)))
         except EchoMQError as error:

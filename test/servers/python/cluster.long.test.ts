@@ -131,7 +131,10 @@ describe("while a slot migrates", () => {
     context.expect([await add(), await openQueue(url, context).count()]).toEqual(["added", 3]);
   });
 
-  it("a parent reads its children's results from both nodes", async (context) => {
+  it.for([
+    ["both nodes", [":processed"]],
+    ["the new node", ["", ":children", ":processed"]],
+  ] as const)("a parent reads its children's results from %s", async ([, suffixes], context) => {
     const { cluster, url, spare } = await openCluster(context);
     const { id, queue } = await addFlow(url, "models", context);
     const program = `
@@ -143,7 +146,7 @@ Worker("models", {"child": lambda job: job.data, "parent": parent}, lease=600).r
     const worker = startProgram(python, url, program, context);
     await worker.untilLines(1);
     const move = await beginMove(cluster, QUEUE_SLOT, spare);
-    await move.keys([`emq:{models}:job:${id}:processed`]);
+    await move.keys(suffixes.map((suffix) => `emq:{models}:job:${id}${suffix}`));
     worker.proceed();
     context.expect(await worker.untilLines(2)).toEqual(["started", "3"]);
     await move.finish();

@@ -103,15 +103,15 @@ Worker("models", lambda job: (job.log("loading the model"), os._exit(1))).run()`
     expect(await job.getLogs()).toEqual(["loading the model"]);
   });
 
-  it("bounds the log lines that wait for the server, and warns of the rest", async (context) => {
+  it("bounds the log lines that wait for the server, warns of the rest, and has room again later", async (context) => {
     const { proxy, queue, start, ended } = await openWorld(python, context);
-    const job = await queue.add("write", 0);
+    const job = await queue.add("write", 20);
     const worker = start(
       `
 async def write(job):
     say("started")
     input()
-    for _ in range(20):
+    for _ in range(job.data):
         job.log("x" * 2**20)
     say("written")
 Worker("models", write, lease=600).run()`,
@@ -125,6 +125,11 @@ Worker("models", write, lease=600).run()`,
     await ended(job);
     expect(await job.getLogs()).toHaveLength(16);
     expect(worker.log.match(/Could not store a log line/g)).toHaveLength(1);
+
+    const later = await queue.add("write", 1);
+    worker.proceed();
+    await ended(later);
+    expect(await later.getLogs()).toHaveLength(1);
   });
 
   it("refuses output after the attempt, and from a child process", async (context) => {
@@ -156,6 +161,7 @@ describe.concurrent("Snooze and RateLimitError", () => {
     const forms = {
       "1.5": "1.5",
       "timedelta(minutes=2)": "120",
+      "timedelta(days=1, milliseconds=500)": "86400.5",
       "datetime(2001, 1, 1, tzinfo=UTC)": "1",
       '"45"': "45",
       '"0"': "1",

@@ -61,6 +61,17 @@ describe("a planned failover", () => {
     context.expect(await promoted.count()).toBe(2);
   });
 
+  it("is followed by an add that was opening a socket to the old primary", async (context) => {
+    const { set, ask, promoted } = await connected(context);
+    const id = /^id=(\d+) .*lib-name=valkey-py/m.exec(String(await set.primary.command("CLIENT", "LIST")))?.[1];
+    await set.primary.command("CLIENT", "KILL", "ID", String(id));
+    const isToPrimary = `event == "socket.connect" and args[1][1] == ${set.primary.port}`;
+    await ask(`sys.addaudithook(lambda event, args: ${isToPrimary} and (say("connecting"), input()))`);
+    context.expect(await ask("add()")).toBe("connecting");
+    await failOverSentinel(set, "planned");
+    context.expect([await ask(""), await promoted.count()]).toEqual(["added", 2]);
+  });
+
   it("holds adds back between the promotion and its announcement", async (context) => {
     const { set, ask, promoted } = await connected(context);
     const leader = set.sentinels[2];

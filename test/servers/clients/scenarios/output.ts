@@ -43,6 +43,21 @@ export const OUTPUT: readonly Scenario[] = [
     },
   },
   {
+    title: "watchers of jobs that write at the same time get every chunk while those jobs still run",
+    expected: numbers(6).map(() => numbers(700)),
+    isSlow: true,
+    async run(world) {
+      const [gate, seen] = [world.gate(), numbers(6).map((): unknown[] => [])];
+      const data = { output: [numbers(700)], waitFor: gate.path };
+      const jobs = await world.queue.addBulk(seen.map(() => ({ name: "write", data })));
+      const watched = jobs.map(({ id }, at) => world.watch(id, seen[at]));
+      world.work({ concurrency: 6 });
+      await world.until(() => seen.every((chunks) => chunks.length >= 700));
+      gate.open();
+      return (await Promise.all(watched)).map(shownBy);
+    },
+  },
+  {
     title: "a retry resets the output of the failed attempt",
     expected: ["first", "reset", "second", "completed"],
     async run(world) {

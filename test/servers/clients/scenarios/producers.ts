@@ -261,6 +261,14 @@ export const PRODUCERS: readonly Scenario[] = [
     },
   },
   {
+    title: "send with a key stores its message only once",
+    expected: ["sent", "duplicate", "sent"],
+    async run(world) {
+      const { id } = await world.queue.add("order", {});
+      return await world.call(["first", "first", "second"].map((key) => ["send", id, "approve", "Ada", { key }]));
+    },
+  },
+  {
     title: "send to a dead workflow says that it has finished",
     expected: ["finished"],
     isSlow: true,

@@ -92,6 +92,26 @@ export const RUNNING: readonly Scenario[] = [
     },
   },
   {
+    title: "of a batch's callbacks, only the one for its outcome runs",
+    expected: { afterSuccess: ["onSuccess"], afterFailure: ["onDeath"] },
+    isSlow: true,
+    async run(world) {
+      const flows = world.closing(new FlowProducer(world.options));
+      const queueName = world.queue.name;
+      const callback = (data: string) => ({ name: "echo", data, queueName, opts: KEPT });
+      world.work();
+      const calledAfter = async (name: string) => {
+        const jobs = [{ name, data: {}, queueName }];
+        await flows.addBatch({ jobs, onSuccess: callback("onSuccess"), onDeath: callback("onDeath") });
+        await world.until(async () => (await world.queue.getJobs("completed")).length === 2);
+        const completed = await world.queue.getJobs("completed");
+        await Promise.all(completed.map((job) => job.remove()));
+        return completed.filter(({ id }) => world.runs(id) > 0).map(({ data }) => data);
+      };
+      return { afterSuccess: await calledAfter("run"), afterFailure: await calledAfter("reject") };
+    },
+  },
+  {
     title: "a shutdown lets a running job finish, and claims no other",
     expected: ["completed", "pending"],
     async run(world) {

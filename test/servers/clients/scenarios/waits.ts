@@ -42,6 +42,22 @@ export const WAITS: readonly Scenario[] = [
     },
   },
   {
+    title: "a job that has snoozed no longer expires, because it has started",
+    expected: { state: "completed", runs: 2 },
+    isSlow: true,
+    async run(world) {
+      const { id } = await world.queue.add("wait", { ms: 2 * HOUR }, { ...KEPT, expireIn: HOUR });
+      world.work();
+      await world.outcome(id);
+      // The snooze ends, as does any stored time to live. `skipWait` would move that along with the due time.
+      const key = world.key(`job:${id}`);
+      if (await world.server.command("HEXISTS", key, "expires"))
+        await world.server.command("HSET", key, "expires", "1");
+      for (const type of ["ttl", "schedule"]) await world.server.command("ZADD", world.key(type), "XX", "1", id);
+      return await world.outcome(id);
+    },
+  },
+  {
     title: "a snooze can last until a time",
     expected: { state: "scheduled", runs: 1, retry: "in 72 h" },
     isSlow: true,
