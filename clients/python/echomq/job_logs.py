@@ -46,11 +46,14 @@ class LogWriter:
     def write(self, claim: Claim, text: bytes) -> threading.Event | None:
         """Returns the event that is set once the line is sent, or None if there is no room for it."""
         with self._lock:
-            if self._waiting_lines == WAITING_LINES_MAX or self._waiting_bytes + len(text) > WAITING_BYTES_MAX:
-                _warn(claim, "up to 100,000 lines and 16 MiB can wait for the server")
-                return None
-            self._waiting_lines += 1
-            self._waiting_bytes += len(text)
+            has_room = self._waiting_lines < WAITING_LINES_MAX and self._waiting_bytes + len(text) <= WAITING_BYTES_MAX
+            if has_room:
+                self._waiting_lines += 1
+                self._waiting_bytes += len(text)
+        if not has_room:
+            # Without the lock, because a logging handler may pass the warning to `job.log`.
+            _warn(claim, "up to 100,000 lines and 16 MiB can wait for the server")
+            return None
         line = Line(claim, text)
         self._batcher.add(line)
         return line.sent

@@ -132,6 +132,23 @@ Worker("models", write, lease=600).run()`,
     expect(await later.getLogs()).toHaveLength(1);
   });
 
+  it("drops a line although a logging handler passes the warning on to the job's log", async (context) => {
+    const { queue, start, ended } = await openWorld(python, context);
+    const job = await queue.add("write", 0);
+    start(`
+import logging
+class ToJob(logging.Handler):
+    def emit(self, record):
+        self.job.log(record.getMessage())
+async def write(job):
+    ToJob.job = job
+    logging.getLogger().addHandler(ToJob())
+    logging.warning("x" * 2**25)
+Worker("models", write).run()`);
+    await ended(job);
+    expect(await job.getLogs()).toEqual([expect.stringContaining("Could not store a log line")]);
+  });
+
   it("refuses output after the attempt, and from a child process", async (context) => {
     const { queue, start, ended } = await openWorld(python, context);
     const job = await queue.add("write", 0);
