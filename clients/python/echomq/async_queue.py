@@ -8,15 +8,15 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Any, Literal, NamedTuple, Self, TypeVar, Unpack
 
-from valkey import exceptions
-
-from . import trouble
 from .options import JobOptions
 from .payload import encode
 from .queue import CancelOutcome, JobState, Queue, SendOutcome
 from .results import ResultWait, poll_together
+from .sockets import SharedTimeouts
 
 CALL_THREADS = 8
+GIVE_UP_SECONDS = 1
+"""A call that waits for a failover gives up later than this, even with the shortest command timeout."""
 POLL_WAITS_MAX = 500
 """The waits that share one round trip."""
 
@@ -38,7 +38,7 @@ class AsyncQueue:
         """By process, because threads do not survive a fork. Polls have their own, so that they delay no add."""
         self._polls: dict[tuple[asyncio.AbstractEventLoop, float], _Poll] = {}
         """The polls that further waits can join, by the time at which they are due."""
-        self._timed_out_at = 0.0
+        self._timeouts = SharedTimeouts(GIVE_UP_SECONDS)
 
     async def add(self, name: str, data: object, **options: Unpack[JobOptions]) -> str:
         """Like `Queue.add`. If the call is cancelled, the job may or may not be stored."""
@@ -112,19 +112,7 @@ class AsyncQueue:
         if (pool := self._pools.get(key := (os.getpid(), kind))) is None:
             threads = CALL_THREADS if kind == "call" else 1
             pool = self._pools.setdefault(key, ThreadPoolExecutor(threads, f"echomq-{kind}"))
-        return await asyncio.wrap_future(pool.submit(self._call_unless_timed_out, call, time.monotonic()))
-
-    def _call_unless_timed_out(self, call: Callable[[], T], asked_at: float) -> T:
-        """A timeout also fails the calls that were waiting for a thread, as it does those that wait for a socket."""
-        if self._timed_out_at > asked_at:
-            error = exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
-            trouble.mark(error)
-            raise error
-        try:
-            return call()
-        except exceptions.TimeoutError:
-            self._timed_out_at = time.monotonic()
-            raise
+        return await asyncio.wrap_future(pool.submit(self._timeouts.run, call, time.monotonic()))
 
     async def __aenter__(self) -> Self:
         return self

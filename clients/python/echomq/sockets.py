@@ -1,10 +1,11 @@
 """Bounds the sockets of a connection pool, which would otherwise open and keep one for each thread in a call."""
 
+import math
 import threading
 import time
 from collections import deque
 from collections.abc import Callable
-from typing import Any
+from typing import Any, TypeVar
 
 from valkey import exceptions
 
@@ -13,6 +14,8 @@ from . import trouble
 SOCKETS_DEFAULT = 10
 RESERVED_SOCKETS = 2
 """For a worker's loop and its renewal of leases."""
+
+T = TypeVar("T")
 
 
 class Line:
@@ -40,29 +43,43 @@ class Line:
                 self._tickets.remove(ticket)
 
 
+class SharedTimeouts:
+    """A timeout also fails the calls that were waiting for their turn, or each would sit out one of its own.
+
+    So does a call that gives up on a failover or a migration after more than `give_up_seconds`.
+    """
+
+    def __init__(self, give_up_seconds: float = math.inf) -> None:
+        self._give_up_seconds = give_up_seconds
+        self._timed_out_at = 0.0
+
+    def run(self, call: Callable[[], T], asked_at: float) -> T:
+        if self._timed_out_at > asked_at:
+            timeout = exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
+            trouble.mark(timeout)
+            trouble.mark_unsent(timeout)
+            raise timeout
+        started_at = time.monotonic()
+        try:
+            return call()
+        except exceptions.ValkeyError as error:
+            has_given_up = trouble.can_resend(error) and time.monotonic() - started_at > self._give_up_seconds
+            if has_given_up or isinstance(error, exceptions.TimeoutError):
+                self._timed_out_at = time.monotonic()
+            raise
+
+
 class SocketLimit:
     """The threads in `reserving` never wait behind others."""
 
     def __init__(self, sockets_max: int | None, reserving: set[threading.Thread]) -> None:
         self._reserving = reserving
         self._line = Line(max((sockets_max or SOCKETS_DEFAULT) - (RESERVED_SOCKETS if reserving else 0), 1))
-        self._timed_out_at = 0.0
+        self._timeouts = SharedTimeouts()
 
     def run(self, call: Callable[[], Any]) -> Any:
         """Waits for a socket, and makes the call."""
         if self._reserving and threading.current_thread() in self._reserving:
             return call()
         asked_at = time.monotonic()
-        return self._line.run(lambda: self._call_unless_timed_out(call, asked_at))
-
-    def _call_unless_timed_out(self, call: Callable[[], Any], asked_at: float) -> Any:
-        """A timeout also fails the calls that were waiting, or each would sit out one of its own."""
-        if self._timed_out_at > asked_at:
-            error = exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
-            trouble.mark_unsent(error)
-            raise error
-        try:
-            return call()
-        except exceptions.TimeoutError:
-            self._timed_out_at = time.monotonic()
-            raise
+        return self._line.run(lambda: self._timeouts.run(call, asked_at))

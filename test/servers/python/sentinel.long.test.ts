@@ -125,6 +125,22 @@ describe("a producer", () => {
     context.expect(await openQueue(primary.url, context).count()).toBe(3);
   });
 
+  it("does not make each queued call of AsyncQueue wait for a failover in turn", async (context) => {
+    const primary = await serve(context);
+    const url = `${urlOf(await sentinelFor(primary.port, context))}?commandTimeout=2000`;
+    await primary.kill();
+    const source = `
+from echomq import AsyncQueue
+queue = AsyncQueue("models")
+async def main():
+    for error in await asyncio.gather(*(queue.add("job", 0) for _ in range(24)), return_exceptions=True):
+        say(type(error).__name__)
+asyncio.run(main())`;
+    const program = startProgram(python, url, source, context);
+    await program.closed;
+    context.expect(program.lines).toEqual([...Array(8).fill("ConnectionError"), ...Array(16).fill("TimeoutError")]);
+  });
+
   it("gives up with the reason if it finds no primary", async (context) => {
     const primary = await serve(context);
     const replica = await startReplica(primary);
