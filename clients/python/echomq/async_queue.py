@@ -50,7 +50,10 @@ class AsyncQueue:
 
     async def result(self, job_id: str | int, *, wait: float = 60) -> Any:
         """Like `Queue.result`. Cancelling the call does not cancel the job."""
-        return await self._finish(await self._run(lambda: self._queue._start_wait(job_id, wait)))
+        started = self._queue._new_wait(job_id, wait)
+        with started.surviving_outage():
+            await self._run(lambda: started.ask(self._queue._connection))
+        return await self._finish(started)
 
     async def state(self, job_id: str | int) -> JobState:
         """Like `Queue.state`."""

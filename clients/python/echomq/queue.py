@@ -64,7 +64,10 @@ class Queue:
 
     def result(self, job_id: str | int, *, wait: float = 60) -> Any:
         """Waits for a job's result, by ID or `job_id`. A job that may finish before this call needs `keep_result`."""
-        return self._finish(self._start_wait(job_id, wait))
+        started = self._new_wait(job_id, wait)
+        with started.surviving_outage():
+            started.ask(self._connection)
+        return self._finish(started)
 
     def state(self, job_id: str | int) -> JobState:
         """Returns a job's state, by ID or `job_id`. A job that was deleted when it completed is `absent`."""
@@ -137,15 +140,10 @@ class Queue:
         """The add itself asks for the result, because an existing job without `keep_result` may finish at once."""
         options.setdefault("keep_result", 60)
         job_id = self._add(name, data, options, results.wait_ms(wait))
-        return ResultWait(job_id, job_id, wait)
+        return ResultWait(job_id, lambda: job_id, wait)
 
-    def _start_wait(self, job_id: str | int, wait: float) -> ResultWait:
-        results.wait_ms(wait)
-        if (target := self._find(job_id) or self._find(job_id, "rs")) is None:
-            raise results.removed(job_id)
-        started = ResultWait(job_id, target, wait)
-        started.ask(self._connection)
-        return started
+    def _new_wait(self, job_id: str | int, wait: float) -> ResultWait:
+        return ResultWait(job_id, lambda: self._find(job_id) or self._find(job_id, "rs"), wait)
 
     def _finish(self, wait: ResultWait) -> Any:
         while not wait.outcome.done():

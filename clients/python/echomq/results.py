@@ -1,7 +1,7 @@
 """Polls for the results of jobs. `Queue` and `AsyncQueue` differ only in how they pass the time between polls."""
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager, suppress
 from typing import Any
@@ -23,20 +23,32 @@ def wait_ms(wait: float) -> int:
     return milliseconds("wait", wait, most=86_400)
 
 
-def removed(job_id: str | int) -> EchoMQError:
-    return EchoMQError("job_removed", f"Job {job_id} was cancelled or removed, or finished without keep_result")
-
-
 class ResultWait:
-    """One caller's wait. `job_id` is the name that the caller used, and `target` the job's generated ID."""
+    """One caller's wait. `job_id` is the name that the caller used, and `find` returns the job's generated ID."""
 
-    def __init__(self, job_id: str | int, target: str, wait: float) -> None:
-        self.call = Call("job/result", (target, wait_ms(wait)), target)
+    def __init__(self, job_id: str | int, find: Callable[[], str | None], wait: float) -> None:
+        self._wait_ms = wait_ms(wait)
+        self._find = find
+        self._target = ""
         self.outcome: Future[Any] = Future()
         self._job_id = job_id
         self._wait = wait
         self._deadline = time.monotonic() + wait
         self._pause = POLL_SECONDS_MIN
+
+    @property
+    def call(self) -> Call:
+        return Call("job/result", (self._target, self._wait_ms), self._target)
+
+    def find_job(self) -> bool:
+        """Ends the wait if no job has the `job_id`. It is part of a poll, because it too can meet an outage."""
+        try:
+            self._target = self._target or self._find() or ""
+            if not self._target:
+                raise self._removed()
+        except EchoMQError as error:
+            self.outcome.set_exception(error)
+        return bool(self._target)
 
     def next_poll_at(self) -> float:
         """Returns a multiple of the growing pause, so that many waits are due at the same monotonic time."""
@@ -53,7 +65,9 @@ class ResultWait:
                 raise
 
     def ask(self, connection: Connection) -> None:
-        self.take(connection, *connection.call(self.call.command, *self.call.args, job=self.call.job))
+        if self.find_job():
+            command, args, job = self.call
+            self.take(connection, *connection.call(command, *args, job=job))
 
     def take(self, connection: Connection, state: bytes, outcome: bytes) -> None:
         """Ends the wait if this reply of RESULT does."""
@@ -68,22 +82,27 @@ class ResultWait:
                 message = f"The result of job {self._job_id} is above 1 MiB: retain the job"
                 raise EchoMQError("result_too_large", message)
             elif state == b"absent":
-                raise removed(self._job_id)
+                raise self._removed()
             elif time.monotonic() >= self._deadline:
                 raise EchoMQError("result_timeout", f"Job {self._job_id} did not finish within {self._wait} seconds")
         except EchoMQError as error:
             self.outcome.set_exception(error)
 
+    def _removed(self) -> EchoMQError:
+        message = f"Job {self._job_id} was cancelled or removed, or finished without keep_result"
+        return EchoMQError("job_removed", message)
+
     def _was_cancelled(self, connection: Connection, error: bytes) -> bool:
         """Of a job that is deleted or cannot be read, only the error is known."""
         with suppress(ValkeyError):
-            state, reason = connection.send("HMGET", f"{connection.prefix}job:{self.call.job}", "state", "cancel")
+            state, reason = connection.send("HMGET", f"{connection.prefix}job:{self._target}", "state", "cancel")
             if state == b"dead":
                 return reason not in (None, DEADLINE_REASON)
         return error == b"no reason was given"
 
 
 def poll_together(connection: Connection, waits: list[ResultWait]) -> None:
+    waits = [wait for wait in waits if wait.find_job()]
     for wait, reply in zip(waits, connection.call_together([wait.call for wait in waits]), strict=True):
         if isinstance(reply, Exception):
             wait.ask(connection)  # This loads a missing script, or raises the error.

@@ -164,9 +164,10 @@ Worker("models", add).run()`);
 });
 
 describe.concurrent.for([
-  ["Queue", `ask = Queue("models").add_and_wait`],
-  ["AsyncQueue", `${SET_UP}ask = lambda *args, **options: asyncio.run(queue.add_and_wait(*args, **options))`],
-])("a wait of %s", ([, setUp]) => {
+  ["Queue", `queue, finish = Queue("models"), lambda result: result`],
+  ["AsyncQueue", `${SET_UP}finish = asyncio.run`],
+])("a wait of %s", ([, kind]) => {
+  const setUp = `${kind}\nask = lambda *args, **options: finish(queue.add_and_wait(*args, **options))`;
   const LOSES_POLLS = { does: "lose-reply", to: { script: "RESULT" }, leaves: "cut" } as const;
 
   it("outlasts an outage", async (context) => {
@@ -177,6 +178,21 @@ describe.concurrent.for([
     closing(new Worker("models", ({ data }) => data, options));
     fault.lift();
     expect(await program.untilLines(1)).toEqual(["7"]);
+  });
+
+  it.for(["ID", "job_id", "unknown job_id"])("can begin during an outage, by %s", async (by, context) => {
+    const { proxy, options, queue, closing, start } = await openWorld(python, context);
+    const { id } = await queue.add("echo", 7, { jobId: "job_id" });
+    const fault = proxy.inject({ does: "lose-reply", to: { name: "GET" }, leaves: "cut" });
+    const program = start(`${setUp}
+try:
+    say(finish(queue.result("${by === "ID" ? id : by}", wait=600)))
+except EchoMQError as error:
+    say(error.code)`);
+    await until(() => fault.struck >= 3 || program.log);
+    closing(new Worker("models", ({ data }) => data, options));
+    fault.lift();
+    expect(await program.untilLines(1)).toEqual([by === "unknown job_id" ? "job_removed" : "7"]);
   });
 
   it("raises the outage if it lasts to the end", async (context) => {
