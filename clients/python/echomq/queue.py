@@ -83,7 +83,7 @@ class Queue:
 
     def cancel(self, job_id: str | int, reason: str = "") -> CancelOutcome:
         """Removes a waiting job, or marks an active one so that it stops, by ID or `job_id`. Bulk retries skip it."""
-        if (target := self._find(job_id)) is None:
+        if job_id == "" or (target := self._find(job_id)) is None:
             return "gone"
         reply = self._connection.call("job/cancel", target, reason, "fail_withdraw", job=target)
         if reply == 2:

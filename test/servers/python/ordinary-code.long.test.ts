@@ -371,3 +371,8 @@ poll(imports, mail)`);
     expect(program.lines).toEqual(["import 1", "report", "mail is held up True", "mail is held up False", "mail"]);
   });
 });
+
+it("cancels nothing for an empty ID, as from a blank database column", async (context) => {
+  const { start } = await openWorld(python, context);
+  expect(await start(`say(Queue("models").cancel(""))`).untilLines(1)).toEqual(["gone"]);
+});
