@@ -2,7 +2,7 @@
 
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertValidId } from "../../../protocol/id.ts";
-import { readEach } from "../../command/job-place.ts";
+import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { JOBS_PER_CALL } from "../../flow/commands/flow-steps.ts";
 import type { Consequences } from "../../job/consequences.ts";
 import { checkedFlowRetry, type RetryFlowOptions } from "../../job/job-arguments.ts";
@@ -28,6 +28,8 @@ export class BulkRetry {
   readonly #skipping: Skipping;
   readonly #onSkip: BulkRetryOptions["onSkip"];
   readonly #parents = new Set<string>();
+  /** By key, the failed roots of the retried jobs. A job that is retried itself has no value. */
+  readonly #deadRoots = new Map<string, JobPlace | undefined>();
   readonly #order: MessageOrder;
   readonly #retrier: OperatorRetry;
   #hasWarned = false;
@@ -55,7 +57,7 @@ export class BulkRetry {
 
   /** Counts the jobs that would not be skipped, and changes nothing. */
   async preview(ids: readonly string[]): Promise<number> {
-    const jobs = (await this.#withoutSkipped(ids, true)).map((id) => ({ id, queueName: this.#source.queue }));
+    const jobs = (await this.#withoutSkipped(ids, true)).map((id) => this.#placeOf(id));
     const retried = (await readEach(jobs, async (job) => ((await this.#retrier.hasRoom(job)) ? [job] : []))).flat();
     await this.#retrier.preview(retried);
     return retried.length;
@@ -79,11 +81,11 @@ export class BulkRetry {
     let count = 0;
     for (const id of this.#parents) {
       if ((await this.#withoutSkipped([id], true)).length === 0) continue;
-      const parent = { id, queueName: this.#source.queue };
-      const { retried } = await this.#retrier.retryWithDescendants(parent, this.#skipping, "bulk_");
+      const { retried } = await this.#retrier.retryWithDescendants(this.#placeOf(id), this.#skipping, "bulk_");
       for (const job of retried) if (job.queueName === this.#source.queue && this.#parents.delete(job.id)) count += 1;
       onProgress?.(count);
     }
+    for (const root of this.#deadRoots.values()) if (root) this.#retrier.consequences.add("parent_stays_dead", root);
     if (this.#outOfOrderCount > 0 && this.#onSkip === undefined) {
       const { logger, queue } = this.#source;
       const skipped = `The retry skips ${this.#outOfOrderCount} dead job(s) whose messages could be handled out of order`;
@@ -94,21 +96,23 @@ export class BulkRetry {
 
   async #withoutSkipped(ids: readonly string[], areParents: boolean): Promise<string[]> {
     const skips = new RetrySkips(this.#source.engine);
-    const found = await readEach(ids, (id) =>
-      skips.find({ id: assertValidId(id), queueName: this.#source.queue }, areParents),
-    );
+    const found = await readEach(ids, (id) => skips.find(this.#placeOf(assertValidId(id)), areParents));
     await this.#skip(found.filter((skip) => skip !== undefined));
     const { inOrder, outOfOrder } = await this.#order.arrange(ids.filter((_, at) => found[at] === undefined));
     await this.#skip(outOfOrder.map((id) => ({ id, reason: "out_of_order", cause: undefined })));
     this.#outOfOrderCount += outOfOrder.length;
     for (const id of inOrder) {
-      const job = { id, queueName: this.#source.queue };
+      const job = this.#placeOf(id);
       if (await skips.isLeftBehind(job)) this.#retrier.consequences.add("parent_gave_up", job);
-      // A root in this queue may still get its turn.
       const root = await skips.failedRoot(job);
-      if (root.queueName !== job.queueName) this.#retrier.consequences.add("parent_stays_dead", root);
+      if (!this.#deadRoots.has(keyOf(root))) this.#deadRoots.set(keyOf(root), root);
+      this.#deadRoots.set(keyOf(job), undefined);
     }
     return inOrder;
+  }
+
+  #placeOf(id: string): JobPlace {
+    return { id, queueName: this.#source.queue };
   }
 
   async #skip(skips: readonly RetrySkip[], queueName = this.#source.queue): Promise<void> {

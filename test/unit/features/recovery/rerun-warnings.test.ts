@@ -136,8 +136,15 @@ describe("the retry of a flow's dead child", () => {
     expect([site.done, site.warned("retryFlow")]).toMatchObject([["ship", "mail"], [{ ids: [id] }]]);
   });
 
+  it.each([false, true])("names a parent in its own queue that a filter leaves out (dryRun: %s)", async (dryRun) => {
+    const { queue, parent, warned } = await deadFlow("q");
+    expect(await queue.retryJobs({ name: "ship" }, { dryRun })).toBe(1);
+    expect(warned("retryFlow")).toMatchObject([{ consequence: "parent_stays_dead", ids: [parent.id] }]);
+  });
+
   it("does not warn of a parent that the same bulk retry requeues", async () => {
     const { queue, consequences } = await deadFlow("q");
+    expect(await queue.retryJobs({}, { dryRun: true })).toBe(2);
     expect({ count: await queue.retryDead(), kinds: consequences() }).toEqual({ count: 2, kinds: [] });
   });
 
