@@ -12,13 +12,27 @@ function repeatedWork({ effects, undos }: Ledger): Effect[] {
   return effects.filter((effect) => !effect.isAfterRetry && isRepeated(effect) && !isUndone(effect));
 }
 
+/**
+ * Whether a replaced child got the result of an earlier call instead of repeating it. Only its `jobId` has spared that
+ * work, and a retry cannot know that the new child will choose the same one.
+ */
+function isSparedByJobId({ effects }: Ledger): boolean {
+  return effects.some(({ name, calls }) => {
+    const isOnlyRun = effects.every((each) => each.name !== name || !each.isAfterRetry);
+    const workOfCaller = effects.filter((each) => String(each.calls) === String(calls.slice(0, -1)));
+    const callers = new Set(workOfCaller.map(({ key }) => key.split(":")[0]));
+    return name.startsWith("call") && calls.length > 1 && isOnlyRun && callers.size > 1;
+  });
+}
+
 function* repeatedWorkIsWarnedOf({ parts }: Program, ledger: Ledger): Iterable<string> {
   const [repeated] = repeatedWork(ledger);
   const isWarned = ledger.warnings.has("repeats_completed");
   if (repeated !== undefined && !isWarned) yield `${repeated.name} was repeated without a warning`;
   // A race can be won before its loser gets to a discarded step.
   const hasRace = JSON.stringify(parts).includes('"race"');
-  if (repeated === undefined && isWarned && !hasRace) yield "the retry warned of completed work, but repeated none";
+  if (repeated === undefined && isWarned && !hasRace && !isSparedByJobId(ledger))
+    yield "the retry warned of completed work, but repeated none";
 }
 
 function* earlierUndosAreWarnedOf({ ending }: Program, ledger: Ledger): Iterable<string> {
