@@ -134,7 +134,7 @@ class Attempt:
         try:
             result = handler(job)
             if inspect.iscoroutine(result):
-                result = event_loop.run(result, self.lease.stop_future)
+                result = event_loop.run(result, self.lease)
         finally:
             self._is_in_handler = False
             if timer:
@@ -148,7 +148,7 @@ class Attempt:
         try:
             result = handler(job)
             if inspect.iscoroutine(result):
-                result = await event_loop.until_stopped(result, self.lease.stop_future)
+                result = await event_loop.until_stopped(result, self.lease)
         finally:
             self._is_in_handler = False
         return self._completion(result)

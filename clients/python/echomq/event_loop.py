@@ -5,11 +5,12 @@ import logging
 import os
 import threading
 from collections.abc import Coroutine
-from concurrent.futures import Future
 from contextlib import suppress
 from contextvars import Context
 from functools import cache
 from typing import Any
+
+from .lease import Lease
 
 _starting = threading.Lock()
 _tasks: set[asyncio.Task[None]] = set()
@@ -47,15 +48,15 @@ def start(coroutines: list[Coroutine[Any, Any, None]]) -> None:
     loop.call_soon_threadsafe(create_tasks)
 
 
-def run(coroutine: Coroutine[Any, Any, object], stop: Future[None]) -> object:
-    """Blocks until the coroutine has ended, including its cleanup. It is cancelled when `stop` is done."""
+def run(coroutine: Coroutine[Any, Any, object], lease: Lease) -> object:
+    """Blocks until the coroutine has ended, including its cleanup. It is cancelled when the handler is told to stop."""
     ended = threading.Event()
     results: list[object] = []
     errors: list[BaseException] = []
 
     async def supervise() -> None:
         try:
-            results.append(await until_stopped(coroutine, stop))
+            results.append(await until_stopped(coroutine, lease))
         except BaseException as error:
             errors.append(error)
         ended.set()
@@ -67,15 +68,15 @@ def run(coroutine: Coroutine[Any, Any, object], stop: Future[None]) -> object:
     return results.pop()
 
 
-async def until_stopped(coroutine: Coroutine[Any, Any, object], stop: Future[None]) -> object:
-    """Awaits the coroutine, and cancels the current task if `stop` is done meanwhile."""
+async def until_stopped(coroutine: Coroutine[Any, Any, object], lease: Lease) -> object:
+    """Awaits the coroutine, and cancels the current task if the handler is told to stop meanwhile."""
     task = asyncio.current_task()
 
-    def cancel(_: object) -> None:
+    def cancel() -> None:
         if running := task:
             running.get_loop().call_soon_threadsafe(running.cancel)
 
-    stop.add_done_callback(cancel)
+    lease.when_stopped(cancel)
     try:
         return await coroutine
     finally:

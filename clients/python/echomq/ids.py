@@ -25,7 +25,9 @@ def job_id(unix_ms: int, counter: int) -> str:
 
 def created_at(job_id: str) -> int:
     """Returns the Unix time in an ID, in milliseconds."""
-    number = sum(ALPHABET.find(digit) * 62**place for place, digit in enumerate(reversed(job_id[3:])))
+    number = 0
+    for digit in job_id[3:]:
+        number = number * 62 + ALPHABET.find(digit)
     return (number >> 22) + EPOCH_MS
 
 

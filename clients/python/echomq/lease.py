@@ -4,7 +4,6 @@ import logging
 import threading
 import time
 from collections.abc import Callable
-from concurrent.futures import Future, InvalidStateError
 from contextlib import suppress
 from typing import TypeVar
 
@@ -28,7 +27,7 @@ class Lease:
         """Whether a call of the job has waited for a failing server, in which case a timeout uses no attempt."""
         self.stopped_at: float | None = None
         self.stopped = threading.Event()
-        self.stop_future: Future[None] = Future()
+        self._stop_callbacks: list[Callable[[], None]] = []
 
     @property
     def is_over(self) -> bool:
@@ -42,8 +41,15 @@ class Lease:
     def stop_handler(self) -> None:
         self.stopped_at = self.stopped_at or time.monotonic()
         self.stopped.set()
-        with suppress(InvalidStateError):
-            self.stop_future.set_result(None)
+        if self._stop_callbacks:
+            with suppress(IndexError):  # Another thread has taken it.
+                self._stop_callbacks.pop()()
+
+    def when_stopped(self, callback: Callable[[], None]) -> None:
+        """Sets the function that is called once when the handler is told to stop, even if that has happened."""
+        self._stop_callbacks.append(callback)
+        if self.stopped.is_set():
+            self.stop_handler()
 
     def lose(self) -> EchoMQError:
         """Stops the handler, and returns the error for its calls."""

@@ -4,7 +4,7 @@ import logging
 import math
 import threading
 import time
-from collections import Counter
+from collections import defaultdict
 
 from valkey.exceptions import ValkeyError
 
@@ -25,28 +25,31 @@ class Stats:
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self._lock = threading.Lock()
-        self._by_name: dict[str, Counter[str]] = {}
+        self._by_name: defaultdict[str, defaultdict[str, int]] = defaultdict(lambda: defaultdict(int))
 
     def record(self, name: str, outcome: str, *, run_ms: float, wait_ms: float | None) -> None:
         """Counts an acknowledged attempt that left its job `completed`, `scheduled` or `dead`."""
         with self._lock:
             has_room = name in self._by_name or len(self._by_name) < NAMES_MAX
-            counters = self._by_name.setdefault(name if has_room else OTHER_NAME, Counter())
+            counters = self._by_name[name if has_room else OTHER_NAME]
             counters["com" if outcome == "completed" else "fai"] += 1
             counters["dea"] += outcome == "dead"
             for kind, ms in (("r", run_ms), ("w", wait_ms)):
                 if ms is not None:
                     bucket = 0 if ms < 1 else min(1 + math.floor(3 * math.log2(ms)), BUCKET_MAX)
-                    counters.update({f"{kind}{bucket:02}": 1, f"{kind}ms": round(max(ms, 0))})
+                    counters[f"{kind}{bucket:02}"] += 1
+                    counters[f"{kind}ms"] += round(max(ms, 0))
 
     def flush(self) -> None:
         """A failed call is not repeated, because it may have been counted."""
         with self._lock:
-            by_name, self._by_name = self._by_name, {}
+            by_name = self._by_name.copy()
+            self._by_name.clear()
         pairs: list[Argument] = []
         for name, counters in by_name.items():
-            for code, amount in (+counters).items():
-                pairs += [f"{code}:{name}", amount]
+            for code, amount in counters.items():
+                if amount:
+                    pairs += [f"{code}:{name}", amount]
         try:
             for start in range(0, len(pairs), ARGUMENTS_MAX):
                 self._send(pairs[start : start + ARGUMENTS_MAX])
