@@ -31,8 +31,8 @@ function* repeatedWorkIsWarnedOf({ parts }: Program, ledger: Ledger): Iterable<s
   if (repeated !== undefined && !isWarned) yield `${repeated.name} was repeated without a warning`;
   // A race can be won before its loser gets to a discarded step.
   const hasRace = JSON.stringify(parts).includes('"race"');
-  if (repeated === undefined && isWarned && !hasRace && !isSparedByJobId(ledger))
-    yield "the retry warned of completed work, but repeated none";
+  const mustRepeat = ledger.hasPassed === true && !hasRace && !isSparedByJobId(ledger);
+  if (repeated === undefined && isWarned && mustRepeat) yield "the retry warned of completed work, but repeated none";
 }
 
 function* earlierUndosAreWarnedOf({ ending }: Program, ledger: Ledger): Iterable<string> {

@@ -22,6 +22,8 @@ export interface Ledger {
   id?: string;
   wasCompleted?: boolean;
   isRetried: boolean;
+  /** Whether the retried workflow has passed all its steps. A retry of a child can be stopped before that. */
+  hasPassed?: true;
 }
 
 interface JobData {
@@ -84,6 +86,7 @@ function handlerOf({ failing, ending }: Program, api: typeof Api, queueName: str
     await inTurn(top, parts);
     if (calls.length > 0) return work(calls.at(-1)!, job.id);
     if (!ledger.isRetried) return;
+    ledger.hasPassed = true;
     if (ending === "fail") throw new api.UnrecoverableError("Rejected");
     if (ending === "cancel") await top.wait("end");
   };
