@@ -1,7 +1,7 @@
 /** The chunks that a page gets for each event of a job, through retries, fallbacks and tool calls. */
 
 import { describe, expect, it } from "vitest";
-import type { SentEvent } from "../../../../src/api/watch-response.ts";
+import type { WatchEvent } from "../../../../src/features/output/watch-event.ts";
 import { AnswerChunks } from "../../../../src/integrations/ai/answer-chunks.ts";
 import type { AnswerChunk } from "../../../../src/integrations/ai/stored-chunk.ts";
 
@@ -14,7 +14,7 @@ function chunks(...written: Written[]): AnswerChunk[] {
 
 function setup() {
   const answer = new AnswerChunks();
-  const on = (event: object) => answer.of({ cursor: "g7-1", ...event } as SentEvent<AnswerChunk>);
+  const on = (event: object) => answer.of({ cursor: "g7-1", ...event } as WatchEvent<AnswerChunk>);
   return {
     answer,
     on,

@@ -1,7 +1,8 @@
 /** The AI SDK glue on its own. test/ecosystem/ai/ runs it with the SDK. */
 
 import { expect, it } from "vitest";
-import { type SentEvent, watchResponse } from "../../../../src/api/watch-response.ts";
+import { watchResponse } from "../../../../src/api/watch-response.ts";
+import type { WatchEvent } from "../../../../src/features/output/watch-event.ts";
 import { RateLimitError } from "../../../../src/index.ts";
 import { AnswerChunks } from "../../../../src/integrations/ai/answer-chunks.ts";
 import { writeAnswer } from "../../../../src/integrations/ai/index.ts";
@@ -139,7 +140,7 @@ async function answered(write: (output: (chunk: unknown) => Promise<void>) => Pr
   const { queue, started, finished } = stepWorld((_, { step, output }) => step.run("model", () => write(output)));
   const job = await finished(await started(), state as "completed" | "dead");
   const text = await watchResponse(queue, job.id, new Request("http://localhost/")).text();
-  const events = [...text.matchAll(/^data: (.*)$/gm)].map(([, json]) => JSON.parse(json!) as SentEvent<AnswerChunk>);
+  const events = [...text.matchAll(/^data: (.*)$/gm)].map(([, json]) => JSON.parse(json!) as WatchEvent<AnswerChunk>);
   const answer = new AnswerChunks();
   return { job, text, events, sent: events.flatMap((event) => answer.of(event)) };
 }
