@@ -15,7 +15,7 @@ const worker = new Worker(
 
 // The stop button cancels a turn, which is no failure.
 worker.on("dead", (job, { reason, error }) => {
-  if (reason !== "cancelled") console.error(`Turn ${job.id} failed: ${error}`);
+  if (reason !== "cancelled") console.error(`Turn ${job.id} failed: ${String(error)}`);
 });
 
 closeOnSignal([worker, quota]);
