@@ -10,6 +10,10 @@ import { installTestingPackages, JEST, outputOf, VITEST } from "./run-node.ts";
 const SAMPLES = readText("docs/guide/fault-scenarios.md").matchAll(/^```js\n\/\/ (\S+)\n([\s\S]*?)^```$/gm);
 const FILES = new Map([...SAMPLES].map(([, name, code]) => [name!, code!]));
 
+// The sample for Jest has only the lines above the test, which is the same as in Vitest.
+const TEST = /^test\([\s\S]+/m.exec(FILES.get("billing.vitest.test.js")!)![0];
+FILES.set("billing.jest.test.js", `${FILES.get("billing.jest.test.js")!}\n${TEST}`);
+
 beforeAll(installTestingPackages, 600_000);
 
 function toCommonJs(code: string): string {
