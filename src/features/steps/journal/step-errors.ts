@@ -102,9 +102,13 @@ export function stepFailed(stepName: string, { kind, failures = [], failed = 1, 
   return new EchoMQError("step_failed", `${subject} ${quote(step)} failed${times}: ${message}`, { cause, details });
 }
 
+/** Moving the work to a child job frees no room while the child returns the same value. */
+export const FULL_JOURNAL_ADVICE =
+  "The results of all its steps count, including those of child jobs from step.call. Store large values elsewhere and return a reference, such as a key. In a long loop, use step.restart.";
+
 /** The failure to store for a result that does not fit in the journal. The step throws it as `step_limit`. */
 export function resultTooLarge(step: string, bytesMax: number): StepError {
-  const message = `The result of step ${quote(step)} was not stored, because the job has reached its limit of ${bytesMax} bytes. Use step.restart or child jobs.`;
+  const message = `The result of step ${quote(step)} was not stored, because the job has reached its limit of ${bytesMax} bytes. ${FULL_JOURNAL_ADVICE}`;
   return { name: LIMIT_ERROR_NAME, message, code: "step_limit" };
 }
 

@@ -117,6 +117,15 @@ describe("step.run", () => {
     expect([(await states(dead)).length, work.mock.calls.length]).toEqual([16, 16]);
   });
 
+  it("says that the results of child jobs count towards the journal's limit", { tags: "slow" }, async () => {
+    const { world, started, finished } = stepWorld(async (_, { step }) => {
+      for (const name of ["a", "b"]) await step.call(name, { name: "embed", queueName: "model", data: {} });
+    });
+    world.worker("model", () => "x".repeat(2 ** 23));
+    const { lastError } = await finished(await started(), "dead");
+    expect(lastError).toMatch(/step "b" was not stored.* count, including those of child jobs.* return a reference/);
+  });
+
   it("stores results and messages with the codec", async () => {
     const codec = {
       name: "reversed",
