@@ -24,8 +24,6 @@ export class HandlerOutput {
   readonly #access: OutputAccess;
   /** The parts that have been written to in this run. */
   readonly #begun = new Set<string>();
-  /** Set until the journal has been read, because only that tells which code has run before. */
-  #resuming: Promise<unknown> | undefined;
 
   constructor(access: OutputAccess) {
     this.#access = access;
@@ -35,32 +33,31 @@ export class HandlerOutput {
       return;
     }
     const run = access.run();
-    const resume = (journal: StepJournal | undefined): void => {
-      this.#resuming = undefined;
+    const resume = (): void => {
+      const journal = run?.journal;
+      const isReplaying = run?.isReplaying === true;
+      if (isReplaying) this.#begun.clear();
+      const isUnread = run !== undefined && journal === undefined;
       // The writes that follow report a failure.
-      access.host.resume(finishedWork(journal)).catch(() => {});
+      access.host.resume(isUnread ? undefined : { ...finishedWork(journal), isReplaying }).catch(() => {});
       if (run !== undefined && journal !== undefined && hasStale(journal)) this.#followStale(run, journal);
     };
-    if (run === undefined || run.journal !== undefined) resume(run?.journal);
-    else this.#resuming = run.opening.then(() => run.journal !== undefined && resume(run.journal));
+    if (run === undefined || run.journal !== undefined) resume();
+    else {
+      // Only the journal tells which code has run before.
+      access.host.hold().catch(() => {});
+      void run.opening.then(resume);
+    }
   }
 
   /** Resolves once the chunk is stored, or at once in a replay. Its rejection is never an unhandled one. */
   write(data: unknown): Promise<void> {
     // Model streams have deltas without text.
     if (data === undefined) return Promise.resolve();
-    const writing = this.#writeWhenResumed(data);
+    const writing = this.#write(data);
     // A handler need not await its output, and the worker logs a chunk that it cannot store.
     writing.catch(() => {});
     return writing;
-  }
-
-  #writeWhenResumed(data: unknown): Promise<void> {
-    if (this.#resuming === undefined) return this.#write(data);
-    return this.#resuming.then(() => {
-      if (this.#resuming === undefined) return this.#write(data);
-      throw new EchoMQError("lease_lost", "The job's steps could not be read, so no output was written");
-    });
   }
 
   /** Discards what a step has written before this attempt, even if this one writes nothing. */
@@ -105,7 +102,7 @@ export class HandlerOutput {
 }
 
 /** The code after the last outcome runs again, unless it had gone on to wait for a step, or the job is dying. */
-function finishedWork(journal: StepJournal | undefined): FinishedWork {
+function finishedWork(journal: StepJournal | undefined): Omit<FinishedWork, "isReplaying"> {
   const parts: string[] = [];
   const orders = new Set([0]);
   const isDying = journal?.fields.has(FIELD.dying) === true;

@@ -5,7 +5,10 @@ import { assertKnownOptions, assertWhole, invalidOption } from "../../core/suppo
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 
-/** Whether handlers run in child processes or in worker threads. */
+/**
+ * Whether handlers run in child processes or in worker threads. Prefer `process`: in a thread, a native addon or an
+ * exhausted heap can abort the whole worker.
+ */
 export type SandboxMode = "process" | "thread";
 
 /** A handler module: a `file:` URL, or a path that is absolute or relative to the working directory. */

@@ -8,6 +8,7 @@
 import { availableParallelism } from "node:os";
 import { pathToFileURL } from "node:url";
 import { loggedHeadline } from "../../core/support/logged-error.ts";
+import { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { RequeueError, sandboxDelay } from "../../features/retry/control-error.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
 import { nodePorts } from "../platform/node-ports.ts";
@@ -55,6 +56,7 @@ export class SandboxPool {
         // A failed load must set the restart delay before the next start.
         ports.later(() => this.#assign());
       },
+      log: new ThrottledLog(ports.clock, worker.logger, `worker of queue "${worker.queue}"`),
       onBroken: (error) => this.#pauseStarts(error),
       onDroppedResult: (id, why) => {
         if (!this.#hasWarnedOfResult) worker.logger.warn(`job ${id} completes without a result. ${why}`);

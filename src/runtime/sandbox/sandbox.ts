@@ -2,6 +2,7 @@
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import { loggedHeadline } from "../../core/support/logged-error.ts";
+import type { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { ParkedError, RequeueError } from "../../features/retry/control-error.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
@@ -35,6 +36,7 @@ export interface SandboxOwner {
   /** The module loaded, but crashed before its first job. */
   readonly onBroken: (error: unknown) => void;
   readonly onDroppedResult: (id: string, why: string) => void;
+  readonly log: ThrottledLog;
 }
 
 /** How long an idle sandbox may take to wind down (child/wind-down.ts) and run its exit listeners. */
@@ -201,6 +203,8 @@ export class Sandbox {
     try {
       const stepCall = target === "steps" ? this.#steps.serve({ run, method, args }, task?.run) : undefined;
       if (stepCall !== undefined) return this.#child.send({ emq: "reply", call, value: await stepCall });
+      if (task === undefined && method === "write")
+        this.#owner.log.warn("output", "could not store output that came after its job's handler had ended");
       if (task === undefined) throw new EchoMQError("lease_lost", `Cannot call ${method} after the handler has ended`);
       const { job, output, limiterHost, children } = task.run;
       const object =

@@ -60,10 +60,11 @@ class AttemptOutput implements PendingOutput {
   readonly #source: OutputSource;
   readonly #attempt: Attempt;
   #requests: Request[] = [];
-  /** The size of the chunks among the requests, where it is known. */
+  /** The size of the encoded chunks among the requests. */
   #queuedBytes = 0;
   #latest: Promise<void> | undefined;
   #isWorking = false;
+  #isHeld = false;
   #hasDeferredEnd = false;
   /** The prepared entries that are stored or about to be. The fields below count them. */
   #entries = new OutputAppender(0);
@@ -95,12 +96,24 @@ class AttemptOutput implements PendingOutput {
     return pending !== undefined;
   }
 
-  resume(finished: FinishedWork): Promise<void> {
-    return this.#request(() =>
+  hold(): Promise<void> {
+    this.#isHeld = true;
+    return Promise.resolve();
+  }
+
+  resume(finished: FinishedWork | undefined): Promise<void> {
+    const [held, latest] = [this.#requests.splice(0), this.#latest];
+    this.#isHeld = false;
+    const opening = this.#request(() =>
       this.#open(finished).catch((error: unknown) => {
         this.#failure = { error };
       }),
     );
+    if (finished?.isReplaying === true) {
+      for (const { resolve } of held) resolve();
+      this.#queuedBytes = 0;
+    } else if (held.length > 0) [this.#requests, this.#latest] = [this.#requests.concat(held), latest];
+    return opening;
   }
 
   repair(): Promise<void> {
@@ -117,11 +130,20 @@ class AttemptOutput implements PendingOutput {
       // At once, because the handler may change the value afterwards.
       storing = this.#queue(part, encodeChunk(this.#source.codec, data));
     } catch (error) {
-      this.#warn(error);
-      void this.omit(part);
-      throw error;
+      this.#refuse(part, error);
     }
     await storing;
+  }
+
+  /** Takes the place of `write` for a chunk that cannot leave its sandbox. */
+  refuse(part: string, message: string): never {
+    this.#refuse(part, new EchoMQError("invalid_payload", message));
+  }
+
+  #refuse(part: string, error: unknown): never {
+    this.#warn(error);
+    void this.omit(part);
+    throw error;
   }
 
   async omit(part: string): Promise<void> {
@@ -138,23 +160,38 @@ class AttemptOutput implements PendingOutput {
   }
 
   #queue(part: string, chunk: Bytes | Promise<Bytes>): Promise<void> {
-    if (typeof chunk !== "string") {
-      chunk.catch(() => {});
+    if (typeof chunk === "string") {
       assertRoom(this.#requests.length, 0);
-      return this.#request(() => chunk.then((bytes) => this.#addChunk(part, bytes)), part);
+      this.#reserve(chunk);
+      return this.#request(() => this.#addChunk(part, chunk), part);
     }
-    assertRoom(this.#requests.length, this.#queuedBytes + chunk.length);
+    chunk.catch(() => {});
+    assertRoom(this.#requests.length, 0);
+    return this.#queueEncoding(
+      part,
+      chunk.then((bytes) => this.#reserve(bytes)),
+    );
+  }
+
+  /** A method of its own, because a closure in `#queue` would keep a rejected chunk in memory. */
+  async #queueEncoding(part: string, chunk: Promise<Bytes>): Promise<void> {
+    // During an outage, the request's turn may be far off.
+    chunk.catch((error: unknown) => this.#warn(error));
+    await Promise.all([chunk, this.#request(() => chunk.then((bytes) => this.#addChunk(part, bytes)), part)]);
+  }
+
+  #reserve(chunk: Bytes): Bytes {
+    assertRoom(0, this.#queuedBytes + chunk.length);
     this.#queuedBytes += chunk.length;
-    return this.#request(() => {
-      this.#queuedBytes -= chunk.length;
-      this.#addChunk(part, chunk);
-    }, part);
+    return chunk;
   }
 
   #request(prepare: Request["prepare"], part?: string): Promise<void> {
     const done = new Promise<void>((resolve, reject) => this.#requests.push({ prepare, part, resolve, reject }));
-    this.#latest = done.catch((error: unknown) => this.#warn(error));
-    if (!this.#isWorking) void this.#work();
+    this.#latest = done.catch((error: unknown) => {
+      if (part !== undefined || !isEchoMQError(error, "lease_lost")) this.#warn(error);
+    });
+    if (!this.#isWorking && !this.#isHeld) void this.#work();
     return done;
   }
 
@@ -200,7 +237,8 @@ class AttemptOutput implements PendingOutput {
     return reply;
   }
 
-  async #open(finished: FinishedWork): Promise<void> {
+  async #open(finished: FinishedWork | undefined): Promise<void> {
+    if (finished === undefined) throw new EchoMQError("lease_lost", "The job's steps could not be read");
     const end = await this.#call(() => this.#source.commands.open(this.#attempt.claimed));
     if (end === undefined) return;
     const kept = new Set(finished.parts);
@@ -265,6 +303,7 @@ class AttemptOutput implements PendingOutput {
   }
 
   #addChunk(part: string, chunk: Bytes): void {
+    this.#queuedBytes -= chunk.length;
     const { chunks, bytes } = this.#counted;
     assertRoom(chunks, bytes + chunk.length);
     this.#add(this.#parts.has(part) ? "o" : "b", part, chunk);
@@ -285,7 +324,7 @@ class AttemptOutput implements PendingOutput {
 
   #call<Reply>(send: () => Promise<Reply | "lost">): Promise<Reply> {
     const attempt = this.#attempt;
-    if (attempt.phase !== "running") return Promise.reject(leaseLost());
+    if (attempt.phase !== "running") return Promise.reject(new EchoMQError("lease_lost", "The job's run has ended"));
     return this.#source.calls.retrying(attempt, async () => {
       const reply = await send();
       if (reply === "lost") throw leaseLost();
@@ -293,9 +332,9 @@ class AttemptOutput implements PendingOutput {
     });
   }
 
-  /** A handler need not await its output, so a failure must not go unnoticed. */
+  /** A handler need not await its output, so a failure must not go unnoticed. A lost lease has its own report. */
   #warn(error: unknown): void {
-    if (isEchoMQError(error, "lease_lost")) return;
+    if (this.#attempt.lease.isLost && isEchoMQError(error, "lease_lost")) return;
     this.#source.log.warn("output", `could not store output of job ${this.#attempt.id}: ${loggedHeadline(error)}`, {
       error,
     });

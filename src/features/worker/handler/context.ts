@@ -47,9 +47,12 @@ export interface Context {
   /** Stores and publishes progress (any JSON value) on a best-effort basis. Throws `lease_lost`. */
   progress(this: void, value: unknown): Promise<"ok" | "gone">;
   /**
-   * Appends a chunk to the job's output, for `queue.watch`. Chunks keep the order of their calls, and are stored before
-   * their step or job ends, even if you do not await them. `undefined` is skipped. Throws `lease_lost`,
-   * `invalid_payload`, `payload_too_large` above 256 KiB, and `full` above 100,000 chunks or 16 MiB per job.
+   * Appends a chunk to the job's output, for `queue.watch`. Call it as `void output(token)`, because `await` costs a
+   * round trip for each chunk. Chunks keep their order, and are stored before their step or job ends. One that cannot
+   * be stored is logged, and is never an unhandled rejection. `undefined` is skipped.
+   *
+   * The promise resolves once the chunk is stored. It rejects with `lease_lost`, `invalid_payload`,
+   * `payload_too_large` above 256 KiB, and `full` above 100,000 chunks or 16 MiB per job.
    */
   readonly output: (chunk: unknown) => Promise<void>;
 }

@@ -138,7 +138,9 @@ export class JobRunner {
       this.#send({ ...call, args });
       if (STORING_METHODS.has(call.method)) this.#warnIfEmptied(call.args, args);
     } catch (cause) {
-      throw unsendable(cause);
+      if (call.method !== "write") throw unsendable(cause);
+      // A handler need not await its output, so the worker must report the chunk.
+      this.#send({ ...call, method: "refuse", args: [call.args[0], unsendable(cause).message] });
     }
   }
 

@@ -26,6 +26,30 @@ it.each(MODES)("a %s writes output, resets a step and replays silently", async (
   expect(shown(events)).toHaveLength(3);
 });
 
+const UNAWAITED = `
+import { setTimeout as pause } from "node:timers/promises";
+import { threadId } from "node:worker_threads";
+
+let earlier;
+export default async (job, { output }) => {
+  void earlier?.("late");
+  earlier = output;
+  // As in a callback of an SDK, a throw or a rejection would end the sandbox.
+  for (const chunk of ["a", () => {}, "x".repeat(300_000), 1n, "b"]) setImmediate(() => void output(chunk));
+  await pause(20);
+  void output("c");
+  return [process.pid, threadId];
+};`;
+
+it.each(MODES)("a %s survives chunks that are not awaited and cannot be stored, and reports them", async (sandbox) => {
+  const { queue, run, logs } = sandboxed(writeModule(UNAWAITED), { sandbox, concurrency: 1 });
+  const { id } = await queue.add("ask", {});
+  const events = await collect(queue.watch(id)).done;
+  expect(lines(events, "output", "omitted")).toEqual(["a", "omitted output", "b", "c"]);
+  expect(events.at(-1)).toMatchObject({ type: "completed", result: await run("ask") });
+  expect(logs).toEqual([expect.stringContaining("Only plain data"), expect.stringContaining("handler had ended")]);
+});
+
 const FAILING_ANSWER = `
 import { writeAnswer } from "echomq/ai";
 

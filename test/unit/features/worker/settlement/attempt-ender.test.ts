@@ -110,6 +110,21 @@ describe("output that is still being stored", () => {
     expect(events).toEqual([outcome]);
   });
 
+  test.each(["ends", "hangs"])("delays a cancelled handler that %s only for its grace period", async (end) => {
+    const { world, engine, queue, start, events } = watchedWorker({ stopGrace: 200 });
+    engine.faultOf = ({ args }) => (args.join().includes("last words") ? "never" : undefined);
+    const [id = ""] = await world.add();
+    start(async (_job, { output, signal }) => {
+      void output("last words");
+      await new Promise((resolve) => end === "ends" && signal.addEventListener("abort", resolve));
+      signal.throwIfAborted();
+    });
+    await world.advance(10);
+    await queue.cancel(id);
+    await world.advance(300);
+    expect(events).toEqual(["dead"]);
+  });
+
   test("does not delay the failure of a handler that has timed out", async () => {
     const { world, engine, start, events } = watchedWorker({ attempts: 1, timeout: 100 });
     engine.faultOf = ({ args }) => (args.join().includes("last words") ? "never" : undefined);
