@@ -11,7 +11,7 @@
  */
 export type Definitions = Readonly<Record<string, string>>;
 
-/** Frequent text that the shipped definitions write as `&` and one of {@link MARKS}. Longer entries come first. */
+/** Frequent text that the shipped definitions write as one of {@link CODES}. Longer entries come first. */
 export const ABBREVIATIONS: readonly string[] = [
   "ERR wrong number of arguments for 'EMQ",
   " keys do not match the wire-4 layout",
@@ -28,6 +28,7 @@ export const ABBREVIATIONS: readonly string[] = [
   'redis.call("TY',
   'S("HEXISTS",',
   "string.find(",
+  ",2147483648)",
   "string.sub(",
   'S("EXISTS",',
   'S("ZSCORE",',
@@ -54,9 +55,14 @@ export const ABBREVIATIONS: readonly string[] = [
   'pending"',
   "schedule",
   "attempts",
+  "priority",
   "end if ",
   " local ",
   ")local ",
+  "complet",
+  "gindex:",
+  "``now()",
+  "unpack(",
   " then ",
   '",a.."',
   "active",
@@ -65,6 +71,10 @@ export const ABBREVIATIONS: readonly string[] = [
   "local ",
   "return",
   "=true ",
+  "if#a~=",
+  "floor(",
+  "while ",
+  'ZADD",',
   "`int(",
   "else ",
   "false",
@@ -73,6 +83,8 @@ export const ABBREVIATIONS: readonly string[] = [
   " and ",
   "00000",
   "steps",
+  "group",
+  "limit",
   "(a,b",
   "+1]=",
   "and ",
@@ -85,6 +97,7 @@ export const ABBREVIATIONS: readonly string[] = [
   " if ",
   'or""',
   " and",
+  "dead",
   '","',
   '.."',
   '=="',
@@ -101,10 +114,17 @@ export const ABBREVIATIONS: readonly string[] = [
   "[4]",
   't",',
   "(a,",
+  "[5]",
+  ",0,",
+  "[6]",
 ];
 
-/** The character of each abbreviation. */
-export const MARKS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789!#%*+-:;=@^_~|(),./<>?[]{}";
+const MARKS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789!#%*+-:;=@^_~|(),./<>?[]{}";
+
+/** The two characters of each abbreviation. The first is one that the scripts do not use. */
+export const CODES: readonly string[] = ["&", "|"].flatMap((sign) => Array.from(MARKS, (mark) => sign + mark));
+
+const EXPANSIONS = new Map(CODES.map((code, at) => [code, ABBREVIATIONS[at]]));
 
 const REFERENCE = /(`+)(\w+)/g;
 
@@ -160,8 +180,7 @@ export function linkScript(command: string, entry: string, shipped: Definitions)
 
 /** Returns the definitions that `entry` reaches, without abbreviations. */
 function expanded(entry: string, shipped: Definitions): Definitions {
-  const expand = (text = ""): string =>
-    text.replace(/&(.)/g, (mark, letter: string) => ABBREVIATIONS[MARKS.indexOf(letter)] ?? mark);
+  const expand = (text = ""): string => text.replace(/[&|]./g, (code) => EXPANSIONS.get(code) ?? code);
   const texts = new Map([[entry, expand(shipped[entry])]]);
   for (const text of texts.values()) {
     for (const [, , name = ""] of text.matchAll(REFERENCE))
