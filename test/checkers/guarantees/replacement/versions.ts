@@ -1,0 +1,114 @@
+/** Programs add versions of a document under one deduplication ID, while its earlier runs are retried and cancelled. */
+
+import type * as Api from "../../../../src/index.ts";
+import { Draw } from "../draw.ts";
+import { SILENT, type Stage, type Target } from "../target.ts";
+import { KINDS } from "./program.ts";
+
+const REPLACING = ["replace and keep last", "debounce", "keep last", "replace"] as const;
+
+/** The kinds that promise to run the newest data. The others may drop an add. */
+const NEVER_DROPPING: readonly string[] = REPLACING.slice(0, 2);
+
+/** How long the line may take to finish, in units. */
+const PATIENCE_UNITS = 1200;
+
+interface Version {
+  readonly number: number;
+  /** Where its first run dies. */
+  readonly dies: "never" | "before its steps" | "after a step";
+}
+
+function generate(seed: number, unitMs: number) {
+  const { chance, int, ms, oneOf, times } = new Draw(seed, unitMs);
+  const action = () => ({
+    afterMs: chance(0.4) ? 0 : ms(1, 5),
+    does: oneOf("add", "add", "add", "add two", "retry", "retry", "retry", "cancel"),
+    dies: oneOf("never", "before its steps", "after a step", "after a step"),
+    /** Chooses the job to retry or cancel. */
+    pick: int(0, 100),
+  });
+  const kind = REPLACING[seed % REPLACING.length]!;
+  return { seed, kind, workMs: ms(3, 15), undoMs: ms(0, 4), actions: times(6, 20, action) };
+}
+
+type Program = ReturnType<typeof generate>;
+
+/** Runs a program, adds a last version, and returns the broken rules. */
+async function run(program: Program, target: Target, { engine, prefix }: Stage): Promise<string[]> {
+  const { api } = target.build;
+  const sleep = (ms: number) => new Promise<void>((resolve) => engine.ports.clock.after(ms, resolve));
+  const violations: string[] = [];
+  const published: number[] = [];
+  const died = new Set<number>();
+  const handler: Api.Handler = async ({ data }, { step }) => {
+    const { number, dies } = data as Version;
+    const die = (place: Version["dies"]) => {
+      if (dies !== place || died.has(number)) return;
+      died.add(number);
+      throw new api.UnrecoverableError("A bug");
+    };
+    die("before its steps");
+    const parsed = await step.run("parse", () => number);
+    if (parsed !== number) violations.push(`version ${number} replayed a step of version ${parsed}`);
+    await step.run("check", () => die("after a step"));
+    await step.run("embed", () => {}, { undo: () => sleep(program.undoMs) });
+    await step.sleep("work", program.workMs);
+    await step.run("publish", () => void published.push(number));
+  };
+  const options = { connection: engine, logger: SILENT };
+  const queue = new api.Queue(`${prefix}documents`, options);
+  const worker = new api.Worker(queue.name, handler, { ...options, concurrency: 4 });
+  const ids = new Set<string>();
+  let number = 0;
+  const add = async (...deaths: Version["dies"][]) => {
+    const opts = KINDS[program.kind];
+    const jobs = await queue.addBulk(
+      deaths.map((dies) => ({ name: "ingest", data: { number: ++number, dies }, opts })),
+    );
+    for (const { id } of jobs) ids.add(id);
+    return jobs.at(-1)!.outcome;
+  };
+  const jobsIn = async (...states: string[]) => {
+    const found = await Promise.all([...ids].map((id) => queue.getState(id)));
+    return [...ids].filter((_, at) => states.includes(found[at]!));
+  };
+  const unfinished = () => jobsIn("pending", "scheduled", "active");
+  try {
+    for (const { afterMs, does, dies, pick } of program.actions) {
+      await sleep(afterMs);
+      if (does === "add") await add(dies);
+      else if (does === "add two") await add("never", dies);
+      else {
+        const candidates = await (does === "retry" ? jobsIn("dead") : unfinished());
+        const id = candidates[pick % candidates.length];
+        if (id !== undefined) await queue[does](id);
+      }
+    }
+    const isDropped = (await add("never")) === "deduplicated";
+    for (let units = 0; units < PATIENCE_UNITS && (await unfinished()).length > 0; units++) await sleep(target.unitMs);
+    if ((await unfinished()).length > 0) violations.push("a job never finished");
+    if (isDropped && NEVER_DROPPING.includes(program.kind)) violations.push("the last version was dropped");
+    if (!isDropped && published.at(-1) !== number) violations.push(`version ${number} is not last: ${published}`);
+    return violations;
+  } finally {
+    await Promise.all([worker.close({ timeout: 0 }), queue.close()]);
+  }
+}
+
+/** Runs and checks the programs of these seeds. Throws a report of the first that fails. */
+export async function checkVersions(target: Target, given: Iterable<number>): Promise<void> {
+  const seeds = [...given];
+  const work = async () => {
+    for (let seed = seeds.shift(); seed !== undefined; seed = seeds.shift()) {
+      const program = generate(seed, target.unitMs);
+      const stage = target.open(seed);
+      const violations: string[] = [];
+      await stage.drive(run(program, target, stage).then((found) => void violations.push(...found)));
+      if (violations.length === 0) continue;
+      seeds.length = 0;
+      throw new Error([...violations, JSON.stringify(program)].join("\n"));
+    }
+  };
+  await Promise.all(Array.from({ length: target.parallel }, work));
+}

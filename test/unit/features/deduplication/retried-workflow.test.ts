@@ -1,0 +1,139 @@
+/** New data never reaches a retried workflow that waits for its deduplication ID, because it would replay old steps. */
+
+import { describe, expect, it } from "vitest";
+import { type Handler, type JobOptions, UnrecoverableError } from "../../../../src/index.ts";
+import { openWorld } from "../definition/defined-world.ts";
+
+const LATEST = { deduplication: { id: "document", replace: true, keepLastIfActive: true } };
+const FOLLOW = { deduplication: { id: "document", keepLastIfActive: true } };
+const DEBOUNCE = { debounce: { id: "document", wait: "100ms" } };
+
+/** A run parses its version, works for a minute, and publishes what it has parsed. */
+function openDocuments(opts: JobOptions) {
+  const world = openWorld();
+  const published: string[] = [];
+  let isBroken = false;
+  const handler: Handler = async ({ name, data }, { step }) => {
+    const check = () => {
+      if (isBroken) throw new UnrecoverableError("A bug");
+    };
+    if (name === "plain") check();
+    const text = await step.run("parse", () => data);
+    await step.run("check", check);
+    try {
+      await step.sleep("work", "1m");
+    } finally {
+      await step.shield((shielded) => shielded.sleep("tidy", "10s"));
+    }
+    await step.run("publish", () => published.push(text === data ? String(data) : `${text} as ${data}`));
+  };
+  world.worker("documents", handler, { concurrency: 5 });
+  const queue = world.queue("documents");
+  const add = (version: number) => queue.add("ingest", version, opts);
+  const start = async (version: number, name = "ingest") => {
+    const { id } = await queue.add(name, version, opts);
+    await world.clock.advance("1s");
+    return id;
+  };
+  const addDead = async (version: number, name?: string) => {
+    isBroken = true;
+    const id = await start(version, name);
+    isBroken = false;
+    expect(await queue.getState(id)).toBe("dead");
+    return id;
+  };
+  const finish = async () => {
+    await world.clock.advance("10m");
+    expect((await queue.doctor()).findings).toEqual([]);
+    return published;
+  };
+  return { world, queue, add, start, addDead, finish };
+}
+
+describe.each(Object.entries({ LATEST, FOLLOW, DEBOUNCE }))("%s", (_, opts) => {
+  it("gives the next add a job behind the retried one, which later adds replace", async () => {
+    const { queue, add, start, addDead, finish } = openDocuments(opts);
+    const dead = await addDead(1);
+    await start(2);
+    await queue.retry(dead);
+    const third = await add(3);
+    expect(third.outcome).toBe("added");
+    expect(await add(4)).toMatchObject({ id: third.id, outcome: "replaced" });
+    expect(await finish()).toEqual(["2", "1", "4"]);
+  });
+
+  it("does so for the rows of one bulk add, behind several retried jobs", async () => {
+    const { queue, start, addDead, finish } = openDocuments(opts);
+    const dead = [await addDead(1), await addDead(2)];
+    await start(3);
+    for (const id of dead) await queue.retry(id);
+    const jobs = await queue.addBulk([4, 5].map((data) => ({ name: "ingest", data, opts })));
+    expect(jobs.map(({ outcome }) => outcome)).toEqual(["added", "replaced"]);
+    expect(await finish()).toEqual(["3", "1", "2", "5"]);
+  });
+
+  it("runs the newest data last if the retried job is behind another waiting job", async () => {
+    const { queue, add, start, addDead, finish } = openDocuments(opts);
+    const dead = await addDead(1);
+    await start(2);
+    await add(3);
+    await queue.retry(dead);
+    await add(4);
+    expect(await finish()).toEqual(["2", "3", "1", "4"]);
+  });
+
+  it("still replaces a retried job that has no steps", async () => {
+    const { queue, add, start, addDead, finish } = openDocuments(opts);
+    const dead = await addDead(1, "plain");
+    await start(2);
+    await queue.retry(dead);
+    expect(await add(3)).toMatchObject({ id: dead, outcome: "replaced" });
+    expect(await finish()).toEqual(["2", "3"]);
+  });
+
+  it("keeps the newest data when the jobs ahead are cancelled", async () => {
+    const { queue, add, start, addDead, finish } = openDocuments(opts);
+    const dead = await addDead(1);
+    const running = await start(2);
+    await queue.retry(dead);
+    await add(3);
+    await queue.cancel(running);
+    await queue.cancel(dead);
+    expect((await add(4)).outcome).toBe("replaced");
+    expect(await finish()).toEqual(["4"]);
+  });
+});
+
+it("passes a jobId along the line", async () => {
+  const { world, queue, add, start, finish } = openDocuments({ ...LATEST, jobId: "seven" });
+  const first = await start(1);
+  await add(2);
+  await queue.cancel(first);
+  await world.clock.advance("20s");
+  await queue.retry(first);
+  const third = await add(3);
+  expect([third.outcome, (await add(4)).outcome]).toEqual(["added", "replaced"]);
+  await world.clock.advance("100s");
+  expect((await queue.getJob("seven"))?.id).toBe(third.id);
+  expect(await finish()).toEqual(["2", "1", "4"]);
+});
+
+it("drops an add only behind more than 1,000 retried workflows", { tags: "slow" }, async () => {
+  const world = openWorld();
+  const queue = world.queue("documents");
+  const failing: Handler = async (_, { step }) => {
+    await step.version(1);
+    await step.run("parse", () => Promise.reject(new UnrecoverableError("A bug")));
+  };
+  const worker = world.worker("documents", failing, { removeOnFail: false });
+  const dead: string[] = [];
+  for (let version = 0; version < 1002; version++) {
+    dead.push((await queue.add("ingest", version, LATEST)).id);
+    await world.drain();
+  }
+  await worker.close();
+  await queue.retryDead();
+  expect((await queue.add("ingest", "new", LATEST)).outcome).toBe("deduplicated");
+  await queue.remove(dead.at(-1)!);
+  expect((await queue.add("ingest", "new", LATEST)).outcome).toBe("added");
+});
