@@ -125,6 +125,8 @@ export interface Server {
   readonly increment: (this: void, key: Bytes, field: Argument, amount: number) => number;
   /** Like `HGET`, but returns an empty string if the field is missing or the key holds something else. */
   readonly peek: (this: void, key: Bytes, field: Bytes) => Bytes;
+  /** Like `HKEYS`, but returns no fields instead of raising, as when the ACL of an earlier release forbids it. */
+  readonly listed: (this: void, key: Bytes) => Bytes[];
   /** Like `ZREM`, but does nothing if the key holds something else. */
   readonly discard: (this: void, key: Bytes, member: Bytes) => void;
   /** Like `RENAME`, but returns false instead of raising, as when the ACL of an earlier release forbids it. */

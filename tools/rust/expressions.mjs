@@ -27,6 +27,7 @@ const PRIMITIVES = {
   holds: { type: TEXT, fails: true },
   increment: { type: INT },
   peek: { type: TEXT },
+  listed: { type: list(TEXT) },
   discard: { type: UNIT },
   rename: { type: BOOL },
   demand: { type: UNIT },

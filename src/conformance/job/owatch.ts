@@ -1,5 +1,6 @@
 /** `OWATCH` scenarios: pages, and the messages of a watched job. */
 
+import type { Reply } from "../../core/engine/engine.ts";
 import { same } from "../expectation.ts";
 import { write } from "../output-world.ts";
 import type { ScenarioDraft } from "../scenario.ts";
@@ -24,6 +25,19 @@ export const owatchScenarios: readonly ScenarioDraft[] = [
       same(messages, ["o 2 g o2 p\0b", "u 1 50", "t 2 s:a\0{}\0", "s 3 completed"], "the messages");
       const last = await t.act("OWATCH", [id, "other", "2", "1", "2"]);
       same(last, ["absent", "c", 0, null, [], "g", 0, 2, ["b1 p\0a"]], "a read of another generation");
+    },
+  },
+  {
+    name: "owatch_header_copies",
+    contract: "A step's header comes from its copy, unless a worker that keeps no copies has written since.",
+    async run(t) {
+      const { id } = await t.active();
+      const steps = async () => ((await t.act("OWATCH", [id, "", "0", "9"])) as Reply[][])[4]?.toSorted();
+      const copy = '{"resultBytes":6}';
+      await t.act("SSAVE", [id, "1", "1", "s:a", "{}\nresult", "w:h:s:a", copy, "i:b", "{}\nx", "w:index", "1"]);
+      same(await steps(), ["i:b\0{}", `s:a\0${copy}`], "the headers with a current copy");
+      await t.act("SSAVE", [id, "1", "2", "s:a", '{"failed":1}']);
+      same(await steps(), ["i:b\0{}", 's:a\0{"failed":1}'], "the headers with an outdated copy");
     },
   },
 ];

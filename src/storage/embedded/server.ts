@@ -50,6 +50,7 @@ export function createServer(table: CommandTable, keyspace: Keyspace): Server {
     holds: (key) => table.run("TYPE", [key]) as Bytes,
     increment: (key, field, amount) => Number(tryCommand(table, "HINCRBY", [key, field, amount]) ?? 0),
     peek: (key, field) => (tryCommand(table, "HGET", [key, field]) || "") as Bytes,
+    listed: (key) => (tryCommand(table, "HKEYS", [key]) ?? []) as Bytes[],
     discard: (key, member) => void tryCommand(table, "ZREM", [key, member]),
     rename: (from, to) => tryCommand(table, "RENAME", [from, to]) !== undefined,
     demand: () => {},

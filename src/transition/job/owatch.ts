@@ -11,7 +11,7 @@ import { markWatched } from "../store/events/watchers.ts";
 import { readOutcome } from "../store/finished/results.ts";
 import { orEmpty, readFields, wholeOr } from "../store/jobs/job.ts";
 import { countEntries, readEnding, readEntries, readGeneration } from "../store/jobs/output.ts";
-import { readJournal } from "../store/steps/journal.ts";
+import { readStepsBriefly } from "../store/steps/journal.ts";
 
 /** Positions in the job's fields. */
 const STATE = 0;
@@ -53,7 +53,7 @@ export function owatch(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const seen = args.length > OWATCH_ARG.seen ? s.num(args[OWATCH_ARG.seen]) : -1;
   const isLastPage = from + entries.length >= length;
   const isNews = seen < 0 || (isLastPage && (seen !== notices || !isUnfinished));
-  const journal: Bytes[] = isNews && fields[STEPS] !== false ? readJournal(s, row) : [];
+  const journal: Bytes[] = isNews && fields[STEPS] !== false ? readStepsBriefly(s, row) : [];
   const outcome = outcomeOf(s, row, fields);
   if (isUnfinished && fields[WATCH] === false) markWatched(s, row, fields[WAIT]);
   return [

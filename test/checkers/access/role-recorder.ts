@@ -132,6 +132,7 @@ export class RoleRecorder {
         ...noting("call"),
         ...noting("increment", "HINCRBY"),
         ...noting("peek", "HGET"),
+        ...noting("listed", "HKEYS"),
         ...noting("discard", "ZREM"),
         ...noting("rename", "RENAME"),
         ...noting("holds", "TYPE"),

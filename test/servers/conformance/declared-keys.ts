@@ -226,11 +226,19 @@ export function watchedTransitions(transitions: Readonly<Record<Verb, Transition
         check([key]);
         return server.peek(key, field);
       };
+      const listed: Server["listed"] = (key) => {
+        check([key]);
+        return server.listed(key);
+      };
       const discard: Server["discard"] = (key, member) => {
         check([key]);
         server.discard(key, member);
       };
-      return transition({ ...server, call: call as Server["call"], increment, rename, peek, discard }, keys, args);
+      return transition(
+        { ...server, call: call as Server["call"], increment, rename, peek, listed, discard },
+        keys,
+        args,
+      );
     };
   };
   const table = Object.fromEntries((Object.keys(transitions) as Verb[]).map((command) => [command, watched(command)]));

@@ -5,9 +5,9 @@ import type { Handler } from "../../../src/index.ts";
 import { currentBuild, RELEASES, releasedBuild } from "./release.ts";
 import { closing, PATIENCE, startValkey } from "./resources.ts";
 
-/** Starts a server with these users, and returns a function that gives the options of one. */
-async function createUsers(rules: string) {
-  const server = await startValkey({ tcp: true });
+/** Creates these users, on a new server unless one is given, and returns a function that gives the options of one. */
+async function createUsers(rules: string, given?: Awaited<ReturnType<typeof startValkey>>) {
+  const server = given ?? (await startValkey({ tcp: true }));
   for (const line of rules.match(/^ACL SETUSER .*/gm) ?? []) {
     await server.command(...[...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word));
   }
@@ -105,4 +105,28 @@ it.each(RELEASES)("current clients work with the ACL users that %s documented", 
   await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0, schedule: 0, dead: 1 });
   await worker.close();
   expect([await operator.retryDead(), errors]).toEqual([1, []]);
+});
+
+it("the watcher of 0.11.0, which cannot list a journal's fields, sees every step of a large workflow", async () => {
+  const { folder } = await releasedBuild("0.11.0");
+  const read = (path: string) => readFileSync(join(folder, path), "utf8");
+  const watcher = read("acl/producer.txt").replaceAll("SETUSER producer", "SETUSER watcher");
+  const page = read("docs/operate/access.md").match(/^ACL SETUSER watcher .*/gm) ?? [];
+  const server = await startValkey({ tcp: true });
+  const as = await createUsers([watcher, ...page].join("\n"), server);
+  const { Queue, Worker } = currentBuild().api;
+  const pages = Array.from({ length: 20 }, (_, at) => `page-${at}`);
+  const handler: Handler = async (_, { step }) => {
+    await step.version(1);
+    for (const page of pages) await step.run(page, () => "x".repeat(10_000));
+  };
+  closing(new Worker("mail", handler, { ...as("default"), removeOnComplete: false }));
+  const admin = closing(new Queue("mail", as("default")));
+  const { id } = await admin.add("read", 1);
+  await expect.poll(() => admin.getState(id), PATIENCE).toBe("completed");
+  const seen: string[] = [];
+  for await (const event of closing(new Queue("mail", as("watcher"))).watch(id))
+    if (event.type === "step") seen.push(event.name);
+  expect(seen).toEqual(pages);
+  expect(await server.command("ACL", "LOG")).toEqual([]);
 });

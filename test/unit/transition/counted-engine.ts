@@ -31,11 +31,15 @@ function counted(calls: Call[]): Readonly<Record<Verb, Transition>> {
         calls.push({ command: "HGET", parts });
         return server.peek(...parts);
       };
+      const listed: Server["listed"] = (...parts) => {
+        calls.push({ command: "HKEYS", parts });
+        return server.listed(...parts);
+      };
       const discard: Server["discard"] = (...parts) => {
         calls.push({ command: "ZREM", parts });
         server.discard(...parts);
       };
-      return transition({ ...server, call: call as Server["call"], increment, peek, discard }, keys, args);
+      return transition({ ...server, call: call as Server["call"], increment, peek, listed, discard }, keys, args);
     };
   const names = Object.keys(TRANSITIONS) as Verb[];
   return Object.fromEntries(names.map((name) => [name, wrap(TRANSITIONS[name])])) as Record<Verb, Transition>;

@@ -16,7 +16,7 @@ export interface OwatchReply {
   readonly notices: number;
   /** The job's progress, or nil. */
   readonly progress: Bytes | undefined;
-  /** The step headers. */
+  /** The step headers. Those from a copy in a large journal have the member `resultBytes`. */
   readonly steps: Bytes[];
   /** The output's generation. */
   readonly generation: Bytes;
