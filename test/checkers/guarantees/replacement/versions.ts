@@ -89,7 +89,8 @@ async function run(program: Program, target: Target, { engine, prefix }: Stage):
     for (let units = 0; units < PATIENCE_UNITS && (await unfinished()).length > 0; units++) await sleep(target.unitMs);
     if ((await unfinished()).length > 0) violations.push("a job never finished");
     if (isDropped && NEVER_DROPPING.includes(program.kind)) violations.push("the last version was dropped");
-    if (!isDropped && published.at(-1) !== number) violations.push(`version ${number} is not last: ${published}`);
+    if (!isDropped && published.at(-1) !== number)
+      violations.push(`version ${number} is not last: ${published.join()}`);
     return violations;
   } finally {
     await Promise.all([worker.close({ timeout: 0 }), queue.close()]);

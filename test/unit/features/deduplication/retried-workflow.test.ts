@@ -25,7 +25,7 @@ function openDocuments(opts: JobOptions) {
     } finally {
       await step.shield((shielded) => shielded.sleep("tidy", "10s"));
     }
-    await step.run("publish", () => published.push(text === data ? String(data) : `${text} as ${data}`));
+    await step.run("publish", () => published.push([...new Set([text, data])].join(" as ")));
   };
   world.worker("documents", handler, { concurrency: 5 });
   const queue = world.queue("documents");
