@@ -9,8 +9,10 @@ const TEACHING = /^(?:README\.md|docs\/(?:start|concepts|guide|recipes|operate)\
 const GIVES_UP = [
   "docs/guide/ai-sdk.md",
   "docs/guide/workflow-failures.md",
+  "docs/recipes/document-pipeline.md", // An undo, behind which the next run waits.
   "docs/recipes/reminders.md",
   "examples/assistant/assistant.mjs",
+  "examples/document-pipeline/pipeline.mjs",
 ];
 
 /** The workflows whose next scheduled run redoes all of their work. A blocked one would only hold that run up. */

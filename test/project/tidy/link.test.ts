@@ -10,6 +10,9 @@ import { readText, root, trackedFiles } from "./repository.ts";
 const pages = trackedFiles().filter((path) => path.endsWith(".md"));
 const sources = trackedFiles().filter((path) => /^(?:src|test|scripts|tools|spec)\/.+\.(?:ts|mjs|json)$/.test(path));
 
+/** The whole text of a page that only keeps an old address working. */
+const MOVED = /^# .+\n\nThis page has moved to \[.+\]\(.+\)\.\n$/;
+
 /** Text without fenced and inline code, where brackets mean something else. */
 function proseOf(page: string): string {
   return readText(page)
@@ -72,5 +75,6 @@ it("every page of the manual is in a table of its index, from which the site's s
     .flatMap((index) =>
       [...readText(index).matchAll(/(?<=^\|.*)\]\(([^)]+)\)/gm)].map(([, link]) => posix.join(index, "..", link!)),
     );
-  expect(pages.filter((page) => /^docs\/(?!internals|README)/.test(page) && !listed.includes(page))).toEqual([]);
+  const manual = pages.filter((page) => /^docs\/(?!internals|README)/.test(page) && !MOVED.test(readText(page)));
+  expect(manual.filter((page) => !listed.includes(page))).toEqual([]);
 });

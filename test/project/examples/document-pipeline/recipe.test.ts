@@ -1,0 +1,97 @@
+/**
+ * The recipe shows the example's code, and its advice holds on virtual time.
+ *
+ * @module-tag slow
+ */
+
+import { describe, expect, it } from "vitest";
+import { readText } from "../../tidy/repository.ts";
+import { type Edit, FOLDER, loadPipeline } from "./pipeline-code.ts";
+import { FAILING, type Network, pipelineWorld, REJECTED } from "./pipeline-world.ts";
+
+const BLOCKS = [...readText("docs/recipes/document-pipeline.md").matchAll(/^```\w+\n(?:\/\/|#) (\S+)\n(.*?)^```$/gms)];
+
+it("each block of the recipe is part of the file that it names", () => {
+  expect(BLOCKS.map(([, file]) => file)).toEqual(["pipeline.mjs", "worker.py", "main.mjs", "main.mjs", "check.mjs"]);
+  for (const [, file, code] of BLOCKS) expect(readText(`${FOLDER}/${file}`)).toContain(code);
+});
+
+const doc = { tenant: "acme", id: "faq" };
+
+/** Each call takes a second, so a run of three lines takes six. */
+const steady: Network = ({ effect, wait }) => wait(1000).then(effect);
+
+async function start(network = steady, edit?: Edit) {
+  const pipeline = await loadPipeline(edit);
+  const app = pipelineWorld(pipeline, network);
+  app.startWorkers();
+  app.startModel();
+  async function save(text: string, waitMs: number, options?: object) {
+    await app.db.save(doc, text);
+    await app.announce(doc, options);
+    await app.world.clock.advance(waitMs);
+  }
+  return { ...app, save, key: pipeline.keyOf(doc), live: () => app.db.rowOf(doc).liveVersion };
+}
+
+describe("behind an undo that hangs", () => {
+  const hanging: Network = (call) => (call.method === "dropUnlessLive" ? new Promise(() => {}) : steady(call));
+
+  it.each([
+    { options: "the recipe's options", edit: undefined, live: 2 },
+    { options: "no timeout", edit: ['{ timeout: "1m" }', "{}"] as const, live: 0 },
+    { options: "no undoAttempts", edit: ["undoAttempts: 3,", ""] as const, live: 0 },
+  ])("with $options, the live version after an hour is $live", async ({ edit, live }) => {
+    await using app = await start(hanging, edit);
+    await app.save("a\nb\nc", 2000);
+    await app.save("d", 3_600_000);
+    expect(app.live()).toBe(live);
+    expect([...app.db.drafts.values()].map(({ version }) => version)).toEqual([live || 1]);
+  });
+});
+
+it.each([
+  ["without a delay publish nothing until they pause", false],
+  ["with a delay keep publishing", true],
+])("steady saves %s", async (_, isDelayed) => {
+  await using app = await start();
+  const options = isDelayed ? { delay: "10s", deduplication: { id: app.key, keepLastIfActive: true } } : {};
+  for (let save = 0; save < 10; save++) await app.save("a\nb\nc", 3000, options);
+  expect(app.live() > 0).toBe(isDelayed);
+  await app.world.clock.advance("30s");
+  expect(app.live()).toBe(10);
+});
+
+it.each([REJECTED, FAILING])("a %s version leaves the old one live, until the next save", async (line) => {
+  await using app = await start();
+  await app.save("a", 10_000);
+  await app.save(line, 60_000);
+  expect((await app.runsOf(doc)).map(({ state }) => state)).toEqual([
+    "completed",
+    line === REJECTED ? "dead" : "scheduled",
+  ]);
+  expect(app.db.liveChunks(doc)).toEqual([{ text: "a", vector: ["a"] }]);
+  await app.save("b", 20_000);
+  expect(app.db.liveChunks(doc)).toEqual([{ text: "b", vector: ["b"] }]);
+});
+
+it("an empty text deletes every chunk, also of a run in progress", async () => {
+  await using app = await start();
+  await app.save("a", 10_000);
+  await app.save("b\nc\nd", 4000);
+  await app.save("", 20_000);
+  expect([...app.db.drafts.values()].flatMap(({ chunks }) => chunks)).toEqual([]);
+});
+
+it("the undo keeps a draft that has gone live, although every reply of the publish was lost", async () => {
+  const replyLost: Network = async (call) => {
+    const result = await steady(call);
+    if (call.method === "publishIfNewer") throw new Error("Connection reset");
+    return result;
+  };
+  await using app = await start(replyLost);
+  await app.save("a", 10_000);
+  await app.save(REJECTED, 3_600_000);
+  expect((await app.runsOf(doc)).map(({ state }) => state)).toEqual(["dead", "dead"]);
+  expect(app.db.liveChunks(doc)).toEqual([{ text: "a", vector: ["a"] }]);
+});
