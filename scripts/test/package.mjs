@@ -24,7 +24,7 @@ const ALLOWED = [
   /^dist\/integrations\/dashboard\/LICENSES\.txt$/,
   /^(?:acl|lua|prometheus|spec)\/.+/,
   /^docs\/.+\.(?:md|png)$/,
-  /^examples\/(?!.*node_modules\/).+\.(?:md|mjs|jsx|ts|json|html|yaml)$/,
+  /^examples\/(?!.*node_modules\/).+\.(?:md|mjs|jsx|ts|py|json|html|yaml)$/,
   /^(?:bench|clients\/python)\/README\.md$/,
   /^(?:README|LICENSE|CHANGELOG|ARCHITECTURE|CONTRIBUTING|SECURITY)/,
 ];
