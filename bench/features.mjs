@@ -1,4 +1,4 @@
-/** The features whose cost is measured one at a time: by the `features` suite beside BullMQ, and by the guard. */
+/** The features whose cost the guard counts, one at a time. */
 
 const HOUR_MS = 3_600_000;
 
@@ -7,7 +7,7 @@ const RATE = { max: 1_000_000, duration: 1000 };
 
 const priority = (at) => ({ priority: 1 + (at % 5) });
 const jobId = (at) => ({ jobId: `order-${at}` });
-const rateLimit = { setup: (queue) => queue.setLimits({ rate: RATE }), bullmq: { worker: { limiter: RATE } } };
+const rateLimit = { setup: (queue) => queue.setLimits({ rate: RATE }) };
 
 /**
  * @typedef {object} Feature
@@ -18,8 +18,6 @@ const rateLimit = { setup: (queue) => queue.setLimits({ rate: RATE }), bullmq: {
  * @property {boolean} [failsOnce] Each job's first attempt fails.
  * @property {number} [children] Jobs are added as flows with this many children.
  * @property {boolean} [isAcross] The children are in another queue.
- * @property {{ setup?: Function, options?: Function, worker?: object }} [bullmq] Replaces `setup` and `options` for
- *   BullMQ. It runs plain jobs where it lacks the feature.
  */
 
 /** @type {Readonly<Record<string, Feature>>} */
@@ -27,16 +25,13 @@ export const FEATURES = {
   plain: {},
   listener: { hasListener: true },
   "rate-limit": rateLimit,
-  "global-concurrency": {
-    setup: (queue) => queue.setLimits({ concurrency: 1000 }),
-    bullmq: { setup: (queue) => queue.setGlobalConcurrency(1000) },
-  },
-  lanes: { options: (at) => ({ lane: `tenant${at % 200}` }), bullmq: {} },
+  "global-concurrency": { setup: (queue) => queue.setLimits({ concurrency: 1000 }) },
+  lanes: { options: (at) => ({ lane: `tenant${at % 200}` }) },
   priority: { options: priority },
   deduplication: { options: (at) => ({ deduplication: { id: `d${at}` } }) },
   "job-id": { options: jobId },
-  expiry: { options: () => ({ expireIn: HOUR_MS }), bullmq: {} },
-  fifo: { setup: (queue) => queue.setOrder("fifo"), bullmq: {} },
+  expiry: { options: () => ({ expireIn: HOUR_MS }) },
+  fifo: { setup: (queue) => queue.setOrder("fifo") },
   kept: { keep: 100 },
   "one-delayed": { setup: (queue) => queue.add("later", {}, { delay: HOUR_MS }) },
   retry: { options: () => ({ attempts: 3, backoff: { type: "fixed", delay: 1 } }), failsOnce: true },
@@ -47,6 +42,5 @@ export const FEATURES = {
     keep: 100,
     options: (at) => ({ ...priority(at), ...jobId(at) }),
     setup: rateLimit.setup,
-    bullmq: { ...rateLimit.bullmq, options: (at) => ({ ...priority(at), ...jobId(at) }) },
   },
 };

@@ -4,12 +4,12 @@ import { Queue, Worker } from "../../../dist/index.js";
 import { startMeter } from "../../meter.mjs";
 import { runSteps, stepsPerSecond } from "../workload.mjs";
 
-export function open({ valkeyUrl: connection, valkeyPid, concurrency, queueName = "workflows" }) {
+export function open({ valkeyUrl: connection, valkeyPid, concurrency }) {
   let current;
   let onCompleted;
-  const queue = new Queue(queueName, { connection });
+  const queue = new Queue("workflows", { connection });
   const handler = (_, { step }) => step.version(1).then(() => current(step.run));
-  const worker = new Worker(queueName, handler, { connection, concurrency });
+  const worker = new Worker("workflows", handler, { connection, concurrency });
   worker.on("completed", () => onCompleted());
   worker.on("failed", (_, error) => {
     console.error(error);
