@@ -2,7 +2,8 @@
 
 /**
  * The change that each kind of figure tolerates; the first match applies. A feature's counts come from a fixed sequence
- * of calls. The other figures come from running workers, whose batch sizes depend on timing.
+ * of calls. The other figures come from running workers, whose batch sizes depend on timing. Round trips
+ * have no margin.
  */
 const MARGINS = [
   { kind: /instructions|^workers-|^workflows-/, margin: 0.05 },

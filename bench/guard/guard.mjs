@@ -17,6 +17,7 @@ import { compare, countReliably, guardTable, isWithinBaseline } from "./compare.
 import { featureCosts } from "./feature-costs.mjs";
 import { footprintCosts } from "./footprint-costs.mjs";
 import { growthCosts } from "./growth-costs.mjs";
+import { roundTripCosts } from "./round-trip-costs.mjs";
 import { WORKER_ROWS, workerCosts } from "./worker-costs.mjs";
 import { WORKFLOW_ROWS, workflowCosts } from "./workflow-costs.mjs";
 
@@ -73,11 +74,11 @@ async function countCosts(options, baseline) {
 }
 
 /**
- * Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, `footprint`, `growth`, `workers`,
- * `workflows`, or one of the rows that make up the last two.
+ * Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, `footprint`, `growth`, `network`,
+ * `workers`, `workflows`, or one of the rows that make up the last two.
  */
 async function countOnce({ column, row }, countsInstructions) {
-  const names = row?.filter((name) => !/^(?:growth$|footprint$|workers|workflows)/.test(name));
+  const names = row?.filter((name) => !/^(?:growth$|network$|footprint$|workers|workflows)/.test(name));
   const chosen = (rows, group) =>
     Object.keys(rows).filter((name) => row?.some((one) => [name, group].includes(one)) ?? true);
   // The footprint mostly waits, so it runs beside the features.
@@ -89,6 +90,7 @@ async function countOnce({ column, row }, countsInstructions) {
     ...features,
     ...footprint,
     ...((row?.includes("growth") ?? true) && (await growthCosts())),
+    ...((row?.includes("network") ?? true) && (await roundTripCosts())),
     ...(await workerCosts(chosen(WORKER_ROWS, "workers"), { countsInstructions })),
     // Valgrind would add half a minute, so a whole run counts only their calls and commands.
     ...(await workflowCosts(chosen(WORKFLOW_ROWS, "workflows"), {

@@ -17,7 +17,7 @@ const FOOTPRINT = {
   "Commands to add and process a job of a backlog in 100 lanes": laneKeys("100-lanes"),
   "The same, in ordered lanes": laneKeys("100-ordered-lanes"),
   "The same, with a default concurrency and rate": laneKeys("100-limited-lanes"),
-  "Calls for the README's order workflow, ten at once": ["workflows-order: calls a job"],
+  "Calls for an order with a lane, four steps and a wait, ten at once": ["workflows-order: calls a job"],
   "Commands for that order": ["workflows-order: commands a job"],
   "Calls for an agent of 50 steps": ["workflows-agent: calls a job"],
   "Commands for that agent": ["workflows-agent: commands a job"],

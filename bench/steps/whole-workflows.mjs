@@ -1,7 +1,7 @@
 /**
  * The two workflows that the `workflow` suite times and the guard counts.
  *
- * - `order` is the README's: a lane, four steps, two undos, a commit, a wait and its message.
+ * - `order` is the long order. It has a lane, four steps, two undos, a commit, a wait and its message.
  * - `agent` has 50 steps, each with a result of 4 kB of text that has a few characters beyond ASCII.
  */
 

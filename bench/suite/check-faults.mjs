@@ -16,10 +16,7 @@ import { EXIT_MISSED_TARGET } from "../runner/exit-codes.mjs";
 const ROUNDS = 5;
 const TARGET_MS = 2000;
 
-const shop = defineQueue("shop", {
-  workflows: { order: { ifExhausted: "block", messages: { approve: typed() } } },
-  lane: (data) => data.tenant,
-});
+const shop = defineQueue("shop", { workflows: { order: { ifExhausted: "block", messages: { approve: typed() } } } });
 
 async function scenario(world, { service, atEnd }) {
   const charges = service("charges", new Set());
@@ -32,10 +29,11 @@ async function scenario(world, { service, atEnd }) {
       commit: true,
       undo: ({ stepKey }) => parcels.delete(stepKey),
     });
+    return "shipped";
   };
   world.worker(shop, shop.handlers({ order }));
   const queue = world.queue(shop);
-  const job = await queue.add("order", { tenant: "acme" }, { keepResult: "1m" });
+  const job = await queue.add("order", {}, { keepResult: "1m" });
   await queue.send(job.id, "approve", {});
   await job.result();
   assert.equal(parcels.size, 1);

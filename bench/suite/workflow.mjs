@@ -1,10 +1,14 @@
-/** Two whole workflows, beside DBOS and a BullMQ job: `npm run bench -- workflow [--quick]`. */
+/**
+ * The CPU time of two whole workflows beside DBOS and a BullMQ job, and the round trips of five beside DBOS:
+ * `npm run bench -- workflow [--quick]`.
+ */
 
 import { parseArgs } from "node:util";
 import pg from "pg";
 import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 import { processorUs } from "../meter.mjs";
+import { roundTripTable } from "../network/round-trips.mjs";
 import { readPackage } from "../runner/peers.mjs";
 import { takeTurns } from "../runner/take-turns.mjs";
 import { startRemote } from "../steps/remote.mjs";
@@ -14,8 +18,9 @@ import { AGENT_STEPS, AT_ONCE } from "../steps/whole-workflows.mjs";
 const { values } = parseArgs({ options: { quick: { type: "boolean" } } });
 const ROUNDS = values.quick ? 1 : 3;
 const WARM_UP_ROUNDS = values.quick ? 1 : 2;
+const NETWORK_ROUNDS = values.quick ? 1 : 5;
 const LOADS = [
-  { name: "order", title: "Order", count: values.quick ? 20 : 600 },
+  { name: "order", title: "Long order", count: values.quick ? 20 : 600 },
   { name: "agent", title: "Agent", count: values.quick ? 2 : 20 },
 ];
 
@@ -72,7 +77,7 @@ try {
   }
   const [{ server_version: version }] = (await admin.query("SHOW server_version")).rows;
   const dbos = `DBOS ${readPackage(".").dependencies["@dbos-inc/dbos-sdk"]} on PostgreSQL ${version.split(" ")[0]}`;
-  console.log(`The order is the README's: a lane, four steps, two undos, a commit, a wait and its message.
+  console.log(`The long order has a lane, four steps, two undos, a commit, a wait and its message.
 The agent has ${AGENT_STEPS} steps with results of 4 kB.
 Steps take about 3 ms, ${AT_ONCE} workflows run at once, and the figures are medians of ${ROUNDS} rounds.
 
@@ -83,6 +88,7 @@ ${table(["Workflow", "Measure", "EchoMQ", "DBOS", "BullMQ by hand"], rows, 2)}
 - EchoMQ uses Lua and a definition. The others have no undos or lanes.
 - ${dbos} starts workflows without a queue, and keeps those that wait in memory.
 - The BullMQ job stores its results with \`updateData\`, and waits as a delayed job.`);
+  console.log(`\n${await roundTripTable({ ...options, rounds: NETWORK_ROUNDS }, started)}`);
 } finally {
   for (const stop of stops) await stop();
 }

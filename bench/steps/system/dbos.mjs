@@ -33,11 +33,7 @@ function registerShop(work) {
   };
 }
 
-export async function open({ postgresUrl, poolSize }) {
-  let current;
-  const work = new WholeWorkflows(pause);
-  const shop = registerShop(work);
-  const workflow = DBOS.registerWorkflow(() => current(runStep), { name: "bench" });
+export async function launch({ postgresUrl, poolSize }) {
   DBOS.setConfig({
     name: "bench",
     systemDatabaseUrl: postgresUrl,
@@ -49,6 +45,14 @@ export async function open({ postgresUrl, poolSize }) {
   });
   // It has no admin server, and contacts its vendor only if it is given a key.
   await DBOS.launch();
+}
+
+export async function open(options) {
+  let current;
+  const work = new WholeWorkflows(pause);
+  const shop = registerShop(work);
+  const workflow = DBOS.registerWorkflow(() => current(runStep), { name: "bench" });
+  await launch(options);
   const runAll = (count, body) => {
     current = body;
     return Promise.all(Array.from({ length: count }, () => workflow()));

@@ -25,6 +25,7 @@ describe("the cost check", () => {
     "plain single lua: instructions a job": 1000,
     "plain backlog lua: commands a job": 4,
     "plain add native: commands a job": 0.02,
+    "network-children: round trips": 22,
   };
 
   it.each([
@@ -35,6 +36,8 @@ describe("the cost check", () => {
     ["plain backlog lua: commands a job", 4.21, false],
     ["plain add native: commands a job", 0.025, true],
     ["plain add native: commands a job", 0.035, false],
+    ["network-children: round trips", 22, true],
+    ["network-children: round trips", 23, false],
     ["unsaved single lua: commands a job", 1, false],
   ])("with %s of %d, passes: %s", (name, value, passes) => {
     expect(isWithinBaseline(compare(saved, { ...saved, [name]: value }))).toBe(passes);
