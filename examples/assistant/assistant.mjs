@@ -77,16 +77,16 @@ async function runTool(name, { toolCallId, toolName, input }, { step, output }) 
   if (toolName === "refund") {
     // Each approval has a message name of its own, so a double click cannot approve the next call.
     const approvalId = `approve ${name}`;
-    await output({ type: "tool-approval-request", toolCallId, approvalId });
+    void output({ type: "tool-approval-request", toolCallId, approvalId });
     const decision = await step.wait(approvalId, { timeout: "1d" });
     const approved = decision?.data === true;
-    await output({ type: "tool-approval-response", approvalId, approved });
+    void output({ type: "tool-approval-response", approvalId, approved });
     if (!approved) {
-      await output({ type: "tool-output-denied", toolCallId });
+      void output({ type: "tool-output-denied", toolCallId });
       return { type: "execution-denied" };
     }
   }
   const value = await step.run(name, ({ key }) => actions[toolName](input, key));
-  await output({ type: "tool-output-available", toolCallId, output: value });
+  void output({ type: "tool-output-available", toolCallId, output: value });
   return { type: "json", value };
 }

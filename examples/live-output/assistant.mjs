@@ -10,7 +10,7 @@ async function* fakeModel(reply, signal) {
 export async function assistant(job, { step, output }) {
   const say = (name, reply) =>
     step.run(name, async ({ signal }) => {
-      for await (const token of fakeModel(reply, signal)) await output(token);
+      for await (const token of fakeModel(reply, signal)) void output(token);
     });
 
   await say("draft", `You asked: ${job.data.question}\nI am sorry to hear that. Let me look up your latest order.\n`);
