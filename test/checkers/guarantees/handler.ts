@@ -142,7 +142,9 @@ async function perform(current: Run): Promise<Ending> {
     const ids = (await context.children.results()).map(({ result }) => String(result));
     host.report({ type: "results", run, of: "children", ids });
   }
-  if (job.data.writes) await Promise.all([0, 1, 2].map((at) => context.output(`${run} ${at}`)));
+  const writes = job.data.writes ? [0, 1, 2].map((at) => context.output(`${run} ${at}`)) : [];
+  // Every second run does not wait for its chunks.
+  if (writes.length > 0 && /[02468]$/.test(run)) await Promise.all(writes);
   if (checkpoints) await job.updateData({ ...job.data });
   if (job.data.permit !== undefined && host.limiter !== undefined) await underPermit(current, host.limiter, ms);
   else if (ms > 0 || job.data.freeze) await busy(current, ms);

@@ -106,7 +106,7 @@ export type Report =
   /** All jobs, once the queues are idle or the runner has given up waiting. */
   | { readonly type: "final"; readonly jobs: readonly Sighting[] }
   /** The chunks that a watcher of a finished job has, after every reset. */
-  | { readonly type: "output"; readonly id: string; readonly chunks: readonly string[] }
+  | { readonly type: "output"; readonly id: string; readonly chunks: readonly string[]; readonly isCompleted: boolean }
   /** The keys and lanes that remain after all jobs and settings were removed. */
   | { readonly type: "leftovers"; readonly names: readonly string[] };
 

@@ -36,7 +36,7 @@ export interface JobSpec {
   readonly freeze?: OwnFreeze;
   /** The handler saves its data with `job.updateData`. */
   readonly checkpoints?: boolean;
-  /** The handler writes three chunks of output. */
+  /** The handler writes three chunks of output, and awaits them only in some runs. */
   readonly writes?: boolean;
   /** The handler works under a permit of the program's limiter, optionally of one key's copy. */
   readonly permit?: { readonly key?: string; readonly cost?: number };

@@ -190,14 +190,16 @@ class Run {
     if (!this.#session.program.steps.some((step) => JSON.stringify(step).includes('"writes":true'))) return;
     for (const [id, queue] of this.#knownJobs()) {
       let chunks: { data: string; part: string }[] = [];
+      let isCompleted = false;
       for await (const event of untilDamaged(this.#session.observers[queue].watch<string>(id), this.#session, id)) {
+        isCompleted = event.type === "completed";
         if (event.type === "output") chunks.push(event);
         if (event.type === "reset")
           chunks = chunks.filter(({ part }) => event.part !== undefined && part !== event.part);
         // A late retry can revive a job.
         if (event.type === "state" && UNFINISHED.includes(event.state)) break;
       }
-      this.#session.report({ type: "output", id, chunks: chunks.map(({ data }) => data) });
+      this.#session.report({ type: "output", id, chunks: chunks.map(({ data }) => data), isCompleted });
     }
   }
 
