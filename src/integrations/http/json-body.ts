@@ -42,7 +42,7 @@ export async function readJsonBody(request: Request, reading: Reading): Promise<
   }
 }
 
-/** Costs less than `request.arrayBuffer()`; see the `http` benchmark. */
+/** Costs less than `request.arrayBuffer()`. */
 async function readBytes(request: Request, { bytesMax, incoming, share }: Reading): Promise<Uint8Array> {
   // One buffer that doubles. A list of chunks would take a hundred times the size of a body that is sent byte by byte.
   let buffer: Uint8Array = new Uint8Array();
