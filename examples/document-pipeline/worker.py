@@ -1,7 +1,8 @@
 """Runs the jobs of the queue `models`. It connects to ECHOMQ_URL."""
 
-from database import read_texts, update_vectors
 from echomq import Job, Worker
+
+from database import read_texts, update_vectors
 from model import encode
 
 
