@@ -82,6 +82,17 @@ describe.each(Object.entries({ LATEST, FOLLOW, DEBOUNCE }))("%s", (_, opts) => {
     expect(await finish()).toEqual(["2", "3", "1", "4"]);
   });
 
+  it("keeps a replaced job in its place when another job is retried behind it", async () => {
+    const { queue, add, start, addDead, finish } = openDocuments(opts);
+    const [first, second] = [await addDead(1), await addDead(2)];
+    await start(3);
+    await queue.retry(first);
+    await add(4);
+    await add(5);
+    await queue.retry(second);
+    expect(await finish()).toEqual(["3", "1", "5", "2"]);
+  });
+
   it("still replaces a retried job that has no steps", async () => {
     const { queue, add, start, addDead, finish } = openDocuments(opts);
     const dead = await addDead(1, "plain");
@@ -116,6 +127,39 @@ it("passes a jobId along the line", async () => {
   await world.clock.advance("100s");
   expect((await queue.getJob("seven"))?.id).toBe(third.id);
   expect(await finish()).toEqual(["2", "1", "4"]);
+});
+
+describe("a job that is in the line only because it takes a cancelled job's jobId", () => {
+  const SAME_JOB_ID = { jobId: "seven", replaceFinished: true };
+
+  /** Version 2 is cancelled but still tidies up, and version 3 waits for it. */
+  async function openLine() {
+    const documents = openDocuments(LATEST);
+    const { world, queue, add, addDead } = documents;
+    const dead = await addDead(1);
+    const { id } = await queue.add("ingest", 2, { ...LATEST, jobId: "seven" });
+    await world.clock.advance("1s");
+    await queue.cancel(id);
+    await add(3);
+    return { ...documents, dead };
+  }
+
+  it("keeps its data", async () => {
+    const { queue, add, finish } = await openLine();
+    await queue.add("ingest", "other", SAME_JOB_ID);
+    await add(4);
+    expect(await finish()).toEqual(["3", "other", "4"]);
+  });
+
+  it("keeps its place ahead of a later row of the same bulk add", async () => {
+    const { queue, dead, finish } = await openLine();
+    await queue.retry(dead);
+    await queue.addBulk([
+      { name: "ingest", data: "other", opts: SAME_JOB_ID },
+      { name: "ingest", data: 4, opts: LATEST },
+    ]);
+    expect(await finish()).toEqual(["3", "1", "other", "4"]);
+  });
 });
 
 it("drops an add only behind more than 1,000 retried workflows", { tags: "slow" }, async () => {

@@ -218,6 +218,19 @@ it("writes the chunks before the first step once, and keeps one that comes after
   expect(lines(await done, "output", "omitted", "reset")).toEqual(["a", "omitted output", "b", "c"]);
 });
 
+it("does not count the chunks that a replay drops towards the 16 MiB", async () => {
+  let runs = 0;
+  const { queue, started, finished } = stepWorld(async (_, { step, output }) => {
+    if (runs++ > 0) for (let at = 0; at < 67; at++) void output(LARGE);
+    await step.sleep("rest", "1h");
+    void output(LARGE);
+  });
+  const job = await started();
+  await finished(job);
+  const events = await collect(queue.watch(job.id)).done;
+  expect([runs, shown(events).length, lines(events, "omitted")]).toEqual([2, 1, []]);
+});
+
 it("stores or reports the chunks of each job in a batch", async () => {
   const { world, queue, worker, finished } = stepWorld(() => {});
   await worker.close();
