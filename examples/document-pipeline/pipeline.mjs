@@ -1,8 +1,11 @@
 /** The queues and handlers of docs/recipes/document-pipeline.md. A document is `{ tenant, id }`. */
 
+import { createHash } from "node:crypto";
 import { defineQueue } from "echomq";
 
-export const keyOf = ({ tenant, id }) => [tenant, id].map(encodeURIComponent).join("/");
+// A tag holds only 256 bytes, and an ID can be a long file name or URL.
+const hash = (text) => createHash("sha256").update(text).digest("base64url");
+export const keyOf = ({ tenant, id }) => `${tenant}/${hash(String(id))}`;
 
 const perTenant = {
   lane: (data) => data.tenant,

@@ -17,4 +17,4 @@ def query(job: Job) -> list[float]:
 
 
 if __name__ == "__main__":
-    Worker("models", {"embed": embed, "query": query}).run()
+    Worker("models", {"embed": embed, "query": query}, concurrency=4).run()

@@ -35,7 +35,7 @@ it("check.mjs finds no fault", async () => {
 });
 
 /** Runs the recipe's start-up code on a real server. Python's writes wait until the test calls `release`. */
-async function start(pythonWorkers: number, { onTestFinished }: TestContext, edit?: Edit) {
+async function start({ onTestFinished }: TestContext, edit?: Edit) {
   const server = await startServer({ tcp: true });
   onTestFinished(() => server.stop());
   const pipeline = await loadPipeline(edit);
@@ -61,10 +61,8 @@ async function start(pythonWorkers: number, { onTestFinished }: TestContext, edi
   });
   onTestFinished(() => void http.close().closeAllConnections());
   const env = { ...process.env, ECHOMQ_URL: server.url, DATABASE_PORT: String((http.address() as AddressInfo).port) };
-  for (let count = 0; count < pythonWorkers; count++) {
-    const child = spawn(python, ["-B", fileOf("worker.py")], { env, stdio: "ignore" });
-    onTestFinished(() => void child.kill("SIGKILL"));
-  }
+  const child = spawn(python, ["-B", fileOf("worker.py")], { env, stdio: "ignore" });
+  onTestFinished(() => void child.kill("SIGKILL"));
   async function save(doc: Doc, text: string) {
     await db.save(doc, text);
     await inbox.addAndWait("changed", doc);
@@ -72,12 +70,12 @@ async function start(pythonWorkers: number, { onTestFinished }: TestContext, edi
   return { db, runs, model, writes, save, release: () => gate.emit("open") };
 }
 
-it("Python workers alone keep a tenant to two batches, and serve another tenant meanwhile", async (context) => {
-  const { db, model, writes, save, release } = await start(3, context);
+it("the Python worker keeps a tenant to two batches, and serves another tenant meanwhile", async (context) => {
+  const { db, model, writes, save, release } = await start(context);
   const docs = ["a", "b", "c", "d", "e"].map((id) => ({ tenant: "acme", id }));
   for (const doc of docs) await save(doc, "text");
   await until(async () => writes.begun >= 2 && (await model.searchJobs({ lane: "acme" })).jobs.length === 5);
-  // Without the limit, the third worker would take a third batch, and could not answer.
+  // Without the limit, the batches would take every slot, and the worker could not answer.
   for (const text of ["one", "two"]) await model.addAndWait("query", { tenant: "globex", text });
   expect(writes.begun).toBe(2);
   release();
@@ -85,7 +83,7 @@ it("Python workers alone keep a tenant to two batches, and serve another tenant 
 });
 
 it("a Python thread that outlasts its timeout and its run's undo writes nothing", async (context) => {
-  const { db, writes, save, release } = await start(1, context, ['timeout: "1m"', 'timeout: "2s"']);
+  const { db, writes, save, release } = await start(context, ['timeout: "1m"', 'timeout: "2s"']);
   const doc = { tenant: "acme", id: "faq" };
   await save(doc, "old");
   await until(() => writes.begun === 1);

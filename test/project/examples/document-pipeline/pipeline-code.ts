@@ -1,5 +1,6 @@
 /** Loads `examples/document-pipeline` against the sources, so that tests run the code that readers copy. */
 
+import { createHash } from "node:crypto";
 import * as api from "../../../../src/index.ts";
 import { runInScope } from "../../docs/load-recipe.ts";
 import { readText } from "../../tidy/repository.ts";
@@ -43,5 +44,5 @@ export async function loadPipeline([from, to]: Edit = ["", ""]): Promise<Pipelin
   const code = ["pipeline.mjs", "database.mjs"].map((file) => readText(`${FOLDER}/${file}`)).join("\n");
   if (!code.includes(from)) throw new Error(`The example no longer contains: ${from}`);
   const names = [...code.matchAll(/^export \w+ (\w+)/gm)].map(([, name]) => name!);
-  return await runInScope(code.replace(from, to).replaceAll(/^export /gm, ""), api, names);
+  return await runInScope(code.replace(from, to).replaceAll(/^export /gm, ""), { ...api, createHash }, names);
 }

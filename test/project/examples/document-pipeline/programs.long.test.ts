@@ -15,7 +15,7 @@ it.each(Array.from({ length: PROGRAMS }, (_, at) => SEED + at))("program %i keep
 const MISTAKES: readonly { mistake: string; edit: Edit; finding: string }[] = [
   {
     mistake: "a key without the tenant",
-    edit: ["[tenant, id].map(encodeURIComponent)", "[id].map(encodeURIComponent)"],
+    edit: ["({ tenant, id }) =>", '({ id }, tenant = "") =>'],
     finding: "ends on an old version",
   },
   {

@@ -24,14 +24,14 @@ const steady: Network = ({ effect, wait }) => wait(1000).then(effect);
 async function start(network = steady, edit?: Edit) {
   const pipeline = await loadPipeline(edit);
   const app = pipelineWorld(pipeline, network);
-  app.startWorkers();
+  const workers = app.startWorkers();
   app.startModel();
   async function save(text: string, waitMs: number, options?: object) {
     await app.db.save(doc, text);
     await app.announce(doc, options);
     await app.world.clock.advance(waitMs);
   }
-  return { ...app, save, key: pipeline.keyOf(doc), live: () => app.db.rowOf(doc).liveVersion };
+  return { ...app, pipeline, workers, save, key: pipeline.keyOf(doc), live: () => app.db.rowOf(doc).liveVersion };
 }
 
 describe("behind an undo that hangs", () => {
@@ -94,4 +94,56 @@ it("the undo keeps a draft that has gone live, although every reply of the publi
   await app.save(REJECTED, 3_600_000);
   expect((await app.runsOf(doc)).map(({ state }) => state)).toEqual(["dead", "dead"]);
   expect(app.db.liveChunks(doc)).toEqual([{ text: "a", vector: ["a"] }]);
+});
+
+it.each([
+  ["a long file name", `${"決算説明会資料".repeat(5)}.pdf`],
+  ["a long URL", `https://example.com/${"a/".repeat(200)}`],
+  ["a title that was cut inside an emoji", "Hi 😀".slice(0, 4)],
+])("a document goes live if its ID is %s", async (_, id) => {
+  await using app = await start();
+  await app.db.save({ ...doc, id }, "a");
+  await app.announce({ ...doc, id });
+  await app.world.clock.advance("10s");
+  expect(app.db.liveChunks({ ...doc, id })).toHaveLength(1);
+});
+
+it("a run that has failed refuses a retry, and another changed starts a new one", async () => {
+  await using app = await start();
+  await app.save(REJECTED, 10_000);
+  const [failed] = await app.runsOf(doc);
+  await expect(app.runs.retry(failed!.id)).rejects.toThrow("has run an undo");
+  await app.announce(doc);
+  await app.world.clock.advance(500);
+  expect((await app.runsOf(doc)).map(({ state }) => state)).toEqual(["dead", "active"]);
+});
+
+it.each([
+  { guard: "without step.version holds up the next save", condition: "true", live: 0 },
+  { guard: "behind step.version lets the next save go live", condition: "(await step.version(2)) >= 2", live: 2 },
+])("a new first step $guard", async ({ condition, live }) => {
+  await using app = await start();
+  await app.save("a\nb\nc", 2000);
+  app.workers.crashAfter(0, () => {});
+  const split = "const { draft, version, batches } =";
+  const deployed = await loadPipeline([split, `if (${condition}) await step.run("scan", () => {});\n${split}`]);
+  Object.assign(app.pipeline, deployed);
+  app.startWorkers();
+  await app.save("d", 600_000);
+  expect(app.live()).toBe(live);
+});
+
+it.each([
+  { order: "waits for an import of equal priority", priority: 1, live: 0 },
+  { order: "overtakes an import of lower priority", priority: 2, live: 1 },
+])("an edit $order", async ({ priority, live }) => {
+  const slowModel: Network = (call) => (call.method === "updateVectors" ? steady(call) : call.effect());
+  await using app = await start(slowModel, ["draft, batch }", `$&, { priority: doc.isImport ? ${priority} : 1 }`]);
+  for (let id = 0; id < 30; id++) {
+    const imported = { tenant: doc.tenant, id: String(id), isImport: true };
+    await app.db.save(imported, "a\nb\nc");
+    await app.announce(imported);
+  }
+  await app.save("a\nb\nc", 10_000);
+  expect(app.live()).toBe(live);
 });
