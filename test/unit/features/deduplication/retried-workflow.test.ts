@@ -102,6 +102,18 @@ describe.each(Object.entries({ LATEST, FOLLOW, DEBOUNCE }))("%s", (_, opts) => {
     expect(await finish()).toEqual(["2", "3"]);
   });
 
+  it.each(["before", "after"])("runs new data last if a job added %s the retry is removed", async (when) => {
+    const { queue, add, start, addDead, finish } = openDocuments(opts);
+    const dead = await addDead(1);
+    await start(2);
+    if (when === "after") await queue.retry(dead);
+    const { id } = await add(3);
+    if (when === "before") await queue.retry(dead);
+    await queue.remove(id);
+    await add(4);
+    expect(await finish()).toEqual(["2", "1", "4"]);
+  });
+
   it("keeps the newest data when the jobs ahead are cancelled", async () => {
     const { queue, add, start, addDead, finish } = openDocuments(opts);
     const dead = await addDead(1);
@@ -159,6 +171,51 @@ describe("a job that is in the line only because it takes a cancelled job's jobI
       { name: "ingest", data: 4, opts: LATEST },
     ]);
     expect(await finish()).toEqual(["3", "1", "other", "4"]);
+  });
+});
+
+it.each(Object.entries({ LATEST, DEBOUNCE }))(
+  "%s: replaces a job that waits for a retried one's jobId",
+  async (_, opts) => {
+    const { world, queue, addDead, finish } = openDocuments({ ...opts, jobId: "seven" });
+    const dead = await addDead(1);
+    await queue.add("ingest", 2, opts);
+    await world.clock.advance("1s");
+    await queue.retry(dead);
+    const outcomes: string[] = [];
+    for (const version of [3, 4])
+      outcomes.push((await queue.add("ingest", version, { ...opts, jobId: "seven" })).outcome);
+    expect(outcomes).toEqual(["added", "replaced"]);
+    expect(await finish()).toEqual(["2", "1", "4"]);
+  },
+);
+
+describe.each(Object.entries({ LATEST, DEBOUNCE }))("%s, with a handler that adds children", (_, opts) => {
+  it.each(["backoff", "retried holder", "retried follower"])("keeps new data from a %s", async (place) => {
+    const world = openWorld();
+    const queue = world.queue("documents");
+    const published: string[] = [];
+    let isBroken = true;
+    const handler: Handler = async ({ data }, { children }) => {
+      const embed = { queueName: "models", name: "embed", data };
+      if (isBroken && place === "backoff") await children.add({ vector: embed });
+      else if (isBroken) await children.run({ vector: embed });
+      if (isBroken) throw new Error("A bug");
+      const { vector } = await children.run({ vector: embed });
+      published.push(`${String(vector)} as ${String(data)}`);
+    };
+    world.worker("documents", handler, { attempts: place === "backoff" ? 2 : 1, backoff: "1m" });
+    world.worker("models", ({ data }) => data);
+    const { id } = await queue.add("ingest", 1, opts);
+    await world.clock.advance("1s");
+    isBroken = false;
+    await queue.pause();
+    if (place === "retried follower") await queue.add("ingest", 2, opts);
+    if (place !== "backoff") await queue.retry(id);
+    expect((await queue.add("ingest", 3, opts)).outcome).toBe("added");
+    await queue.resume();
+    await world.clock.advance("10m");
+    expect(published).toEqual([...(place === "retried follower" ? ["2 as 2"] : []), "1 as 1", "3 as 3"]);
   });
 });
 
