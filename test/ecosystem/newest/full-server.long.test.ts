@@ -28,7 +28,8 @@ const SENDERS = [
   },
   {
     name: "the Python client",
-    files: /^clients\/python\/echomq\/.*\.py$/,
+    // The other file subscribes to sentinels, which have no memory limit.
+    files: /^clients\/python\/echomq\/(?!sentinel\.py).*\.py$/,
     sample: ["evalsha", "eval_ro", "script|load", "blpop"],
     handled: "hincrby sadd set script|load",
   },
