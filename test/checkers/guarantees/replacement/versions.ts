@@ -3,7 +3,7 @@
 import type * as Api from "../../../../src/index.ts";
 import { Draw } from "../draw.ts";
 import { SILENT, type Stage, type Target } from "../target.ts";
-import { KINDS } from "./program.ts";
+import { JOB_ID, KINDS } from "./program.ts";
 
 const REPLACING = ["replace and keep last", "debounce", "keep last", "replace"] as const;
 
@@ -23,13 +23,17 @@ function generate(seed: number, unitMs: number) {
   const { chance, int, ms, oneOf, times } = new Draw(seed, unitMs);
   const action = () => ({
     afterMs: chance(0.4) ? 0 : ms(1, 5),
-    does: oneOf("add", "add", "add", "add two", "retry", "retry", "retry", "cancel"),
+    does: oneOf("add", "add", "add", "add two", "retry", "retry", "retry", "cancel", "remove"),
     dies: oneOf("never", "before its steps", "after a step", "after a step"),
-    /** Chooses the job to retry or cancel. */
+    /** Chooses the job to retry, cancel or remove. */
     pick: int(0, 100),
   });
   const kind = REPLACING[seed % REPLACING.length]!;
-  return { seed, kind, workMs: ms(3, 15), undoMs: ms(0, 4), actions: times(6, 20, action) };
+  // A run keeps what it has parsed in a step, or in a child.
+  const usesChild = chance(0.3);
+  // Only these kinds pass a `jobId` on from a running job. In the others, an add with it is a duplicate (J20).
+  const hasJobId = kind.includes("keep last") && chance(0.4);
+  return { seed, kind, usesChild, hasJobId, workMs: ms(3, 15), undoMs: ms(0, 4), actions: times(6, 20, action) };
 }
 
 type Program = ReturnType<typeof generate>;
@@ -41,7 +45,7 @@ async function run(program: Program, target: Target, { engine, prefix }: Stage):
   const violations: string[] = [];
   const published: number[] = [];
   const died = new Set<number>();
-  const handler: Api.Handler = async ({ data }, { step }) => {
+  const handler: Api.Handler = async ({ data }, { step, children }) => {
     const { number, dies } = data as Version;
     const die = (place: Version["dies"]) => {
       if (dies !== place || died.has(number)) return;
@@ -49,8 +53,11 @@ async function run(program: Program, target: Target, { engine, prefix }: Stage):
       throw new api.UnrecoverableError("A bug");
     };
     die("before its steps");
-    const parsed = await step.run("parse", () => number);
-    if (parsed !== number) violations.push(`version ${number} replayed a step of version ${parsed}`);
+    const parse = async () =>
+      (await children.run({ text: { queueName: `${prefix}parsers`, name: "parse", data: number } })).text;
+    const parsed = await (program.usesChild ? parse() : step.run("parse", () => number));
+    if (parsed !== number) violations.push(`version ${number} replayed a step of version ${String(parsed)}`);
+    if (program.usesChild) die("after a step");
     await step.run("check", () => die("after a step"));
     await step.run("embed", () => {}, { undo: () => sleep(program.undoMs) });
     await step.sleep("work", program.workMs);
@@ -58,11 +65,12 @@ async function run(program: Program, target: Target, { engine, prefix }: Stage):
   };
   const options = { connection: engine, logger: SILENT };
   const queue = new api.Queue(`${prefix}documents`, options);
+  const parsers = new api.Worker(`${prefix}parsers`, ({ data }) => data, options);
   const worker = new api.Worker(queue.name, handler, { ...options, concurrency: 4 });
   const ids = new Set<string>();
   let number = 0;
   const add = async (...deaths: Version["dies"][]) => {
-    const opts = KINDS[program.kind];
+    const opts = { ...KINDS[program.kind], ...(program.hasJobId && { jobId: JOB_ID, replaceFinished: true }) };
     const jobs = await queue.addBulk(
       deaths.map((dies) => ({ name: "ingest", data: { number: ++number, dies }, opts })),
     );
@@ -73,19 +81,19 @@ async function run(program: Program, target: Target, { engine, prefix }: Stage):
     const found = await Promise.all([...ids].map((id) => queue.getState(id)));
     return [...ids].filter((_, at) => states.includes(found[at]!));
   };
-  const unfinished = () => jobsIn("pending", "scheduled", "active");
+  const unfinished = () => jobsIn("pending", "scheduled", "active", "awaiting_children");
   try {
     for (const { afterMs, does, dies, pick } of program.actions) {
       await sleep(afterMs);
       if (does === "add") await add(dies);
       else if (does === "add two") await add("never", dies);
       else {
-        const candidates = await (does === "retry" ? jobsIn("dead") : unfinished());
+        const candidates = await (does === "cancel" ? unfinished() : jobsIn(does === "retry" ? "dead" : "scheduled"));
         const id = candidates[pick % candidates.length];
         if (id !== undefined) await queue[does](id);
       }
     }
-    const isDropped = (await add("never")) === "deduplicated";
+    const isDropped = ["deduplicated", "duplicate"].includes(await add("never"));
     for (let units = 0; units < PATIENCE_UNITS && (await unfinished()).length > 0; units++) await sleep(target.unitMs);
     if ((await unfinished()).length > 0) violations.push("a job never finished");
     if (isDropped && NEVER_DROPPING.includes(program.kind)) violations.push("the last version was dropped");
@@ -93,7 +101,7 @@ async function run(program: Program, target: Target, { engine, prefix }: Stage):
       violations.push(`version ${number} is not last: ${published.join()}`);
     return violations;
   } finally {
-    await Promise.all([worker.close({ timeout: 0 }), queue.close()]);
+    await Promise.all([worker.close({ timeout: 0 }), parsers.close({ timeout: 0 }), queue.close()]);
   }
 }
 
