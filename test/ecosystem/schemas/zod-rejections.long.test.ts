@@ -1,6 +1,8 @@
 /** Which Zod schemas survive a check that rejects. That depends on Zod's internals, so `test:newest` runs it too. */
 
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { beforeAll, expect, it } from "vitest";
@@ -20,10 +22,11 @@ it.each([
   expect((await run(form, kind)).stdout).toMatch(/^survived: .*The database is down/);
 });
 
-it("a plain function under z.compile still ends the process, as docs/reference/queues/definition-changes.md says", async () => {
-  await expect(run("z.compile", "plain")).rejects.toMatchObject({
-    code: 1,
-    stdout: "",
-    stderr: expect.stringContaining("The database is down"),
-  });
+// docs/reference/queues/definition-changes.md names this version.
+it("a plain function under z.compile ends the process only before Zod 4.7", async () => {
+  const { version } = JSON.parse(readFileSync(join(cwd, "node_modules/zod/package.json"), "utf8"));
+  const isFixed = version.localeCompare("4.7", "en", { numeric: true }) >= 0;
+  const ending = await run("z.compile", "plain").catch((error: unknown) => error);
+  const reason = expect.stringContaining("The database is down");
+  expect(ending).toMatchObject(isFixed ? { stdout: reason, stderr: "" } : { code: 1, stdout: "", stderr: reason });
 });
