@@ -24,7 +24,9 @@ it.each([
 
 // docs/reference/queues/definition-changes.md names this version.
 it("a plain function under z.compile ends the process only before Zod 4.7", async () => {
-  const { version } = JSON.parse(readFileSync(join(cwd, "node_modules/zod/package.json"), "utf8"));
+  const { version } = JSON.parse(readFileSync(join(cwd, "node_modules/zod/package.json"), "utf8")) as {
+    version: string;
+  };
   const isFixed = version.localeCompare("4.7", "en", { numeric: true }) >= 0;
   const ending = await run("z.compile", "plain").catch((error: unknown) => error);
   const reason = expect.stringContaining("The database is down");
