@@ -22,6 +22,7 @@ export interface Database {
   rowOf(doc: Doc): { version: number; liveVersion: number };
   save(doc: Doc, text: string): Promise<void>;
   liveChunks(doc: Doc): Chunk[];
+  search(tenant: string, query: number[]): Promise<string | undefined>;
   readTexts(draft: string, batch: number): string[];
   updateVectors(draft: string, batch: number, vectors: unknown[]): void;
   dropUnlessLive(doc: Doc, draft: string): void;

@@ -96,6 +96,63 @@ it("the undo keeps a draft that has gone live, although every reply of the publi
   expect(app.db.liveChunks(doc)).toEqual([{ text: "a", vector: ["a"] }]);
 });
 
+it("a publish that lands after its run has ended keeps the next version's draft", async () => {
+  let splits = 0;
+  let latePublish = (): unknown => undefined;
+  await using app = await start(async (call) => {
+    if (call.method === "createDraft") splits++;
+    if (splits === 1 && call.method === "publishIfNewer") latePublish = call.effect;
+    if (splits === 1 && ["publishIfNewer", "dropUnlessLive"].includes(call.method)) throw new Error("Timed out");
+    return await steady(call);
+  });
+  await app.save("old", 10_000);
+  await app.save("new", 0);
+  for (let second = 0; second < 3600 && app.db.drafts.size < 2; second++) await app.world.clock.advance("1s");
+  latePublish();
+  expect(app.live()).toBe(1);
+  await app.world.clock.advance("10s");
+  expect(app.db.liveChunks(doc)).toEqual([{ text: "new", vector: ["new"] }]);
+});
+
+it("a split that lands after its retry keeps the vectors that are already stored", async () => {
+  let lateSplit: (() => unknown) | undefined;
+  await using app = await start(async (call) => {
+    if (call.method === "createDraft" && lateSplit === undefined) {
+      lateSplit = call.effect;
+      throw new Error("Timed out");
+    }
+    if (call.method === "publishIfNewer") lateSplit!();
+    return await steady(call);
+  });
+  await app.save("a", 60_000);
+  expect(app.db.liveChunks(doc)).toEqual([{ text: "a", vector: ["a"] }]);
+});
+
+it("a search finds neither a half-embedded draft nor another tenant's document", async () => {
+  await using app = await start();
+  await app.save("a\na\na", 4000);
+  const [draft] = app.db.drafts.values();
+  expect(draft!.chunks.map(({ vector }) => vector)).toEqual([["a"], ["a"], undefined]);
+  expect(await app.db.search(doc.tenant, [1])).toBeUndefined();
+  await app.world.clock.advance("10s");
+  expect(await app.db.search(doc.tenant, [1])).toBe("a");
+  expect(await app.db.search("globex", [1])).toBeUndefined();
+});
+
+it("a save overtakes another tenant's import", async () => {
+  await using app = await start();
+  const imports = Array.from({ length: 60 }, (_, id) => ({ tenant: "globex", id: String(id) }));
+  for (const imported of imports) {
+    await app.db.save(imported, "a");
+    await app.announce(imported);
+  }
+  await app.save("a", 0);
+  for (let ms = 0; ms < 1000 && (await app.runsOf(doc)).length === 0; ms += 5) await app.world.clock.advance(5);
+  expect(await app.runsOf(imports[30]!)).toHaveLength(0);
+  await app.world.clock.advance("5s");
+  expect(app.live()).toBe(1);
+});
+
 it.each([
   ["a long file name", `${"決算説明会資料".repeat(5)}.pdf`],
   ["a long URL", `https://example.com/${"a/".repeat(200)}`],
