@@ -107,6 +107,9 @@ class Primary:
         try:
             return self.send(("EVALSHA", self._digests.get(command, sha), *rest), is_asked)
         except NoScriptError:
+            # A first call learns this only as it connects. An older `echomq serve` cannot load a changed script.
+            if self._is_native:
+                return self.send(self.head(command) + rest, is_asked)
             # Reloading the digest that a Node.js client is pipelining could reorder its calls, so load a copy.
             sha = self._digests[command] = self._load_script(script + b"-- Python\n")
             return self.send(("EVALSHA", sha, *rest), is_asked)
