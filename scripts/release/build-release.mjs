@@ -19,6 +19,7 @@ export const COMMITS = {
   "0.9.0": "ea2a530d2eb75cdd2f1002f23d636d3f716b3498",
   "0.10.0": "6dd2d621b6c5ddb36c425f242db66a7f7ef145fa",
   "0.11.0": "4f6415a6b568bddc7c31d460b9a8d7d221def3bc",
+  "0.12.0": "4e4f1430e443b7264d4344b50db82826e9084d7b",
 };
 
 const root = fileURLToPath(new URL("../..", import.meta.url));

@@ -29,7 +29,7 @@ export function checkVersions(read) {
   const series = version.split(".", 2).join(".");
   const notes = "docs/operate/upgrading.md";
   if (!read(notes).includes(`# Upgrading to ${series}\n`)) problems.push(`${notes} has no steps for ${series}`);
-  if (read(`test/servers/upgrade/fixtures/${version}/names.txt`) !== "") {
+  if (read(`test/servers/upgrade/fixtures/${version}/valkey-keys.txt`) !== "") {
     problems.push(`${version} is already released: test/servers/upgrade has its fixtures`);
   }
   return { version, isDated: date !== "Unreleased", problems };

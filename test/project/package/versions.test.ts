@@ -15,7 +15,7 @@ it.each([
   ["clients/python/pyproject.toml", 'version = "0.0.1"', "pyproject.toml has 0.0.1"],
   ["CHANGELOG.md", `## ${version} - 2030-01-01\n\n## 0.0.1 - 2020-01-01\n\n- Old.`, "lists no changes"],
   ["CHANGELOG.md", `## ${version}\n\n- New.`, "YYYY-MM-DD"],
-  [`test/servers/upgrade/fixtures/${version}/names.txt`, "echomq: Queue", "already released"],
+  [`test/servers/upgrade/fixtures/${version}/valkey-keys.txt`, "emq:{mail}:pending", "already released"],
 ])("the release check reports a wrong %s (%#)", (changed, text, problem) => {
   const { problems } = checkVersions((path) => (path === changed ? text : read(path)));
   expect(problems).toEqual([expect.stringContaining(problem)]);

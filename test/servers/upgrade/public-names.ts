@@ -22,6 +22,20 @@ export function publicNames(build: Build, create: typeof createProgram): string[
   ];
 }
 
+/** The released names that are gone, unless a row of the newest changelog section names them and gives a step. */
+export function unexplainedRemovals(given: { released: string[]; current: string[]; changelog: string }): string[] {
+  const [, newest = ""] = given.changelog.split(/^## /m);
+  const changes = [...newest.matchAll(/^\| (.+?) \| \S.* \|$/gm)].map(([, change]) => change).join("\n");
+  const explained = new Set(changes.match(/`[^`]+`/g)?.flatMap((code) => code.match(/[\w-]+/g) ?? []));
+  const current = new Set(given.current.flatMap(eachName));
+  return given.released.flatMap(eachName).filter((name) => !current.has(name) && !explained.has(name.split(": ")[1]!));
+}
+
+function eachName(names: string): string[] {
+  const [owner, list = ""] = names.split(": ");
+  return list.split(" ").map((name) => `${owner}: ${name}`);
+}
+
 function line(owner: string, names: readonly string[]): string {
   return `${owner}: ${[...new Set(names)].toSorted().join(" ")}`;
 }

@@ -9,6 +9,8 @@ import { PATIENCE, startValkey, tempFolder } from "./resources.ts";
 import { expectBlockingContinues, writeBlocking } from "./sample-blocking.ts";
 import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-data.ts";
 import { expectDefinitionsRun, expectRetryCounted, writeDefinitions } from "./sample-definitions.ts";
+import { expectFollowersRunInOrder, writeFollowers } from "./sample-followers.ts";
+import { expectLastOptionsHold, writeLastOptions } from "./sample-last-options.ts";
 import { expectLinesServed, expectRequeueIsNoFailure, writeLines } from "./sample-lines.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectErrorsKeepMarks, expectLastOutcomes, writeOutcomes } from "./sample-outcomes.ts";
@@ -37,6 +39,8 @@ const ADDITIONS = [
   { since: "0.9.0", write: writeLines, expectUsable: expectLinesServed, expectFresh: expectRequeueIsNoFailure },
   { since: "0.10.0", write: writeOutcomes, expectUsable: expectErrorsKeepMarks, expectFresh: expectLastOutcomes },
   { since: "0.11.0", write: writeRateLimitedSteps, expectUsable: expectRateLimitedStepsRun },
+  { since: "0.12.0", write: writeFollowers, expectUsable: expectFollowersRunInOrder },
+  { since: "0.12.0", write: writeLastOptions, expectUsable: expectLastOptionsHold },
 ] as const;
 
 function additionsOf(release: Release) {

@@ -13,8 +13,8 @@ import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
 export const RELEASED: { readonly version: OutdatedRelease; readonly revision: string } = {
-  version: "0.11.0",
-  revision: "3b8d6c6d3e051050",
+  version: "0.12.0",
+  revision: "46c879492171f43f",
 };
 
 /** The revisions of the releases before it, whose servers are refused. Release 0.1.0 does not know `EMQ.REVISION`. */
@@ -28,6 +28,7 @@ export const UNSUPPORTED_REVISIONS: readonly unknown[] = [
   "609f36c1f41ac9ed",
   "4a3609edc56ccef0",
   "55b79730325c9c27",
+  "3b8d6c6d3e051050",
 ];
 
 /**

@@ -7,7 +7,6 @@
 
 import type { Reply } from "../../../../src/core/engine/engine.ts";
 import type { Operation } from "../../../../src/storage/valkey/call/pending-call.ts";
-import { BASE } from "./program.ts";
 
 type Entries = Readonly<Record<string, Reply>>;
 
@@ -37,30 +36,6 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
-  "A running job that adds children is marked as suspended, and a retry keeps that mark": (difference) => {
-    const { command, outcomes, stored } = difference;
-    const isMarked = ({ before, current, changed }: KeyDifference) =>
-      changed.join() === "suspended" &&
-      current["suspended"] === "1" &&
-      (command === "EXPECT" ? before["state"] === "active" : before["suspended"] === "1");
-    return outcomes.length === 0 && stored.every(isMarked);
-  },
-  "A follower that ends while it waits gives its deduplication ID back to the job ahead": (difference) => {
-    const { outcomes, stored, lastSeen } = difference;
-    const isReturned = ({ name, before, released, current }: KeyDifference) =>
-      name.startsWith("de:") &&
-      released["0"] === undefined &&
-      lastSeen.get(`${BASE}job:${String(before["0"])}`)?.["follows"] === current["0"];
-    return outcomes.length === 0 && stored.every(isReturned);
-  },
-  "An add goes to the end of a line, and does not replace a follower that has begun": ({ stored }) =>
-    stored.some(({ before, released, current }) => {
-      const isPassed = before["suspended"] === "1" || before["next"] !== undefined;
-      const isKept = current["payload"] === before["payload"] && released["payload"] !== before["payload"];
-      return before["follows"] !== undefined && isPassed && isKept;
-    }),
-  "A watch gets the copy of a step's header": ({ command, outcomes, stored, reply }) =>
-    command === "OWATCH" && outcomes.join() === "reply" && stored.length === 0 && /resultBytes/.test(String(reply)),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
