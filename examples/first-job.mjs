@@ -7,9 +7,10 @@
 import { defineQueue, Queue, Worker } from "echomq";
 
 const mail = defineQueue("mail", { jobs: { welcome: {} } });
-const queue = new Queue(mail);
+const connection = "memory:";
+const queue = new Queue(mail, { connection });
 
-const worker = new Worker(mail, mail.handlers({ welcome: (job) => `sent to ${job.data.to}` }));
+const worker = new Worker(mail, mail.handlers({ welcome: (job) => `sent to ${job.data.to}` }), { connection });
 const completed = new Promise((resolve) => worker.once("completed", (job, result) => resolve({ job, result })));
 
 await queue.add("welcome", { to: "ada@example.com" });

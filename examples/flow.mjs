@@ -29,15 +29,18 @@ async function report(_, { children }) {
   return [...Object.values(drawn), `without ${lost.error.split("\n")[0]}`];
 }
 
-const fileWorker = new Worker(files, files.handlers({ count }));
-const pageWorker = new Worker(pages, pages.handlers({ draw: (job) => `page of ${job.data.rows} rows` }));
-const reportWorker = new Worker(reports, reports.handlers({ report }));
+const connection = "memory:";
+const fileWorker = new Worker(files, files.handlers({ count }), { connection });
+const pageWorker = new Worker(pages, pages.handlers({ draw: (job) => `page of ${job.data.rows} rows` }), {
+  connection,
+});
+const reportWorker = new Worker(reports, reports.handlers({ report }), { connection });
 
 const ended = new Promise((resolve) => {
   reportWorker.once("completed", (_, lines) => resolve(lines));
 });
 
-const flows = new FlowProducer();
+const flows = new FlowProducer({ connection });
 const file = (path) => files.job("count", { path }, { onFailure: "ignore" });
 const { job } = await flows.add({
   ...reports.job("report", {}),

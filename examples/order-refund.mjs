@@ -55,8 +55,9 @@ async function fulfil({ data }, { step }) {
   });
 }
 
-const queue = new Queue(orders);
-const worker = new Worker(orders, orders.handlers({ order: fulfil }));
+const connection = "memory:";
+const queue = new Queue(orders, { connection });
+const worker = new Worker(orders, orders.handlers({ order: fulfil }), { connection });
 const { id } = await queue.add("order", { item: "lamp", cents: 4900 });
 while ((await queue.getState(id)) !== "scheduled") await setTimeout(10);
 

@@ -13,7 +13,8 @@ const orders = defineQueue("orders", {
   jobs: { flaky: {}, early: {}, broken: {} },
   defaultJobOptions: { attempts: 3, backoff: { type: "exponential", delay: 20, cap: "1s" } },
 });
-const queue = new Queue(orders);
+const connection = "memory:";
+const queue = new Queue(orders, { connection });
 
 let isOpen = false;
 
@@ -35,7 +36,7 @@ const handlers = orders.handlers({
   },
 });
 
-const worker = new Worker(orders, handlers, { concurrency: 3 });
+const worker = new Worker(orders, handlers, { connection, concurrency: 3 });
 
 let left = 3;
 const ended = new Promise((resolve) => {

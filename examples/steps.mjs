@@ -52,10 +52,11 @@ async function fulfil(job, { step }) {
   return `${parcel}, approved by ${reply.data.by}`;
 }
 
-const queue = new Queue(orders);
+const connection = "memory:";
+const queue = new Queue(orders, { connection });
 const handlers = orders.handlers({ order: fulfil });
-const shipper = new Worker(warehouse, warehouse.handlers({ ship }));
-const oldWorker = new Worker(orders, handlers);
+const shipper = new Worker(warehouse, warehouse.handlers({ ship }), { connection });
+const oldWorker = new Worker(orders, handlers, { connection });
 const order = await queue.add("order", { item: "lamp" }, { jobId: "order-4711" });
 
 while ((await queue.getSteps(order.id)).length < 3) await setTimeout(10);
@@ -66,7 +67,7 @@ for (const { name, state } of await queue.getSteps(order.id)) console.log(`${nam
 const approve = () => queue.send("order-4711", "approve", { by: "ada" }, { key: "click-1" });
 console.log(`approval: ${await approve()}, then ${await approve()}`);
 
-const newWorker = new Worker(orders, handlers);
+const newWorker = new Worker(orders, handlers, { connection });
 console.log(await order.result());
 
 await Promise.all([newWorker.close(), shipper.close(), queue.close()]);

@@ -7,8 +7,10 @@
 import { Queue, Worker } from "echomq";
 import { primes } from "./queues.mjs";
 
-const queue = new Queue(primes);
+const connection = "memory:";
+const queue = new Queue(primes, { connection });
 const worker = new Worker(primes, new URL("./count-primes.mjs", import.meta.url), {
+  connection,
   sandbox: "process",
   stopGrace: "100ms",
 });

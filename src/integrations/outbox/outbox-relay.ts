@@ -2,7 +2,6 @@
 
 import type { Connected } from "../../api/connected.ts";
 import { constructorLease } from "../../api/constructor-lease.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
 import type { Durable } from "../../runtime/connection/connection-input.ts";
 import { RelayCore, type RelayOptions } from "./relay.ts";
 
@@ -19,13 +18,6 @@ export class OutboxRelay extends RelayCore {
   /** @throws EchoMQError `invalid_connection`, `unknown_option`, `invalid_option`. */
   constructor(options: OutboxRelayOptions) {
     const { lease, keep } = constructorLease(options, options?.durability);
-    // Falling back to memory would delete committed rows and lose their jobs.
-    if (!options?.connection && lease.engine.kind === "embedded") {
-      throw new EchoMQError(
-        "invalid_connection",
-        "OutboxRelay has no server: pass connection, or set ECHOMQ_URL to a server URL",
-      );
-    }
     super(lease, options);
     keep();
   }

@@ -111,7 +111,9 @@ describe("a runnable sample", () => {
     async (_, block) => {
       const file = join(folder, `${fileOf(block)}.mjs`);
       writeFileSync(file, await program(block));
-      const url = block.needsServer ? urlOf(block) : "memory:";
+      // The README is read before any page that mentions the variable, so its samples must name their store.
+      const standIn = block.page === "README.md" ? "" : "memory:";
+      const url = block.needsServer ? urlOf(block) : standIn;
       const env = { ...process.env, ECHOMQ_URL: url, NODE_OPTIONS: "", NODE_ENV: "test" };
       const { stdout, stderr } = await run(process.execPath, [file], { timeout: BLOCK_MS_MAX, env, cwd: folder });
       expect(FAILS_ON_PURPOSE.has(block.page) ? stderr.replace(FAILURE_LINE, "") : stderr).toBe("");

@@ -23,7 +23,7 @@ it("keeps a producer's bundle small, and the bundle explains why it has no memor
 it.each([
   ["memory:", [], "added"],
   ["memory:", ["--conditions=echomq-no-embedded"], "unsupported"],
-  [undefined, ["--conditions=echomq-no-embedded"], "unsupported"],
+  [undefined, ["--conditions=echomq-no-embedded"], "invalid_connection"],
   ["file:node_modules/.cache/never-opened", ["--conditions=echomq-no-embedded"], "unsupported"],
 ])("an add to %s with the flags %j is %s", (connection, flags, outcome) => {
   const program = `

@@ -105,7 +105,6 @@ export class LineKeeper extends PeriodicService {
     const { engine, queue, keys, stopGraceMs, concurrency, batchSize } = this.#options;
     const isOutranked = (line: Bytes) => isOutrankedIn(engine, line, { id: attempt.id, queueName: queue });
     return {
-      engine,
       queue,
       jobId: attempt.id,
       lane: attempt.run.job?.lane,

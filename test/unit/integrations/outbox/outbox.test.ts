@@ -78,15 +78,6 @@ it("stores the caller's trace context", async () => {
   expect(JSON.stringify(query.mock.calls)).toContain(traceparent);
 });
 
-it.each([undefined, null, ""])(
-  "a relay with the connection %j does not fall back to the in-memory engine",
-  (connection) => {
-    expect(() => new OutboxRelay({ database: { query: vi.fn() }, connection: connection as never })).toThrow(
-      withCode("invalid_connection"),
-    );
-  },
-);
-
 it.each([
   [{}, [false, false, true]],
   [{ databaseSchema: "public", notify: false }, [true, false, false]],
