@@ -14,6 +14,7 @@ from .job_logs import JobLog
 from .lease import Lease
 from .output import Output
 from .payload import encode
+from .topology import waiting_at_most
 
 
 class Job:
@@ -44,7 +45,8 @@ class Job:
         if self._lease.is_lost:
             raise self._lease.lose()
         try:
-            is_held = self._connection.call("job/progress", encode(value), self.id, self.token, job=self.id) != -1
+            with waiting_at_most(0):
+                is_held = self._connection.call("job/progress", encode(value), self.id, self.token, job=self.id) != -1
         except ValkeyError as error:
             self._lease.has_met_outage |= trouble.is_outage(error)
             is_held = not is_stale(error)

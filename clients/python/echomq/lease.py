@@ -10,6 +10,7 @@ from typing import TypeVar
 from valkey.exceptions import NoPermissionError, ValkeyError
 
 from .errors import EchoMQError
+from .topology import waiting_at_most
 
 RETRY_SECONDS = 0.25
 Result = TypeVar("Result")
@@ -64,8 +65,9 @@ class Lease:
         """Repeats `read` during an outage, until the handler is stopped. It returns None if the lease is lost."""
         while not self.is_lost:
             try:
-                if (result := read()) is not None:
-                    return result
+                with waiting_at_most(0):
+                    if (result := read()) is not None:
+                        return result
                 break
             except NoPermissionError:
                 raise

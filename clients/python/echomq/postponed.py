@@ -4,7 +4,6 @@ After ten refused runs of one name in a row, its jobs are postponed without runn
 the first that is not refused ends the postponing (docs/reference/processes/memory-rules.md#a-full-server).
 """
 
-import logging
 import random
 import threading
 import time
@@ -12,14 +11,13 @@ from collections import deque
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from . import throttled_log
 from .claim import Claim
 from .retries import RERUN_SECONDS_MAX, rerun_seconds
 
 REFUSALS_MAX = 10
 NAMES_MAX = 1000
 IDS_MAX = 100
-LOG_SECONDS = 60
-log = logging.getLogger("echomq")
 
 
 class Postponement(NamedTuple):
@@ -45,7 +43,6 @@ class PostponedNames:
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._names: dict[str, Refusals] = {}
-        self._next_log = 0.0
 
     def has(self, name: str) -> bool:
         """Whether the last run of this name was refused."""
@@ -70,10 +67,8 @@ class PostponedNames:
             delay_seconds = rerun_seconds(claim.interruptions + random.random())
             if not was_refused:
                 refusals.untried_due_at = now + run_seconds + delay_seconds
-            if now >= self._next_log:
-                self._next_log = now + LOG_SECONDS
-                cause = "Jobs named %r are postponed, because a full server refuses the jobs that they add"
-                log.warning(f"{cause}. Give it more memory (JOBS_POSTPONED)", claim.name)
+            cause = "Jobs named %r are postponed, because a full server refuses the jobs that they add"
+            throttled_log.warn(f"{cause}. Give it more memory (JOBS_POSTPONED)", claim.name)
             return Postponement(run_seconds, delay_seconds)
 
     def note_refusal(self, claim: Claim, run_seconds: float) -> None:

@@ -54,14 +54,23 @@ class Pool(ConnectionPool):
 class Primary:
     """`prepare` readies each new socket, and returns whether the server has the native module.
 
+    `on_failure` sees each error of a call before it is raised.
+
     `is_asked` follows an `ASK` redirect, with which a cluster names the new node of a migrating slot.
     """
 
-    def __init__(self, options: dict[str, Any], prepare: Callable[[Any], bool], reserving: set[threading.Thread]):
+    def __init__(
+        self,
+        options: dict[str, Any],
+        prepare: Callable[[Any], bool],
+        on_failure: Callable[[ValkeyError], None],
+        reserving: set[threading.Thread],
+    ):
         self.pool = Pool(**options, valkey_connect_func=self._handshake)
         self._client = Valkey.from_pool(self.pool)
         self._sockets = SocketLimit(options.get("max_connections"), reserving)
         self._prepare = prepare
+        self._on_failure = on_failure
         self._digests: dict[str, bytes] = {}
         self._is_native = False
         self._replied_at = time.time()
@@ -135,6 +144,7 @@ class Primary:
         try:
             reply = self._sockets.run(call)
         except ValkeyError as error:
+            self._on_failure(error)
             # After a failover behind one address, only new sockets reach the new primary.
             if trouble.is_demoted(error) or not isinstance(error, ResponseError):
                 self.pool.disconnect(inuse_connections=False)

@@ -4,11 +4,13 @@ The Sentinel and Cluster clients of the `valkey` package are not used. They repe
 writing to a replaced primary, and need commands that the documented ACL rules do not allow.
 """
 
+import math
 import random
 import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import partial
 from typing import Any
 
@@ -25,6 +27,17 @@ PAUSE_SECONDS_MIN = 0.01
 PAUSE_SECONDS_MAX = 0.5
 RESERVED_WAIT_SECONDS = 1
 """A worker's loop must learn of an outage, so that it renews its leases before it looks for stalled jobs."""
+_wait_seconds_max = ContextVar("wait_seconds_max", default=math.inf)
+
+
+@contextmanager
+def waiting_at_most(seconds: float) -> Iterator[None]:
+    """Shortens the time for which the calls in this block wait for a server to return."""
+    token = _wait_seconds_max.set(seconds)
+    try:
+        yield
+    finally:
+        _wait_seconds_max.reset(token)
 
 
 class Topology:
@@ -39,6 +52,7 @@ class Topology:
         self._reserving = reserving
         self._primaries: dict[Address | None, Primary] = {}
         self._lock = threading.Lock()
+        self._has_logged_in = False
 
     def run(self, key: bytes | str, request: Request) -> Any:
         raise NotImplementedError
@@ -51,7 +65,7 @@ class Topology:
         if (known := self._primaries.get(address)) is not None:
             return known
         place = {"host": address[0], "port": address[1]} if address else {}
-        created = Primary(self._server.options | place, self._prepare, self._reserving)
+        created = Primary(self._server.options | place, self._prepare, self._note_failure, self._reserving)
         return self._primaries.setdefault(address, created)
 
     def _keep_only(self, addresses: set[Address]) -> None:
@@ -62,14 +76,19 @@ class Topology:
         Topology.connected_at = time.monotonic()
         handshake.log_in(socket)
         self._check(socket)
+        self._has_logged_in = True
         return self._server.may_use_module and handshake.has_module(socket, self._prefix)
+
+    def _note_failure(self, error: exceptions.ValkeyError) -> None:
+        if self._has_logged_in:
+            trouble.mark_after_login(error)
 
     def _check(self, socket: Any) -> None:
         handshake.check_version(partial(handshake.ask, socket))
 
     def _retry(self, attempt: Callable[[], Any]) -> Any:
-        """Waits out a failover or a migration, for up to the command timeout."""
-        wait = self._server.wait_seconds
+        """Waits out a restart, a failover or a migration, for up to the command timeout."""
+        wait = min(self._server.wait_seconds, _wait_seconds_max.get())
         if threading.current_thread() in self._reserving:
             wait = min(wait, RESERVED_WAIT_SECONDS)
         deadline, pause = time.monotonic() + wait, PAUSE_SECONDS_MIN
@@ -91,6 +110,7 @@ class Topology:
             yield
         except exceptions.ValkeyError as error:
             trouble.mark_unsent(error)
+            self._note_failure(error)
             raise
         finally:
             self._lock.release()
@@ -98,6 +118,10 @@ class Topology:
 
 class OneServer(Topology):
     def run(self, key: bytes | str, request: Request) -> Any:
+        return self._retry(lambda: self._attempt(request))
+
+    def _attempt(self, request: Request) -> Any:
+        """Even a call that may not wait gets new sockets, which reach the new primary behind the same address."""
         for tries_left in reversed(range(DEMOTED_TRIES)):
             try:
                 return request(self._primary_at(None), False)

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { Queue } from "../../../src/index.ts";
 import { readText } from "../../project/tidy/repository.ts";
+import { type FaultProxy, startFaultProxy } from "../../support/server/fault-proxy.ts";
 import { startServer, type TestServer } from "../../support/server/start-server.ts";
 import { uniqueFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
@@ -68,6 +69,11 @@ export class ClientWorld {
     const server = await startServer({ tcp: true });
     this.#cleanUps.push(() => server.stop());
     return server;
+  }
+
+  /** Starts a proxy in front of the server. */
+  async proxy(): Promise<FaultProxy> {
+    return this.closing(await startFaultProxy({ path: this.server.socketPath }));
   }
 
   /** Starts a worker of the client. */

@@ -6,6 +6,7 @@ import { CRASHES } from "./scenarios/crashes.ts";
 import { DIFFERENCES } from "./scenarios/differences.ts";
 import { FULL_SERVER } from "./scenarios/full-server.ts";
 import { GENERATED } from "./scenarios/generated.ts";
+import { OUTAGES } from "./scenarios/outages.ts";
 import { OUTPUT } from "./scenarios/output.ts";
 import { PRODUCERS } from "./scenarios/producers.ts";
 import { RESULTS } from "./scenarios/results.ts";
@@ -20,6 +21,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...RESULTS,
   ...CRASHES,
   ...FULL_SERVER,
+  ...OUTAGES,
   ...RUNNING,
   ...WAITS,
   ...OUTPUT,

@@ -30,7 +30,7 @@ describe.concurrent("a handler's add", () => {
     const { proxy, queue, start, ended } = await openWorld(python, context);
     const fault = refuse(proxy, error, IS_ADD);
     const job = await queue.add("add", 0, { attempts: 1 });
-    const worker = start(`${ADDS}Worker("models", add).run()`);
+    const worker = start(`${ADDS}Worker("models", add).run()`, "?commandTimeout=2000");
     await until(() => /will rerun|failed/.test(worker.log));
     fault.lift();
     expect(await ended(job)).toMatchObject({ state: "completed" });
@@ -143,6 +143,26 @@ Worker("models", report).run()`);
   expect(job).toMatchObject({ state: "dead", attempts: 2, deferred: 1 });
 });
 
+it.concurrent("a job's progress does not wait for a server that is away", async (context) => {
+  const { proxy, queue, start } = await openWorld(python, context);
+  const fault = refuse(proxy, "BUSY Valkey is busy running a script", { script: "PROGRESS" });
+  await queue.add("report", 0);
+  const worker = start(`Worker("models", lambda job: say(job.progress(1))).run()`);
+  expect({ lines: await worker.untilLines(1), calls: fault.struck }).toEqual({ lines: ["None"], calls: 1 });
+});
+
+it.concurrent("a repeated warning is logged once a minute, for up to five topics", async (context) => {
+  const { start } = await openWorld(python, context);
+  const program = start(`
+from echomq.throttled_log import warn
+time.monotonic = lambda: now
+for now, topics in [(0, "aabcdef"), (59, "af"), (60, "faa")]:
+    for topic in topics:
+        warn("%s%d", topic, now, topic=topic)`);
+  await program.closed;
+  expect(program.log.trim().split("\n")).toEqual(["a0", "b0", "c0", "d0", "e0", "f60", "a60"]);
+});
+
 describe.concurrent("a full server that refuses SCRIPT LOAD", () => {
   const IS_LOAD = { name: "SCRIPT" };
 
@@ -223,7 +243,9 @@ call("again")`);
     proxy.inject({ does: "silence" });
     program.proceed();
     await program.closed;
-    expect([program.lines.slice(1), proxy.acceptedCount]).toEqual([Array(60).fill("TimeoutError"), 10]);
+    expect(program.lines.slice(1)).toEqual(Array(60).fill("TimeoutError"));
+    // A thread that was not sent, and has some of its own time left, may try each socket once more.
+    expect(proxy.acceptedCount).toBeLessThanOrEqual(20);
   });
 
   it("are replaced after a failover behind one address, so that an add reaches the new primary", async (context) => {

@@ -75,7 +75,7 @@ export const FULL_SERVER: readonly Scenario[] = [
       const other = await world.otherServer();
       await other.command("SET", "{emq}:version", "echomq:4.0.0");
       await other.command("REPLICAOF", "127.0.0.1", String(world.server.port));
-      const { id } = await world.queue.add("add", { url: other.url }, ONE_ATTEMPT);
+      const { id } = await world.queue.add("add", { url: `${other.url}?commandTimeout=2000` }, ONE_ATTEMPT);
       world.work();
       return await afterFirstClaim(world, id);
     },

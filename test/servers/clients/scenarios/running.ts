@@ -76,6 +76,19 @@ export const RUNNING: readonly Scenario[] = [
     },
   },
   {
+    title: "a name without a handler is logged once, however many jobs have it",
+    expected: ["resize", "crop"],
+    isSlow: true,
+    async run(world) {
+      await addMany(world, 20, "resize", {});
+      await addMany(world, 20, "crop", {});
+      const known = await world.queue.add("run", {}, KEPT);
+      const worker = world.work();
+      await world.outcome(known.id);
+      return worker.log.match(/resize|crop/g);
+    },
+  },
+  {
     title: "a child's outcome reaches its parent in another queue",
     expected: { afterSuccess: "pending", afterFailure: "dead" },
     async run(world) {

@@ -1,7 +1,7 @@
 /** Sentinel and Cluster at their smallest. ../failover.long.test.ts puts them through failovers. */
 
 import { type ServerOptions, startServer } from "../../../support/server/start-server.ts";
-import type { ClientWorld } from "../client-world.ts";
+import { type ClientWorld, KEPT } from "../client-world.ts";
 import type { Scenario } from "../scenario.ts";
 
 const whyNot = process.env["ECHOMQ_TEST_CLIENT"] ? "a client need not support Sentinel or Cluster" : undefined;
@@ -38,6 +38,25 @@ export const TOPOLOGIES: readonly Scenario[] = [
       // It answers CLUSTERDOWN for its first two seconds.
       await node.command("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
       return await roundTrip(world, `valkey-cluster://127.0.0.1:${node.port}`);
+    },
+  },
+  {
+    title: "an add to a cluster that is out of sockets uses no attempt",
+    expected: "completed",
+    isSlow: true,
+    whyNot,
+    async run(world) {
+      const node = await serve(world, { hasBus: true, config: { "cluster-enabled": "yes" } });
+      const admin = await node.client();
+      await admin.command("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+      await admin.command("CONFIG", "SET", "maxclients", "1");
+      const url = `valkey-cluster://127.0.0.1:${node.port}?commandTimeout=2000`;
+      const { id } = await world.queue.add("add", { url }, { ...KEPT, attempts: 1 });
+      world.work();
+      await world.until(async () => world.runs() > 1 || (await world.queue.getState(id)) === "dead");
+      await admin.command("CONFIG", "SET", "maxclients", "100");
+      admin.close();
+      return (await world.outcome(id)).state;
     },
   },
 ];
