@@ -2,14 +2,13 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { Handler, Queue } from "../../../src/index.ts";
 import { PACKAGE_VERSION } from "../../../src/protocol/version.generated.ts";
 import { nativeModule, whyNoNative } from "../../support/server/native-module.ts";
 import { withReason } from "../../support/skip-reason.ts";
+import { usePythonClients } from "./python-clients.ts";
 import {
   BUILD_MS_MAX,
   type Build,
@@ -29,38 +28,23 @@ type PythonClient = Exclude<Client, "Node.js">;
 type Call = readonly [method: string, args: unknown[], options: object];
 
 const current = currentBuild();
+const { python, envOf } = usePythonClients();
 const KEPT = { removeOnComplete: false } as const;
 const LEASE_SECONDS = 2;
 
 let old: Build;
-let packages: string;
 
 const buildOf = (client: PythonClient) => (client === "old Python" ? old : current);
 
 beforeAll(async () => {
   old = await releasedBuild(LATEST_RELEASE);
-  packages = mkdtempSync(join(tmpdir(), "echomq-python-"));
-  await run("python3", ["-m", "venv", packages]);
-  for (const client of PYTHON_CLIENTS) {
-    const source = join(buildOf(client).folder, "clients/python");
-    await run(join(packages, "bin/python"), [
-      "-m",
-      "pip",
-      "install",
-      "--quiet",
-      "--target",
-      join(packages, client),
-      source,
-    ]);
-  }
-  return () => rmSync(packages, { recursive: true, force: true });
 }, BUILD_MS_MAX);
 
 /** Each client runs the `peer.py` of its own commit, so the old program is as it was released. */
 function commandOf(client: PythonClient, connection: string, args: readonly string[]) {
-  const env = { ...process.env, ECHOMQ_URL: connection, PYTHONPATH: join(packages, client) };
+  const env = envOf(buildOf(client), connection);
   const peer = join(buildOf(client).folder, "test/servers/python/peer.py");
-  return [join(packages, "bin/python"), [peer, ...args], { env }] as const;
+  return [python, [peer, ...args], { env }] as const;
 }
 
 /** Calls methods of a Python `Queue`, and returns their results or error codes. */
