@@ -121,6 +121,7 @@ class Run {
       now: this.#ports.clock.now(),
       isForeign,
       hasOutput: options.hasOutput === true,
+      movesJobs: true,
     };
     this.#source = options.batchShare ? new BatchSource(source, options.batchShare) : new CommandSource(source);
   }

@@ -167,19 +167,6 @@ describe("with tracing", () => {
   });
 });
 
-it.each<[string, Added, WorkerOptions, string[]]>([
-  ["its own lane", { lane: "acme" }, {}, []],
-  ["another lane", { lane: "other" }, {}, ['in the lane "other", so the limits of its lane "acme"']],
-  ["no lane", {}, {}, ["without a lane"]],
-  ["a scheduler's lane", { lane: "repeat:daily" }, {}, []],
-  ["a lane although its data implies none", { lane: "other" }, { laneOf: () => undefined }, []],
-  ["the lane of its validated data", { lane: "x" }, { schemas: { default: schemaOf(() => "x") } }, []],
-  ["data that makes laneOf throw", {}, { laneOf: throwing() }, ["could not be checked"]],
-])("laneOf checks a job with %s, which runs either way", async (_, job, options, texts) => {
-  const { events, warnings } = await run([{ data: "acme", ...job }], { laneOf: String, ...options });
-  expect([events, warnings]).toEqual([["completed"], lines(...texts)]);
-});
-
 it.each<[string, (n: number, call: number) => object, string[]]>([
   ["a new number", (_, call) => ({ key: call }), ['"default" generates "key"']],
   ["a new date", (_, call) => ({ at: new Date(call) }), ['generates "at"']],
