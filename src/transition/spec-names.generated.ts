@@ -100,8 +100,8 @@ export const CYCLE_ITEM_JOBS = 2;
 export const CYCLE_ITEM_LIMITED_MS = 3;
 export const CYCLE_ITEM_NEXT_AT = 4;
 
-export const DTRIM_ITEM_DELETED = 0;
-export const DTRIM_ITEM_LOST = 1;
+export const DTRIM_ITEM_CHECKED = 0;
+export const DTRIM_ITEM_RESERVED = 1;
 
 export const EDIT_NOW_MAX = 4503599627370495;
 export const EDIT_ITEM_HAS_SIGNALLED = 0;

@@ -9,8 +9,8 @@ const WEEK_MS = 7 * 86_400_000;
 
 export const dtrimScenarios: readonly ScenarioDraft[] = [
   {
-    name: "dtrim_spares_recent_failures_until_it_trims",
-    contract: "After `spare`, a death deletes only old failures. `trim` deletes the recent excess, and counts it.",
+    name: "dtrim_deletes_only_old_failures",
+    contract: "Default retention deletes failures beyond 10,000 once they are a week old, at a death or with `trim`.",
     async run(t) {
       const fail = async () => {
         await t.act("ADMIT", ["", "1", t.id(), "p"]);
@@ -21,16 +21,17 @@ export const dtrimScenarios: readonly ScenarioDraft[] = [
       await fail();
       const now = await t.port.serverNow();
       // Entries without a job are as good as jobs for the count, and much quicker to make.
-      for (let made = 0; made < KEPT; made += 1000) {
-        const entries = Array.from({ length: 1000 }, (_, at) => [`${now - (made + at === 0 ? WEEK_MS : 1)}`, t.id()]);
-        await t.command("ZADD", t.key("dead"), ...entries.flat());
-      }
-      same(await t.act("DTRIM", ["spare"]), [0, 0], "the reply to spare");
-      same([await fail(), await fail()], [KEPT + 1, KEPT + 2], "the dead jobs after two deaths");
-      same(await t.act("DTRIM", ["trim"]), [2, 2], "the reply to trim");
-      same(await fail(), KEPT, "the dead jobs after a death without the allowance");
-      same([await t.act("DTRIM", ["report"]), await t.act("DTRIM", ["report"])].flat(), [0, 1, 0, 0], "the reports");
-      await t.command("DEL", t.key("dead"), ...(await t.members("dead")).slice(-4).map((id) => t.key(`job:${id}`)));
+      const addDead = (length: number, diedAt: number) =>
+        t.command("ZADD", t.key("dead"), ...Array.from({ length }, () => [String(diedAt), t.id()]).flat());
+      for (let made = 0; made < KEPT; made += 1000) await addDead(1000, now - 1);
+      same(await fail(), KEPT + 2, "the dead jobs after a death");
+      await addDead(1, now - WEEK_MS);
+      same(await fail(), KEPT + 3, "the dead jobs after a death beside an old failure");
+      await addDead(101, now - WEEK_MS);
+      for (const mode of ["spare", "report"]) same(await t.act("DTRIM", [mode]), [0, 0], `the reply to ${mode}`);
+      for (const checked of [100, 1, 0]) same(await t.act("DTRIM", ["trim"]), [checked, 0], "the reply to trim");
+      same(await t.command("ZCARD", t.key("dead")), KEPT + 3, "the dead jobs that are left");
+      await t.command("DEL", t.key("dead"), ...(await t.members("dead")).slice(-3).map((id) => t.key(`job:${id}`)));
     },
   },
 ];

@@ -10,6 +10,7 @@ import { OUTAGES } from "./scenarios/outages.ts";
 import { OUTPUT } from "./scenarios/output.ts";
 import { PRODUCERS } from "./scenarios/producers.ts";
 import { RESULTS } from "./scenarios/results.ts";
+import { RETENTION } from "./scenarios/retention.ts";
 import { RETRIES } from "./scenarios/retries.ts";
 import { RUNNING } from "./scenarios/running.ts";
 import { TOPOLOGIES } from "./scenarios/topologies.ts";
@@ -22,6 +23,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CRASHES,
   ...FULL_SERVER,
   ...OUTAGES,
+  ...RETENTION,
   ...RUNNING,
   ...WAITS,
   ...OUTPUT,

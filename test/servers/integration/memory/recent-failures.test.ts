@@ -1,7 +1,12 @@
-/** Default retention keeps a week of failures while the server has room, and says when it deletes one. */
+/**
+ * Default retention keeps a week of failures even if they fill the server, and there is a way out of that.
+ *
+ * @module-tag slow
+ */
 
 import { expect, it } from "vitest";
-import { createMinter, Queue, Worker, type WorkerOptions } from "../../../../src/index.ts";
+import { Queue, Worker } from "../../../../src/index.ts";
+import { addDeadEntries } from "../../../support/dead-entries.ts";
 import { until } from "../../../support/until.ts";
 import { PASSWORD, rulesWith } from "../connection/access-lines.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
@@ -9,83 +14,69 @@ import { recordingPorts } from "../valkey/setup-engine.ts";
 import { fillTo } from "./full-server.ts";
 
 const DAY_MS = 86_400_000;
-const DEAD = "emq:{mail}:dead";
 
-/** A worker with the shipped ACL, on a queue with 9,990 dead jobs. The first five died eight days ago. */
-async function setup(options: WorkerOptions = {}) {
+/** Workers have the shipped ACL. */
+async function setup() {
   const server = await ownServer({ tcp: true });
   for (const rule of rulesWith([], "mail")) await server.command(...rule);
-  const mint = createMinter({ node: 1, clock: Date.now });
-  const entries = Array.from({ length: 9990 }, (_, at) => [Date.now() - (at < 5 ? 8 : 6) * DAY_MS, mint("JOB")]);
-  await server.command("ZADD", DEAD, ...entries.flat().map(String));
-  const queue = closing(new Queue("mail", { connection: server.url }));
   const { logger } = recordingPorts();
+  const queue = closing(new Queue("mail", { connection: server.url, logger }));
   const connection = server.url.replace("//", `//worker:${PASSWORD}@`);
-  let deaths = 0;
-  const down = () => Promise.reject(new Error("HTTP 503"));
-  const worker = closing(new Worker("mail", down, { connection, logger, attempts: 1, ...options }));
-  worker.on("dead", () => deaths++);
-  const fail = async (length: number) => {
-    const expected = deaths + length;
-    await queue.addBulk(Array.from({ length }, () => ({ name: "send", data: {} })));
-    await until(() => deaths === expected);
-  };
+  const provider = { isUp: false };
+  const send = () => (provider.isUp ? undefined : Promise.reject(new Error("HTTP 503")));
   return {
     server,
-    worker,
-    fail,
-    size: () => server.command("ZCARD", DEAD),
-    isAllowed: async () => (await server.command("HEXISTS", "emq:{mail}:metrics:failed", "allowed")) === 1,
-    logged: () => logger.lines.flatMap(({ fields }) => (fields["code"] === "FAILURES_DELETED" ? fields["jobs"] : [])),
+    queue,
+    provider,
+    work: () => closing(new Worker("mail", send, { connection, logger, attempts: 1, concurrency: 10 })),
+    add: (length: number, opts = {}) =>
+      queue.addBulk(Array.from({ length }, () => ({ name: "send", data: "x".repeat(20_000), opts }))),
+    fill: (count: number, diedAt: number) =>
+      addDeadEntries((parts) => server.command(...parts), { queue: "mail", count, diedAt }),
+    reaches: (dead: number) =>
+      until(async () => {
+        const { counts } = await queue.getOverview();
+        return counts.dead === dead && counts.pending + counts.active === 0;
+      }),
   };
 }
 
-it("keeps the week's failures beyond 10,000, and gives them up once the server is half full", {
-  tags: "slow",
-}, async () => {
-  const { server, worker, fail, size, isAllowed, logged } = await setup();
-  // On a server this small, the worker's scripts and buffers alone could take it from 30% to half full.
-  await server.command("SETRANGE", "other", String(30 * 2 ** 20), "x");
-  await fillTo(server, 0.3);
-  await fail(1);
-  await until(isAllowed);
-  await fail(249);
-  expect([await size(), logged()]).toEqual([10_235, []]);
+it("a backlog drains into failures on a full server, which has room again once they are retried", async () => {
+  const { server, queue, provider, work, add, fill, reaches } = await setup();
+  await fill(10_000, Date.now() - 6 * DAY_MS);
+  const jobs = await add(200);
+  await fillTo(server, 1.2);
+  work();
+  await reaches(10_200);
+  await expect(add(1)).rejects.toMatchObject({ code: "out_of_memory" });
+  expect(await queue.getProblems()).toContainEqual(expect.objectContaining({ code: "memory_full" }));
 
-  await fillTo(server, 0.7);
-  await fail(1);
-  await until(async () => (await size()) === 10_000);
-  await worker.close();
-  expect([logged(), await isAllowed(), await server.command("ACL", "LOG")]).toEqual([[236], false, []]);
+  provider.isUp = true;
+  for (const { id } of jobs) await queue.retry(id);
+  await reaches(10_000);
+  expect([(await add(1)).length, await server.command("ACL", "LOG")]).toEqual([1, []]);
 });
 
-it("takes a server without maxmemory to be half full at 128 MB", { tags: "slow" }, async () => {
-  const { server, fail, isAllowed } = await setup();
-  await server.command("SETRANGE", "other", String(100 * 2 ** 20), "x");
-  await fail(1);
-  await until(isAllowed);
-  await server.command("SETRANGE", "more", String(30 * 2 ** 20), "x");
-  await fail(1);
-  await until(async () => !(await isAllowed()));
-  expect(await server.command("ZCARD", DEAD)).toBe(9992);
+it("a full server has room again once its failures are cleaned", async () => {
+  const { server, queue, work, add, reaches } = await setup();
+  await add(200);
+  await fillTo(server, 1.2);
+  work();
+  await reaches(200);
+  await queue.clean({ state: "dead" });
+  expect(await add(1)).toHaveLength(1);
 });
 
-it("a worker that starts on a nearly full server gives them up although no job dies", { tags: "slow" }, async () => {
-  const { server, worker, fail, size, isAllowed } = await setup();
-  await fail(1);
-  await until(isAllowed);
-  await fail(49);
-  await worker.close();
-  await fillTo(server, 1.1);
-  const { logger } = recordingPorts();
-  closing(new Worker("mail", () => {}, { connection: server.url, logger }));
-  await until(() => logger.lines.some(({ fields }) => fields["jobs"] === 35));
-  expect(await size()).toBe(10_000);
-});
-
-it("a count that the user has chosen is exact, and deletes in silence", { tags: "slow" }, async () => {
-  const { worker, fail, size, isAllowed, logged } = await setup({ removeOnFail: 10_000 });
-  await fail(30);
-  await worker.close();
-  expect([await size(), await isAllowed(), logged()]).toEqual([10_000, false, []]);
+it("old failures leave a full server although no job dies, also from behind those that must stay", async () => {
+  const { server, work, add, fill, reaches } = await setup();
+  const kept = await add(130, { removeOnFail: false });
+  const first = work();
+  await reaches(130);
+  await first.close();
+  await server.command("ZADD", "emq:{mail}:dead", ...kept.flatMap(({ id }) => [String(Date.now() - 9 * DAY_MS), id]));
+  await fill(10_300, Date.now() - 8 * DAY_MS);
+  await fillTo(server, 1.5);
+  work();
+  await reaches(10_130);
+  expect(await server.command("ACL", "LOG")).toEqual([]);
 });

@@ -36,6 +36,10 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "Recent failures stay without an allowance, so DTRIM stores none": ({ command, outcomes, stored }) =>
+    command === "DTRIM" &&
+    outcomes.every((outcome) => outcome === "atMaxmemory") &&
+    stored.every(({ name, changed }) => name === "metrics:failed" && changed.every((field) => field === "allowed")),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */

@@ -26,7 +26,6 @@ async function setup(usedMb: number, maxMb: number) {
     logger,
     onError,
     hasDefaultHistory: false,
-    hasDefaultDeadCount: false,
   });
   onTestFinished(() => watch.stop());
   watch.start();

@@ -43,7 +43,7 @@ function setup(workerOptions: WorkerOptions = {}) {
 }
 
 it("keeps 10,000 of each", { tags: "slow" }, async () => {
-  const { end, fill, states } = setup();
+  const { world, end, fill, states } = setup();
   const oldest = [await end("failed"), await end("cancelled")];
   const second = await end("failed");
   await fill("failed", 9998);
@@ -53,6 +53,8 @@ it("keeps 10,000 of each", { tags: "slow" }, async () => {
   await end("cancelled");
   expect(await states(...oldest)).toEqual(["dead", "absent"]);
   await end("failed");
+  expect(await states(...oldest)).toEqual(["dead", "absent"]);
+  await world.clock.advance("8d");
   expect(await states(...oldest, second)).toEqual(["absent", "absent", "dead"]);
 });
 

@@ -42,11 +42,12 @@ it.each([
   "with %o, jobs that were asked to stay are %s, and a failed clean-up stays",
   { tags: "slow" },
   async (options, state) => {
-    const { kill, fill, states } = setup();
-    const own = [false, 20_000, { age: 86_400_000 }].map((removeOnFail) => ({ opts: { removeOnFail } }));
+    const { world, kill, fill, states } = setup();
+    const own = [false, 20_000, { age: 30 * 86_400_000 }].map((removeOnFail) => ({ opts: { removeOnFail } }));
     const asked = [...(await kill({}, ...own)), ...(await kill({ removeOnFail: false }))];
     const others = await kill({}, { name: "order" }, {}, { opts: { removeOnFail: 500 } });
     await fill();
+    await world.advance(8 * 86_400_000);
     await kill(options);
     expect(await states([...asked, ...others])).toEqual([state, state, state, state, "dead", "absent", "absent"]);
   },

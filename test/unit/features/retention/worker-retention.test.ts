@@ -151,7 +151,7 @@ describe("a dead job", () => {
     throw new UnrecoverableError("no");
   };
 
-  test("is kept among the newest ten thousand by default", { tags: "slow" }, async () => {
+  test("is kept among the newest ten thousand by default once it is a week old", { tags: "slow" }, async () => {
     const { world, queue } = setup();
     const old: string[] = [];
     while (old.length < 10_000) {
@@ -160,6 +160,7 @@ describe("a dead job", () => {
       const settlements = jobs.map(({ id, token }) => ({ op: "k", id, token, error: "no" }) as const);
       await world.jobs.turn(QUEUE, { worker: "w", leaseMs: 60_000, want: 0, settlements });
     }
+    await world.advance(7 * 86_400_000);
     world.worker(fail);
     for (let n = 0; n < 3; n++) await queue.add("a", n);
     await world.settle();

@@ -7,16 +7,16 @@ import { listOf, numberReply } from "../../command-reply.ts";
 
 /** The reply of `DTRIM`. */
 export interface DtrimReply {
-  /** The number of jobs that this call has deleted. */
-  readonly deleted: number;
-  /** The recent failures that default retention has deleted since the last call. */
-  readonly lost: number;
+  /** The number of jobs that this call has deleted, or has spared so that the next one starts behind them. */
+  readonly checked: number;
+  /** Always 0. */
+  readonly reserved: number;
 }
 
 export function decodeDtrimReply(reply: Reply | undefined): DtrimReply {
   const items = listOf(reply);
   return {
-    deleted: numberReply(items[0]),
-    lost: numberReply(items[1]),
+    checked: numberReply(items[0]),
+    reserved: numberReply(items[1]),
   };
 }

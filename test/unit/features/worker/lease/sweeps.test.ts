@@ -83,7 +83,7 @@ test("workers that start together spread their first sweeps over a heartbeat", a
 });
 
 describe("an idle worker", () => {
-  test("sends nothing but its polls and its checks for a flush, and logs nothing", async () => {
+  test("sends nothing but its polls, its checks for a flush and one for old failures, and logs nothing", async () => {
     const { world, engine, start, logger } = setup();
     start();
     await world.advance(10);
@@ -92,7 +92,10 @@ describe("an idle worker", () => {
     await world.advance(5000);
     expect(engine.acts.map(({ command }) => command)).toEqual(["SWEEP", "TURN", "SWEEP", "TURN", "SWEEP"]);
     const check = ["EXISTS", "emq:{mail}:workers"];
-    expect({ commands: engine.commands, lines: logger.lines }).toEqual({ commands: [check, check], lines: [] });
+    expect({ commands: engine.commands, lines: logger.lines }).toEqual({
+      commands: [["ZCARD", "emq:{mail}:dead"], check, check],
+      lines: [],
+    });
   });
 
   test("does not sweep while the server is unreachable", async () => {

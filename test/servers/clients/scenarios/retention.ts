@@ -1,0 +1,30 @@
+/** Default retention of failures (docs/reference/jobs/retention-rules.md, "Dead jobs"). */
+
+import { addDeadEntries } from "../../../support/dead-entries.ts";
+import { ALWAYS, type ClientWorld, HOUR } from "../client-world.ts";
+import type { Scenario } from "../scenario.ts";
+
+function fill(world: ClientWorld, count: number, days: number): Promise<void> {
+  const entries = { queue: world.queue.name, count, diedAt: Date.now() - days * 24 * HOUR };
+  return addDeadEntries((parts) => world.server.command(...parts), entries);
+}
+
+const deadCount = async (world: ClientWorld): Promise<number> => (await world.queue.getJobCounts("dead")).dead;
+
+export const RETENTION: readonly Scenario[] = [
+  {
+    title: "failures beyond 10,000 go once they are a week old, although no job dies, and a death deletes no newer one",
+    expected: { whileIdle: 10_050, afterDeath: 10_051 },
+    isSlow: true,
+    async run(world) {
+      await fill(world, 250, 8);
+      await fill(world, 10_050, 6);
+      world.work();
+      await world.until(async () => (await deadCount(world)) <= 10_050);
+      const whileIdle = await deadCount(world);
+      const { id } = await world.queue.add("run", { failures: ALWAYS }, { attempts: 1 });
+      await world.outcome(id);
+      return { whileIdle, afterDeath: await deadCount(world) };
+    },
+  },
+];
