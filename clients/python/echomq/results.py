@@ -84,13 +84,22 @@ class ResultWait:
             elif state == b"absent":
                 raise self._removed()
             elif time.monotonic() >= self._deadline:
-                raise EchoMQError("result_timeout", f"Job {self._job_id} did not finish within {self._wait} seconds")
+                raise self._timed_out(connection)
         except EchoMQError as error:
             self.outcome.set_exception(error)
 
     def _removed(self) -> EchoMQError:
         message = f"Job {self._job_id} was cancelled or removed, or finished without keep_result"
         return EchoMQError("job_removed", message)
+
+    def _timed_out(self, connection: Connection) -> EchoMQError:
+        """Retries outlast most waits, so it quotes the job's last error. A wait of 0 is a poll, and reads nothing."""
+        message = f"Job {self._job_id} did not finish within {self._wait} seconds"
+        with suppress(ValkeyError):
+            key = f"{connection.prefix}job:{self._target}"
+            if self._wait > 0 and (error := connection.send("HGET", key, "last_error")):
+                message += f". Its last error: {error.decode(errors='replace')}"
+        return EchoMQError("result_timeout", message)
 
     def _was_cancelled(self, connection: Connection, error: bytes) -> bool:
         """Of a job that is deleted or cannot be read, only the error is known."""

@@ -4,7 +4,16 @@
  */
 
 import type { Draw } from "./draw.ts";
-import type { Action, CallStep, JobSpec, Options, Program, QueueName, WorkerStep } from "./program.ts";
+import {
+  type Action,
+  ATTEMPTS_DEFAULT,
+  type CallStep,
+  type JobSpec,
+  type Options,
+  type Program,
+  type QueueName,
+  type WorkerStep,
+} from "./program.ts";
 
 /** A queue adds a `single` job, and a scheduler a `template`. In a flow, a `branch` is both a child and a parent. */
 export type Role = "single" | "template" | "leaf" | "branch" | "parent";
@@ -170,7 +179,10 @@ const JOB_OPTIONS: Record<string, Feature> = {
 
 const HANDLERS: Record<string, Feature> = {
   slow: { weight: 4, job: ({ ms }) => ({ ms: ms(1, 12) }) },
-  fail: misstep("fail", 3),
+  fail: {
+    weight: 3,
+    job: ({ oneOf, ms }) => ({ misstep: { does: "fail", times: oneOf(1, 2, 9, ATTEMPTS_DEFAULT), ms: ms(1, 8) } }),
+  },
   "give up": misstep("give up", 3),
   snooze: misstep("snooze"),
   "give back": misstep("give back"),

@@ -6,7 +6,7 @@ import { checkAll, featuresOf, programFor, type Result } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
 import { Facts } from "./facts.ts";
 import { generateProgram } from "./generator.ts";
-import { jobsOf } from "./program.ts";
+import { ATTEMPTS_DEFAULT, jobsOf } from "./program.ts";
 import { memoryTarget } from "./target.ts";
 
 /** Programs aimed at the pairs that random ones missed, and the pairs that each aims at. */
@@ -64,14 +64,15 @@ it("workflows keep the guarantees when their replays time out, also in a clean-u
     // A job that blocks once its attempts are used up would wait for minutes. Only those have a long timeout.
     const ms = Number(opts?.["timeout"]) + target.unitMs;
     if (workflow?.hasHook && ms < 20 * target.unitMs)
-      Object.assign(workflow, { slowReplay: { runs: 3 + (at % 3), ms } });
+      Object.assign(workflow, { slowReplay: { runs: Number(opts?.["attempts"] ?? ATTEMPTS_DEFAULT) + (at % 3), ms } });
   }
   let timeoutsInCleanUp = 0;
   await checkAll(programs, target, ({ program, history }) => {
     const facts = new Facts(program, history);
     timeoutsInCleanUp += facts.runs.filter(
       ({ label, failures, abort }) =>
-        abort?.code === "job_timeout" && failures >= Number(facts.jobs.get(label)?.opts?.["attempts"] ?? 3),
+        abort?.code === "job_timeout" &&
+        failures >= Number(facts.jobs.get(label)?.opts?.["attempts"] ?? ATTEMPTS_DEFAULT),
     ).length;
   });
   expect(timeoutsInCleanUp).toBeGreaterThan(0);

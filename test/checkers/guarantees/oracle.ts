@@ -37,6 +37,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     deadlines.timeoutsStartWithTheHandler,
     deadlines.pollingHidesNoHang,
     deadlines.onlyHandlersUseAttempts,
+    deadlines.jobsGetTheDefaultAttempts,
     deadlines.expiryRunsUntilTheStart,
     deadlines.deadlinesHold,
     deadlines.stuckHandlersShowInHealth,

@@ -197,3 +197,6 @@ export function programText({ setup, steps, ...settings }: Program): string {
 export function takesDefinition({ names, options = {} }: Partial<WorkerStep>): boolean {
   return names === undefined && !("sandbox" in options || "workflows" in options);
 }
+
+/** The attempts of a job for which nothing sets them, by name and with a definition. */
+export const ATTEMPTS_DEFAULT = 10;

@@ -22,7 +22,7 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "chooses a job's ID, which the rules treat as opaque": "*.node JobOptions.id",
   "is the same as constructing the object later": "*.autorun",
   "matters when a definition changes, and the workflow checker's changing programs set it":
-    "WorkerOptions.schemas WorkerOptions.ifInvalid WorkerOptions.workflows",
+    "WorkerOptions.schemas WorkerOptions.workflows",
   "sizes a sandbox": `SandboxOptions.recycleAboveMb SandboxOptions.heapLimitMb SandboxOptions.startTimeout
     SandboxOptions.idleTimeout SandboxOptions.execArgv`,
   "needs real signals, and has tests with real processes": "CloseOnSignalOptions.*",

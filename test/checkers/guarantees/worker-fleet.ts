@@ -67,8 +67,8 @@ export class WorkerFleet {
     const isDefined = program.isDefined && takesDefinition(step);
     const limits = program.declaredLimits && { limits: program.declaredLimits };
     const queue = (isDefined ? this.#session.definitionOf(step.queue, limits) : name) as string;
-    // A definition's ten attempts would make programs long, and the rules expect three and no history.
-    const all = isDefined ? { attempts: 3, workflowHistory: false as const, ...options } : options;
+    // The rules expect no history.
+    const all = isDefined ? { workflowHistory: false as const, ...options } : options;
     const worker = (
       step.isBatch ? new api.BatchWorker(queue, handler, all) : new api.Worker(queue, handler, all)
     ) as Api.Worker;

@@ -35,11 +35,16 @@ it.each(errors.vectors.texts)("parses the error $error.message", ({ text, error 
   expect(parseJobError(text)).toEqual(error);
 });
 
-it.each(options.vectors.retries)("retries a job with $opts", ({ opts, attempts, delaysMs }) => {
+it.each(options.vectors.retries)("retries a job with $opts", ({ opts, attempts, delaysMs, jitter = 0 }) => {
   const { attempts: limit = ATTEMPTS_DEFAULT, backoff = BACKOFF_DEFAULT } = readOverrides(opts);
   expect([limit, attemptLimit(server, opts)]).toEqual([attempts, attempts]);
-  expect(delaysMs.map((_, at) => backoffDelayMs(backoff, at + 1, () => 0))).toEqual(delaysMs);
-  expect(delaysMs.map((_, at) => retryDelay(server, opts, encodeId("JOB", 1), at + 1))).toEqual(delaysMs);
+  for (const [at, ms] of delaysMs.entries()) {
+    const range = [0, 1 - Number.EPSILON].map((random) => backoffDelayMs(backoff, at + 1, () => random));
+    expect(range).toEqual([ms * (1 - jitter), ms]);
+    const onServer = retryDelay(server, opts, encodeId("JOB", 1), at + 1);
+    expect(onServer).toBeGreaterThanOrEqual(ms * (1 - jitter));
+    expect(onServer).toBeLessThanOrEqual(ms);
+  }
 });
 
 it.each(options.vectors.retention)("retains a job with $opts", ({ opts, completed, dead, resultMs }) => {

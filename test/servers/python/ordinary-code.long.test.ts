@@ -252,26 +252,43 @@ Worker("models", hold, concurrency=2).run()`);
     expect([await queue.getJobCounts("pending"), requeues]).toEqual([{ pending: 30 }, ["30"]]);
   });
 
-  it("names the default attempts in the log of a death only where they applied", async (context) => {
+  it("logs each death with its error", async (context) => {
     const { queue, start } = await openWorld(python, context);
-    const source = (more: string) => `
+    const worker = start(`
 def fail(job):
     raise (UnrecoverableError if job.data else ValueError)("bad")
-Worker("models", fail, backoff=0${more}).run()`;
-    const deathLine = async (worker: { log: string }, data, opts = {}) => {
-      const { id } = await queue.add("fail", data, opts);
+Worker("models", fail, backoff=0).run()`);
+    const deathLine = async (data: boolean) => {
+      const { id } = await queue.add("fail", data);
       await until(() => new RegExp(`${id} is dead.*\n`).test(worker.log));
       return new RegExp(`${id} is (.*)`).exec(worker.log)[1];
     };
-    const plain = start(source(""));
-    expect(await deathLine(plain, false)).toBe(
-      "dead (failed) after 3 attempts, which is the default of Worker(attempts=...): 'ValueError: bad'",
-    );
-    expect(await deathLine(plain, false, { attempts: 3 })).toBe("dead (failed): 'ValueError: bad'");
-    expect(await deathLine(plain, true)).toBe("dead (failed): 'UnrecoverableError: bad'");
-    plain.child.kill("SIGKILL");
-    await plain.closed;
-    expect(await deathLine(start(source(", attempts=3")), false)).toBe("dead (failed): 'ValueError: bad'");
+    expect(await deathLine(false)).toBe("dead (failed): 'ValueError: bad'");
+    expect(await deathLine(true)).toBe("dead (failed): 'UnrecoverableError: bad'");
+  });
+
+  it("quotes a failing job's last error when a wait for it times out", async (context) => {
+    const { queue, start } = await openWorld(python, context);
+    start(`
+def fail(job):
+    raise ValueError("font is missing")
+Worker("models", fail).run()`);
+    const { id } = await queue.add("render", {});
+    await until(async () => (await queue.getJob(id))?.lastError !== undefined);
+    const caller = start(`
+import asyncio
+from echomq import AsyncQueue
+async def wait_on_loop(job_id, wait):
+    async with AsyncQueue("models") as queue:
+        await queue.result(job_id, wait=wait)
+for result in (Queue("models").result, lambda job_id, wait: asyncio.run(wait_on_loop(job_id, wait))):
+    try:
+        result("${id}", wait=0.01)
+    except EchoMQError as error:
+        say(f"{error.code}: {error}".splitlines()[0])`);
+    await caller.closed;
+    const message = `Job ${id} did not finish within 0.01 seconds. Its last error: ValueError: font is missing`;
+    expect(caller.lines).toEqual(Array(2).fill(`result_timeout: ${message}`));
   });
 
   it("rejects invalid retry options", async (context) => {
@@ -288,7 +305,7 @@ for options in ({"attempts": 0}, {"attempts": "3"}, {"backoff": -1}, {"backoff_t
 
   it("computes the retries of the test vectors", async () => {
     const source = `
-import json, sys
+import json, random, sys
 from echomq.claim import read_claims
 from echomq.failures import Failures, Retry
 def delays(opts):
@@ -297,7 +314,9 @@ def delays(opts):
         if not isinstance(outcome := Failures(None, claim, {}).after("Error"), Retry):
             return
         yield outcome.delay_ms
-print(json.dumps([list(delays(opts)) for opts in sys.argv[1:]]))`;
+jittered = list(delays(sys.argv[1]))
+random.random = lambda: 0
+print(json.dumps([jittered, *(list(delays(opts)) for opts in sys.argv[2:])]))`;
     const { retries } = optionsSpec.vectors;
     const jittered = '{"attempts":50,"backoff":{"type":"fixed","delay":1000,"jitter":0.25}}';
     const { stdout } = await run(python, ["-c", source, jittered, ...retries.map(({ opts }) => opts)]);

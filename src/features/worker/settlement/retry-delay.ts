@@ -4,18 +4,17 @@ import type { Ports } from "../../../core/engine/ports.ts";
 import { MS_MAX } from "../../../core/support/defaults.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
-import { BACKOFF_MS_DEFAULT } from "../../../protocol/shared-values.ts";
-import { backoffDelayMs } from "../../retry/backoff.ts";
+import { BACKOFF_DEFAULT, backoffDelayMs } from "../../retry/backoff.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { WorkerSettings } from "../settings/worker-settings.ts";
 
-/** Timeout for a backoff function, after which the default delay of one second applies. */
+/** Timeout for a backoff function, after which the default backoff applies. */
 export const BACKOFF_RESULT_MS_MAX = 5000;
 
 /**
  * The retry delay from the job's backoff, or else the worker's.
  *
- * If a backoff function throws or returns an invalid delay, that is logged and one second is used instead.
+ * If a backoff function throws or returns an invalid delay, that is logged and the default backoff applies.
  */
 export function retryDelayMs(
   { id, run }: Attempt,
@@ -24,24 +23,26 @@ export function retryDelayMs(
 ): number | Promise<number> {
   const backoff = run.overrides.backoff ?? settings.backoff;
   if (typeof backoff !== "function") return backoffDelayMs(backoff, failureNumber, () => ports.random());
-  const onBadDelay = (fault: unknown) =>
-    settings.logger.error(`job ${id}: its backoff function failed`, { error: fault });
   const fallback = (fault: unknown) => {
-    onBadDelay(fault);
-    return BACKOFF_MS_DEFAULT;
+    settings.logger.error(`job ${id}: its backoff function failed`, { error: fault });
+    return defaultDelayMs(failureNumber, ports);
   };
   try {
     const reply = backoff(failureNumber, error, run.job);
-    if (typeof reply === "number") return checkedDelay(reply, onBadDelay);
-    return Promise.resolve(reply).then((ms) => checkedDelay(ms, onBadDelay), fallback);
+    if (typeof reply === "number") return checkedDelay(reply);
+    return Promise.resolve(reply).then(checkedDelay).catch(fallback);
   } catch (fault) {
     return fallback(fault);
   }
 }
 
-/** Rounds fractions up and replaces invalid values with the default. */
-function checkedDelay(ms: unknown, onBadDelay: (error: unknown) => void): number {
+/** The delay that replaces that of a backoff function which has failed or timed out. */
+export function defaultDelayMs(failureNumber: number, ports: Ports): number {
+  return backoffDelayMs(BACKOFF_DEFAULT, failureNumber, () => ports.random());
+}
+
+/** Rounds fractions up. Throws `invalid_option`. */
+function checkedDelay(ms: unknown): number {
   if (typeof ms === "number" && ms >= 0 && ms <= MS_MAX) return Math.ceil(ms);
-  onBadDelay(new EchoMQError("invalid_option", `The backoff function must return a delay in ms, not ${quote(ms)}`));
-  return BACKOFF_MS_DEFAULT;
+  throw new EchoMQError("invalid_option", `The backoff function must return a delay in ms, not ${quote(ms)}`);
 }

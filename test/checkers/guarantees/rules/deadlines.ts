@@ -3,7 +3,7 @@
 import { type Facts, type Moment, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
 import { isDamaged } from "../folder/folder-facts.ts";
 import { EXTENSIONS_MAX } from "../freezes.ts";
-import type { Options } from "../program.ts";
+import { ATTEMPTS_DEFAULT, type Options } from "../program.ts";
 
 /** In real time, a timer can be set a moment before the handler reports its start. */
 const EARLY_MS_MAX = 250;
@@ -84,6 +84,21 @@ export function* onlyHandlersUseAttempts(facts: Facts): Iterable<string> {
     else if ("deathReason" in rest && rest.deathReason === "failed" && !isParent && failed === 0) {
       yield `${nameOf({ id, label })} died although its handler never failed`;
     }
+  }
+}
+
+/** Unless a program sets `attempts`, a job that keeps failing dies of its tenth error, on every kind of worker. */
+export function* jobsGetTheDefaultAttempts(facts: Facts): Iterable<string> {
+  const { queueOptions, steps } = facts.program;
+  const workers = steps.filter((step) => step.do === "work");
+  if (JSON.stringify([queueOptions, workers]).includes('"attempts"')) return;
+  for (const { id, label, failures, deathReason } of facts.final) {
+    const job = facts.jobs.get(label);
+    if (deathReason !== "failed" || job?.misstep?.does !== "fail" || isDamaged(facts, id)) continue;
+    // A step or a child can end a job in other ways, and a shared ID can give it another add's options.
+    const isPlain = job.workflow === undefined && !facts.edges.some(({ parent }) => parent === job);
+    if (!isPlain || job.opts?.["attempts"] !== undefined || sharedKeyOf(job) !== undefined) continue;
+    if (failures !== ATTEMPTS_DEFAULT) yield `${nameOf({ id, label })} died after ${failures} failures`;
   }
 }
 

@@ -13,7 +13,7 @@ import { runProgram } from "./runner.ts";
 const COUNT = 60;
 
 /** Without these, the rules would pass by having nothing to judge. */
-const SITUATIONS = ["rejected", "blocked for its error", "blocked for its version", "refund", "retried", "successor"];
+const SITUATIONS = ["rejected", "blocked for its error", "blocked for its version", "refund", "successor"];
 
 it("changing programs keep the rules on the embedded engine", { timeout: 7_200_000 }, async () => {
   const histories = await checkAll(memoryTarget(currentBuild()), COUNT);

@@ -9,7 +9,6 @@ export interface Release {
   readonly messages: readonly string[];
   /** `order` is under `jobs`. */
   readonly isOrderPlain: boolean;
-  readonly ifInvalid: "retry" | "dead";
   /** Its workers choose the rules with options, and have no definition. */
   readonly isByName: boolean;
 }
@@ -46,7 +45,6 @@ export const TOLERANT: Release = {
   formats: [1, 2],
   messages: ["item", "coupon"],
   isOrderPlain: false,
-  ifInvalid: "retry",
   isByName: false,
 };
 
@@ -56,7 +54,6 @@ export function generateProgram(seed: number, unitMs: number): Program {
     formats: oneOf<readonly number[]>([1], [2], [1, 2]),
     messages: oneOf<readonly string[]>(["item"], ["coupon"], TOLERANT.messages),
     isOrderPlain: chance(0.4),
-    ifInvalid: chance(0.1) ? "dead" : "retry",
     isByName: chance(0.25),
   });
   const action = (): Action => {

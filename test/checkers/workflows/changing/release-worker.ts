@@ -23,7 +23,7 @@ interface Setting {
 
 export function startWorker(release: Release, setting: Setting): Api.Worker {
   const { api, queue, connection, program, report } = setting;
-  const { formats, isOrderPlain, ifInvalid, isByName } = release;
+  const { formats, isOrderPlain, isByName } = release;
   const validate = (value: unknown) =>
     formats.includes((value as Data).format)
       ? { value: { ...(value as Data), isParsed: true } }
@@ -43,8 +43,6 @@ export function startWorker(release: Release, setting: Setting): Api.Worker {
       schemas: { mail: data, order: data, cart: data },
       workflows: { cart: { messages }, ...(!isOrderPlain && { order: {} }) },
     }),
-    // Each kind of worker relies on its own default.
-    ...(ifInvalid !== (isByName ? "dead" : "retry") && { ifInvalid }),
     connection,
     concurrency: 5,
     lease: 80 * program.unitMs,
@@ -52,7 +50,7 @@ export function startWorker(release: Release, setting: Setting): Api.Worker {
     logger: { ...SILENT, debug },
   });
   return worker.on("failed", ({ id }, error, outcome) => {
-    if (api.isEchoMQError(error, "invalid_payload")) report({ type: "rejected", job: id, outcome, ifInvalid });
+    if (api.isEchoMQError(error, "invalid_payload")) report({ type: "rejected", job: id, outcome });
   });
 }
 

@@ -2,20 +2,12 @@
 
 export type Event = { readonly job: string } & (
   | { readonly type: "run"; readonly isValid: boolean }
-  | { readonly type: "rejected"; readonly outcome: string; readonly ifInvalid: string }
+  | { readonly type: "rejected"; readonly outcome: string }
   /** `job` is the cart's `jobId`, and `holder` the job that had it just afterwards. */
   | { readonly type: "sent"; readonly number: number; readonly name: string; readonly holder: string | undefined }
   | { readonly type: "took"; readonly number: number; readonly at: number }
   | {
-      readonly type:
-        | "plain"
-        | "charge"
-        | "refund"
-        | "ship"
-        | "cancelled"
-        | "retried"
-        | "fault"
-        | `blocked for its ${string}`;
+      readonly type: "plain" | "charge" | "refund" | "ship" | "cancelled" | "fault" | `blocked for its ${string}`;
     }
 );
 
@@ -39,11 +31,10 @@ const RULES: Record<string, (history: History) => Iterable<string>> = {
   *mismatchesLeaveTime({ events }) {
     for (const [at, event] of events.entries()) {
       if (event.type !== "rejected") continue;
-      const { job, outcome, ifInvalid } = event;
+      const { job, outcome } = event;
       const before = events.slice(0, at);
       if (count(before, "charge", job) + count(before, "took", job) > 0) yield `${job} had started`;
-      if ((outcome === "dead") !== (ifInvalid === "dead") && count(events, "cancelled", job) === 0)
-        yield `${job} is ${outcome}`;
+      if (outcome === "dead" && count(events, "cancelled", job) === 0) yield `${job} is ${outcome}`;
     }
   },
 
@@ -84,9 +75,7 @@ const RULES: Record<string, (history: History) => Iterable<string>> = {
     }
   },
 
-  /** Later messages may pass those of a dead job before its retry. */
   *messagesArriveInOrder({ events }) {
-    if (count(events, "retried") > 0) return;
     const sent = events.filter((event) => event.type === "sent");
     const latest = new Map<string, number>();
     for (const { number } of events.filter((event) => event.type === "took")) {

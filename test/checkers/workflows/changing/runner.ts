@@ -89,13 +89,8 @@ class Runner {
     });
   }
 
-  /** Retries what `ifInvalid: "dead"` has killed, and waits until the rules hold and no job is about to run. */
+  /** Waits until the rules hold and no job is about to run. */
   async #settle(): Promise<void> {
-    for (const job of await this.#queue.getJobs("dead")) {
-      if (job.lastError?.includes("schema") !== true) continue;
-      this.#events.push({ type: "retried", job: job.id });
-      await job.retry();
-    }
     for (const giveUpAt = this.#stage.now() + this.#target.patienceMs; this.#stage.now() < giveUpAt; ) {
       const before = this.#events.length;
       await this.#sleep(20 * this.#program.unitMs);

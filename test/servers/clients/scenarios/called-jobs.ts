@@ -31,8 +31,8 @@ function parentLeaves(how: "vanish" | "cancel", queueName: string): Scenario {
   return {
     title: `a called job dies at its next error if its parent in ${where} is ${fate}`,
     expected: [
-      { state: "scheduled", runs: 3, retry: "in 5 to 10 minutes" },
-      { state: "dead", runs: 4 },
+      { state: "scheduled", runs: 10, retry: "in 5 to 10 minutes" },
+      { state: "dead", runs: 11 },
     ],
     async run(world) {
       const order = await startOrder(world, "run", FAILING, { opts: NO_WAIT, queueName });
@@ -46,15 +46,15 @@ function parentLeaves(how: "vanish" | "cancel", queueName: string): Scenario {
 
 export const CALLED_JOBS: readonly Scenario[] = [
   {
-    title: "a called job is retried beyond its three attempts, and its workflow then continues",
+    title: "a called job is retried beyond its ten attempts, and its workflow then continues",
     expected: [
-      { state: "scheduled", runs: 3, retry: "in 5 to 10 minutes" },
-      { state: "scheduled", runs: 4, retry: "in 5 to 10 minutes" },
-      { state: "completed", runs: 5 },
-      { result: 5, isRefunded: false },
+      { state: "scheduled", runs: 10, retry: "in 5 to 10 minutes" },
+      { state: "scheduled", runs: 11, retry: "in 5 to 10 minutes" },
+      { state: "completed", runs: 12 },
+      { result: 12, isRefunded: false },
     ],
     async run(world) {
-      const { child, ending } = await startOrder(world, "run", { failures: 4 }, { opts: NO_WAIT });
+      const { child, ending } = await startOrder(world, "run", { failures: 11 }, { opts: NO_WAIT });
       world.work();
       return [await world.outcome(child), await world.skipWait(child), await world.skipWait(child), await ending()];
     },
@@ -109,7 +109,7 @@ export const CALLED_JOBS: readonly Scenario[] = [
   {
     title: "the child of a workflow that does not block gets only its attempts",
     expected: [
-      { state: "dead", runs: 3 },
+      { state: "dead", runs: 10 },
       { state: "dead", isRefunded: true },
     ],
     async run(world) {
@@ -176,7 +176,7 @@ export const CALLED_JOBS: readonly Scenario[] = [
   parentLeaves("cancel", "models"),
   {
     title: "a called job whose parent is gone and whose 22 hours have passed dies without running",
-    expected: { state: "dead", runs: 3 },
+    expected: { state: "dead", runs: 10 },
     async run(world) {
       const { child, vanish } = await startOrder(world, "run", FAILING, { opts: NO_WAIT });
       world.work();
@@ -188,7 +188,7 @@ export const CALLED_JOBS: readonly Scenario[] = [
   },
   {
     title: "a worker whose ACL hides the parent's queue assumes that the parent waits",
-    expected: { state: "scheduled", runs: 3, retry: "in 5 to 10 minutes" },
+    expected: { state: "scheduled", runs: 10, retry: "in 5 to 10 minutes" },
     isSlow: true,
     async run(world) {
       const { child } = await startOrder(world, "run", FAILING, { opts: NO_WAIT });
@@ -201,8 +201,8 @@ export const CALLED_JOBS: readonly Scenario[] = [
   {
     title: "a called job that two workflows share is retried until both have stopped waiting",
     expected: [
-      { state: "scheduled", runs: 4, retry: "in 5 to 10 minutes" },
-      { state: "dead", runs: 5 },
+      { state: "scheduled", runs: 11, retry: "in 5 to 10 minutes" },
+      { state: "dead", runs: 12 },
     ],
     async run(world) {
       const opts = { ...NO_WAIT, jobId: "shared" };

@@ -1,7 +1,7 @@
 /** The accepted differences of the Python client, which its README lists, and the remedies that it recommends. */
 
 import { defineQueue, Queue } from "../../../../src/index.ts";
-import { ALWAYS, type ClientWorld, KEPT } from "../client-world.ts";
+import { type ClientWorld, KEPT } from "../client-world.ts";
 import { DEFINITION } from "../definition.mjs";
 import type { Scenario } from "../scenario.ts";
 
@@ -68,17 +68,6 @@ export const DIFFERENCES: readonly Scenario[] = [
       world.work();
       await world.outcome(job.id);
       return await job.result();
-    },
-  },
-  {
-    title: "a job of a defined queue gets ten attempts",
-    expected: { state: "dead", runs: 10 },
-    python: { row: "Default retries in a defined queue", expected: { state: "dead", runs: 3 } },
-    async run(world) {
-      useDefinition(world);
-      const { id } = await world.queue.add("run", { failures: ALWAYS }, { backoff: 1 });
-      world.work();
-      return await world.outcome(id);
     },
   },
   {

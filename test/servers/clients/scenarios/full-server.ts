@@ -96,7 +96,7 @@ export const FULL_SERVER: readonly Scenario[] = [
     title: "a worker that starts on a full server without scripts drains it, and its jobs' own errors count",
     expected: [
       { state: "completed", runs: 1 },
-      { state: "dead", runs: 3 },
+      { state: "dead", runs: 10 },
     ],
     async run(world) {
       const good = await world.queue.add("run", {}, KEPT);

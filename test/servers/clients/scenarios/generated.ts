@@ -45,7 +45,7 @@ function predict({ name, failures, attempts, isCalled }: PlannedJob, { worker }:
   const dead = { state: "dead", ...ofOrder({ state: "dead", isRefunded: true }) };
   if (name === "crash" || name === "reject") return dead;
   if (name === "value") return { state: "completed", ...ofOrder({ blocked: "unstorable", isRefunded: false }) };
-  if (failures >= (attempts ?? worker.attempts ?? 3)) return isCalled && !attempts ? { state: "scheduled" } : dead;
+  if (failures >= (attempts ?? worker.attempts ?? 10)) return isCalled && !attempts ? { state: "scheduled" } : dead;
   // The result of `run` is its attempt, so it shows that no fault has used one.
   const result = name === "add" ? undefined : failures + 1;
   const written = name === "write" && { chunks: [...OUTPUT[failures]!, "end"] };

@@ -6,8 +6,8 @@ import type { Scenario } from "../scenario.ts";
 
 export const RETRIES: readonly Scenario[] = [
   {
-    title: "a job gets three attempts by default",
-    expected: { state: "dead", runs: 3 },
+    title: "a job gets ten attempts by default",
+    expected: { state: "dead", runs: 10 },
     async run(world) {
       const { id } = await world.queue.add("run", { failures: ALWAYS }, { backoff: 1 });
       world.work();
@@ -15,22 +15,23 @@ export const RETRIES: readonly Scenario[] = [
     },
   },
   {
-    title: "a retry waits one second by default",
-    expected: { isEarly: false, isLate: false },
+    title: "the default waits double from five seconds, less up to half for jitter",
+    expected: [true, true, true],
     async run(world) {
-      const gate = world.gate();
-      const { id } = await world.queue.add("run", { waitFor: gate.path, failures: 1 });
+      const { id } = await world.queue.add("run", { failures: ALWAYS });
       world.work();
-      await world.until(() => world.runs() === 1);
-      const openedAt = Date.now();
-      gate.open();
-      // A busy machine can delay the run, but not its due time.
-      let isLate = false;
+      // The short waits could end before a busy machine has read them.
       await world.until(async () => {
-        isLate = (await world.dueInMs(id)) > 1001;
-        return isLate || world.runs() === 2;
+        if (world.runs() < 6 && (await world.dueInMs(id)) > 0) await world.queue.promote(id);
+        return world.runs() >= 6;
       });
-      return { isEarly: !isLate && Date.now() - openedAt < 999, isLate };
+      const areInRange: boolean[] = [];
+      for (let since = 0; areInRange.length < 3; since = Date.now(), await world.queue.promote(id)) {
+        await world.until(async () => (await world.dueInMs(id)) > 0);
+        const [dueInMs, fullMs] = [await world.dueInMs(id), 5000 * 2 ** (world.runs() - 1)];
+        areInRange.push(dueInMs <= fullMs && Date.now() + dueInMs >= since + fullMs / 2);
+      }
+      return areInRange;
     },
   },
   {

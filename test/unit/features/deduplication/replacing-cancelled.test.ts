@@ -145,7 +145,7 @@ it("explain says that a failing undo holds the replacement back", async () => {
 
 it.for([true, false])("a retry of a failed clean-up warns if the job was replaced: %s", async (isReplaced) => {
   const { world, queue, bookAndCancel } = openSeats({ failsUndo: true });
-  const old = await bookAndCancel(ALIAS);
+  const old = await bookAndCancel({ ...ALIAS, backoff: "1s" });
   if (isReplaced) await queue.add("book", "B", ALIAS);
   await world.clock.advance("1m");
   expect(await queue.retry(old.id, { cleanUp: true })).toBe("ok");

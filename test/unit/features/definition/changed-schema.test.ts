@@ -134,17 +134,14 @@ describe("a job that fails its schema", () => {
     expect((await world.drain()).completed).toBe(1);
   });
 
-  it.for([
-    [true, { ifInvalid: "dead" }, "dead"],
-    [false, {}, "dead"],
-    [false, { ifInvalid: "retry" }, "scheduled"],
-  ] as const)("defined: %s, with %o, is %s", async ([isDefined, options, state]) => {
+  it("is retried on a queue by name too, and runs once a release accepts it", async () => {
     const world = openWorld();
-    const job = await world.queue("shop").add("order", DATA);
-    if (isDefined) world.worker(jobWith(STRICT), { order: () => {} }, options);
-    else world.worker("shop", () => {}, { ...options, schemas: { order: STRICT } });
-    await world.clock.advance("1s");
-    expect(await job.getState()).toBe(state);
+    await world.queue("shop").add("order", DATA, { attempts: 1 });
+    const strict = world.worker("shop", () => {}, { schemas: { order: STRICT } });
+    await world.clock.advance("20m");
+    await strict.close();
+    world.worker("shop", () => {}, { schemas: { order: LOOSE } });
+    expect((await world.drain({ scheduled: true })).completed).toBe(1);
   });
 
   it("says that the undos of a cancelled workflow wait, and runs them after updateData", async () => {
@@ -242,7 +239,7 @@ describe("passing job.data on", () => {
   });
 });
 
-it.for([{ ifInvalid: "wait" }, { workflows: ["order"] }, { workflows: { order: { messages: { go: 1 } } } }])(
+it.for([{ workflows: ["order"] }, { workflows: { order: { messages: { go: 1 } } } }])(
   "a worker refuses %o",
   (options) => {
     const create = () => openWorld().worker("shop", () => {}, options as never);

@@ -140,7 +140,7 @@ describe("result", () => {
 
   it("keeps waiting through failures, and resolves when a later attempt returns", async () => {
     const { clock, queue, worker } = setup();
-    const wait = followed((await queue.add("a", 1)).result());
+    const wait = followed((await queue.add("a", 1, { backoff: "1s" })).result());
     let runs = 0;
     worker(() => {
       runs += 1;

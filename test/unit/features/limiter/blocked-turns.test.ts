@@ -21,7 +21,7 @@ it.each([
       call,
       good: (_step, _work, context) => limiter.run(context, () => calls.push("good")),
     },
-    { worker: { workflows: { flow: { ifExhausted: "block" } }, heartbeatInterval: "1m" } },
+    { worker: { workflows: { flow: { ifExhausted: "block" } }, heartbeatInterval: "1m", backoff: "1s" } },
   );
   const limiter = new Limiter("model", { connection: world.connection, rate: { max: 1, duration: "4m" } });
   onTestFinished(() => limiter.close());

@@ -39,7 +39,7 @@ test("finds the jobs that a worker then fails, without running or writing anythi
     { name: "drip", count: 1, example: id },
   ]);
   expect([remind.mock.calls, scripts.mock.calls.filter(([verb]) => VERBS[verb].access !== "read")]).toEqual([[], []]);
-  world.worker(...release(STRICT), { ifInvalid: "dead" });
+  world.worker(...release(STRICT));
   await world.drain({ scheduled: true });
   expect(await queue.getJobCounts("dead")).toEqual({ dead: 5 });
   expect((await check(world, STRICT)).data).toMatchObject({ jobs: 0, findings: [] });

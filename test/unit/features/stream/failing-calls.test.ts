@@ -63,7 +63,7 @@ describe("a consumer", () => {
     const { world, start, notes, dead } = setup();
     await world.append("a");
     start(vi.fn().mockRejectedValueOnce(error), { maxDeliveries: 1 });
-    await world.advance(1000);
+    await world.advance(5000);
     expect([notes, await dead(), await world.pending()]).toEqual([deliveries, deadRecords, 0]);
   });
 
@@ -82,7 +82,7 @@ describe("a consumer", () => {
     const { world, start, fail, notes, errors } = setup();
     await world.append("a");
     fail("IDLE", REFUSED);
-    start(vi.fn().mockRejectedValueOnce(new Error("no")));
+    start(vi.fn().mockRejectedValueOnce(new Error("no")), { backoff: "1s" });
     await world.advance(1099);
     expect([notes, errors]).toEqual([["a#1"], [REFUSED]]);
     await world.advance(1);

@@ -117,7 +117,7 @@ describe("a stream consumer", () => {
     const [id] = await world.append("poison", "a");
     const consumer = world.consumer(handler, { maxDeliveries: 3 });
     consumer.on("failed", (record, _error, outcome) => outcomes.push([record.attempts, outcome]));
-    await world.advance(10_000);
+    await world.advance(15_000);
     expect(notes).toEqual(["poison#1", "a#1", "poison#2", "poison#3"]);
     expect(outcomes).toEqual([
       [1, "retry"],
@@ -220,7 +220,7 @@ describe("an earlier consumer's pending records", () => {
         .map((n) => `${n}#2`),
       "newer#1",
     ]);
-    await world.advance(1000);
+    await world.advance(20_000);
     expect(notes).toHaveLength(201);
     expect(await world.pending()).toBe(0);
     await consumer.close();
@@ -529,7 +529,7 @@ describe("groups", () => {
       world.consumer(biller.handler, { group: "biller" }, world.otherEngine()),
     ];
     await world.append("a", "b", "c");
-    await world.advance(1000);
+    await world.advance(5000);
     expect(mailer.notes).toEqual(["a#1", "b#1", "c#1", "b#2"]);
     expect(biller.notes).toEqual(["a#1", "b#1", "c#1"]);
     expect([await world.pending("mailer"), await world.pending("biller")]).toEqual([0, 0]);

@@ -162,7 +162,7 @@ const toChunks = ({ stream }: { stream: ReadableStream<AnswerChunk> }) =>
   );
 
 it.each([
-  ["an error that may pass", { isRetryable: true }, 3],
+  ["an error that may pass", { isRetryable: true }, 10],
   ["a permanent error", { isRetryable: false }, 1],
   ["a permanent error after the SDK's own retry", { lastError: { isRetryable: false } }, 1],
 ])("gives the text of %s to the job but not to the page", async (_, fields, expectedCalls) => {

@@ -101,14 +101,22 @@ describe("job options", () => {
   });
 
   it.each([
-    [undefined, { attempts: 3, backoff: 1000 }],
-    ["{", { attempts: 3, backoff: 1000 }],
+    [undefined, { attempts: 10, backoff: { type: "exponential", delay: 5000, cap: 86_400_000, jitter: 0.5 } }],
+    ["{", { attempts: 10, backoff: { type: "exponential", delay: 5000, cap: 86_400_000, jitter: 0.5 } }],
     [
       '{"attempts":1,"backoff":0,"keepLogs":4,"jobId":"a","removeOnComplete":{"age":1500},"removeOnFail":null}',
       { attempts: 1, backoff: 0, keepLogs: 4, jobId: "a", removeOnComplete: { age: 2 }, removeOnFail: null },
     ],
   ])("%j from EchoMQ's own Queue keep EchoMQ's defaults", (opts, expected) => {
     expect(jobJsonOf({ id: ID, ...(opts && { opts }) }, "main").opts).toEqual(expected);
+  });
+
+  it.each([
+    [14, { type: "exponential", delay: 5000 }],
+    [15, { type: "fixed", delay: 86_400_000, jitter: 0.5 }],
+  ])("from EchoMQ's own Queue keep the cap of their backoff after %i failures", (failures, backoff) => {
+    const job = { id: ID, opts: '{"attempts":25}', attempts: String(failures + 1), state: "active" };
+    expect(jobJsonOf(job, "main").opts.backoff).toMatchObject(backoff);
   });
 
   it.each([

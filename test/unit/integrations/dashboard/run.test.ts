@@ -247,7 +247,7 @@ it("does not name the child that blocks a workflow, or its error, if the child's
     () =>
       (_, { step }) =>
         step.call("ship", { queueName: "hidden", name: "box" }),
-    { worker: { workflows: { flow: { ifExhausted: "block" } } }, dashboard: { queues: ["q"] } },
+    { worker: { attempts: 1, workflows: { flow: { ifExhausted: "block" } } }, dashboard: { queues: ["q"] } },
   );
   world.worker("hidden", () => Promise.reject(Object.assign(new Error("secret"), { code: "secret" })), { attempts: 1 });
   const id = await after(3_700_000);

@@ -138,7 +138,7 @@ it.each([
   [{ type: "fixed", delay: 70 }, [70, 70]],
   [{ type: "exponential", delay: 70, cap: 200 }, [70, 140, 200]],
   [{ type: "exponential", cap: 200 }, [200]],
-  [{ type: "custom", delay: 70 }, [1000]],
+  [{ type: "fixed" }, [1000]],
 ])("the stored backoff %j gives the delays %j, whatever the crashes", async (backoff, delays) => {
   const q = new JobScene();
   await q.start(A, {
@@ -152,6 +152,16 @@ it.each([
     await q.act("RELEASE", { id: A });
   }
 });
+
+it.each([{ type: "custom", delay: 70 }, { type: "fixed", delay: -1 }, { type: "fixed", cap: "1s" }, "1s"])(
+  "the invalid backoff %j gives the default delay",
+  async (backoff) => {
+    const q = new JobScene();
+    await q.start(A, { opts: JSON.stringify({ backoff }) });
+    await q.act("NACK", { id: A, token: 1, error: "e" });
+    expect(await q.timeIn("schedule", A)).toSatisfy((ms: number) => ms >= 2500 && ms <= 5000);
+  },
+);
 
 it.each(["true", "1", "1.0"])("a jitter of %s shortens a delay twice as much as one of 0.5", async (full) => {
   const saved = async (jitter: string) => {

@@ -43,7 +43,7 @@ describe("retries", () => {
     ],
     [
       "the worker's function",
-      { worker: { backoff: (attempt, error) => attempt * 50 + (error as Error).message.length } },
+      { worker: { attempts: 3, backoff: (attempt, error) => attempt * 50 + (error as Error).message.length } },
       {},
       "1@0 2@56 3!@162",
     ],

@@ -191,7 +191,7 @@ it.each([
   ["failed", failing("bank down"), false],
 ])("calls onPoison once after a clean-up that is %s (%#)", async (cleanUp, undo, removeOnFail) => {
   const onPoison = vi.fn();
-  const options = { crashLimit: 1, onPoison, removeOnFail };
+  const options = { crashLimit: 1, onPoison, removeOnFail, backoff: "1s" } as const;
   const { world, queue, worker, start, started } = stepWorld(order(undo), { worker: options });
   const { id } = await started();
   await worker.close();

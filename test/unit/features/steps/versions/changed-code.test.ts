@@ -119,7 +119,7 @@ describe("with a version", () => {
         if (++runs === 2) throw new Error("down");
         await step.run("pay", failing("down"));
       },
-      { job: { backoff: 10 } },
+      { job: { attempts: 3, backoff: 10 } },
     );
     expect(await t.traceAfter(50)).toBe("1@0 1@10 2@20 2@30");
   });

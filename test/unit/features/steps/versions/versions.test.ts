@@ -111,6 +111,8 @@ describe("a deploy", () => {
     expect(await checkReplay(t.queue, changed(t))).toMatchObject({ blocked: [{ id: t.job.id, ...blocked }] });
     await t.deploy(changed(t));
     await t.pack();
+    // An error first uses the job's attempts.
+    if ("reason" in blocked && blocked.reason === "error") await t.pass(43 * 60_000);
     expect(await t.stored()).toMatchObject({ state: "scheduled", blocked });
     expect(t.done).toEqual(["charge"]);
     expect(t.warnings()).toContainEqual(expect.stringContaining("is blocked"));

@@ -126,7 +126,7 @@ describe("server trouble", () => {
       { maxDeliveries: 1 },
     );
     await world.append("a");
-    await world.advance(5000);
+    await world.advance(10_000);
     expect([deliveries, await world.pending()]).toEqual([[1, 1, 1], 0]);
     await consumer.close();
   });

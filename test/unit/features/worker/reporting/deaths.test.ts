@@ -40,7 +40,7 @@ const cancelled =
   };
 
 describe.each<[string, string, Scene]>([
-  ["runs out of attempts", "failed", ({ add }) => add("fail")],
+  ["runs out of attempts", "failed", ({ add }) => add("fail", { backoff: 100 })],
   ["expires before a claim", "expired", ({ add }) => add("fail", { expireIn: 1 })],
   ["expires in a paused queue", "expired", ({ add, queue }) => queue.pause().then(() => add("fail", { expireIn: 1 }))],
   ["misses its deadline between attempts", "deadline", ({ add }) => add("fail", { deadline: "3s", backoff: "1h" })],
@@ -177,12 +177,12 @@ it("tells a handler and a step which attempt is their last", async () => {
   };
   start({}, { plain: fail, steps: (_, { step }) => step.run("a", fail, { attempts: 2 }) });
   for (const [name, opts] of [
-    ["plain", {}],
+    ["plain", { attempts: 3 }],
     ["plain", { attempts: 1 }],
     ["steps", {}],
   ] as const) {
     await add(name, opts);
-    await world.advance(5000);
+    await world.advance(15_000);
   }
   expect(seen).toEqual([false, false, true, true, false, true]);
 });

@@ -196,7 +196,7 @@ test("a job that fails its schema keeps its own attempts if it has more than ten
   const schema: StandardSchema = {
     "~standard": { version: 1, vendor: "test", validate: () => ({ issues: [{ message: "No address" }] }) },
   };
-  const { world, queue, start, events } = watchedWorker({ ifInvalid: "retry", schemas: { welcome: schema } });
+  const { world, queue, start, events } = watchedWorker({ schemas: { welcome: schema } });
   await queue.add("welcome", {}, { attempts: 11 });
   start();
   for (let hours = 0; hours < 11; hours++) {

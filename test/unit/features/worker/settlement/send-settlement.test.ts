@@ -57,7 +57,7 @@ describe("a job that send has added", () => {
     ["a final error", new UnrecoverableError("No"), ["dead", "dead"]],
   ])("is reported as dead after %s, and so is its successor", async (_cause, error, outcomes) => {
     const { world, events } = await setup(() => Promise.reject(error), { messages: 2, opts: { attempts: 2 } });
-    await world.advance(3000);
+    await world.advance(11_000);
     expect(events).toEqual(outcomes);
   });
 

@@ -112,7 +112,7 @@ describe("a handler's return value", () => {
     await world.advance(10);
     expect(failures).toMatchObject([{ outcome: "scheduled" }]);
     expect((await row())?.get("last_error")).toContain(text);
-    await world.advance(1000);
+    await world.advance(5000);
     expect(results).toEqual(["second"]);
     await world.closeAll();
   });
@@ -142,16 +142,21 @@ describe("a handler's return value", () => {
 });
 
 describe("an error thrown by a handler", () => {
+  const afterDefaultDelay = (ms: number): unknown =>
+    expect.toSatisfy((at: number) => at >= ms + 2500 && at <= ms + 5000);
+
   test("uses an attempt, until none is left", async () => {
     const attempts: number[] = [];
-    const { world, failures, row } = await setup((job) => {
-      attempts.push(job.attempt);
-      throw new Error(`run ${job.attempt}`);
-    });
+    const { world, failures, row } = await setup(
+      (job) => {
+        attempts.push(job.attempt);
+        throw new Error(`run ${job.attempt}`);
+      },
+      { attempts: 3, backoff: "1s" },
+    );
     await world.advance(10_000);
     expect(attempts).toEqual([1, 2, 3]);
     expect(failures.map(({ outcome }) => outcome)).toEqual(["scheduled", "scheduled", "dead"]);
-    // One second between runs by default.
     expect(failures.map(({ at }) => at)).toEqual([0, 1000, 2000]);
     expect((await row())?.get("last_error")?.split("\n")[0]).toBe("Error: run 3");
     expect(await world.counts()).toMatchObject({ dead: 1, completed: 0 });
@@ -220,7 +225,7 @@ describe("an error thrown by a handler", () => {
       },
     ],
     ["a rejection", async () => await Promise.reject<number>(new Error("backoff"))],
-  ])("is retried after a second, with a warning, if the function returns %s", async (_name, backoff) => {
+  ])("is retried after the default delay, with a warning, if the function returns %s", async (_name, backoff) => {
     const { world, failures } = await setup(
       () => {
         throw new Error("no");
@@ -228,12 +233,12 @@ describe("an error thrown by a handler", () => {
       { attempts: 2, backoff },
     );
     await world.advance(5000);
-    expect(failures.map(({ at }) => at)).toEqual([0, 1000]);
+    expect(failures.map(({ at }) => at)).toEqual([0, afterDefaultDelay(0)]);
     expect(world.ports.logger.messages("error")).not.toEqual([]);
     await world.closeAll();
   });
 
-  test("is retried after a second if the function hangs, which does not count as a handler timeout", async () => {
+  test("is retried after the default delay if the function hangs, which is no handler timeout", async () => {
     const requested: number[] = [];
     const { world, failures } = await setup(
       () => {
@@ -251,7 +256,7 @@ describe("an error thrown by a handler", () => {
     await world.advance(BACKOFF_RESULT_MS_MAX * 3);
     expect(failures.map(({ at, outcome }) => [at, outcome])).toEqual([
       [BACKOFF_RESULT_MS_MAX, "scheduled"],
-      [2 * BACKOFF_RESULT_MS_MAX + 1000, "dead"],
+      [afterDefaultDelay(2 * BACKOFF_RESULT_MS_MAX), "dead"],
     ]);
     expect(requested).toEqual([1, 2]);
     expect(world.ports.logger.messages("warn")).toEqual([]);
@@ -297,7 +302,7 @@ describe("an unreadable thrown value", () => {
     ],
   ])("is an ordinary failure, and the worker continues: %s", async (_name, thrown) => {
     const { world, failures, results } = await setup((job) => (job.attempt === 1 ? raise(thrown) : "second"));
-    await world.advance(1010);
+    await world.advance(5010);
     expect(failures).toMatchObject([{ outcome: "scheduled" }]);
     expect(results).toEqual(["second"]);
     await world.closeAll();
@@ -316,7 +321,7 @@ describe("control errors", () => {
   ])("with values that the protocol cannot carry are failures, and the worker continues: %j", async (control) => {
     const branded = Object.assign(new Error("foreign"), { [Symbol.for("echomq.control")]: control });
     const { world, failures, results } = await setup((job) => (job.attempt === 1 ? raise(branded) : "second"));
-    await world.advance(1010);
+    await world.advance(5010);
     expect(failures).toMatchObject([{ outcome: "scheduled", error: { message: "foreign" } }]);
     expect(results).toEqual(["second"]);
     await world.closeAll();
@@ -521,7 +526,7 @@ describe("decoding and validation", () => {
     expect(failures).toHaveLength(1);
     expect(isEchoMQError(failures[0]?.error, "invalid_payload")).toBe(true);
     expect(String(failures[0]?.error)).toContain("to is missing");
-    expect(await world.counts()).toMatchObject({ dead: 1, schedule: 0 });
+    expect(await world.counts()).toMatchObject({ dead: 0, schedule: 1 });
     await world.closeAll();
   });
 

@@ -9,9 +9,9 @@ import { failing } from "../../steps/step-world.ts";
 const never = () => new Promise<never>(() => {});
 
 it.each([
-  ["resolves", () => Promise.resolve(730), 730],
-  ["hangs", never, 6000],
-])("a step is retried if the worker's backoff function %s", async (_, delay, ms) => {
+  ["resolves", () => Promise.resolve(730), 730, 730],
+  ["hangs", never, 7500, 10_000],
+])("a step is retried if the worker's backoff function %s", async (_, delay, msMin, msMax) => {
   const backoff = vi.fn((..._args: unknown[]) => delay());
   const times: number[] = [];
   const error = new Error("down");
@@ -20,8 +20,9 @@ it.each([
     { worker: { backoff } },
   );
   await run("flow", { attempts: 2 });
-  await world.clock.advance(ms);
-  expect([times[1]! - times[0]!, backoff.mock.calls[0]?.slice(0, 2)]).toEqual([ms, [1, error]]);
+  await world.clock.advance(msMax);
+  expect(times[1]! - times[0]!).toBeGreaterThanOrEqual(msMin);
+  expect(backoff.mock.calls[0]?.slice(0, 2)).toEqual([1, error]);
 });
 
 describe("a job's timeout", () => {
@@ -247,9 +248,9 @@ describe("context.children beside steps", () => {
 
 describe("a new schema that rejects a workflow's data", () => {
   it.each([
-    ["blocks a versioned job at once", true, "scheduled"],
-    ["ends an unversioned job", false, "dead"],
-  ])("%s", async (_, isVersioned, state) => {
+    ["blocks a versioned job at once", true],
+    ["retries an unversioned job", false],
+  ])("%s", async (_, isVersioned) => {
     let isValid = true;
     const { queue, run, settled, warned } = loggedWorld(
       {
@@ -264,7 +265,7 @@ describe("a new schema that rejects a workflow's data", () => {
     isValid = false;
     await settled(queue.send(id, "go"));
     expect([await queue.getState(id), await queue.getBlockedCount(), warned("undos wait")]).toEqual([
-      state,
+      "scheduled",
       Number(isVersioned),
       [],
     ]);

@@ -16,7 +16,8 @@ async function withBacklog(options = {}) {
   const world = await openFolderWorld(options);
   const queue = world.queue("mail");
   const ids: Record<string, string> = {};
-  for (const name of ["first", "second", "third"]) ids[name] = (await queue.add(name, text(name))).id;
+  for (const name of ["first", "second", "third"])
+    ids[name] = (await queue.add(name, text(name), { backoff: "1s" })).id;
   const received: unknown[] = [];
   const work = () => world.work("mail", ({ name, data }) => void received.push(data === text(name) ? name : "wrong"));
   return { ...world, queue, ids, received, work };
@@ -69,7 +70,7 @@ describe("a job with damaged data", () => {
   it("is not given to a handler that takes raw bytes", async () => {
     const world = await openFolderWorld();
     const queue = world.queue("files", { codec: bytes });
-    await queue.add("store", Buffer.from(text("file")));
+    await queue.add("store", Buffer.from(text("file")), { backoff: "1s" });
     await world.damage("file");
     const received: unknown[] = [];
     world.work("files", ({ data }) => void received.push(data), { codec: bytes });
