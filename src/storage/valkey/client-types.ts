@@ -42,6 +42,9 @@ export interface SessionEvents {
   onEnd(error: Error | undefined): void;
 }
 
+/** Starts a session with a known server. */
+export type OpenSession = (events: SessionEvents) => Session;
+
 /** A session factory. */
 export interface Client {
   /** The address without credentials, for messages. */

@@ -26,6 +26,8 @@ export interface ClusterMapEvents {
 export class ClusterMap implements Route {
   readonly #owners = new Map<number, string>();
   readonly #sessions = new Map<string, Session>();
+  /** For each session that has left a call unanswered, the time of its last reply before that. */
+  readonly #silences = new WeakMap<Session, number | undefined>();
   #hasChanged = false;
   /** Set by the site that owns the nodes. */
   events: ClusterMapEvents = { onStale() {}, onNamed() {} };
@@ -90,6 +92,18 @@ export class ClusterMap implements Route {
     if (address === undefined) return;
     this.#sessions.delete(address);
     this.#sessions.set(address, session);
+    this.noteSilence(session);
+  }
+
+  noteSilence(session: Session): void {
+    this.#silences.set(session, session.repliedAt);
+    this.events.onStale();
+  }
+
+  /** Whether the node has left a call unanswered, and has answered none since. */
+  isSilent(address: string): boolean {
+    const session = this.#sessions.get(address);
+    return session !== undefined && this.#silences.has(session) && this.#silences.get(session) === session.repliedAt;
   }
 
   follow(call: PendingCall, text: Bytes): "moved" | "ask" | "wait" {

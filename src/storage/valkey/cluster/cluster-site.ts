@@ -5,7 +5,8 @@
  * promoted and new primaries. Each primary is up or down by itself, so the loss of one affects only its hash slots.
  *
  * Clusters do not announce changes. After an error or disconnect, the map is refreshed until all owners are connected,
- * backing off from 100 ms to 1 s.
+ * backing off from 100 ms to 1 s. It is also refreshed while a primary is silent: one that was paused and replaced
+ * answers its waiting calls when it wakes, and then discards their writes.
  */
 
 import type { EntryHandle, EntryListener, Reply, WakeHandle, WakeListener } from "../../../core/engine/engine.ts";
@@ -14,22 +15,23 @@ import { errorPrefix } from "../../../core/engine/rejection.ts";
 import { loggedHeadline } from "../../../core/support/logged-error.ts";
 import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
 import { splitQueueKey } from "../../../protocol/key.ts";
 import { VERSION_KEY } from "../../../protocol/key-names.ts";
 import { EntryHub, type EntryHubOptions } from "../blocking/entry-hub.ts";
 import { WakeHub, type WakeHubOptions } from "../blocking/wake-hub.ts";
 import { runOnSession } from "../call/run-on-session.ts";
-import type { Client, Session } from "../client-types.ts";
+import type { Session } from "../client-types.ts";
 import { isFinalRejection, type RunCommand } from "../fence.ts";
 import { FROZEN, Link } from "../session/link.ts";
 import type { Scope, Site, SiteOptions } from "../site.ts";
-import { parseAddress } from "./address.ts";
 import { keySlot } from "./call-slot.ts";
 import { ClusterFence } from "./cluster-fence.ts";
 import type { ClusterMap } from "./cluster-map.ts";
+import { ClusterMembers } from "./cluster-members.ts";
 import type { NodeSource } from "./node-source.ts";
-import { type SlotRange, slotRanges } from "./slot-ranges.ts";
+import { querySlots } from "./query-slots.ts";
+import type { SlotRange } from "./slot-ranges.ts";
 import { WakeLine } from "./wake-line.ts";
 
 /** Maximum blocking sockets per engine. Queues beyond it rely on polling. */
@@ -73,6 +75,7 @@ export class ClusterSite implements Site {
   readonly #map: ClusterMap;
   readonly #fenceSlot = keySlot(VERSION_KEY);
   readonly #fence: ClusterFence;
+  readonly #members = new ClusterMembers();
   readonly #nodes = new Map<string, Node>();
   readonly #lines = new Map<Bytes, WakeLine>();
   #source: NodeSource | undefined;
@@ -226,61 +229,27 @@ export class ClusterSite implements Site {
       });
   }
 
-  /** Queries nodes in turn until one replies. Connected nodes go first, in no fixed order. */
-  async #newestRanges(source: NodeSource): Promise<SlotRange[]> {
-    const up = shuffled(this.#map.upAddresses, this.#options.ports.random);
-    const others = shuffled([...new Set([...this.#map.addresses, ...source.seeds()])], this.#options.ports.random);
-    let failure = new Error("no cluster nodes are known");
-    for (const address of new Set([...up, ...others])) {
-      try {
-        const reply = await this.#ranges(source, address);
-        return slotRanges(reply, parseAddress(address, "") ?? { host: "", port: 0 });
-      } catch (error) {
-        failure = asError(error);
-        // All nodes share credentials and certificates, so a permanent failure applies to all.
-        if (isFinalRejection(error) && !this.#hasBeenReady) throw error;
-      }
-      if (this.#isClosed) break;
-    }
-    throw failure;
+  /** Connected nodes are asked first, in no fixed order, and silent ones last. */
+  #newestRanges(source: NodeSource): Promise<SlotRange[]> {
+    const { random } = this.#options.ports;
+    const up = shuffled(this.#map.upAddresses, random);
+    const seeds = source.seeds();
+    const others = shuffled([...new Set([...this.#map.addresses, ...seeds])], random);
+    const rank = (address: string): number => Number(this.#map.isSilent(address));
+    return this.#members.findMap({
+      addresses: [...new Set([...up, ...others, ...this.#members.addresses])].sort((a, b) => rank(a) - rank(b)),
+      seeds,
+      query: (address) => this.#ranges(source, address),
+      // All nodes share credentials and certificates, so a permanent failure applies to all.
+      endsSearch: (error) => this.#isClosed || (isFinalRejection(error) && !this.#hasBeenReady),
+    });
   }
 
   async #ranges(source: NodeSource, address: string): Promise<Reply> {
+    if (this.#isClosed) throw new EchoMQError("closed", "The connection is closed.");
     const session = this.#map.sessionOf(address);
     if (session !== undefined) return await this.#runnerFor(session, REFRESH_TIMEOUT_MS)(["CLUSTER", "SLOTS"]);
-    return await this.#queryUnconnected(source.client(address));
-  }
-
-  /** Queries a node over a temporary session. */
-  #queryUnconnected(client: Client): Promise<Reply> {
-    const { ports } = this.#options;
-    return new Promise((resolve, reject) => {
-      const late = new EchoMQError("timeout", `${client.name} did not answer within ${REFRESH_TIMEOUT_MS} ms.`);
-      const timer = timeoutAfter(ports.clock, REFRESH_TIMEOUT_MS, () => over(() => reject(late)));
-      const over = (settle: () => void): void => {
-        timer.cancel();
-        settle();
-        session.end("closing");
-      };
-      const fail = (error: unknown): void => over(() => reject(notCluster(error, client.name)));
-      const session: Session = client.open("command", {
-        onOpen: () => {
-          this.#runnerFor(
-            session,
-            REFRESH_TIMEOUT_MS,
-          )(["CLUSTER", "SLOTS"]).then(
-            (reply) => over(() => resolve(reply)),
-            // A wrong password first appears as missing authentication. The library reports the cause one turn later.
-            (error: unknown) => ports.later(() => fail(session.loginRejection ?? error)),
-          );
-        },
-        onMessage() {},
-        onEnd: (error) => {
-          timer.cancel();
-          reject(error ?? new EchoMQError("disconnected", `${client.name} closed the connection.`));
-        },
-      });
-    });
+    return await querySlots(source.client(address), this.#options.ports, REFRESH_TIMEOUT_MS);
   }
 
   #learn(ranges: readonly SlotRange[]): void {
@@ -376,7 +345,7 @@ export class ClusterSite implements Site {
     for (const [address, node] of this.#nodes) {
       if (owners.has(address)) continue;
       isAnyKept = true;
-      if (now - node.neededAt < SPARE_MS) continue;
+      if (now - node.neededAt < SPARE_MS && !this.#map.isSilent(address)) continue;
       this.#nodes.delete(address);
       this.#forget(address, new Error("the node no longer owns any slots"));
       void node.link.close();
@@ -384,8 +353,14 @@ export class ClusterSite implements Site {
     if (isAnyKept) this.#options.ports.clock.after(SPARE_MS, () => this.#isClosed || this.#dropSpare(), BACKGROUND);
   }
 
-  async #prepare(runCommand: RunCommand, address: string): Promise<void> {
+  /** Every new socket passes this before it is used. Membership comes first, because the version check can write. */
+  async #admit(runCommand: RunCommand, address: string): Promise<void> {
+    await this.#members.check(runCommand, address);
     await this.#fence.pass(runCommand, address);
+  }
+
+  async #prepare(runCommand: RunCommand, address: string): Promise<void> {
+    await this.#admit(runCommand, address);
     this.#fence.mark(runCommand);
     this.#options.checkRestart(runCommand, address);
     await this.#options.probe(runCommand);
@@ -503,7 +478,7 @@ export class ClusterSite implements Site {
       ownerOf: (slot) => (this.#source === undefined ? undefined : this.#map.ownerOf(slot)),
       clientOf: (address) => this.#sourceNow().client(address),
       isNodeUp: (address) => this.#map.sessionOf(address) !== undefined,
-      fence: (runCommand, address) => this.#fence.pass(runCommand, address),
+      fence: (runCommand, address) => this.#admit(runCommand, address),
       runAt: (address, parts) => this.#runAt(address, parts),
       run: (parts) => dispatcher.run(parts),
       onRedirect: (text, from) => {
@@ -565,7 +540,7 @@ export class ClusterSite implements Site {
       },
       role: "subscriber",
       ports,
-      prepare: (runCommand) => this.#fence.pass(runCommand, this.#subscriberAddress),
+      prepare: (runCommand) => this.#admit(runCommand, this.#subscriberAddress),
       onUp: (session) => subscriber.onUp(session),
       onDown: () => subscriber.onDown(),
       onMessage: (channel, payload) => subscriber.onMessage(channel, payload),
@@ -578,17 +553,6 @@ const BACKGROUND = { background: true } as const;
 
 function wakeWaiters(node: Node): void {
   for (const wake of node.waiters) wake();
-}
-
-/** Translates the generic error that a standalone server returns for cluster commands. */
-function notCluster(error: unknown, name: string): Error {
-  if (!isEchoMQError(error, "refused") || !error.message.includes("cluster support disabled")) return asError(error);
-  const text = `The server ${name} is not a cluster node; connect with valkey://.`;
-  return new EchoMQError("invalid_connection", text, { cause: error });
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }
 
 function shuffled<T>(items: readonly T[], random: () => number): T[] {

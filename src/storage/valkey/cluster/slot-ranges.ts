@@ -1,5 +1,5 @@
 /**
- * Parses the primaries' slot ranges from `CLUSTER SLOTS`, which works from Redis 7 to Valkey 9. Replicas are not used.
+ * Parses `CLUSTER SLOTS`, which works from Redis 7 to Valkey 9.
  */
 
 import type { Reply } from "../../../core/engine/engine.ts";
@@ -13,8 +13,15 @@ export interface SlotRange {
   readonly address: string;
 }
 
+/** A primary or a replica. */
+export interface ListedNode {
+  readonly address: string;
+  /** Some proxies that imitate a cluster give none. */
+  readonly id: string | undefined;
+}
+
 /**
- * @param asked the node that replied. Its host is the default for nodes that report none.
+ * @param queried the node that replied. Its host is the default for nodes that report none.
  * @throws EchoMQError `server_busy` when no slot has a primary yet.
  */
 export function slotRanges(reply: Reply, queried: Address): SlotRange[] {
@@ -23,13 +30,25 @@ export function slotRanges(reply: Reply, queried: Address): SlotRange[] {
   throw new EchoMQError("server_busy", "The cluster has no primary for any slot yet.");
 }
 
+/** Every node in the reply, once for each of its ranges. */
+export function listedNodes(reply: Reply, queried: Address): ListedNode[] {
+  const rows = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
+  const nodes = rows.flatMap((row) => (Array.isArray(row) ? (row as readonly Reply[]).slice(2) : []));
+  return nodes.flatMap((node) => nodeOf(node, queried) ?? []);
+}
+
 function rangeOf(row: Reply, queried: Address): SlotRange[] {
   if (!Array.isArray(row)) return [];
-  const [first, last, primary] = row as readonly Reply[];
-  if (typeof first !== "number" || typeof last !== "number" || !Array.isArray(primary)) return [];
-  const [host, port] = primary as readonly Reply[];
-  if (typeof port !== "number") return [];
+  const [first, last, primary = null] = row as readonly Reply[];
+  const address = nodeOf(primary, queried)?.address;
+  return typeof first === "number" && typeof last === "number" && address ? [{ first, last, address }] : [];
+}
+
+function nodeOf(node: Reply, queried: Address): ListedNode | undefined {
+  if (!Array.isArray(node)) return undefined;
+  const [host, port, id] = node as readonly Reply[];
+  if (typeof port !== "number") return undefined;
   // Null and "?" both mean that the node does not know its own host.
   const known = typeof host === "string" && host !== "" && host !== "?" ? host : queried.host;
-  return [{ first, last, address: addressText({ host: known, port }) }];
+  return { address: addressText({ host: known, port }), id: typeof id === "string" ? id : undefined };
 }

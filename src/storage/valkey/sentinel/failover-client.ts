@@ -21,6 +21,8 @@ export const HOLD_MS_MAX = 4000;
 interface Socket {
   readonly role: SocketRole;
   readonly session: Session;
+  /** Reports the end once. */
+  readonly finish: (error?: Error) => void;
   /** Set once this client has ended the session. */
   endReason?: Error;
 }
@@ -46,20 +48,24 @@ export class FailoverClient implements Client, FailoverListener {
   }
 
   open(role: SocketRole, events: SessionEvents): Session {
+    const finish = (error?: Error): void => {
+      if (!this.#sockets.delete(socket)) return;
+      input?.stop();
+      if (role === "command") this.#stopWatching();
+      events.onEnd(socket.endReason ?? error);
+    };
     const session = this.#client.open(role, {
       onOpen: () => {
+        if (!this.#sockets.has(socket)) return;
         if (role === "command") this.#watch.start(this);
         events.onOpen();
       },
-      onMessage: (channel, payload) => events.onMessage(channel, payload),
-      onEnd: (error) => {
-        this.#sockets.delete(socket);
-        input?.stop();
-        if (role === "command") this.#stopWatching();
-        events.onEnd(socket.endReason ?? error);
+      onMessage: (channel, payload) => {
+        if (this.#sockets.has(socket)) events.onMessage(channel, payload);
       },
+      onEnd: finish,
     });
-    const socket: Socket = { role, session };
+    const socket: Socket = { role, session, finish };
     this.#sockets.add(socket);
     const input = role === "command" ? new InputGate(this.#ports) : undefined;
     return {
@@ -93,7 +99,11 @@ export class FailoverClient implements Client, FailoverListener {
   onSwitched(primary: Address): void {
     const address = addressText(primary);
     for (const socket of this.#sockets) {
-      if (socket.session.address !== address) end(socket, "dead", `the primary moved to ${address}`);
+      // A socket without an address is still asking the sentinels, and will use the new primary.
+      if ((socket.session.address ?? address) === address) continue;
+      end(socket, "dead", `the primary moved to ${address}`);
+      // The socket takes a moment to close, in which it could deliver replies to writes that will be discarded.
+      socket.finish();
     }
   }
 

@@ -8,11 +8,10 @@
 import type { Ports } from "../../../core/engine/ports.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { ownedClient, PLAIN_SOCKET, sentinelClient } from "../client.ts";
-import type { CallerClient, Client, LibraryClient, SessionEvents } from "../client-types.ts";
+import type { CallerClient, Client, LibraryClient, OpenSession, SessionEvents } from "../client-types.ts";
 import { type Address, addressText, type NatMap, parseAddress, reachableAddress } from "../cluster/address.ts";
 import type { LibraryCluster } from "../cluster/node-source.ts";
 import { SENTINEL_PORT_DEFAULT } from "../connection.ts";
-import type { OpenSession } from "../sentinel/sentinel-session.ts";
 import { BorrowedSession } from "./borrowed-session.ts";
 import { DeferredSession } from "./deferred-session.ts";
 import { LoginFallbackSession } from "./login-fallback-session.ts";

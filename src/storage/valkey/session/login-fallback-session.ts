@@ -8,8 +8,7 @@ import type { Ports } from "../../../core/engine/ports.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import type { Call } from "../call/call.ts";
 import { runOnSession } from "../call/run-on-session.ts";
-import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
-import type { OpenSession } from "../sentinel/sentinel-session.ts";
+import type { LibraryClient, OpenSession, Session, SessionEvents } from "../client-types.ts";
 import { OPEN_MS_MAX } from "./link.ts";
 import { PublicWriter } from "./public-writer.ts";
 

@@ -5,6 +5,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { scriptHead } from "../../../../../src/storage/valkey/call/call.ts";
 import { Dispatcher } from "../../../../../src/storage/valkey/call/dispatch.ts";
 import { FailoverClient } from "../../../../../src/storage/valkey/sentinel/failover-client.ts";
+import { SentinelAnswers } from "../../../../../src/storage/valkey/sentinel/sentinel-answers.ts";
 import { SentinelWatch } from "../../../../../src/storage/valkey/sentinel/sentinel-watch.ts";
 import { EventLoop } from "../../../../support/event-loop.ts";
 import { FakeSession } from "../fake-session.ts";
@@ -107,7 +108,8 @@ describe("through Sentinel", () => {
   function connected() {
     const parts = setup();
     const { ports, session, dispatcher } = parts;
-    const watch = new SentinelWatch({ ports, sentinels: [], name: "main", openSentinel: () => () => session });
+    const answers = new SentinelAnswers([], ports.clock);
+    const watch = new SentinelWatch({ ports, answers, name: "main", openSentinel: () => () => session });
     const client = new FailoverClient({ name: "test", isBorrowed: () => false, open: () => session }, watch, ports);
     dispatcher.onUp(client.open("command", { onOpen() {}, onMessage() {}, onEnd() {} }));
     return { ...parts, client };

@@ -5,6 +5,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { Call, commandHead } from "../../../../../src/storage/valkey/call/call.ts";
 import type { SessionEvents } from "../../../../../src/storage/valkey/client-types.ts";
 import { FailoverClient, HOLD_MS_MAX } from "../../../../../src/storage/valkey/sentinel/failover-client.ts";
+import { SentinelAnswers } from "../../../../../src/storage/valkey/sentinel/sentinel-answers.ts";
 import { SentinelWatch } from "../../../../../src/storage/valkey/sentinel/sentinel-watch.ts";
 import { FakeSession } from "../fake-session.ts";
 
@@ -25,14 +26,16 @@ async function setup(replies = ["a", "a"]) {
     { host: "first", port: 1 },
     { host: "second", port: 1 },
   ] as const;
-  const watch = new SentinelWatch({ ports, sentinels, name: "main", openSentinel: () => openInto(subscribers) });
-  watch.noteLookup(sentinels[0], { host: "a", port: 1 });
+  const answers = new SentinelAnswers(sentinels, ports.clock);
+  const watch = new SentinelWatch({ ports, answers, name: "main", openSentinel: () => openInto(subscribers) });
+  answers.note(sentinels[0], { host: "a", port: 1 });
   const client = new FailoverClient(
     { name: "test", isBorrowed: () => false, open: (_role, events) => openInto(sockets)(events) },
     watch,
     ports,
   );
-  const command = client.open("command", IGNORE);
+  const reportedEnds: unknown[] = [];
+  const command = client.open("command", { ...IGNORE, onEnd: (error) => void reportedEnds.push(error?.message) });
   for (const role of ["blocking", "stream", "subscriber"] as const) client.open(role, IGNORE);
   for (const socket of sockets) socket.events.onOpen();
   for (const [at, subscriber] of subscribers.entries()) {
@@ -42,8 +45,9 @@ async function setup(replies = ["a", "a"]) {
   await ports.clock.advance(0);
   return {
     ports,
-    watch,
+    answers,
     sockets,
+    reportedEnds,
     subscribers,
     announce: (channel: string, text: string) => subscribers[1]?.events.onMessage(channel, text),
     canSend: () => command.send(new Call(IGNORE, { head: commandHead("PING"), args: [] })),
@@ -54,13 +58,21 @@ async function setup(replies = ["a", "a"]) {
 it.each([
   ["+switch-master", "main a 1 b 1"],
   ["+promoted-slave", "slave b:1 b 1 @ main a 1"],
-])("%s ends every socket and puts the announcing sentinel first", async (channel, text) => {
-  const { announce, ended, watch } = await setup();
+])("%s ends every socket and names the next server", async (channel, text) => {
+  const { announce, ended, answers } = await setup();
   announce(channel, text.replace("main", "other"));
   expect(ended()).toEqual([0, 0, 0, 0]);
   announce(channel, text);
   expect(ended()).toEqual([1, 1, 1, 1]);
-  expect(watch.sentinels[0]?.host).toBe("second");
+  expect(answers.announced).toEqual({ host: "b", port: 1 });
+});
+
+it("reports the end at once, so that no reply of the old primary is believed while its socket closes", async () => {
+  const { announce, sockets, reportedEnds } = await setup();
+  announce("+switch-master", "main a 1 b 1");
+  expect(reportedEnds).toEqual(["the primary moved to b:1"]);
+  sockets[0]?.events.onEnd(undefined);
+  expect(reportedEnds).toHaveLength(1);
 });
 
 it("notices a switch that happened before it subscribed", async () => {

@@ -1,0 +1,122 @@
+/** Asks all sentinels for the primary at once, so that a silent one delays nothing while a majority agrees. */
+
+import type { Reply } from "../../../core/engine/engine.ts";
+import type { Clock } from "../../../core/engine/ports.ts";
+import { timeoutAfter } from "../../../core/support/timeout-after.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
+import { runOnSession } from "../call/run-on-session.ts";
+import type { OpenSession, Session } from "../client-types.ts";
+import { type Address, addressText } from "../cluster/address.ts";
+import type { SentinelAnswers } from "./sentinel-answers.ts";
+
+/** Timeout per sentinel query, including connecting, in ms. */
+const SENTINEL_MS_MAX = 2000;
+
+/** The usual advice names `password`, which is never sent to a sentinel. */
+const LOGIN_ADVICE = "sentinelPassword is missing or wrong. Sentinels have their own login, apart from the primary's";
+
+/** Dependencies of {@link PrimaryLookup}. */
+export interface PrimaryLookupOptions {
+  /** The primary's name in the sentinels' configuration. */
+  readonly name: string;
+  readonly answers: SentinelAnswers;
+  readonly clock: Clock;
+  readonly openSentinel: (address: Address) => OpenSession;
+}
+
+/** One search for the primary. */
+export class PrimaryLookup {
+  readonly #options: PrimaryLookupOptions;
+  /** Each ends a query that is still running. */
+  readonly #cancels = new Set<(why: "closing" | "dead") => void>();
+
+  constructor(options: PrimaryLookupOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with the last sentinel's reason if none names a primary. */
+  async find(): Promise<Address> {
+    const { answers, name } = this.#options;
+    if (answers.announced !== undefined) return answers.announced;
+    const voters = new Set<Address>();
+    let reason = new Error(`no sentinel knows the primary ${name}`);
+    await Promise.all(
+      answers.sentinels.map(async (sentinel) => {
+        const failure = await this.#ask(sentinel);
+        if (failure === undefined) voters.add(sentinel);
+        // A dead sentinel must not hide a wrong password.
+        else if (!isEchoMQError(reason.cause, "auth")) reason = failure;
+        if (answers.announced !== undefined || answers.mostNamed(voters)?.isMajority === true) this.end();
+      }),
+    );
+    const primary = answers.announced ?? answers.mostNamed(voters)?.primary;
+    if (primary === undefined) throw reason;
+    return primary;
+  }
+
+  /** Closes the sockets of the sentinels that have not answered. */
+  end(why: "closing" | "dead" = "closing"): void {
+    for (const cancel of this.#cancels) cancel(why);
+  }
+
+  /** Records the sentinel's answer, or resolves to the reason why it has none. */
+  async #ask(sentinel: Address): Promise<Error | undefined> {
+    const { answers, name } = this.#options;
+    const before = answers.namedBy(sentinel);
+    try {
+      const primary = addressOf(await this.#query(sentinel));
+      if (primary === undefined) return new Error(`the sentinel ${addressText(sentinel)} knows no primary ${name}`);
+      // An announcement on another socket may have overtaken this answer, which must not count as a switch back.
+      if (answers.namedBy(sentinel) === before) answers.note(sentinel, primary);
+      return undefined;
+    } catch (error) {
+      const text = isEchoMQError(error, "auth") ? LOGIN_ADVICE : asError(error).message;
+      return new Error(`sentinel ${addressText(sentinel)}: ${text}`, { cause: error });
+    }
+  }
+
+  #query(sentinel: Address): Promise<Reply> {
+    const { clock, name, openSentinel } = this.#options;
+    return new Promise((resolve, reject) => {
+      const release = (): boolean => {
+        timer.cancel();
+        return this.#cancels.delete(cancel);
+      };
+      const over = (settle: () => void, why: "closing" | "dead" = "closing"): void => {
+        settle();
+        if (release()) session.end(why);
+      };
+      const cancel = (why?: "closing" | "dead"): void => over(() => reject(new Error("timed out")), why);
+      const timer = timeoutAfter(clock, SENTINEL_MS_MAX, () => cancel());
+      const session: Session = openSentinel(sentinel)({
+        onOpen: () => {
+          runOnSession(session, ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", name], {
+            clock,
+            timeoutMs: SENTINEL_MS_MAX,
+          }).then(
+            (reply) => over(() => resolve(reply)),
+            (error: unknown) => over(() => reject(asError(session.loginRejection ?? error))),
+          );
+        },
+        onMessage() {},
+        onEnd: (error) => {
+          release();
+          reject(error ?? new Error("it closed the connection"));
+        },
+      });
+      this.#cancels.add(cancel);
+    });
+  }
+}
+
+/** Reads a host and a port from the start of a list. */
+export function addressOf(reply: Reply): Address | undefined {
+  if (!Array.isArray(reply)) return undefined;
+  const [host, port] = reply as readonly Reply[];
+  return typeof host === "string" && Number.isInteger(Number(port)) ? { host, port: Number(port) } : undefined;
+}
+
+/** Wraps a thrown value that is not an error. */
+export function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
+}

@@ -1,0 +1,73 @@
+/**
+ * Decides which sentinel to believe when they disagree (docs/reference/processes/durability-rules.md).
+ *
+ * A sentinel whose own answer has just changed is ahead of the others, which name the old primary for a moment longer.
+ * At any other time the majority is right, because a sentinel that was cut off can name a former primary for good.
+ * Trying the sentinels in turn would not be safe: that server may still accept writes.
+ */
+
+import type { Clock } from "../../../core/engine/ports.ts";
+import { type Address, addressText } from "../cluster/address.ts";
+
+/** How long a switch counts for more than the majority, in ms. Sentinels tell each other within two seconds. */
+export const SWITCH_TRUST_MS = 4000;
+
+/** The primary that each sentinel of one connection named last. */
+export class SentinelAnswers {
+  /** Called once for each sentinel that learns of a new primary. */
+  onSwitch: (primary: Address) => void = () => {};
+  readonly #clock: Clock;
+  readonly #named = new Map<Address, Address>();
+  #sentinels: readonly Address[];
+  #lastSwitch: { readonly primary: Address; readonly at: number } | undefined;
+
+  constructor(sentinels: readonly Address[], clock: Clock) {
+    this.#sentinels = sentinels;
+    this.#clock = clock;
+  }
+
+  /** In a tie, the earlier one is believed. */
+  get sentinels(): readonly Address[] {
+    return this.#sentinels;
+  }
+
+  /** The new primary, if a sentinel has just switched to it. */
+  get announced(): Address | undefined {
+    const last = this.#lastSwitch;
+    return last !== undefined && Math.abs(this.#clock.now() - last.at) < SWITCH_TRUST_MS ? last.primary : undefined;
+  }
+
+  namedBy(sentinel: Address): Address | undefined {
+    return this.#named.get(sentinel);
+  }
+
+  note(sentinel: Address, primary: Address): void {
+    if (this.#names(sentinel, primary)) return;
+    const isSwitch = this.#named.has(sentinel);
+    this.#named.set(sentinel, primary);
+    if (!isSwitch) return;
+    this.#lastSwitch = { primary, at: this.#clock.now() };
+    this.#sentinels = [sentinel, ...this.#sentinels.filter((other) => other !== sentinel)];
+    this.onSwitch(primary);
+  }
+
+  /** Lets another server win the next tie, because this one is unreachable or a replica. */
+  noteUnusable(primary: Address): void {
+    const rank = (sentinel: Address): number => Number(this.#names(sentinel, primary));
+    this.#sentinels = this.#sentinels.toSorted((a, b) => rank(a) - rank(b));
+  }
+
+  /** The primary that most of these sentinels name, and whether they are more than half of all. */
+  mostNamed(voters: ReadonlySet<Address>): { readonly primary: Address; readonly isMajority: boolean } | undefined {
+    const votesFor = (primary: Address): number => [...voters].filter((voter) => this.#names(voter, primary)).length;
+    const [primary] = this.#sentinels
+      .flatMap((sentinel) => (voters.has(sentinel) ? (this.#named.get(sentinel) ?? []) : []))
+      .sort((a, b) => votesFor(b) - votesFor(a));
+    return primary && { primary, isMajority: 2 * votesFor(primary) > this.#sentinels.length };
+  }
+
+  #names(sentinel: Address, primary: Address): boolean {
+    const named = this.#named.get(sentinel);
+    return named !== undefined && addressText(named) === addressText(primary);
+  }
+}
