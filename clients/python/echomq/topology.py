@@ -19,12 +19,14 @@ from valkey import exceptions
 from . import handshake, trouble
 from .primary import Primary
 from .url import Address, Server
+from .watched_socket import watched
 
 Request = Callable[[Primary, bool], Any]
 """Makes a call. The flag is `is_asked`."""
 DEMOTED_TRIES = 3
 PAUSE_SECONDS_MIN = 0.01
 PAUSE_SECONDS_MAX = 0.5
+REPLACED = "The primary was replaced before it replied, so the call may or may not have taken effect"
 RESERVED_WAIT_SECONDS = 1
 """A worker's loop must learn of an outage, so that it renews its leases before it looks for stalled jobs."""
 _wait_seconds_max = ContextVar("wait_seconds_max", default=math.inf)
@@ -64,9 +66,32 @@ class Topology:
     def _primary_at(self, address: Address | None) -> Primary:
         if (known := self._primaries.get(address)) is not None:
             return known
-        place = {"host": address[0], "port": address[1]} if address else {}
-        created = Primary(self._server.options | place, self._prepare, self._note_failure, self._reserving)
+        options = self._server.options
+        if address is not None:
+            place = {"host": address[0], "port": address[1]}
+            options = watched(options | place, lambda seconds: self._assert_not_replaced(created, seconds))
+        created = Primary(options, self._prepare, self._note_failure, self._reserving)
         return self._primaries.setdefault(address, created)
+
+    def _send(self, primary: Primary, request: Request, *, is_asked: bool) -> Any:
+        """Believes no reply of a replaced primary. One that was paused answers as it wakes, and discards the write."""
+        started_at = time.monotonic()
+        try:
+            reply = request(primary, is_asked)
+        except exceptions.ValkeyError as error:
+            if self._is_replaced(primary, time.monotonic() - started_at) and not trouble.can_resend(error):
+                raise exceptions.ConnectionError(REPLACED) from None
+            raise
+        self._assert_not_replaced(primary, time.monotonic() - started_at)
+        return reply
+
+    def _assert_not_replaced(self, primary: Primary, waited_seconds: float) -> None:
+        if self._is_replaced(primary, waited_seconds):
+            raise exceptions.ConnectionError(REPLACED)
+
+    def _is_replaced(self, primary: Primary, waited_seconds: float) -> bool:
+        """Raises no error of its own search, which would count as unsent and have the call sent again."""
+        return False
 
     def _keep_only(self, addresses: set[Address]) -> None:
         for address in self._primaries.copy().keys() - addresses:
