@@ -48,6 +48,11 @@ export class ClientProcess {
     return this.lines.flatMap((line) => /^started (.+)$/.exec(line)?.[1] ?? []);
   }
 
+  /** Pauses the program, or lets it go on. */
+  signal(signal: "SIGSTOP" | "SIGCONT"): void {
+    this.#child.kill(signal);
+  }
+
   /** Sends the signal, and waits for the exit. */
   async stop(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     this.#child.kill(signal);

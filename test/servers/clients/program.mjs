@@ -121,6 +121,11 @@ async function call(target, calls) {
     add: async (...args) => (await queue.add(...args)).id,
     addAndWait: (name, data, opts) => queue.addAndWait(name, data, { opts }),
     state: (id) => queue.getState(id),
+    waitFor,
+    async addAll(count) {
+      const adds = await Promise.allSettled(Array.from({ length: count }, () => queue.add("echo", 0)));
+      return adds.flatMap(({ value }) => value?.id ?? []);
+    },
   };
   for (const [method, ...args] of calls) {
     const reply = adapted[method]?.(...args) ?? queue[method](...args);

@@ -10,6 +10,7 @@ import signal
 import sys
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from valkey import Valkey, ValkeyError
@@ -190,16 +191,35 @@ def work(name: str, options: dict[str, Any]) -> None:
     Worker(name, {handler.__name__: announced(handler) for handler in handlers}, **in_python(options)).run()
 
 
+async def add_all(queue: Queue | AsyncQueue, count: int) -> list[str]:
+    """Makes the adds at once, and returns the IDs of those that succeed."""
+    with ThreadPoolExecutor(count) as threads:
+        adds = [
+            queue.add("echo", 0)
+            if isinstance(queue, AsyncQueue)
+            else asyncio.wrap_future(threads.submit(queue.add, "echo", 0))
+            for _ in range(count)
+        ]
+        return [each for each in await asyncio.gather(*adds, return_exceptions=True) if isinstance(each, str)]
+
+
 def call(name: str, calls: list[list[Any]]) -> None:
     """With the variable PRODUCER=async, each call goes through one `AsyncQueue`, on an event loop of its own."""
     queue = AsyncQueue(name) if os.environ.get("PRODUCER") == "async" else Queue(name)
 
     def invoke(method: str, *args: object, **options: object) -> object:
+        match method, args:
+            case "addAll", [int(count)]:
+                return asyncio.run(add_all(queue, count))
+            case "waitFor", [str(path)]:
+                while not os.path.exists(path):
+                    time.sleep(0.01)
+                return None
         reply = getattr(queue, method)(*args, **options)
         return asyncio.run(reply) if isinstance(queue, AsyncQueue) else reply
 
     for method, *args in calls:
-        options = in_python(args.pop()) if method.startswith("add") or len(args) == 4 else {}
+        options = in_python(args.pop()) if method in ("add", "addAndWait") or len(args) == 4 else {}
         try:
             print_line(json.dumps(invoke(method.replace("AndWait", "_and_wait"), *args, **options)))
         except EchoMQError as error:

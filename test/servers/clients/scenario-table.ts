@@ -2,6 +2,7 @@
 
 import type { Scenario } from "./scenario.ts";
 import { CALLED_JOBS } from "./scenarios/called-jobs.ts";
+import { CHANGING_SERVERS } from "./scenarios/changing-servers.ts";
 import { CRASHES } from "./scenarios/crashes.ts";
 import { DIFFERENCES } from "./scenarios/differences.ts";
 import { FULL_SERVER } from "./scenarios/full-server.ts";
@@ -29,6 +30,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...OUTPUT,
   ...PRODUCERS,
   ...TOPOLOGIES,
+  ...CHANGING_SERVERS,
   ...DIFFERENCES,
   ...GENERATED,
 ];

@@ -2,9 +2,9 @@
 
 import { describe, it, type TestContext } from "vitest";
 import { createAuthority } from "../../support/server/certificates.ts";
-import { failOverSentinel, sentinelUrl } from "../../support/server/fail-over.ts";
+import { failOverSentinel, lowerDownAfter, sentinelUrl, untilReplicated } from "../../support/server/fail-over.ts";
 import { startFaultProxy } from "../../support/server/fault-proxy.ts";
-import { startSentinel } from "../../support/server/start-sentinel.ts";
+import { startLoneSentinel, startSentinel } from "../../support/server/start-sentinel.ts";
 import { type ServerOptions, startReplica, startServer, type TestServer } from "../../support/server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { grantsAfter, PASSWORD, rulesWith } from "../integration/connection/access-lines.ts";
@@ -19,13 +19,10 @@ async function serve(context: TestContext, options: ServerOptions = {}): Promise
   return server;
 }
 
-/** Starts a sentinel that names this port as the primary `main`, and never fails over. */
-function sentinelFor(port: number | undefined, context: TestContext, options: ServerOptions = {}) {
-  return serve(context, {
-    configFile: `sentinel monitor main 127.0.0.1 ${port} 9\n`,
-    args: ["--sentinel"],
-    ...options,
-  });
+async function sentinelFor(port: number | undefined, context: TestContext, options: ServerOptions = {}) {
+  const sentinel = await startLoneSentinel(port!, options);
+  context.onTestFinished(() => sentinel.stop());
+  return sentinel;
 }
 
 const urlOf = (...sentinels: TestServer[]) =>
@@ -139,6 +136,30 @@ asyncio.run(main())`;
     const program = startProgram(python, url, source, context);
     await program.closed;
     context.expect(program.lines).toEqual([...Array(8).fill("ConnectionError"), ...Array(16).fill("TimeoutError")]);
+  });
+
+  it("sends the queued calls of AsyncQueue to the new primary while the old one is silent", async (context) => {
+    const set = await startSentinel({ downAfterMs: 600_000 });
+    context.onTestFinished(() => set.stop());
+    const source = `
+from echomq import AsyncQueue
+queue = AsyncQueue("models")
+async def main():
+    await queue.add("job", 0)
+    say("ready")
+    input()
+    replies = await asyncio.gather(*(queue.add("job", 0) for _ in range(24)), return_exceptions=True)
+    say(sum(isinstance(each, str) for each in replies))
+asyncio.run(main())`;
+    const program = startProgram(python, `${sentinelUrl(set)}?commandTimeout=600000`, source, context);
+    await program.untilLines(1);
+    await untilReplicated(set.primary);
+    set.primary.freeze();
+    program.proceed();
+    await lowerDownAfter(set);
+    // One add had a socket. The others were opening one, or waiting for a thread.
+    context.expect(await program.untilLines(2)).toEqual(["ready", "23"]);
+    context.expect(await openQueue(set.replica.url, context).count()).toBe(24);
   });
 
   it("gives up with the reason if it finds no primary", async (context) => {

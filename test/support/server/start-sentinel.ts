@@ -1,7 +1,7 @@
 /** Starts a primary with a replica and the sentinels that watch them, which agree on a failover within seconds. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { startReplica, startServer, type TestServer } from "./start-server.ts";
+import { type ServerOptions, startReplica, startServer, type TestServer } from "./start-server.ts";
 
 const NAME = "main";
 const SENTINELS = 3;
@@ -42,6 +42,12 @@ export async function startSentinel({ downAfterMs = 500, count = SENTINELS } = {
     await stop();
     throw error;
   }
+}
+
+/** Starts a sentinel that names this port as the primary `main`, and never fails over. */
+export function startLoneSentinel(port: number, options: ServerOptions = {}): Promise<TestServer> {
+  const configFile = `sentinel monitor ${NAME} 127.0.0.1 ${port} 9\n`;
+  return startServer({ tcp: true, configFile, args: ["--sentinel"], ...options });
 }
 
 async function untilWatched(sentinels: readonly TestServer[]): Promise<void> {
