@@ -104,9 +104,9 @@ class Fleet {
     const queue = closing(new build.api.Queue("shop", { connection: this.#url, logger, retryOnDisconnect: true }));
     const onlyOnce = (id: string): object =>
       build === current ? { deduplication: { id, ttl: "1d" } } : { idempotencyKey: id };
-    let isStopped = false;
+    const stopping = new AbortController();
     const produce = async () => {
-      while (!isStopped) {
+      while (!stopping.signal.aborted) {
         await pause(5);
         if (this.rounds * EFFECTS.length - this.ledger.length > OWED_MAX) continue;
         const n = this.rounds++;
@@ -118,7 +118,7 @@ class Fleet {
     };
     const stopped = produce();
     const stop = async () => {
-      isStopped = true;
+      stopping.abort();
       await stopped;
     };
     onTestFinished(stop);
