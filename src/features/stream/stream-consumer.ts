@@ -105,7 +105,7 @@ export class StreamConsumerCore implements AsyncDisposable {
     this.#reader = new StreamReader(parts, {
       onReady: () => this.#readyNow(),
       onRecords: () => this.#runner.startHandlers(),
-      onCaughtUp: () => this.#waits.check(),
+      onIdle: () => this.#waits.check(),
     });
     this.#ready = new Promise((resolve) => {
       this.#readyNow = resolve;
@@ -131,9 +131,9 @@ export class StreamConsumerCore implements AsyncDisposable {
     return this.#ready;
   }
 
-  /** Resolves when no records are in flight. New records may still arrive later. */
+  /** Resolves once no records are in flight and the server has no new one for the group, or the consumer has closed. */
   idle(): Promise<void> {
-    return this.#waits.until(() => this.#inFlight.size === 0 && this.#reader.isCaughtUp);
+    return this.#waits.until(this.#reader.checkIdle());
   }
 
   /** Adds a listener. Throws `unknown_option` for an unknown event. */

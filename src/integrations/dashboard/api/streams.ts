@@ -1,7 +1,7 @@
 /** Streams and the lag of their consumer groups. Streams have no registry, so a cached scan finds them. */
 
 import { keyPagesEverywhere } from "../../../features/command/key-pages.ts";
-import { groupStates } from "../../../features/stream/stream-group.ts";
+import { listGroups } from "../../../features/stream/group-lag.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { splitQueueKey } from "../../../protocol/key.ts";
 import { EVERY_QUEUE, namedStreamKey } from "../../../protocol/key-names.ts";
@@ -16,15 +16,8 @@ export const streams = endpoint({}, async (services) => {
   const rows = await Promise.all(
     found.slice(0, STREAMS_MAX).map(async ({ key, queue, name }) => {
       if ((await engine.command(["TYPE", key]).catch(ignoreDenied)) !== "stream") return [];
-      const [length, groups] = await Promise.all([engine.command(["XLEN", key]), groupStates(engine, key)]);
-      return [
-        {
-          queue,
-          name,
-          length: Number(length),
-          groups: groups.map((group) => ({ ...group, name: textOf(group.name) })),
-        },
-      ];
+      const { length, groups } = await listGroups(engine, key);
+      return [{ queue, name, length, groups: groups.map((group) => ({ ...group, name: textOf(group.name) })) }];
     }),
   );
   return { rows: rows.flat(), isTruncated: found.length > STREAMS_MAX };
