@@ -99,6 +99,10 @@ describe("pnpm", () => {
 });
 
 describe("Bun", () => {
+  it("hides the request that loads the package from handlers", async () => {
+    expect(await full.json(full.bin("bun"), "first-request.mjs")).toEqual({ request: "acme", handler: "nobody" });
+  });
+
   it("runs jobs", async () => {
     expect(await full.json(full.bin("bun"), "peers.mjs")).toEqual(WITH_PEERS);
   });
@@ -117,6 +121,13 @@ describe("Bun", () => {
 });
 
 describe("Deno", () => {
+  it("hides the request that loads the package from handlers", async () => {
+    expect(await full.json(full.bin("deno"), "run", "--allow-all", "first-request.mjs")).toEqual({
+      request: "acme",
+      handler: "nobody",
+    });
+  });
+
   it("runs jobs", async () => {
     expect(await full.json(full.bin("deno"), "run", "--allow-all", "peers.mjs")).toEqual(WITH_PEERS);
   });
