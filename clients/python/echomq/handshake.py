@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from valkey.exceptions import ResponseError
+from valkey.exceptions import AuthenticationError, ResponseError, ValkeyError
 
 from .errors import EchoMQError
 from .primary import Argument
@@ -39,6 +39,21 @@ def lookup_socket(address: Address, options: dict[str, Any]) -> Any:
     options = options | own | {"socket_timeout": LOOKUP_SECONDS, "socket_connect_timeout": LOOKUP_SECONDS}
     options.pop("max_connections", None)
     return options.pop("connection_class")(**options, valkey_connect_func=log_in)
+
+
+def is_sentinel(options: dict[str, Any], failure: ValkeyError) -> bool:
+    """Whether that is why a new socket has failed. A sentinel has no keys or databases, and its own login."""
+    is_hint = isinstance(failure, AuthenticationError) or "unknown command" in str(failure)
+    if not is_hint or "host" not in options:
+        return False
+    login = {"username": None, "password": None} if isinstance(failure, AuthenticationError) else {}
+    socket = lookup_socket((options["host"], options["port"]), options | login | {"db": 0})
+    try:
+        return bool(ask(socket, "ROLE")[0] == b"sentinel")
+    except ValkeyError:
+        return False
+    finally:
+        socket.disconnect()
 
 
 def check_version(send: Callable[..., Any]) -> None:

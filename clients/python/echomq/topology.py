@@ -17,12 +17,15 @@ from typing import Any
 from valkey import exceptions
 
 from . import handshake, trouble
+from .errors import EchoMQError
 from .primary import Primary
 from .url import Address, Server
 from .watched_socket import watched
 
 Request = Callable[[Primary, bool], Any]
 """Makes a call. The flag is `is_asked`."""
+CLUSTER_ADVICE = "The server is a cluster node, which needs a redis-cluster:// or rediss-cluster:// URL"
+SENTINEL_ADVICE = "The server is a sentinel, which needs a URL such as valkey-sentinel://host:port/name"
 DEMOTED_TRIES = 3
 PAUSE_SECONDS_MIN = 0.01
 PAUSE_SECONDS_MAX = 0.5
@@ -143,7 +146,14 @@ class Topology:
 
 class OneServer(Topology):
     def run(self, key: bytes | str, request: Request) -> Any:
-        return self._retry(lambda: self._attempt(request))
+        try:
+            return self._retry(lambda: self._attempt(request))
+        except exceptions.ValkeyError as error:
+            if str(error).startswith("MOVED "):
+                error.args = (f"{error}. {CLUSTER_ADVICE}",)
+            elif not self._has_logged_in and handshake.is_sentinel(self._server.options, error):
+                raise EchoMQError("invalid_connection", SENTINEL_ADVICE) from None
+            raise
 
     def _attempt(self, request: Request) -> Any:
         """Even a call that may not wait gets new sockets, which reach the new primary behind the same address."""

@@ -6,7 +6,7 @@
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
-import { errorPrefix } from "../../core/engine/rejection.ts";
+import { errorPrefix, isUnknownCommand } from "../../core/engine/rejection.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
@@ -25,14 +25,17 @@ export interface FenceOptions {
   readonly onRead?: (isPresent: boolean) => void;
 }
 
+/** What to do about a sentinel that was configured as the server. */
+export const SENTINEL_ADVICE = "needs a URL such as valkey-sentinel://host:port/name";
+
 /** Maximum attempts to set the key. A second is needed only if another client deletes it. */
 const CLAIMS_MAX = 10;
 
 /**
  * Resolves if the server's protocol version matches.
  *
- * @throws EchoMQError `fence` (with `details.found` and `details.expected`), `auth` or `permission`, which are
- * permanent. Other errors are temporary.
+ * @throws EchoMQError `fence` (with `details.found` and `details.expected`), `auth`, `permission`, or
+ * `invalid_connection` for a sentinel, which are permanent. Other errors are temporary.
  */
 export async function passFence(runCommand: RunCommand, options: FenceOptions): Promise<void> {
   const key = VERSION_KEY;
@@ -53,6 +56,11 @@ export function isFinalRejection(error: unknown): error is EchoMQError {
   return ["fence", "auth", "permission", "unsuitable_server", "invalid_connection"].includes(error.code);
 }
 
+/** Whether an error of {@link passFence} says that the server is a sentinel. */
+export function isSentinelFault(error: EchoMQError): boolean {
+  return error.details["role"] === "sentinel";
+}
+
 async function read(runCommand: RunCommand, key: Bytes, options: FenceOptions): Promise<Reply> {
   try {
     return await runCommand(["GET", key]);
@@ -60,8 +68,16 @@ async function read(runCommand: RunCommand, key: Bytes, options: FenceOptions): 
     if (isEchoMQError(error, "refused") && errorPrefix(error.message) === "WRONGTYPE") {
       throw mismatch("a non-string value", options, error);
     }
+    if (isEchoMQError(error, "refused") && isUnknownCommand(error.message)) await assertNoSentinel(runCommand, error);
     throw error;
   }
+}
+
+async function assertNoSentinel(runCommand: RunCommand, cause: EchoMQError): Promise<void> {
+  const reply = await runCommand(["ROLE"]).catch(() => null);
+  if (!Array.isArray(reply) || reply[0] !== "sentinel") return;
+  const message = `The server is a sentinel, which ${SENTINEL_ADVICE}.`;
+  throw new EchoMQError("invalid_connection", message, { cause, details: { role: "sentinel" } });
 }
 
 function mismatch(found: Bytes, options: FenceOptions, cause?: unknown): EchoMQError {

@@ -9,6 +9,8 @@ export interface ClientProcessOptions {
   readonly command: string;
   readonly args: readonly string[];
   readonly url: string;
+  /** Further environment variables. */
+  readonly env?: Readonly<Record<string, string>>;
   /** Where to write its output. Unlike a pipe, a file has every line by the time the server shows what followed it. */
   readonly path: string;
 }
@@ -19,12 +21,12 @@ export class ClientProcess {
   readonly #child: ChildProcess;
   readonly #path: string;
 
-  constructor({ command, args, url, path }: ClientProcessOptions) {
+  constructor({ command, args, url, env, path }: ClientProcessOptions) {
     this.#path = path;
     const files = [openSync(`${path}.out`, "a"), openSync(`${path}.log`, "a")];
     // The program replaces the shell, so that signals reach it.
     this.#child = spawn("sh", ["-c", `exec ${command} "$@"`, "sh", ...args], {
-      env: { ...process.env, ECHOMQ_URL: url },
+      env: { ...process.env, ...env, ECHOMQ_URL: url },
       stdio: ["ignore", ...files],
     });
     for (const file of files) closeSync(file);

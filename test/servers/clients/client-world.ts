@@ -46,6 +46,8 @@ export class ClientWorld {
   /** The queue that the client serves. */
   queue: Queue;
   readonly processes: ClientProcess[] = [];
+  /** Further environment variables for the client's processes. */
+  readonly env: Record<string, string> = {};
   readonly #workers: ClientProcess[] = [];
   readonly #command: string;
   readonly #folder = uniqueFolder(tmpdir());
@@ -176,7 +178,7 @@ export class ClientWorld {
   #start(command: string, argument: object, url: string): ClientProcess {
     const args = [command, this.queue.name, JSON.stringify(argument)];
     const path = join(this.#folder, `process-${this.processes.length}`);
-    const started = new ClientProcess({ command: this.#command, args, url, path });
+    const started = new ClientProcess({ command: this.#command, args, url, env: this.env, path });
     this.processes.push(started);
     return started;
   }

@@ -245,4 +245,5 @@ if __name__ == "__main__":
     try:
         {"work": work, "call": call, "produce": produce}[command](queue_name, json.loads(argument))
     except EchoMQError as refusal:
+        print(refusal, file=sys.stderr)
         print_line(json.dumps({"error": refusal.code}))

@@ -1,6 +1,7 @@
 /** The scenarios that every client runs. */
 
 import type { Scenario } from "./scenario.ts";
+import { ADDRESSES } from "./scenarios/addresses.ts";
 import { CALLED_JOBS } from "./scenarios/called-jobs.ts";
 import { CHANGING_SERVERS } from "./scenarios/changing-servers.ts";
 import { CRASHES } from "./scenarios/crashes.ts";
@@ -31,6 +32,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...PRODUCERS,
   ...TOPOLOGIES,
   ...CHANGING_SERVERS,
+  ...ADDRESSES,
   ...DIFFERENCES,
   ...GENERATED,
 ];

@@ -718,16 +718,24 @@ for ms in (500, 2500):
 it("accepts a TLS certificate only for the host that it names", PATIENT, async (context) => {
   const authority = createAuthority();
   context.onTestFinished(() => authority.remove());
-  const add = async (certificate, query) => {
+  const add = async (certificate, query, prelude = "") => {
     const server = await startServer({ tcp: true, tls: { ...authority, ...certificate, asksClients: false } });
     context.onTestFinished(() => server.stop());
-    const script = `from echomq import Queue; Queue("mail", "${server.url}?${query}").add("job", 0)`;
+    const script = `${prelude}\nfrom echomq import Queue; Queue("mail", "${server.url}?${query}").add("job", 0)`;
     return run(PYTHON, ["-c", script]).then(() => "added", String);
   };
   const trusted = `ssl_ca_certs=${authority.caPath}`;
   expect(await add(authority.server, trusted)).toBe("added");
   expect(await add(authority.client, trusted)).toContain("certificate is not valid for '127.0.0.1'");
   expect(await add(authority.client, "ssl_cert_reqs=none")).toBe("added");
+  expect(await add(authority.server, `${trusted}&ssl_ciphers=nonsense`)).toContain("No cipher can be selected");
+  // The default from Python 3.13, which the test's authority does not satisfy.
+  const strict = `
+import ssl
+context = ssl.create_default_context()
+context.verify_flags |= ssl.VERIFY_X509_STRICT
+ssl.create_default_context = lambda: context`;
+  expect(await add(authority.server, trusted, strict)).toBe("added");
 });
 
 describe.skipIf(whyNoNative())(withReason("the native module", whyNoNative()), PATIENT, () => {

@@ -25,10 +25,13 @@ export interface Authority {
   /** For 127.0.0.1 and localhost. */
   readonly server: Certificate;
   readonly client: Certificate;
+  /** Issues a server's certificate that has only this host name. */
+  issueFor(host: string): Certificate;
   remove(): void;
 }
 
 const ECDSA_SHA256 = sequence(oid([0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x02]));
+const LOOPBACK = tagged(0x87, Buffer.from([127, 0, 0, 1]));
 
 /** Makes an authority, a server's certificate and a client's. */
 export function createAuthority(): Authority {
@@ -54,7 +57,8 @@ export function createAuthority(): Authority {
   return {
     ca,
     caPath: write("ca.crt", ca),
-    server: issue("server", [alternativeNames()]),
+    server: issue("server", [alternativeNames(hostName("localhost"), LOOPBACK)]),
+    issueFor: (host) => issue(host, [alternativeNames(hostName(host))]),
     client: issue("client", []),
     remove: () => rmSync(folder, { recursive: true, force: true }),
   };
@@ -95,9 +99,12 @@ function isAuthority(): Buffer {
 }
 
 /** subjectAltName: the names that the tests connect to. */
-function alternativeNames(): Buffer {
-  const value = sequence(tagged(0x82, Buffer.from("localhost")), tagged(0x87, Buffer.from([127, 0, 0, 1])));
-  return sequence(oid([0x55, 0x1d, 0x11]), tagged(0x04, value));
+function alternativeNames(...names: Buffer[]): Buffer {
+  return sequence(oid([0x55, 0x1d, 0x11]), tagged(0x04, sequence(...names)));
+}
+
+function hostName(host: string): Buffer {
+  return tagged(0x82, Buffer.from(host));
 }
 
 function name(commonName: string): Buffer {

@@ -4,11 +4,12 @@
  * The client never reconnects, so partial replies, queued commands and subscriptions cannot leak into a new connection.
  */
 
-import { errorFromReply, errorPrefix } from "../../../core/engine/rejection.ts";
+import { errorFromReply, errorPrefix, isUnknownCommand } from "../../../core/engine/rejection.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { type Call, rejectionText } from "../call/call.ts";
 import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
+import { SENTINEL_ADVICE } from "../fence.ts";
 import { areTicksFaked, bypassFakeTicks } from "./library-ports.ts";
 import { PublicWriter } from "./public-writer.ts";
 import { readReplies } from "./session-reader.ts";
@@ -123,6 +124,7 @@ function loginRejection(error: Error, options: object): EchoMQError | undefined 
   }
   const { command } = error as { command?: { readonly name?: string; readonly args?: readonly unknown[] } };
   if (command?.name !== "select" || rejection.code !== "refused") return rejection;
-  const message = `The server has no database ${String(command.args?.[0])}: ${rejection.message}`;
+  const reason = isUnknownCommand(text) ? `it may be a sentinel, which ${SENTINEL_ADVICE}.` : rejection.message;
+  const message = `The server has no database ${String(command.args?.[0])}: ${reason}`;
   return new EchoMQError("invalid_connection", message, { cause: error });
 }

@@ -4,9 +4,9 @@ import { type ServerOptions, startServer } from "../../../support/server/start-s
 import { type ClientWorld, KEPT } from "../client-world.ts";
 import type { Scenario } from "../scenario.ts";
 
-const whyNot = process.env["ECHOMQ_TEST_CLIENT"] ? "a client need not support Sentinel or Cluster" : undefined;
+export const whyNot = process.env["ECHOMQ_TEST_CLIENT"] ? "a client need not support Sentinel or Cluster" : undefined;
 
-async function serve(world: ClientWorld, options: ServerOptions) {
+export async function serve(world: ClientWorld, options: ServerOptions) {
   const server = await startServer({ tcp: true, ...options });
   world.closing({ close: () => server.stop() });
   return server;
