@@ -4,6 +4,8 @@ export class Lease {
   until: number;
   /** Another worker may own the job by now. */
   isLost = false;
+  /** The job has been put back because the process is about to end. Its handler still runs, and must not notice. */
+  isReturned = false;
   #isReleasing = false;
 
   constructor(until: number) {
@@ -22,9 +24,18 @@ export class Lease {
     this.#isReleasing = isReleasing;
   }
 
+  noteReturn(): void {
+    this.isReturned = true;
+  }
+
+  /** Never resolves. A handler's call awaits this once the lease is returned, so that it throws no `lease_lost`. */
+  untilExit(): Promise<never> {
+    return new Promise(() => {});
+  }
+
   /** Marks the lease as lost, unless that is known or the job is being suspended. Returns whether it did. */
   lose(): boolean {
-    if (this.isLost || this.#isReleasing) return false;
+    if (this.isLost || this.#isReleasing || this.isReturned) return false;
     this.isLost = true;
     return true;
   }

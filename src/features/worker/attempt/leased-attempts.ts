@@ -89,8 +89,13 @@ export class LeasedAttempts implements Iterable<Attempt> {
   }
 
   end(attempt: Attempt): void {
-    this.#leave(attempt);
+    this.forget(attempt);
     attempt.phase = "over";
+  }
+
+  /** Stops tracking an attempt without changing its phase. */
+  forget(attempt: Attempt): void {
+    this.#leave(attempt);
     if (this.#byId.get(attempt.id) === attempt) this.#byId.delete(attempt.id);
   }
 
