@@ -1,13 +1,10 @@
-/** Stores limits and schedules. Run it once per deploy: at every start, an old process could undo a newer setting. */
+/** Stores the schedules. Run it once per deploy: at every start, an old process could undo a newer setting. */
 
 import { Queue } from "echomq";
 import { mail } from "./queues.ts";
 import { database } from "./services.ts";
 
 const queue = new Queue(mail);
-
-// Workers store only the limits that are missing. This also applies those that have changed.
-await queue.setLimits(mail.limits);
 
 // The group becomes exactly this list, so a deleted tenant gets no more digests.
 const digests = (await database.listTenants()).map(({ id }) => ({

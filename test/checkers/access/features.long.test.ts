@@ -13,7 +13,6 @@ import { featuresOf } from "../guarantees/checker.ts";
 import { randomSeeds } from "../guarantees/current-build.ts";
 import { FEATURES } from "../guarantees/features.ts";
 import { generateProgram } from "../guarantees/generator.ts";
-import { QUEUES, type Step } from "../guarantees/program.ts";
 import { runProgram } from "../guarantees/runner.ts";
 import { SILENT, type Target } from "../guarantees/target.ts";
 import { programFor as limiterProgram } from "../limits/checker.ts";
@@ -31,8 +30,9 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Singleton jobs": ["singleton", "stately"],
   Flows: ["flow", "chain", "graph", "batch callback", "spawn", "spawn timeout", "child schema"],
   "Cron jobs": ["scheduler", "overlap skip", "overlap queue", "missed runs"],
+  "Declared limits": ["declared limits", "declared order"],
   Limiters: ["limiter", "limiterCost"],
-  Tenants: ["default lane limit", "default lane rate", "ordered by default", "declared order", "slot fairness"],
+  Tenants: ["default lane limit", "default lane rate", "ordered by default", "slot fairness"],
   Streams: ["stream writers"],
   "Stored events": ["stored events"],
 };
@@ -86,7 +86,9 @@ it.each([[], ...Object.keys(SECTIONS).map((section) => [section]), Object.keys(S
     const own = sections.flatMap((section) => SECTIONS[section]!);
     const others = Object.values(SECTIONS).flatMap((names) => names.filter((name) => !own.includes(name)));
     const isCovered = (name: string) => ![name, ...(FEATURES[name]!.needs ?? [])].some((one) => others.includes(one));
-    const denied = await deniedIn(sections, async (target) => {
+    // The page says that declared limits for lanes need the rule for tenants too.
+    const granted = sections.includes("Declared limits") ? [...sections, "Tenants"] : sections;
+    const denied = await deniedIn(granted, async (target) => {
       const available = featuresOf(target).filter(isCovered);
       const focus = sections.length === 1 ? own : available;
       for (const seed of randomSeeds(sections.length === 0 ? focus.length : 8 + 4 * sections.length)) {
@@ -94,11 +96,7 @@ it.each([[], ...Object.keys(SECTIONS).map((section) => [section]), Object.keys(S
         const program = generateProgram(seed, { unitMs: target.unitMs, available, required });
         // The feature `schema` also tries a scheduler.
         const steps = program.steps.filter((step) => step.do !== "schedule" || sections.includes("Cron jobs"));
-        // A worker may only read its declared limits, so the deploy script runs first.
-        const deploy = (program.declaredLimits ? QUEUES : []).map(
-          (queue): Step => ({ do: "call", queue, method: "setLimits", args: [program.declaredLimits] }),
-        );
-        await runProgram({ ...program, setup: [...deploy, ...program.setup], steps }, target);
+        await runProgram({ ...program, steps }, target);
       }
     });
     expect(denied).toEqual([]);

@@ -7,6 +7,7 @@
 
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
+  defineQueue,
   EventStream,
   FlowProducer,
   type Handler,
@@ -270,6 +271,23 @@ describe("a worker", () => {
     workerOf("worker");
     for (const place of PLACES) await reaches(admin, (await queueOf("producer").add("done", 1, place)).id, "completed");
   });
+});
+
+sentence("lets workers store and change the `limits`", ["Declared limits", "Tenants"], async (admin) => {
+  for (const place of PLACES) await admin.addBulk([1, 2, 3].map((data) => ({ name: "done", data, opts: place })));
+  const limitsOf = (max: number) => {
+    const rate = { max, duration: "1h" } as const;
+    const own = { concurrency: max, rate, maxWaiting: 10 * max };
+    return { ...own, lanes: { ...own, ordered: max === 9 }, names: { done: rate }, fairness: "slots" } as const;
+  };
+  for (const limits of [limitsOf(9), limitsOf(2), {}]) {
+    const worker = closing(new Worker(defineQueue("mail", { jobs: { done: {} }, limits }), () => {}, as("worker")));
+    await worker.waitUntilReady();
+    await worker.close();
+    const other = queueOf("default", `like-${Object.keys(limits).length}`);
+    await other.setLimits(limits);
+    expect({ ...(await admin.limits()), restsUntil: 0 }).toEqual({ ...(await other.limits()) });
+  }
 });
 
 sentence("Producers, workers and operators need access to every queue in a flow", ["Flows"], async (admin) => {

@@ -564,8 +564,8 @@ describe("a user with the documented ACL rules", () => {
 });
 
 describe("an operation outside a user's role", () => {
-  /** Every section but the one that lets a producer remove jobs. */
-  const EXTRAS = accessHeadings().filter((heading) => heading !== "Replacing jobs");
+  /** Every section but those that let a producer remove jobs, and a worker change the queue's settings. */
+  const EXTRAS = accessHeadings().filter((heading) => heading !== "Replacing jobs" && heading !== "Declared limits");
 
   /** Commands that the user may not run. Each is tried on a queue with a job in every state. */
   type Try = (

@@ -1,4 +1,4 @@
-/** A worker stores the limits of its definition that the queue lacks, and changes no others. */
+/** A worker stores the limits of its definition that the queue lacks, before it claims a job. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { copyQueues, defineQueue, type LimitsChange } from "../../../../src/index.ts";
@@ -67,21 +67,11 @@ it("keeps stored limits that differ, adds the missing ones, and warns once", asy
   });
   expect(world.logger.messages("warn")).toEqual([
     expect.stringContaining(
-      '"concurrency" is 5 instead of 2; "maxWaiting" is 7 instead of unset; "lanes.rate" is 1 per 60000 ms (window) ' +
-        "instead of 50 per 1000 ms (window). To change them, call queue.setLimits(definition.limits)",
+      '"concurrency" is 5 instead of 2; "maxWaiting" is 7 instead of unset; "lanes.rate" is ' +
+        '{"max":1,"duration":"60000ms","algorithm":"window"} instead of {"max":50,"duration":"1000ms","algorithm":"window"}. ' +
+        "To use the declared ones, call queue.setLimits(definition.limits)",
     ),
   ]);
-});
-
-it("restores a removed limit only when a worker starts", async () => {
-  const { queue, start } = setUp({ concurrency: 2 });
-  const worker = start();
-  await worker.waitUntilReady();
-  await queue.setLimits({ concurrency: null });
-  await worker.waitUntilReady();
-  expect((await queue.limits()).concurrency).toBeUndefined();
-  await start().waitUntilReady();
-  expect((await queue.limits()).concurrency).toBe(2);
 });
 
 it("keeps lanes ordered when a definition removes their limits", async () => {
@@ -113,14 +103,6 @@ it("keeps a stored order that the definition turns off, and warns", async () => 
   await start().waitUntilReady();
   expect((await queue.limits()).lanes).toEqual({ ordered: true });
   expect(world.logger.messages("warn")).toEqual([expect.stringContaining('"lanes.ordered" is true instead of unset')]);
-});
-
-it("warns when obliterate deletes declared limits", async () => {
-  const { world, queue, start } = setUp({ concurrency: 2 });
-  await world.queue(defineQueue("other", { jobs: { send: {} } })).obliterate({ force: true });
-  await start().waitUntilReady();
-  await queue.obliterate({ force: true });
-  expect(world.logger.messages("warn")).toEqual([expect.stringContaining('"mail": obliterate has deleted')]);
 });
 
 it.each(["server_busy", "out_of_memory"] as const)("claims nothing while it waits out %s", async (code) => {
