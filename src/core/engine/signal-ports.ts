@@ -2,7 +2,9 @@
 
 import type { Ports } from "./ports.ts";
 
-/** What a worker does before that end. Copies of all releases share one list of these, so the form must never change. */
+/**
+ * What a worker does before that end. Copies of all releases share one list of these, so the form must never change.
+ */
 export interface ExitingWorker {
   /** Stops claiming. Resolves when its running jobs have finished. */
   finish(): Promise<void>;
