@@ -27,6 +27,14 @@ describe("the protocol version check", () => {
     expect(asked).toEqual(["GET {emq}:version"]);
   });
 
+  it.for([
+    [["sentinel", ["main"]], "invalid_connection"],
+    [["master", 0, []], "refused"],
+    ["-NOPERM no permissions", "refused"],
+  ] as const)("asks a server that does not know GET for its role: %j gives %s", async ([role, code]) => {
+    await expect(passFence(setup(["-ERR unknown command 'GET'", role]).ask, OWN)).rejects.toMatchObject({ code });
+  });
+
   it("sets a missing version and reads it back", async () => {
     const { ask, asked } = setup([null, "OK", "echomq:4.0.0"]);
     await passFence(ask, OWN);
