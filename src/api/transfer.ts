@@ -54,8 +54,8 @@ export async function* exportQueues(options: ExportOptions = {}): AsyncGenerator
  * @example
  * await importQueues(() => createReadStream("mail.ndjson"), { connection: "valkey://localhost:6379" });
  *
- * @throws EchoMQError `bad_export`, `queue_not_empty`, `queue_unsound`, `invalid_queue`, `invalid_connection`,
- *   `unknown_option`, `invalid_option`.
+ * @throws EchoMQError `bad_export`, `queue_not_empty`, `evicting_server`, `queue_unsound`, `invalid_queue`,
+ *   `invalid_connection`, `unknown_option`, `invalid_option`.
  */
 export async function importQueues(
   source: ExportChunks | (() => ExportChunks),

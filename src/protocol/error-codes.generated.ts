@@ -74,6 +74,7 @@ export type ErrorCode =
   | "permission"
   | "server_busy"
   | "out_of_memory"
+  | "evicting_server"
   | "unsuitable_server"
   | "forbidden"
   | "invalid_request"
@@ -173,6 +174,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   permission: { retryable: false },
   server_busy: { retryable: true },
   out_of_memory: { retryable: true },
+  evicting_server: { retryable: false },
   unsuitable_server: { retryable: false },
   forbidden: { retryable: false },
   invalid_request: { retryable: false },

@@ -1,4 +1,4 @@
-"""Keeps handlers from repeating their work while a full server refuses the jobs that they add.
+"""Keeps handlers from repeating their work while a full or evicting server refuses the jobs that they add.
 
 After ten refused runs of one name in a row, its jobs are postponed without running. One still runs now and then, and
 the first that is not refused ends the postponing (docs/reference/processes/memory-rules.md#a-full-server).
@@ -67,8 +67,8 @@ class PostponedNames:
             delay_seconds = rerun_seconds(claim.interruptions + random.random())
             if not was_refused:
                 refusals.untried_due_at = now + run_seconds + delay_seconds
-            cause = "Jobs named %r are postponed, because a full server refuses the jobs that they add"
-            throttled_log.warn(f"{cause}. Give it more memory (JOBS_POSTPONED)", claim.name)
+            cause = "Jobs named %r are postponed, because a full or evicting server refuses the jobs that they add"
+            throttled_log.warn(f"{cause}. Give it more memory, or set noeviction (JOBS_POSTPONED)", claim.name)
             return Postponement(run_seconds, delay_seconds)
 
     def note_refusal(self, claim: Claim, run_seconds: float) -> None:

@@ -7,6 +7,7 @@
 import type { Command } from "commander";
 import { isRejectedCommand } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
+import { refusedPolicyOf } from "../../core/engine/eviction.ts";
 import { isMemoryLow, memoryOf, usageText } from "../../features/memory/server-memory.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -56,8 +57,9 @@ export function pingCommand(context: CommandContext): Command {
       const url = safeUrl(serverUrl(call));
       const found = await pastFence(call, async (engine, fence) => {
         const info = await infoOf(engine);
-        const warnings = warningsOf(info);
-        const memory = memoryOf(await inform(engine, "memory"));
+        const memoryInfo = await inform(engine, "memory");
+        const warnings = warningsOf(info, refusedPolicyOf(engine, memoryInfo));
+        const memory = memoryOf(memoryInfo);
         if (memory !== undefined && isMemoryLow(memory))
           warnings.push(`${usageText(memory)}: see echomq doctor <queue>`);
         return { url, ...info, fence, latencyMs: await latencyOf(engine, host), warnings };
@@ -125,10 +127,10 @@ async function latencyOf(engine: Engine, host: Host): Promise<number> {
   return Math.round(median * 100) / 100;
 }
 
-function warningsOf({ evictionPolicy, role }: ServerDetails): string[] {
+function warningsOf({ role }: ServerDetails, refusedPolicy: string | undefined): string[] {
   const warnings: string[] = [];
-  if (evictionPolicy?.startsWith("allkeys-") === true) {
-    warnings.push(`the policy ${evictionPolicy} can evict jobs when memory is full: set maxmemory-policy noeviction`);
+  if (refusedPolicy !== undefined) {
+    warnings.push(`the policy ${refusedPolicy} evicts keys, so adds are refused: set maxmemory-policy noeviction`);
   }
   if (role !== null && role !== "master") warnings.push(`the server is a ${role} and is read-only`);
   return warnings;

@@ -13,6 +13,7 @@ const HEARTBEAT_MS_MAX = 5000;
 export interface UncheckedEngineOptions {
   readonly wireVersion?: unknown;
   readonly isReadonly?: unknown;
+  readonly allowEviction?: unknown;
   readonly offline?: unknown;
   readonly commandTimeoutMs?: unknown;
   readonly maxPending?: unknown;
@@ -22,7 +23,7 @@ export interface UncheckedEngineOptions {
 
 /** Throws `invalid_option` for an invalid value. `undefined` selects the default. */
 export function assertEngineOptions(options: UncheckedEngineOptions): void {
-  const { offline, wireVersion, isReadonly, native } = options;
+  const { offline, wireVersion, native } = options;
   assertNumber("commandTimeoutMs", options.commandTimeoutMs, NUMBER_MAX);
   assertNumber("maxPending", options.maxPending, NUMBER_MAX);
   assertNumber("beatMs", options.beatMs, HEARTBEAT_MS_MAX);
@@ -35,8 +36,9 @@ export function assertEngineOptions(options: UncheckedEngineOptions): void {
   if (native !== undefined && native !== "auto" && native !== "require" && native !== "off") {
     throw invalidOption("native", '"auto", "require" or "off"', native);
   }
-  if (isReadonly !== undefined && typeof isReadonly !== "boolean") {
-    throw invalidOption("isReadonly", "true or false", isReadonly);
+  for (const option of ["isReadonly", "allowEviction"] as const) {
+    const value = options[option];
+    if (value !== undefined && typeof value !== "boolean") throw invalidOption(option, "true or false", value);
   }
 }
 

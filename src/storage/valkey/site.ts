@@ -29,7 +29,7 @@ export interface SiteOptions {
   readonly inspect: (runCommand: RunCommand, fenced?: Promise<void>) => Promise<void>;
   /** Starts to check whether the server has restarted empty. `address` is that of a cluster primary. */
   readonly checkRestart: (runCommand: RunCommand, address?: string) => void;
-  /** Probes each new session for the native module, and again after cluster slots move. */
+  /** Probes each new session for the native module and its eviction policy, and again after cluster slots move. */
   readonly probe: (runCommand: RunCommand) => Promise<void>;
   /** The result of {@link Site.isUp} may have changed. */
   readonly onChange: () => void;

@@ -64,11 +64,7 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
   ["Cluster primary down", "servers/cluster/primary-down", "a running process serves the other queues"],
   ["Resharding", "servers/cluster/moving-slot", "loses no job"],
   ["`WRONGTYPE`", "servers/fault/rejected-writes", "wrong type"],
-  [
-    "Eviction enabled",
-    "servers/integration/connection/bad-connection",
-    "warns once about an eviction policy, using INFO because",
-  ],
+  ["Eviction enabled", "servers/integration/memory/evicting-server", "the policy is read with INFO"],
   [
     "Wrong password at startup",
     "servers/integration/connection/bad-connection",

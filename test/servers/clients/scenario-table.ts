@@ -15,6 +15,7 @@ import { RESULTS } from "./scenarios/results.ts";
 import { RETENTION } from "./scenarios/retention.ts";
 import { RETRIES } from "./scenarios/retries.ts";
 import { RUNNING } from "./scenarios/running.ts";
+import { STORES } from "./scenarios/stores.ts";
 import { TOPOLOGIES } from "./scenarios/topologies.ts";
 import { WAITS } from "./scenarios/waits.ts";
 
@@ -24,6 +25,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...RESULTS,
   ...CRASHES,
   ...FULL_SERVER,
+  ...STORES,
   ...OUTAGES,
   ...RETENTION,
   ...RUNNING,

@@ -1,13 +1,20 @@
 /**
- * Keeps handlers without steps from repeating their work while a full server refuses the jobs that they add.
+ * Keeps handlers without steps from repeating their work while a full or evicting server refuses the jobs that they
+ * add.
  *
  * After ten refused runs of one name in a row, its jobs are postponed without running. One still runs now and then, and
  * the first that is not refused ends the postponing. No memory figure is read, because the full server may be another
  * one than the worker's.
  */
 
+import { EVICTION_ADVICE } from "../../../core/engine/eviction.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
-import { isCausedByFullServer, RERUN_DELAY_MS_MAX, rerunDelayMs } from "../../../core/support/server-trouble.ts";
+import {
+  isCausedByEviction,
+  isCausedByRefusedAdd,
+  RERUN_DELAY_MS_MAX,
+  rerunDelayMs,
+} from "../../../core/support/server-trouble.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { NAME_DEFAULT } from "../../../protocol/shared-values.ts";
@@ -80,7 +87,7 @@ export class PostponedNames {
     // The next job is tried at once, or a busy limiter could refuse every try long after the server has room again.
     refusals.tryAt = this.#ports.clock.now();
     // Parents rerun anyway, and postponing them would hold up those whose children have ended, which free memory.
-    if (!isCausedByFullServer(error) || workflow?.usesSteps === true || run.hasRefusedChildren) {
+    if (!isCausedByRefusedAdd(error) || workflow?.usesSteps === true || run.hasRefusedChildren) {
       if (!INCONCLUSIVE.has(settlement?.reason)) this.#names.delete(claimed.name);
       return;
     }
@@ -96,8 +103,10 @@ export class PostponedNames {
     const { claimed, run } = attempt;
     const { error, runMs } = refusals;
     const ports = this.#ports;
-    const cause = `jobs named ${quote(claimed.name || NAME_DEFAULT)} are postponed, because a full server refuses the jobs that they add.`;
-    const cures = "Give it more memory, or replace queue.add with step.add, which may exceed the limit.";
+    const [server, cures] = isCausedByEviction(error)
+      ? ["a server that evicts keys", `${EVICTION_ADVICE}.`]
+      : ["a full server", "Give it more memory, or replace queue.add with step.add, which may exceed the limit."];
+    const cause = `jobs named ${quote(claimed.name || NAME_DEFAULT)} are postponed, because ${server} refuses the jobs that they add.`;
     this.#log.warn("postponed", `${cause} ${cures}`, { code: "JOBS_POSTPONED", error });
     // The jitter mixes the backlog, so that jobs that add nothing are not stuck behind those that are refused.
     const delayMs = Math.ceil(rerunDelayMs(claimed.deferred + ports.random()));

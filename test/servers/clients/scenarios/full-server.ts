@@ -17,7 +17,7 @@ export async function fill(server: TestServer): Promise<void> {
 export const makeRoom = (server: TestServer) => server.command("CONFIG", "SET", "maxmemory", "0");
 
 /** Waits until a claim of the job has ended. Returns `delayed` if that used no attempt, and otherwise its state. */
-async function afterFirstClaim(world: ClientWorld, id: string): Promise<string> {
+export async function afterFirstClaim(world: ClientWorld, id: string): Promise<string> {
   let found = "";
   await world.until(async () => {
     const { state, deferred } = (await world.queue.getJob(id))!;

@@ -143,7 +143,7 @@ describe("the server's protocol version key", () => {
 });
 
 describe("ping", () => {
-  const risky = useServer({ tcp: true, config: { "maxmemory-policy": "allkeys-lru" } });
+  const risky = useServer({ tcp: true, config: { maxmemory: "64mb", "maxmemory-policy": "allkeys-lru" } });
 
   it("prints the server kind, version, latency and eviction policy", async () => {
     const { json } = setup("ping");
@@ -163,7 +163,7 @@ describe("ping", () => {
   it("warns once about an eviction policy that loses jobs", async () => {
     const { code, out, err } = await run(["ping"], { env: { ECHOMQ_URL: risky().url } });
     expect([code, err]).toEqual([0, ""]);
-    expect(out).toContain("warning  the policy allkeys-lru can evict jobs");
+    expect(out).toContain("warning  the policy allkeys-lru evicts keys, so adds are refused");
   });
 });
 

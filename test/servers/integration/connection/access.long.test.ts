@@ -554,11 +554,12 @@ describe("a user with the documented ACL rules", () => {
 
   it("can read the server version and eviction policy", async () => {
     const { engineOf, server } = await setup();
-    await server.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+    await server.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", "64mb");
     for (const name of ["producer", "worker", "operator", "reader"]) {
       const engine = engineOf(name);
       await engine.ready();
-      expect(engine.lines.filter((line) => line.fields["code"] === "EVICTION_POLICY")).toHaveLength(1);
+      expect(await engine.command(["INFO", "server"])).toContain("redis_version");
+      expect(await engine.command(["INFO", "memory"])).toContain("maxmemory_policy:allkeys-lru");
     }
   });
 });

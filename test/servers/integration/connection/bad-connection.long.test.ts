@@ -182,21 +182,6 @@ describe.each(CLIENTS)("with %s,", (client) => {
       expect(connectionCount()).toBe(1);
     });
 
-    it("warns once about an eviction policy, using INFO because managed servers forbid CONFIG", async () => {
-      const server = await startServer({ config: { "maxmemory-policy": "allkeys-lru" } });
-      onTestFinished(() => server.stop());
-      await server.command("ACL", "SETUSER", "default", "-config");
-      const ports = recordingPorts();
-      const engine = openEngine({ connection: { client, url: server.url }, ports });
-      await engine.ready();
-      await server.command("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-      await engine.command(["PING"]).catch(() => {});
-      await engine.command(["PING"]);
-      const warnings = ports.logger.lines.filter((line) => line.fields["code"] === "EVICTION_POLICY");
-      expect(warnings).toHaveLength(1);
-      expect(warnings[0]?.message).toContain("noeviction");
-    });
-
     it("always throws an EchoMQError, recognised by its brand as well as its class", async () => {
       const { error } = await failureOf({ host: "127.0.0.1", port: await freePort(), commandTimeoutMs: 100 });
       expect(error).toBeInstanceOf(EchoMQError);

@@ -154,13 +154,6 @@ it("rejects a durable add if WAIT is blocked", async () => {
   await expect(queue.add("a", {})).rejects.toThrow("WAIT");
 });
 
-it("warns each logger once about volatile-lru", async () => {
-  const { url: connection } = await ownServer({ config: { "maxmemory-policy": "volatile-lru" } });
-  const [one, other] = [new RecordingLogger(), new RecordingLogger()];
-  await Promise.all([one, one, other].map((logger) => closing(new Queue("mail", { connection, logger })).add("a", {})));
-  for (const { lines } of [one, other]) expect(lines).toMatchObject([{ fields: { code: "EVICTION_POLICY" } }]);
-});
-
 it("connects the CLI to a server with a private certificate", async () => {
   const authority = createAuthority();
   onTestFinished(() => authority.remove());

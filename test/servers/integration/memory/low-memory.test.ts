@@ -38,8 +38,7 @@ async function setup(sizes: readonly number[], options: readonly JobOptions[] = 
     await fillTo(server, share);
     const { logger } = recordingPorts();
     const worker = closing(new Worker(documents, handlers, { connection: urlOf("worker"), logger, ...more }));
-    const codes = () =>
-      logger.lines.flatMap(({ fields }) => fields["code"] ?? []).filter((code) => code !== "EVICTION_POLICY");
+    const codes = () => logger.lines.flatMap(({ fields }) => fields["code"] ?? []);
     await until(() => codes().length > 0);
     await worker.close();
     expect(await server.command("ACL", "LOG")).toEqual([]);

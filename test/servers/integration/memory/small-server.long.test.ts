@@ -30,7 +30,8 @@ async function passTenTimesTheMemory(connection: string): Promise<void> {
 it.each(["noeviction", "volatile-lru"])(
   "640 workflows pass a single server under %s",
   async (policy) => {
-    await passTenTimesTheMemory((await ownServer({ config: { ...SMALL.config, "maxmemory-policy": policy } })).url);
+    const { url } = await ownServer({ tcp: true, config: { ...SMALL.config, "maxmemory-policy": policy } });
+    await passTenTimesTheMemory(`${url}?allowEviction=true`);
   },
   180_000,
 );

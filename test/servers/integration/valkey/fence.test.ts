@@ -118,23 +118,16 @@ describe.each(WAYS)("the protocol version check with %s", (_name, way) => {
     expect(await server().command("EXISTS", "stray")).toBe(0);
   });
 
-  it("warns about a server that evicts keys", async () => {
-    const ports = recordingPorts();
-    const engine = await setup([["CONFIG", "SET", "maxmemory-policy", "allkeys-lru"]], { ports });
-    await engine.ready();
-    await server().command("CONFIG", "SET", "maxmemory-policy", "noeviction");
-    expect(ports.logger.lines.filter((line) => line.fields["code"] === "EVICTION_POLICY")).toHaveLength(1);
-  });
-
   it("inspects the server that passes the check, not one that an earlier attempt reached", async () => {
     // As during a failover, the address first leads to a server on which the missing version cannot be set.
     const ports = recordingPorts();
     const engine = await setup([["CONFIG", "SET", "min-replicas-to-write", "1"]], { ports });
     await until(() => ports.logger.lines.some((line) => line.message.includes("NOREPLICAS")));
-    await server().command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+    await server().command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", "64mb");
     await server().command("CONFIG", "SET", "min-replicas-to-write", "0");
     await engine.ready();
-    await server().command("CONFIG", "SET", "maxmemory-policy", "noeviction");
-    expect(ports.logger.lines.filter((line) => line.fields["code"] === "EVICTION_POLICY")).toHaveLength(1);
+    const error = await errorOf(engine.act("ADMIT", [], []));
+    await server().command("CONFIG", "SET", "maxmemory-policy", "noeviction", "maxmemory", "0");
+    expect(error.code).toBe("evicting_server");
   });
 });

@@ -235,6 +235,7 @@ describe("a server of another protocol version", () => {
       `  fence     ${OTHER}  but this package uses ${WIRE_VERSION}: see echomq fence`,
       "  latency   4.57 ms",
       "  eviction  volatile-lru",
+      "warning  the policy volatile-lru evicts keys, so adds are refused: set maxmemory-policy noeviction",
       "warning  the server uses 80% of its maxmemory, and refuses new jobs that do not fit: see echomq doctor <queue>",
       "",
     ]);

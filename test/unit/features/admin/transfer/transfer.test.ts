@@ -51,6 +51,7 @@ function failingAfter(engine: Engine, writes: number): Engine {
   const cut = () => Promise.reject(new EchoMQError("disconnected", "the process was killed"));
   return Object.create(engine, {
     kind: { value: engine.kind },
+    isInMemory: { value: engine.isInMemory },
     ports: { value: engine.ports },
     wireVersion: { value: engine.wireVersion },
     command: { value: (parts: string[]) => (mayGoOn(parts[0] ?? "") ? engine.command(parts) : cut()) },
