@@ -123,7 +123,13 @@ it("workflows that errors block need only the rules for flows", async () => {
     };
     const options = { connection, logger: SILENT };
     const workflows = { order: { ifExhausted: "block" } } as const;
-    const worker = new api.Worker("a", handlers, { ...options, workflows, lease: "5m", heartbeatInterval: "1m" });
+    const worker = new api.Worker("a", handlers, {
+      ...options,
+      workflows,
+      attempts: 1,
+      lease: "5m",
+      heartbeatInterval: "1m",
+    });
     const queue = new api.Queue("a", options);
     const { id } = await queue.add("order", {});
     await clock.advance("20m");

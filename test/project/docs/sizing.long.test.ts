@@ -95,7 +95,7 @@ async function measure(server: TestServer, { payloadBytes = 100, opts, work }: E
   await queue.addBulk(Array.from({ length: JOBS }, (_, at) => ({ name: "send", data, opts: opts?.(at) ?? {} })));
   if (work !== undefined) {
     const worker = closing(
-      new Worker("invoices", (_, context) => work.handler(context), { ...options, concurrency: 100 }),
+      new Worker("invoices", (_, context) => work.handler(context), { ...options, concurrency: 100, attempts: 3 }),
     );
     const count = async () =>
       work.set === undefined

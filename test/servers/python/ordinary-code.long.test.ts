@@ -94,7 +94,7 @@ Worker("models", charge, backoff=0).run()`);
     const some = await ended(await queue.add("charge", [true, false]));
     expect([all, some].map((job) => [job.attempts, parseJobError(job.lastError).extendsUnrecoverable])).toEqual([
       [1, true],
-      [3, undefined],
+      [10, undefined],
     ]);
   });
 

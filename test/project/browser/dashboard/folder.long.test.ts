@@ -13,7 +13,7 @@ const SHOP = `const worker = new Worker("orders", async (job, { step }) => {
     await step.run("charge", () => console.log("charged"));
     const { parcel } = await step.run("ship", () => Promise.reject(new Error("The carrier rejects the address")));
     await step.run("mail", () => console.log("mailed", parcel));
-  }, { connection, workflows: { order: { ifExhausted: "block" } } });
+  }, { connection, attempts: 1, workflows: { order: { ifExhausted: "block" } } });
   worker.on("blocked", (job) => console.log("blocked", job.id));`;
 
 describe.skipIf(whyNot)(withReason("the dashboard on a folder", whyNot), () => {

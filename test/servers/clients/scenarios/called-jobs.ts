@@ -143,7 +143,7 @@ export const CALLED_JOBS: readonly Scenario[] = [
     ],
     async run(world) {
       const { child } = await startOrder(world, "run", FAILING, { opts: { backoff: HOUR } });
-      world.work();
+      world.work({ attempts: 3 });
       await world.outcome(child);
       await stopRetriesAt(world, child, Date.now() - HOUR);
       const late = [await world.skipWait(child), await lastError(world, child)];

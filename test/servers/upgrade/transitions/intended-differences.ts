@@ -6,7 +6,9 @@
  */
 
 import type { Reply } from "../../../../src/core/engine/engine.ts";
+import { readOverrides } from "../../../../src/features/job/stored-options.ts";
 import type { Operation } from "../../../../src/storage/valkey/call/pending-call.ts";
+import { BASE } from "./program.ts";
 
 type Entries = Readonly<Record<string, Reply>>;
 
@@ -36,6 +38,12 @@ export interface Difference extends Operation {
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "NACK gives a job without its own retries ten attempts, with waits that double": (difference) => {
+    const { command, args, reply, lastSeen } = difference;
+    if (command !== "NACK" || reply !== "scheduled") return false;
+    const { attempts, backoff } = readOverrides(String(lastSeen.get(`${BASE}job:${args[0]!}`)?.["opts"] ?? ""));
+    return attempts === undefined || backoff === undefined;
+  },
   "Recent failures stay without an allowance, so DTRIM stores none": ({ command, outcomes, stored }) =>
     command === "DTRIM" &&
     outcomes.every((outcome) => outcome === "atMaxmemory") &&
