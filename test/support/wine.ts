@@ -66,8 +66,8 @@ export interface WineProcess {
   readonly ended: Promise<{ code: number | null; output: string }>;
   /** Resolves to the match once it has printed one. */
   printed(pattern: RegExp): Promise<string>;
-  /** Windows has no signals. These act from outside, like a debugger or the task manager. */
-  signal(name: "SIGSTOP" | "SIGCONT" | "SIGKILL"): void;
+  /** Windows has no signals. Wine turns SIGINT into Ctrl-C, and the others act like a debugger or the task manager. */
+  signal(name: "SIGINT" | "SIGSTOP" | "SIGCONT" | "SIGKILL"): void;
 }
 
 /** An empty project that has `echomq` installed: this checkout's build, or the one in `packageFolder`. */

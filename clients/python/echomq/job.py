@@ -60,6 +60,7 @@ class Job:
         """
         self._refuse_child_process()
         if self._lease.is_over:
+            self._lease.block_if_returned()
             raise EchoMQError("lease_lost", f"This attempt of job {self.id} has ended, so no output was written")
         if chunk is not None:
             self._output.write(chunk)

@@ -24,6 +24,7 @@ class Lease:
         self.is_lost = False
         self.has_ended = False
         """Whether the outcome has been reported or the lease is lost. A stopped handler may still be running."""
+        self._is_returned = False
         self.has_met_outage = False
         """Whether a call of the job has waited for a failing server, in which case a timeout uses no attempt."""
         self.stopped_at: float | None = None
@@ -39,7 +40,18 @@ class Lease:
         """True once: for the first of the handler's outcome, the timeout, a lost lease and the shutdown deadline."""
         return self._outcome.acquire(blocking=False)
 
+    def take_for_exit(self) -> bool:
+        """Like `take_outcome`, for a job that goes back because the process is about to end."""
+        self._is_returned = self.take_outcome()
+        return self._is_returned
+
+    def block_if_returned(self) -> None:
+        """The handler of such a job must not learn of it, so whatever would tell it waits for the process to end."""
+        if self._is_returned:
+            threading.Event().wait()
+
     def stop_handler(self) -> None:
+        self.block_if_returned()
         self.stopped_at = self.stopped_at or time.monotonic()
         self.stopped.set()
         if self._stop_callbacks:

@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from . import default_shutdown
+
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 REPEAT_SECONDS = 1
 
@@ -19,8 +21,10 @@ _forking = threading.local()
 
 
 @contextmanager
-def calling(stop: Callable[[], None]) -> Iterator[None]:
+def calling(stop: Callable[[], None], *, only_if_handled: bool = False) -> Iterator[None]:
     """Calls `stop` on either signal. Only the main thread can handle signals, so in others it does nothing.
+
+    With `only_if_handled`, a signal for which the program has set no handler starts the default shutdown instead.
 
     A launcher may forward a signal that the process has already received, so a repeat within a second is ignored.
     A later one has its usual effect.
@@ -34,7 +38,8 @@ def calling(stop: Callable[[], None]) -> Iterator[None]:
         nonlocal first_at
         if first_at is None:
             first_at = time.monotonic()
-            stop()
+            is_unhandled = only_if_handled and default_shutdown.is_default(_replaced.get(signal.Signals(number)))
+            (default_shutdown.start if is_unhandled else stop)()
         elif time.monotonic() - first_at >= REPEAT_SECONDS:
             _restore_handlers()
             signal.raise_signal(number)
@@ -54,7 +59,7 @@ def _restore_handlers() -> None:
 
 def _block() -> None:
     """A signal that reached the child before its handlers were restored would be lost."""
-    _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS if _replaced else ())
+    _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
 
 
 def _unblock() -> None:
@@ -63,6 +68,7 @@ def _unblock() -> None:
 
 def _start_child() -> None:
     _restore_handlers()
+    default_shutdown.forget()
     _unblock()
 
 

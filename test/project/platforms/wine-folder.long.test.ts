@@ -63,6 +63,20 @@ const whyNot = whyNoWine();
 describe.skipIf(whyNot)(withReason("under Wine", whyNot), () => {
   useWine();
 
+  it("Ctrl-C puts a running job back without aborting it, and ends the process", async () => {
+    const { program } = setup();
+    const worker = program(`${IMPORTS}
+      await new Queue("mail").add("long", {});
+      new Worker("mail", async (_, { signal }) => {
+        console.log("started");
+        await sleep(3_600_000, 0, { signal }).finally(() => console.log("refund"));
+      });`);
+    await worker.printed(/started/);
+    worker.signal("SIGINT");
+    expect(await worker.ended).toEqual({ code: 130, output: "started\n" });
+    expect(await program(COUNT).ended).toEqual({ code: 0, output: "1\n" });
+  });
+
   const programs = blocksOf("README.md").filter(({ isRun, needsServer }) => isRun && !needsServer);
 
   it.each(["memory:", "file:./jobs"])("the README's programs print what it says, on %s", async (connection) => {

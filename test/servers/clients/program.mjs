@@ -112,7 +112,7 @@ function work(target, { shutdownTimeout, ...options }) {
     announced.filter(([name]) => !isDefined || name in DEFINITION.jobs || name in DEFINITION.workflows),
   );
   const worker = new Worker(target, isDefined ? target.handlers(handlers) : handlers, options);
-  closeOnSignal([worker], { timeout: shutdownTimeout });
+  if (shutdownTimeout !== undefined) closeOnSignal([worker], { timeout: shutdownTimeout });
 }
 
 async function call(target, calls) {

@@ -356,7 +356,7 @@ for (const [kind, start] of Object.entries(SERVERS)) {
 
       it("finishes a running job after SIGTERM", async (context) => {
         const { queue, work, started } = setUp(connection, context);
-        const worker = work();
+        const worker = work({ shutdown_timeout: 25 });
         const job = await started("hold");
         worker.kill("SIGTERM");
         await vi.waitUntil(async () => (await queue.workers()).length === 0, PATIENT);

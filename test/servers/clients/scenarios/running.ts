@@ -154,6 +154,19 @@ export const RUNNING: readonly Scenario[] = [
     },
   },
   {
+    title: "a signal that the program does not handle requeues a job, and neither stops its handler nor counts a crash",
+    expected: { state: "pending", failures: 0, crashes: 0, hasCleanedUp: false },
+    isSlow: true,
+    async run(world) {
+      const { id } = await world.queue.add("tidy", {}, { attempts: 1 });
+      const worker = world.work();
+      await world.until(() => world.runs() === 1);
+      await worker.stop("SIGTERM");
+      const { state, failures, crashes } = (await world.queue.getJob(id))!;
+      return { state, failures, crashes, hasCleanedUp: worker.lines.includes(`cleaned ${id}`) };
+    },
+  },
+  {
     title: "at the shutdown deadline, a cancelled job whose handler has not stopped is dead",
     expected: { state: "dead", deathReason: "cancelled" },
     isSlow: true,
