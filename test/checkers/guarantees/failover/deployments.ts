@@ -3,7 +3,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type FaultProxy, startFaultProxy } from "../../../support/server/fault-proxy.ts";
 import { startCluster } from "../../../support/server/start-cluster.ts";
-import { startSentinel } from "../../../support/server/start-sentinel.ts";
+import { startLoneSentinel, startSentinel } from "../../../support/server/start-sentinel.ts";
 import { startReplica, type TestServer } from "../../../support/server/start-server.ts";
 import { until } from "../../../support/until.ts";
 
@@ -43,8 +43,13 @@ export async function sentinelDeployment(onFinished: OnFinished): Promise<Deploy
   await leader.command("SENTINEL", "SET", set.name, "failover-timeout", String(FAILURE_DETECTION_MS));
   await leader.command("SENTINEL", "MONITOR", "proxied", "127.0.0.1", String(proxy.port), "2");
   await leader.command("SENTINEL", "SET", "proxied", "down-after-milliseconds", String(FAILURE_DETECTION_MS));
+  const formerPrimary = await startFaultProxy({ port: primary.port });
+  onFinished(() => formerPrimary.close());
+  formerPrimary.inject({ does: "refuse" });
+  const stale = await startLoneSentinel(formerPrimary.port);
+  onFinished(() => stale.stop());
   return {
-    url: `valkey-sentinel://127.0.0.1:${leader.port}/${set.name}`,
+    url: `valkey-sentinel://127.0.0.1:${stale.port},127.0.0.1:${leader.port}/${set.name}`,
     proxiedUrl: `valkey-sentinel://127.0.0.1:${leader.port}/proxied`,
     proxies: [proxy],
     primaries: [primary],

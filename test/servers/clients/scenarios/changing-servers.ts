@@ -6,9 +6,10 @@ import { slot } from "../../../../src/protocol/slot.ts";
 import { lowerDownAfter, sentinelUrl, untilReplicated, untilSwitched } from "../../../support/server/fail-over.ts";
 import { startFaultProxy } from "../../../support/server/fault-proxy.ts";
 import { startCluster } from "../../../support/server/start-cluster.ts";
-import { startLoneSentinel, startSentinel } from "../../../support/server/start-sentinel.ts";
+import { type SentinelSet, startLoneSentinel, startSentinel } from "../../../support/server/start-sentinel.ts";
 import type { TestServer } from "../../../support/server/start-server.ts";
-import type { ClientWorld } from "../client-world.ts";
+import type { ClientProcess } from "../client-process.ts";
+import { type ClientWorld, KEPT } from "../client-world.ts";
 import type { Scenario } from "../scenario.ts";
 
 const whyNot = process.env["ECHOMQ_TEST_CLIENT"] ? "a client need not support Sentinel or Cluster" : undefined;
@@ -50,18 +51,39 @@ async function startProducer(world: ClientWorld, url: string) {
   };
 }
 
-/** Freezes a Sentinel primary, and lets the producer add to it. */
-async function pauseSentinelPrimary(world: ClientWorld) {
-  const set = stopping(world, await startSentinel({ downAfterMs: 600_000 }));
-  const producer = await startProducer(world, sentinelUrl(set));
+async function startSentinelSet(world: ClientWorld): Promise<SentinelSet> {
+  return stopping(world, await startSentinel({ downAfterMs: 600_000 }));
+}
+
+/** Freezes the primary once the client listens to the sentinels, and lets them fail over. */
+async function pausePrimary(world: ClientWorld, set: SentinelSet): Promise<void> {
   for (const sentinel of set.sentinels) {
     await world.until(async () => String(await sentinel.command("CLIENT", "LIST")).includes(" sub=5 "));
   }
   await untilReplicated(set.primary);
   set.primary.freeze();
-  producer.resume();
   await lowerDownAfter(set);
-  return { set, producer };
+}
+
+/** Keeps the client from reading until both the announcement and the old primary's replies are waiting for it. */
+async function wakePrimary(world: ClientWorld, set: SentinelSet, client: ClientProcess): Promise<void> {
+  await world.until(() => set.sentinels.some((sentinel) => sentinel.log().includes("+sdown master")));
+  client.signal("SIGSTOP");
+  await untilSwitched(set);
+  set.primary.thaw();
+  await set.primary.command("PING");
+  client.signal("SIGCONT");
+}
+
+/** Freezes the queue's primary once a producer has used it, and lets the producer add to it. */
+async function pauseClusterPrimary(world: ClientWorld) {
+  const cluster = stopping(world, await startCluster({ primaries: 2, nodeTimeoutMs: 600_000 }));
+  const primary = await cluster.ownerOf(slot(world.key("")));
+  const producer = await startProducer(world, cluster.url);
+  await untilReplicated(primary);
+  primary.freeze();
+  producer.resume();
+  return { cluster, primary, producer, replica: cluster.replicas[cluster.primaries.indexOf(primary)]! };
 }
 
 async function startOneNode(world: ClientWorld): Promise<TestServer> {
@@ -83,7 +105,10 @@ const SCENARIOS: readonly Scenario[] = [
     title: "adds go to the new Sentinel primary while the old one is still silent",
     expected: SAFE,
     async run(world) {
-      const { set, producer } = await pauseSentinelPrimary(world);
+      const set = await startSentinelSet(world);
+      const producer = await startProducer(world, sentinelUrl(set));
+      await pausePrimary(world, set);
+      producer.resume();
       await producer.untilSecondBatch();
       return await producer.finish(set.replica.url);
     },
@@ -92,27 +117,55 @@ const SCENARIOS: readonly Scenario[] = [
     title: "the replies of a replaced Sentinel primary are not believed, even if they are read with its replacement",
     expected: SAFE,
     async run(world) {
-      const { set, producer } = await pauseSentinelPrimary(world);
-      await world.until(() => set.sentinels.some((sentinel) => sentinel.log().includes("+sdown master")));
-      producer.process.signal("SIGSTOP");
-      await untilSwitched(set);
-      set.primary.thaw();
-      await set.primary.command("PING");
-      producer.process.signal("SIGCONT");
+      const set = await startSentinelSet(world);
+      const producer = await startProducer(world, sentinelUrl(set));
+      await pausePrimary(world, set);
+      producer.resume();
+      await wakePrimary(world, set, producer.process);
       return await producer.finish(set.replica.url);
+    },
+  },
+  {
+    title: "a job that ends while its Sentinel primary is paused has its whole output and its outcome on the new one",
+    expected: { output: ["Do ", "not ", "pay", "completed"], runs: 1 },
+    async run(world) {
+      const [set, gate] = [await startSentinelSet(world), world.gate()];
+      const open = ({ url }: TestServer) => world.closing(new Queue("models", { ...world.options, connection: url }));
+      const data = { output: [["Do "]], waitFor: gate.path, lastOutput: ["not ", "pay"] };
+      const { id } = await open(set.primary).add("write", data, KEPT);
+      const worker = world.work({ lease: 600_000 }, sentinelUrl(set) + PATIENT);
+      await world.until(() => world.runs() === 1);
+      await pausePrimary(world, set);
+      gate.open();
+      await wakePrimary(world, set, worker);
+      world.queue = open(set.replica);
+      await world.until(async () => (await world.queue.getState(id)) === "completed");
+      return { output: await world.watch(id), runs: world.runs() };
+    },
+  },
+  {
+    title: "no add fails when a cluster primary is paused and not replaced",
+    expected: { ...SAFE, jobs: 3 * BATCH },
+    async run(world) {
+      const { cluster, primary, producer } = await pauseClusterPrimary(world);
+      const others = [...cluster.primaries, ...cluster.replicas].filter((node) => node !== primary);
+      const lookups = async () => {
+        const reports = await Promise.all(others.map((node) => node.command("INFO", "commandstats")));
+        const counts = [...String(reports).matchAll(/cluster\|slots:calls=(\d+)/g)];
+        return counts.reduce((sum, [, count]) => sum + Number(count), 0);
+      };
+      const before = await lookups();
+      await world.until(async () => (await lookups()) >= before + 3);
+      primary.thaw();
+      const found = await producer.finish(cluster.url);
+      return { ...found, jobs: producer.process.lines.join().match(/"JOB/g)?.length };
     },
   },
   {
     title: "the replies of a cluster primary that wakes after its failover are not believed",
     expected: SAFE,
     async run(world) {
-      const cluster = stopping(world, await startCluster({ primaries: 2, nodeTimeoutMs: 600_000 }));
-      const primary = await cluster.ownerOf(slot(world.key("")));
-      const replica = cluster.replicas[cluster.primaries.indexOf(primary)]!;
-      const producer = await startProducer(world, cluster.url);
-      await untilReplicated(primary);
-      primary.freeze();
-      producer.resume();
+      const { primary, replica, producer } = await pauseClusterPrimary(world);
       // On waking, it reads its sockets in the order of their input, so the adds should come before the news.
       await pause(500);
       await replica.command("CLUSTER", "FAILOVER", "TAKEOVER");
@@ -136,7 +189,7 @@ const SCENARIOS: readonly Scenario[] = [
         const sentinels = await Promise.all(ports.map(async (port) => stopping(world, await startLoneSentinel(port))));
         const url = sentinelUrl({ sentinels, name: "main" });
         world.work({}, url);
-        const results = await world.call([["addAndWait", "echo", "hello", { jobId: "greeting" }]], url);
+        const results = await world.call([["addAndWait", "echo", "hello", {}]], url);
         return { results, hasUsedPrimary: (await world.server.command("EXISTS", "{emq}:queues")) === 1 };
       },
     }),
