@@ -46,13 +46,13 @@ class SentinelAnswers:
         self._trusted_until = -math.inf
 
     def note(self, sentinel: Address, primary: Address) -> bool:
-        """Returns whether the sentinel has switched to another primary."""
+        """Returns whether this primary is to be believed: the sentinel has switched to it, or a majority names it."""
         is_switch = self._named.get(sentinel, primary) != primary
         self._named[sentinel] = primary
         if is_switch:
             self._switched_to, self._trusted_until = primary, time.monotonic() + SWITCH_TRUST_SECONDS
             self._sentinels.sort(key=lambda each: each != sentinel)
-        return is_switch
+        return is_switch or 2 * list(self._named.values()).count(primary) > len(self._sentinels)
 
     def note_unusable(self, primary: Address) -> None:
         """Lets another server win the next tie, because this one is unreachable or a replica."""

@@ -14,7 +14,7 @@ export const SWITCH_TRUST_MS = 4000;
 
 /** The primary that each sentinel of one connection named last. */
 export class SentinelAnswers {
-  /** Called once for each sentinel that learns of a new primary. */
+  /** Called once for each sentinel that learns of a new primary, and when a late answer completes a majority. */
   onSwitch: (primary: Address) => void = () => {};
   readonly #clock: Clock;
   readonly #named = new Map<Address, Address>();
@@ -45,7 +45,11 @@ export class SentinelAnswers {
     if (this.#names(sentinel, primary)) return;
     const isSwitch = this.#named.has(sentinel);
     this.#named.set(sentinel, primary);
-    if (!isSwitch) return;
+    if (!isSwitch) {
+      const most = this.mostNamed(new Set(this.#named.keys()));
+      if (most?.isMajority === true && this.announced === undefined) this.onSwitch(most.primary);
+      return;
+    }
     this.#lastSwitch = { primary, at: this.#clock.now() };
     this.#sentinels = [sentinel, ...this.#sentinels.filter((other) => other !== sentinel)];
     this.onSwitch(primary);

@@ -194,6 +194,21 @@ const SCENARIOS: readonly Scenario[] = [
       },
     }),
   ),
+  {
+    title: "a worker leaves the primary of a stale sentinel that answered alone, once the others are back",
+    expected: { state: "completed", runs: 1 },
+    async run(world) {
+      const former = await world.otherServer();
+      const ports = [former.port!, world.server.port!, world.server.port!];
+      const sentinels = await Promise.all(ports.map(async (port) => stopping(world, await startLoneSentinel(port))));
+      for (const healthy of sentinels.slice(1)) await healthy.kill();
+      const { id } = await world.queue.add("echo", 0, KEPT);
+      world.work({}, sentinelUrl({ sentinels, name: "main" }));
+      await world.until(async () => (await former.command("DBSIZE")) !== 0);
+      for (const healthy of sentinels.slice(1)) await healthy.start();
+      return await world.outcome(id);
+    },
+  },
   ...STRANGERS.map(
     ({ what, start, isInUrl }): Scenario => ({
       title: `nothing is written to ${what} when it takes the address of a cluster node`,

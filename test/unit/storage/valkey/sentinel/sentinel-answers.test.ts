@@ -40,6 +40,17 @@ it("waits for the majority's primary while it is down, instead of writing to a f
   expect(writes()).toEqual(["a SET k v"]);
 });
 
+it("leaves the primary of a sentinel that answered alone, once a majority names another", async () => {
+  const { network, clock, connect, writes } = setup(["old", "a", "a"]);
+  network.down.add("s1").add("s2");
+  const { write } = await connect();
+  network.down.clear();
+  await clock.advance(3000);
+  write();
+  await clock.advance(200);
+  expect(writes()).toEqual(["a SET k v"]);
+});
+
 it("tries the other answer of a tie if the first is unreachable", async () => {
   const { network, clock, connect, writes } = setup(["old", "a"]);
   network.down.add("old");
