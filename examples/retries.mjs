@@ -11,7 +11,7 @@ import { defineQueue, Queue, snooze, UnrecoverableError, Worker } from "echomq";
 
 const orders = defineQueue("orders", {
   jobs: { flaky: {}, early: {}, broken: {} },
-  defaultJobOptions: { attempts: 3, backoff: { type: "exponential", delay: 20, cap: "1s" } },
+  defaultJobOptions: { attempts: 3, backoff: { type: "exponential", delay: "20ms", cap: "1s" } },
 });
 const connection = "memory:";
 const queue = new Queue(orders, { connection });

@@ -3,13 +3,14 @@
 from .async_queue import AsyncQueue
 from .errors import EchoMQError, UnrecoverableError
 from .job import Job
-from .options import JobOptions
+from .options import Deduplication, JobOptions
 from .queue import Queue
 from .waits import RateLimitError, Snooze
 from .worker import Worker
 
 __all__ = [
     "AsyncQueue",
+    "Deduplication",
     "EchoMQError",
     "Job",
     "JobOptions",

@@ -1,5 +1,6 @@
 """The exceptions by which a handler asks to run again later, without using an attempt."""
 
+import math
 import re
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
@@ -9,9 +10,11 @@ from typing import Any, Literal, Protocol
 from .errors import EchoMQError
 
 SECONDS_MIN = 1
-"""For a time or a header, which in the past would flood the provider."""
+"""For a rate limit, a time or a header, which would otherwise flood the provider."""
 SECONDS_MAX = 10**9 - 1
 """A larger number is a Unix time."""
+LIMIT_NUMBER_MAX = 14 * 86_400
+"""For a rate limit, a larger number is taken for a provider's reset time."""
 HEADER_SECONDS_MAX = 86_400
 HEADER_SECONDS_DEFAULT = 30
 COMMON_HEADERS = {"retry-after", "date", "content-type", "content-length"}
@@ -42,12 +45,15 @@ class Snooze(Exception):
 
 
 class RateLimitError(Exception):
-    """Like `Snooze`, but no worker starts another job of the queue, or of the job's lane, until the wait is over."""
+    """Like `Snooze`, but no worker starts another job of the queue, or of the job's lane, until the wait is over.
+
+    It waits at least a second. A number above 14 days is taken for a provider's reset time, and waits 30 seconds.
+    """
 
     def __init__(self, wait: Wait, *, scope: Literal["queue", "lane"] = "queue") -> None:
         if scope not in ("queue", "lane"):
             raise EchoMQError("invalid_option", f"scope must be 'queue' or 'lane', not {scope!r}")
-        self.seconds: float = _seconds_of(wait)
+        self.seconds: float = _limit_seconds(wait)
         self.scope = scope
         super().__init__(self.seconds)
 
@@ -62,6 +68,14 @@ def wait_in(error: BaseException) -> Snooze | RateLimitError | None:
 
 def _extent(wait: Snooze | RateLimitError) -> tuple[int, float]:
     return 0 if isinstance(wait, Snooze) else 1 if wait.scope == "lane" else 2, wait.seconds
+
+
+def _limit_seconds(wait: Wait) -> float:
+    if isinstance(wait, int | float) and not isinstance(wait, bool) and math.isfinite(wait):
+        return HEADER_SECONDS_DEFAULT if wait > LIMIT_NUMBER_MAX else max(wait, SECONDS_MIN)
+    if isinstance(wait, timedelta):
+        wait = max(wait, timedelta(seconds=SECONDS_MIN))
+    return _seconds_of(wait)
 
 
 def _seconds_of(wait: Wait) -> float:
@@ -82,7 +96,8 @@ def _read(wait: Wait) -> float | None:
     if isinstance(wait, datetime):
         return None if wait.utcoffset() is None else max((wait - datetime.now(UTC)).total_seconds(), SECONDS_MIN)
     if isinstance(wait, str):
-        return _header_seconds(wait)
+        is_number = re.fullmatch(r"\s*\d+(?:\.\d+)?\s*", wait)  # Too many digits for seconds make a Unix time.
+        return _header_seconds(wait) or (HEADER_SECONDS_DEFAULT if is_number else None)
     if (headers := _headers_of(wait)) is None:
         return None
     return _header_seconds(headers.get("retry-after", ""), headers.get("date", "")) or HEADER_SECONDS_DEFAULT

@@ -8,7 +8,8 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { MS_MAX } from "../../core/support/defaults.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertUnit, type DurationText, durationMs, lacksUnit } from "../../core/support/duration.ts";
+import { durationText } from "../../core/support/duration-text.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -17,9 +18,12 @@ import { DEAD_KEPT_BY_CHOICE, DEAD_KEPT_DEFAULT, KEEP_ALL } from "../../protocol
 
 /**
  * Which finished jobs to keep: none (`true`), all (`false`), the newest N, or `{ count, age }`. The count applies to
- * the whole queue, the age to each job.
+ * the whole queue, the age to each job. The age needs a unit, as in `"1d"`.
  */
-export type Retention = boolean | number | { readonly count?: number; readonly age?: Duration };
+export type Retention = boolean | number | { readonly count?: number; readonly age?: DurationText };
+
+/** A {@link Retention} in a job's stored options, where the age is in ms. */
+export type StoredRetention = Retention | { readonly count?: number; readonly age: number };
 
 /** A checked {@link Retention}. */
 export interface Keep {
@@ -64,7 +68,14 @@ export function checkedRetention(value: Retention | undefined, option: string): 
   if (age === undefined) return { count, ms: 0 };
   const ms = durationMs(age, `${option}.age`);
   assertWhole(ms, `${option}.age`, { min: 1, max: MS_MAX });
+  assertUnit(age, `${option}.age`);
   return { count, ms };
+}
+
+/** Returns a stored retention in the form that a caller must pass. */
+export function restoredRetention(stored: StoredRetention | undefined): Retention | undefined {
+  if (typeof stored !== "object" || !lacksUnit(stored?.age)) return stored as Retention | undefined;
+  return { ...stored, age: durationText(Number(stored.age)) as DurationText };
 }
 
 /** The retention options. */
@@ -87,7 +98,7 @@ export function assertKeptByAll(
 }
 
 /** Returns the shortest equivalent {@link Retention}, for storage. */
-export function storedRetention({ count, ms }: Keep): Retention {
+export function storedRetention({ count, ms }: Keep): StoredRetention {
   if (ms > 0) return count === KEEP_ALL ? { age: ms } : { count, age: ms };
   if (count === 0) return true;
   return count === KEEP_ALL ? false : count;

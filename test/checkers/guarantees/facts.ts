@@ -161,7 +161,7 @@ export class Facts {
 /** Jobs with the same key can stand in for each other. */
 export function sharedKeyOf({ queue, opts = {} }: JobSpec): string | undefined {
   const sharing = (opts["deduplication"] ?? opts["debounce"]) as Options | undefined;
-  const key = (sharing?.["id"] ?? opts["jobId"] ?? opts["idempotencyKey"]) as string | undefined;
+  const key = (sharing?.["id"] ?? opts["jobId"]) as string | undefined;
   return key === undefined ? undefined : `${key} in ${queue}`;
 }
 

@@ -100,7 +100,7 @@ const scheduler = (covers: string, repeat: (tools: Tools) => Options): Feature =
 
 const rate = ({ int, ms, oneOf }: Tools): Options => ({
   max: int(1, 3),
-  duration: ms(3, 10),
+  duration: `${ms(3, 10)}ms`,
   ...oneOf({ way: "window" }, { way: "sliding" }, { way: "bucket", burst: 1 }),
 });
 
@@ -137,10 +137,10 @@ const JOB_OPTIONS: Record<string, Feature> = {
   cost: option("JobOptions.cost", ({ int }) => ({ cost: int(2, 4) })),
   lane: option("JobOptions.lane JobOptions.concurrencyKey", (t) => ({ [t.oneOf("lane", "concurrencyKey")]: "free" })),
   "keep completed": option("JobOptions.removeOnComplete", (t) => ({
-    removeOnComplete: t.oneOf<unknown>(false, false, { age: t.ms(5, 30) }),
+    removeOnComplete: t.oneOf<unknown>(false, false, { age: `${t.ms(5, 30)}ms` }),
   })),
   "forget dead": option("JobOptions.removeOnFail", (t) => ({
-    removeOnFail: t.oneOf<unknown>(true, 1, { age: t.ms(5, 30) }),
+    removeOnFail: t.oneOf<unknown>(true, 1, { age: `${t.ms(5, 30)}ms` }),
   })),
   "keep result": option("JobOptions.keepResult", ({ ms }) => ({ keepResult: ms(10, 50) })),
   tags: option("JobOptions.tags", ({ oneOf }) => ({ tags: oneOf(["red"], ["blue"], ["red", "blue"]) }), {
@@ -170,11 +170,6 @@ const JOB_OPTIONS: Record<string, Feature> = {
     ({ ms }) => ({ debounce: { id: "burst", wait: ms(1, 6), maxWait: ms(10) } }),
     { roles: ["single"] },
   ),
-  "idempotency key": option(
-    "JobOptions.idempotencyKey JobOptions.idempotencyKeyTTL",
-    ({ ms }) => ({ idempotencyKey: "once", idempotencyKeyTTL: ms(5, 40) }),
-    { roles: ["single"] },
-  ),
 };
 
 const HANDLERS: Record<string, Feature> = {
@@ -187,6 +182,7 @@ const HANDLERS: Record<string, Feature> = {
   snooze: misstep("snooze"),
   "give back": misstep("give back"),
   "rate limit error": misstep("rate limit"),
+  "wait in seconds": { ...misstep("wait in seconds"), since: "0.13.0" },
   "lane back-off": { ...misstep("lane back-off"), covers: "RateLimitOptions.scope", since: "0.3.0" },
   "retry after": { ...misstep("retry after"), weight: 0.2, since: "0.9.0" },
   hang: { job: ({ ms }) => ({ misstep: { does: "hang", times: 1, ms: ms(15) }, opts: { timeout: ms(2, 6) } }) },

@@ -29,7 +29,7 @@ const ACTING_UNITS = 60;
 
 /** Job options of which a job can have only one. */
 const RIVALS = [
-  ["deduplication", "debounce", "idempotencyKey", "jobId"],
+  ["deduplication", "debounce", "jobId"],
   ["lane", "concurrencyKey"],
   ["expireIn", "ttl"],
 ];

@@ -287,6 +287,8 @@ async function stumble(current: Run, { does, ms = 1 }: Misstep): Promise<Ending>
       return { outcome: "postponed", error: new api.RateLimitError(ms, { scope: "lane" }) };
     case "retry after":
       return { outcome: "postponed", error: new api.RateLimitError(new Headers({ "retry-after": "1" })) };
+    case "wait in seconds":
+      return { outcome: "postponed", error: ms % 3 === 0 ? api.snooze("1") : new api.RateLimitError(1) };
     case "hang":
       await sleep(current, ms);
       if (current.context.signal.aborted) await current.host.onHang(current.run, current.job);

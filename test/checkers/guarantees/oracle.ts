@@ -16,6 +16,7 @@ import * as sharing from "./rules/sharing.ts";
 import * as steps from "./rules/steps.ts";
 import * as stopping from "./rules/stopping.ts";
 import * as tags from "./rules/tags.ts";
+import * as waits from "./rules/waits.ts";
 
 /**
  * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, 12 in
@@ -40,6 +41,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     deadlines.jobsGetTheDefaultAttempts,
     deadlines.expiryRunsUntilTheStart,
     deadlines.deadlinesHold,
+    waits.waitsInSecondsLastASecond,
     deadlines.stuckHandlersShowInHealth,
   ],
   4: [stopping.stoppedWorkersStartNothing, stopping.workersSurviveTrouble],

@@ -18,7 +18,16 @@ export const JOB_NAMES = ["plain", "special", "blocking"] as const;
 
 /** What a handler does instead of succeeding, while its fencing token is at most `times`. */
 export interface Misstep {
-  readonly does: "fail" | "give up" | "snooze" | "give back" | "rate limit" | "lane back-off" | "retry after" | "hang";
+  readonly does:
+    | "fail"
+    | "give up"
+    | "snooze"
+    | "give back"
+    | "rate limit"
+    | "lane back-off"
+    | "retry after"
+    | "wait in seconds"
+    | "hang";
   readonly times: number;
   readonly ms?: number;
 }

@@ -23,7 +23,7 @@ const CALLS_MAX = 600;
 
 const LATEST = {
   debounce: { debounce: { id: "document", wait: 200 } },
-  keepLast: { deduplication: { id: "document", replace: true, keepLastIfActive: true } },
+  keepLast: { deduplication: { id: "document", replace: true } },
 };
 
 interface Data {
@@ -130,10 +130,11 @@ class Session {
   #deploy(): void {
     const { Limiter, Worker } = this.#api;
     const limiters = Object.fromEntries(
-      Object.entries(this.#program.limiters).map(([name, limits]) => [
-        name,
-        new Limiter(name, { ...raised(limits, this.#factor), ...this.#connected }),
-      ]),
+      Object.entries(this.#program.limiters).map(([name, limits]) => {
+        const { rate, ...more } = raised(limits, this.#factor);
+        const withUnit = rate && { rate: { ...rate, duration: `${rate.duration}ms` as const } };
+        return [name, new Limiter(name, { ...more, ...withUnit, ...this.#connected })];
+      }),
     );
     const workers = Object.entries(this.#program.workers).map(([queue, concurrency]) => {
       const options = { concurrency, stopGrace: GRACE_MS, ...this.#connected };

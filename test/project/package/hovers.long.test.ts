@@ -38,7 +38,7 @@ new Worker(shop, shop.handlers({
 }), { });
 new BatchWorker(shop, () => {});
 new QueueEvents(shop);
-queue.add("mail", { tenant: "" }, { idempotencyKey: "", concurrencyKey: "" });
+queue.add("mail", { tenant: "" }, { concurrencyKey: "" });
 [queue.listJobs, queue.listIds, queue.getJobs, queue.getJobCounts];
 [queue.count, queue.retryDead, queue.clean, queue.drain];
 `;

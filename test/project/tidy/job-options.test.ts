@@ -23,8 +23,6 @@ const SAMPLES: Required<JobOptions> = {
   debounce: { id: "a", wait: 5 },
   jobId: "a",
   replaceFinished: true,
-  idempotencyKey: "a",
-  idempotencyKeyTTL: 5,
   concurrencyKey: "a",
   priority: 5,
   lifo: true,
@@ -48,7 +46,6 @@ const SAMPLES: Required<JobOptions> = {
 /** Options that are valid only together with others. */
 const REQUIRES: Partial<Record<OptionName, JobOptions>> = {
   replaceFinished: { jobId: "a" },
-  idempotencyKeyTTL: { idempotencyKey: "a" },
 };
 
 const ALL = Object.keys(JOB_OPTIONS) as OptionName[];
@@ -78,7 +75,7 @@ describe("every job option", () => {
     const accepted = NEW_JOB.entries.opts.wrapped.pipe[1].entries;
     expectMissing(
       ALL.filter((name) => !(name in accepted)),
-      `id retryOnDisconnect debounce idempotencyKey idempotencyKeyTTL concurrencyKey lifo backoff ttl cost lane
+      `id retryOnDisconnect debounce concurrencyKey lifo backoff ttl cost lane
        sizeLimit keepLogs removeOnComplete removeOnFail tags`,
     );
   });
@@ -90,7 +87,7 @@ describe("every job option", () => {
     const snakeCase = (name: string) => name.replaceAll(/[A-Z]+/g, (word) => `_${word.toLowerCase()}`);
     expectMissing(
       ALL.filter((name) => !members?.includes(` ${snakeCase(name)}: `)),
-      `id retryOnDisconnect deduplication debounce replaceFinished idempotencyKey idempotencyKeyTTL
+      `id retryOnDisconnect debounce replaceFinished
        concurrencyKey lifo expireIn ttl deadline cost sizeLimit keepLogs tags`,
     );
   });
@@ -108,7 +105,7 @@ describe("every job option", () => {
     };
     expectMissing(
       ALL.filter(isAcceptedSilently),
-      `id retryOnDisconnect jobId replaceFinished idempotencyKey idempotencyKeyTTL concurrencyKey delay cost
+      `id retryOnDisconnect jobId replaceFinished concurrencyKey delay cost
        lane sizeLimit tags`,
     );
   });

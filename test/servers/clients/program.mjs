@@ -36,7 +36,7 @@ const HANDLERS = {
   async wait({ data, token, attempt }, { signal }) {
     await waitFor(data.waitFor, signal);
     if (token > 1) return attempt;
-    const wait = data.headers ? new Headers(data.headers) : data.until ? new Date(data.until) : data.ms;
+    const wait = data.headers ? new Headers(data.headers) : data.until ? new Date(data.until) : (data.text ?? data.ms);
     throw data.scope ? new RateLimitError(wait, { scope: data.scope }) : snooze(wait);
   },
   async write(job, context) {

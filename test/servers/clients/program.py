@@ -62,7 +62,7 @@ def wait(job: Job) -> int:
     if job.token > 1:
         return job.attempt
     until = datetime.datetime.fromisoformat(job.data["until"]) if "until" in job.data else None
-    asked = job.data.get("headers") or until or job.data["ms"] / 1000
+    asked = job.data.get("headers") or job.data.get("text") or until or job.data["ms"] / 1000
     raise RateLimitError(asked, scope=job.data["scope"]) if "scope" in job.data else Snooze(asked)
 
 
@@ -176,7 +176,9 @@ def in_python(options: dict[str, Any]) -> dict[str, Any]:
     """Converts options from the names and milliseconds of Node.js."""
     if isinstance(backoff := options.get("backoff"), dict):
         options = options | {"backoff": backoff["delay"], "backoffType": backoff["type"]}
-    durations = ("backoff", "delay", "keepResult", "lease", "shutdownTimeout", "timeout")
+    if "deduplication" in options:
+        options = options | {"deduplication": in_python(options["deduplication"])}
+    durations = ("backoff", "delay", "keepResult", "lease", "shutdownTimeout", "timeout", "ttl")
     return {
         "".join(f"_{letter.lower()}" if letter.isupper() else letter for letter in name): (
             setting / 1000 if name in durations else setting

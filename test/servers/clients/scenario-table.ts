@@ -5,6 +5,7 @@ import { ADDRESSES } from "./scenarios/addresses.ts";
 import { CALLED_JOBS } from "./scenarios/called-jobs.ts";
 import { CHANGING_SERVERS } from "./scenarios/changing-servers.ts";
 import { CRASHES } from "./scenarios/crashes.ts";
+import { DEDUPLICATION } from "./scenarios/deduplication.ts";
 import { DIFFERENCES } from "./scenarios/differences.ts";
 import { FULL_SERVER } from "./scenarios/full-server.ts";
 import { GENERATED } from "./scenarios/generated.ts";
@@ -32,6 +33,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...WAITS,
   ...OUTPUT,
   ...PRODUCERS,
+  ...DEDUPLICATION,
   ...TOPOLOGIES,
   ...CHANGING_SERVERS,
   ...ADDRESSES,

@@ -191,9 +191,7 @@ describe.concurrent("Snooze and RateLimitError", () => {
       'urllib.error.HTTPError("", 429, "", email.message_from_string("Retry-After: 9"), None)': "9",
       'ValueError("no response")': "30",
       "datetime(2040, 1, 1)": "invalid_option",
-      "time.time() + 60": "invalid_option",
       '"10m"': "invalid_option",
-      "-1": "invalid_option",
       'float("nan")': "invalid_option",
       True: "invalid_option",
       '{"minutes": 5}': "invalid_option",
@@ -212,6 +210,21 @@ for wait in [${Object.keys(forms).join(", ")}]:
         say(error.code)`);
     await program.closed;
     expect(program.lines, program.log).toEqual(Object.values(forms));
+  });
+
+  it("differ for a wait below a second, and for a timestamp", async (context) => {
+    const { start } = await openWorld(python, context);
+    const program = start(`${IMPORTS}
+from datetime import timedelta
+for wait in [0, -1, timedelta(milliseconds=500), time.time() + 60, 15 * 86_400, timedelta(days=15)]:
+    try:
+        snoozed = int(Snooze(wait).seconds)
+    except EchoMQError as error:
+        snoozed = error.code
+    say(f"{int(RateLimitError(wait).seconds)} {snoozed}")`);
+    await program.closed;
+    const expected = ["1 0", "1 invalid_option", "1 0", "30 invalid_option", "30 1296000", "1296000 1296000"];
+    expect(program.lines, program.log).toEqual(expected);
   });
 
   it("count in a TaskGroup, where the widest wins, unless another task has failed", async (context) => {
@@ -240,19 +253,15 @@ Worker("models", call).run()`);
     expect([job?.state, job?.lastError]).toEqual(["dead", expect.stringContaining("returned Snooze: raise it")]);
   });
 
-  it.for([
-    ["0.001", /has now been put back 5 times\..*echomq cancel/],
-    ["0", /of 0 seconds.*suspicious_wait/],
-    ["15 * 86_400", /of 1296000 seconds.*--lift-rate-limit/],
-  ] as const)("warn of a job that keeps raising RateLimitError(%s)", async ([wait, warning], context) => {
+  it("warn of a job that keeps raising RateLimitError", async (context) => {
     const { queue, start } = await openWorld(python, context);
     const { id } = await queue.add("call", 0);
     const worker = start(`${IMPORTS}
 def call(job):
-    raise RateLimitError(${wait})
+    raise RateLimitError(1)
 Worker("models", call).run()`);
     await until(() => worker.log.endsWith("\n"));
-    expect(worker.log).toMatch(warning);
+    expect(worker.log).toMatch(/has now been put back 5 times\..*echomq cancel/);
     expect(worker.log).toContain(id);
   });
 });

@@ -34,7 +34,7 @@ function startWorker(build: Build, connection: string, isRepaired: boolean) {
       if (data === "committed") await step.wait("delivered");
     },
   });
-  const workflowHistory = { count: 1000, age: DECADES_MS };
+  const workflowHistory = { count: 1000, age: `${DECADES_MS}ms` } as const;
   const worker = closing(new build.api.Worker(parcels, handlers, { connection, logger, workflowHistory }));
   return { worker, ran };
 }

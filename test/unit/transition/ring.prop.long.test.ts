@@ -49,7 +49,7 @@ it.each([
     (lane) => queue.lane(lane).pause(),
     (lane) => queue.lane(lane).resume(),
     (lane) => queue.lane(lane).limit(pick([1, null, false])),
-    (lane) => queue.lane(lane).rate(pick([{ max: 1, duration: 50 }, null])),
+    (lane) => queue.lane(lane).rate(pick([{ max: 1, duration: "50ms" }, null])),
     () => jobs.removeJob("q", pick(added).id),
     () => lanes.claim("q", 60_000),
     () => turn(3),

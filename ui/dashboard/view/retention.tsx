@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Notice } from "../../component/surfaces.tsx";
 import { type Output, perform, useRead } from "../api.ts";
 import { Action, Field, FormDialog } from "../dialog.tsx";
-import { duration, number, plural } from "../format.ts";
+import { number, plural } from "../format.ts";
 
 type Status = Output<"queue">;
 
@@ -18,10 +18,7 @@ function limitsOf(retention: Status["retention"]) {
 function retentionText(retention: Status["retention"] = true): string {
   if (retention === true) return "None";
   const { count, age } = limitsOf(retention);
-  return (
-    (count === undefined ? "All" : `The latest ${number(count)}`) +
-    (age ? ` for ${typeof age === "number" ? duration(age) : age}` : "")
-  );
+  return (count === undefined ? "All" : `The latest ${number(count)}`) + (age ? ` for ${age}` : "");
 }
 
 /** The queue's own setting is only a fallback, and the dashboard cannot see the options that precede it. */

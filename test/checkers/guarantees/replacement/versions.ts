@@ -5,10 +5,10 @@ import { Draw } from "../draw.ts";
 import { SILENT, type Stage, type Target } from "../target.ts";
 import { JOB_ID, KINDS } from "./program.ts";
 
-const REPLACING = ["replace and keep last", "debounce", "keep last", "replace"] as const;
+const REPLACING = ["replace and keep last", "debounce", "replace", "keep last"] as const;
 
-/** The kinds that promise to run the newest data. The others may drop an add. */
-const NEVER_DROPPING: readonly string[] = REPLACING.slice(0, 2);
+/** The kinds that promise to run the newest data. The other may drop an add. */
+const NEVER_DROPPING: readonly string[] = REPLACING.slice(0, 3);
 
 /** How long the line may take to finish, in units. */
 const PATIENCE_UNITS = 1200;
@@ -31,8 +31,8 @@ function generate(seed: number, unitMs: number) {
   const kind = REPLACING[seed % REPLACING.length]!;
   // A run keeps what it has parsed in a step, or in a child.
   const usesChild = chance(0.3);
-  // Only these kinds pass a `jobId` on from a running job. In the others, an add with it is a duplicate (J20).
-  const hasJobId = kind.includes("keep last") && chance(0.4);
+  // A debounce does not pass a `jobId` on from a running job, so an add with it is a duplicate (J20).
+  const hasJobId = kind !== "debounce" && chance(0.4);
   return { seed, kind, usesChild, hasJobId, workMs: ms(3, 15), undoMs: ms(0, 4), actions: times(6, 20, action) };
 }
 

@@ -182,6 +182,15 @@ export const PRODUCERS: readonly Scenario[] = [
     },
   },
   {
+    title: "add refuses a timestamp in place of a duration",
+    expected: Array.from({ length: 3 }, () => ({ error: "invalid_option" })),
+    run(world) {
+      const at = Date.UTC(2030, 0);
+      const options = [{ delay: at }, { timeout: at }, { deduplication: { id: "a", ttl: at } }];
+      return world.call(options.map((opts) => ["add", "run", {}, opts]));
+    },
+  },
+  {
     title: "add refuses a jobId that looks like a generated ID, is too long, or is neither text nor an integer",
     expected: Array.from({ length: 7 }, () => ({ error: "invalid_job_id" })),
     run: (world) =>

@@ -15,7 +15,7 @@ const RETENTIONS = [
   [{ removeOnComplete: true }, "deleted"],
   [{ removeOnComplete: 100 }, "kept"],
   [{ removeOnComplete: { count: 100 } }, "kept"],
-  [{ removeOnComplete: { age: HOUR } }, "kept for a time"],
+  [{ removeOnComplete: { age: "1h" } }, "kept for a time"],
   [{}, "deleted"],
 ] as const;
 

@@ -28,6 +28,28 @@ const RETRY_AFTER: readonly (readonly [headers: object, seconds: number])[] = [
   [{ "content-type": "text/plain" }, 30],
 ];
 
+/** A lane's rate limit delays a job without a lane, so its wait can be read from the schedule. */
+const BARE_WAITS: readonly AskedWait[] = [
+  [{ text: "600" }, 600],
+  [{ text: "1893456000" }, 30],
+  [{ scope: "lane", text: "600" }, 600],
+  [{ scope: "lane", ms: 1_893_456_000_000 }, 30],
+  [{ scope: "lane", ms: 14 * 24 * HOUR }, 14 * 86_400],
+];
+
+type AskedWait = readonly [data: object, seconds: number];
+
+/** Returns `true` for each job that is delayed for its seconds, and otherwise its delay in ms. */
+async function waitsMatch(world: ClientWorld, waits: readonly AskedWait[]): Promise<unknown[]> {
+  const addedAt = Date.now();
+  const jobs = await world.queue.addBulk(waits.map(([data]) => ({ name: "wait", data })));
+  world.work();
+  await world.until(async () => (await world.server.command("ZCARD", world.key("schedule"))) === jobs.length);
+  const leftMs = await Promise.all(jobs.map(({ id }) => world.dueInMs(id)));
+  const passedMs = Date.now() - addedAt;
+  return waits.map(([, seconds], at) => Math.abs(seconds * 1000 - leftMs[at]!) <= passedMs || leftMs[at]);
+}
+
 export const WAITS: readonly Scenario[] = [
   {
     title: "a snooze delays only its job, and uses no attempt",
@@ -70,15 +92,16 @@ export const WAITS: readonly Scenario[] = [
   {
     title: "Retry-After sets the wait, within a day, and 30 s stand in for an unreadable one",
     expected: RETRY_AFTER.map(() => true),
-    async run(world) {
-      const addedAt = Date.now();
-      const jobs = await world.queue.addBulk(RETRY_AFTER.map(([headers]) => ({ name: "wait", data: { headers } })));
-      world.work();
-      await world.until(async () => (await world.server.command("ZCARD", world.key("schedule"))) === jobs.length);
-      const leftMs = await Promise.all(jobs.map(({ id }) => world.dueInMs(id)));
-      const passedMs = Date.now() - addedAt;
-      return RETRY_AFTER.map(([, seconds], at) => Math.abs(seconds * 1000 - leftMs[at]!) <= passedMs || leftMs[at]);
-    },
+    run: (world) =>
+      waitsMatch(
+        world,
+        RETRY_AFTER.map(([headers, seconds]) => [{ headers }, seconds]),
+      ),
+  },
+  {
+    title: "a string of digits is Retry-After, and a reset time stands for 30 s",
+    expected: BARE_WAITS.map(() => true),
+    run: (world) => waitsMatch(world, BARE_WAITS),
   },
   {
     title: "a rate limit holds every job of the queue",
@@ -97,15 +120,16 @@ export const WAITS: readonly Scenario[] = [
     run: (world) => statesAfterLimit(world, "lane", undefined),
   },
   {
-    title: "after a rate limit, its job goes first, and has used no attempt",
-    expected: { order: ["limited", "limited", "next"], attempt: 1 },
+    title: "after a rate limit, its job goes first, a second or more later, and has used no attempt",
+    expected: { order: ["limited", "limited", "next"], attempt: 1, hasWaited: true },
     async run(world) {
       const { id } = await world.queue.add("wait", { scope: "queue", ms: 50 }, { ...KEPT, attempts: 1 });
       const next = await world.queue.add("run", {}, KEPT);
       const worker = world.work();
       await world.outcome(next.id);
       const order = worker.started.map((each) => (each === id ? "limited" : "next"));
-      return { order, attempt: await world.queue.result(id) };
+      const { startedAt = 0, createdAt = 0 } = (await world.queue.getJob(id)) ?? {};
+      return { order, attempt: await world.queue.result(id), hasWaited: startedAt - createdAt >= 1000 };
     },
   },
   {

@@ -325,9 +325,9 @@ describe("a user with the documented ACL rules", () => {
       return queue;
     };
     const operator = queueOf("operator");
-    await operator.setLimits({ concurrency: 3, rate: { max: 4, duration: 20, way: "bucket" } });
-    await operator.setLimits({ names: { named: { max: 1, duration: 5 } } });
-    await operator.lane("slow").rate({ max: 1, duration: 5, way: "sliding" });
+    await operator.setLimits({ concurrency: 3, rate: { max: 4, duration: "20ms", way: "bucket" } });
+    await operator.setLimits({ names: { named: { max: 1, duration: "5ms" } } });
+    await operator.lane("slow").rate({ max: 1, duration: "5ms", way: "sliding" });
     await operator.setRetention({ removeOnComplete: { count: 2, age: "1h" } });
     const producer = queueOf("producer");
     const logger = new RecordingLogger();

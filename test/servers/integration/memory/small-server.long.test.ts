@@ -40,7 +40,7 @@ it("jobs in lanes, in backoff and behind limits all finish while every key that 
   const server = await ownServer();
   const options = { connection: server.url, logger: recordingPorts().logger };
   const queue = closing(new Queue("mail", options));
-  await queue.setLimits({ lanes: { maxWaiting: 5, rate: { max: 1, duration: 50 } } });
+  await queue.setLimits({ lanes: { maxWaiting: 5, rate: { max: 1, duration: "50ms" } } });
   const retried = { attempts: 2, backoff: 20, keepResult: "1h" } as const;
   // More lanes than the ring holds, so that the lane index exists.
   await queue.addBulk(

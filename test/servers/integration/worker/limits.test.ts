@@ -69,7 +69,7 @@ describe("queue limits", () => {
   it("release jobs in order without waiting for a heartbeat", async () => {
     const test = setup("ends");
     const tally = new Tally();
-    await test.queue.setLimits({ rate: { max: 1, duration: 50 } });
+    await test.queue.setLimits({ rate: { max: 1, duration: "50ms" } });
     await test.queue.addBulk(Array.from({ length: 5 }, (_, at) => ({ name: "x", data: { at } })));
     const attempts: number[] = [];
     test.worker(

@@ -44,9 +44,9 @@ describe("in shared mode", () => {
     const { queue, worker, lease, keys } = setup();
     const rejected: Readonly<Record<string, () => unknown>> = {
       "setLimits of a ceiling": () => queue.setLimits({ concurrency: 1 }),
-      "setLimits of a rate": () => queue.setLimits({ rate: { max: 1, duration: 1 } }),
-      "setLimits of a name": () => queue.setLimits({ names: { a: { max: 1, duration: 1 } } }),
-      "a rate of a lane": () => queue.lane("a").rate({ max: 1, duration: 1 }),
+      "setLimits of a rate": () => queue.setLimits({ rate: { max: 1, duration: "1ms" } }),
+      "setLimits of a name": () => queue.setLimits({ names: { a: { max: 1, duration: "1ms" } } }),
+      "a rate of a lane": () => queue.lane("a").rate({ max: 1, duration: "1ms" }),
       setRetention: () => queue.setRetention({ removeOnComplete: 5 }),
       "removeOnComplete of a job": () => queue.add("a", 1, { removeOnComplete: 5 }),
       "removeOnFail of a job": () => queue.add("a", 1, { removeOnFail: true }),
@@ -64,7 +64,7 @@ describe("in shared mode", () => {
 
   it("validates values first, so that an invalid one is reported as invalid", async () => {
     const { queue } = setup();
-    expect((await errorOf(() => queue.setLimits({ rate: { max: 0, duration: 1 } }))).code).toBe("invalid_rate");
+    expect((await errorOf(() => queue.setLimits({ rate: { max: 0, duration: "1ms" } }))).code).toBe("invalid_rate");
     expect((await errorOf(() => queue.setRetention({ removeOnComplete: -1 }))).code).toBe("invalid_option");
   });
 
@@ -86,7 +86,7 @@ describe("in shared mode", () => {
 
 it("applies limits and retention on the current protocol", async () => {
   const { queue } = setup("echomq:4.0.0");
-  await queue.setLimits({ concurrency: 1, rate: { max: 1, duration: 1 } });
+  await queue.setLimits({ concurrency: 1, rate: { max: 1, duration: "1ms" } });
   await queue.setRetention({ removeOnComplete: 5 });
   expect(await queue.retention()).toEqual({ removeOnComplete: 5 });
 });

@@ -1,14 +1,7 @@
 /** Likely mistakes warn in the first run and can be silenced, and similar code that is right does not warn. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import {
-  defineQueue,
-  Limiter,
-  type Step,
-  snooze,
-  UnrecoverableError,
-  type WarningCode,
-} from "../../../../src/index.ts";
+import { defineQueue, type Step, snooze, UnrecoverableError, type WarningCode } from "../../../../src/index.ts";
 import { createTestWorld, type TestWorld, type TestWorldOptions } from "../../../../src/integrations/testing/index.ts";
 
 type Program = (world: TestWorld, options: { silenceWarnings: WarningCode[] }) => Promise<unknown>;
@@ -16,8 +9,6 @@ type Program = (world: TestWorld, options: { silenceWarnings: WarningCode[] }) =
 const jobs = { grant: {}, invite: {} };
 const shop = defineQueue("shop", { jobs, workflows: { order: {} } });
 const byTeam = defineQueue("files", { jobs, lane: () => "team" });
-const key = { idempotencyKey: "purchase-7" };
-const rate = { max: 5, duration: 60 };
 const tomorrow = () => new Date(Date.now() + 86_400_000);
 
 /** Runs the workflow twice. */
@@ -27,17 +18,6 @@ const flow =
     world.worker(shop, (job, context) => (job.name === "order" ? body(context.step) : undefined), options);
     await world.queue(shop).addBulk([1, 2].map((data) => ({ name: "order", data })));
     expect((await world.drain()).failed).toEqual([]);
-  };
-
-/** Adds two jobs with one key. */
-const twoAdds =
-  (first: string, second: string, { isSameObject = false, isFinished = false } = {}): Program =>
-  async (world, options) => {
-    const queue = world.queue("shop", options);
-    await (isSameObject ? queue : world.queue("shop")).add(first, {}, key);
-    if (isFinished) await queue.drain();
-    expect((await queue.add(second, {}, key)).outcome).toBe("deduplicated");
-    await queue.close();
   };
 
 async function warningsOf(program: Program, silenceWarnings: WarningCode[] = [], options: TestWorldOptions = {}) {
@@ -61,40 +41,9 @@ it.each<[WarningCode, string, Program]>([
   ["ignored_name_limit", "a weight", (world, options) => world.queue(byTeam, options).lane("@grant").weight(2)],
   ["ignored_name_limit", "order", (world, options) => world.queue(byTeam, options).lane("@grant").ordered(true)],
   ["ignored_name_limit", "a pause", (world, options) => world.queue(byTeam, options).lane("@grant").pause()],
-  ["shared_idempotency_key", "another producer's job", twoAdds("grant", "invite")],
-  ["shared_idempotency_key", "a job without a name", twoAdds("", "invite")],
-  ["shared_idempotency_key", "a deleted job", twoAdds("grant", "invite", { isSameObject: true, isFinished: true })],
-  [
-    "shared_idempotency_key",
-    "a bulk",
-    (world, options) =>
-      world.queue("shop", options).addBulk(["a", "b", "b"].map((name) => ({ name, data: {}, opts: key }))),
-  ],
-  [
-    "shared_idempotency_key",
-    "step.add",
-    flow(async (step) => {
-      await step.add("grant", shop.job("grant", {}, key));
-      await step.add("invite", shop.job("invite", {}, key));
-    }),
-  ],
   ["unthrown_error", "a handler's snooze", flow(() => snooze("1m"))],
   ["unthrown_error", "another control error", flow(() => new UnrecoverableError("gone"))],
   ["unthrown_error", "a step's snooze", flow((step) => step.run("poll", (): unknown => snooze("1m")))],
-  ["rate_in_milliseconds", "a queue", (world, options) => world.queue(shop, options).setLimits({ rate })],
-  ["rate_in_milliseconds", "all lanes", (world, options) => world.queue(shop, options).setLimits({ lanes: { rate } })],
-  ["rate_in_milliseconds", "a name", (world, options) => world.queue("q", options).setLimits({ names: { a: rate } })],
-  ["rate_in_milliseconds", "a lane", (world, options) => world.queue(shop, options).lane("acme").rate(rate)],
-  [
-    "rate_in_milliseconds",
-    "a limiter",
-    ({ connection }, options) => new Limiter("api", { connection, rate: [rate], ...options }).close(),
-  ],
-  [
-    "rate_in_milliseconds",
-    "a definition",
-    (world, options) => world.worker(defineQueue("q", { jobs, limits: { rate } }), () => {}, options).waitUntilReady(),
-  ],
   ["test_clock_behind", "a sleep", flow((step) => step.sleep("expiry", tomorrow()))],
   [
     "test_clock_behind",
@@ -111,9 +60,6 @@ it.each<[string, Program]>([
   ["a name's limit without derived lanes", (world) => world.queue(shop).lane("@grant").limit(2)],
   ["removing a name's limit", (world) => world.queue(byTeam).lane("@grant").limit(null)],
   ["a tenant that starts with @", (world) => world.queue(byTeam).lane("@ada").limit(2)],
-  ["a repeated job", twoAdds("größe", "größe")],
-  ["a repeated job without a name", twoAdds("", "default")],
-  ["a repeat of a deleted job", twoAdds("grant", "grant", { isFinished: true })],
   [
     "a shared deduplication ID",
     (world) =>
@@ -121,8 +67,6 @@ it.each<[string, Program]>([
   ],
   ["an ordinary error as a result", flow(() => new Error("declined"))],
   ["data that names an error", flow(() => ({ name: "UnrecoverableError" }))],
-  ["a short rate with a unit", (world) => world.queue(shop).setLimits({ rate: { max: 5, duration: "60ms" } })],
-  ["a longer rate", (world) => world.queue(shop).setLimits({ rate: { max: 5, duration: 61 } })],
   ["a date by the world's clock", flow((step) => step.sleep("expiry", "2024-07-15T00:00:00Z"))],
   ["a long duration", flow((step) => step.sleep("expiry", "9000d"))],
 ])("nothing is logged for %s", async (_, program) => {
@@ -137,17 +81,16 @@ it("a world accepts any date if it has now, or if Date follows its clock", async
   expect(await warningsOf(sleep)).toEqual(NONE);
 });
 
-it("a repeated bulk reads at most 100 names, and a failed read does not fail it", async () => {
+it("a repeated bulk reads at most 100 holders, and a failed read does not fail it", async () => {
   await using world = createTestWorld();
-  const items = Array.from({ length: 150 }, (_, at) => ({ name: "a", data: {}, opts: { idempotencyKey: `k${at}` } }));
+  const items = Array.from({ length: 150 }, (_, at) => ({ name: "a", data: {}, opts: { jobId: `k${at}` } }));
   await world.queue("q").addBulk(items);
   const queue = world.queue("q");
   await queue.add("b", {});
   const command = vi.spyOn(world.connection, "command").mockRejectedValue(new Error("NOPERM"));
   expect(await queue.addBulk(items)).toHaveLength(150);
   const reads = command.mock.calls.map(([parts]) => parts).filter(([name]) => name === "HMGET");
-  // The same reads look for a holder that is dead or cancelled.
-  expect(reads.map((parts) => parts.includes("name") && parts.includes("cancel"))).toEqual(Array(100).fill(true));
+  expect(reads.map((parts) => parts.includes("cancel"))).toEqual(Array(100).fill(true));
   command.mockRestore();
 });
 

@@ -77,7 +77,7 @@ describe("a duration", () => {
 describe("a rate", () => {
   it.each([
     [null, ["0", "1", "window", "0"]],
-    [{ max: 1, duration: 1 }, ["1", "1", "window", "0"]],
+    [{ max: 1, duration: "1ms" }, ["1", "1", "window", "0"]],
     [{ max: 2 ** 20, duration: 2 ** 31, algorithm: "sliding" }, ["1048576", "2147483648", "sliding", "0"]],
     [{ max: 5, duration: "1s", algorithm: "bucket", burst: 1 }, ["5", "1000", "bucket", "1"]],
   ] as const)("%j is sent as %j", (rate, expected) => {
@@ -95,11 +95,11 @@ describe("a rate", () => {
     [{ burst: 2 }, "rate.burst requires"],
     [{ algorithm: "bucket", burst: 0 }, "rate.burst must be"],
   ])("with %j is rejected", (fields, message) => {
-    expect(() => rateArguments({ max: 1, duration: 1, ...fields } as never)).toThrow(message);
+    expect(() => rateArguments({ max: 1, duration: "1ms", ...fields } as never)).toThrow(message);
   });
 
   it.each([
-    ["1", "1", null, [1, 1, "window", undefined]],
+    ["1", "1", null, [1, "1ms", "window", undefined]],
     ["5", "1000", "0", [5, 1000, "sliding", undefined]],
     ["5", "1000", "2", [5, 1000, "bucket", 2]],
     ["0", "1000", null, undefined],

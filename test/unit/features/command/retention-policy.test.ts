@@ -4,6 +4,7 @@ import {
   DEAD_KEEP_DEFAULT,
   type Retention,
   RetentionPolicy,
+  restoredRetention,
   storedRetention,
 } from "../../../../src/features/command/retention-policy.ts";
 import { KEEP_ALL } from "../../../../src/protocol/shared-values.ts";
@@ -17,12 +18,12 @@ describe("checkedRetention", () => {
     [{ count: 7 }, { count: 7, ms: 0 }],
     [{ age: "2s" }, { count: KEEP_ALL, ms: 2000 }],
     [
-      { count: 7, age: 5 },
+      { count: 7, age: "5ms" },
       { count: 7, ms: 5 },
     ],
   ] as const)("parses %o as %o, and round-trips its stored form", (retention, keep) => {
     expect(checkedRetention(retention, "removeOnComplete")).toEqual(keep);
-    expect(checkedRetention(storedRetention(keep), "removeOnComplete")).toEqual(keep);
+    expect(checkedRetention(restoredRetention(storedRetention(keep)), "removeOnComplete")).toEqual(keep);
   });
 
   it("returns undefined for undefined", () => {

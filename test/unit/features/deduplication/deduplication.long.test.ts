@@ -205,9 +205,13 @@ describe("a replacement", () => {
     expect(job).toMatchObject({ data: 2, priority: 0, lane: "tenant", options: { attempts: 7 } });
     work(1000);
     await world.advance(2100);
-    expect(reported(await add(3, replacing))).toEqual(["deduplicated", first.id, "active"]);
+    const third = await add(3, replacing);
+    expect(third.outcome).toBe("added");
     await world.advance(5000);
-    expect(runs).toEqual([{ at: 2000, data: 2, id: first.id }]);
+    expect(runs).toEqual([
+      { at: 2000, data: 2, id: first.id },
+      { at: 3000, data: 3, id: third.id },
+    ]);
     await sound();
   });
 
@@ -448,17 +452,17 @@ describe("the policies of pg-boss", () => {
   });
 });
 
-describe("Trigger.dev's keys", () => {
-  test("deduplicate by idempotencyKey for its TTL, and map concurrencyKey to a lane", async () => {
+describe("only once", () => {
+  test("an ID holds for its ttl, and concurrencyKey is a lane", async () => {
     const { world, add, work, queue, sound } = setup();
-    const first = await add(1, { idempotencyKey: "order-7", concurrencyKey: "tenant" });
+    const first = await add(1, { deduplication: { id: "order-7", ttl: "30d" }, concurrencyKey: "tenant" });
     expect((await queue.getJob(first.id))?.lane).toBe("tenant");
     work();
     await world.advance(10);
-    expect((await add(2, { idempotencyKey: "order-7" })).outcome).toBe("deduplicated");
+    expect((await add(2, { deduplication: { id: "order-7", ttl: "30d" } })).outcome).toBe("deduplicated");
     const leftMs = await world.engine.store.command(["PTTL", `emq:{${QUEUE}}:de:order-7`]);
     expect(leftMs).toBe(30 * 86_400_000 - 10);
-    const short = { idempotencyKey: "order-8", idempotencyKeyTTL: "1s" } as const;
+    const short = { deduplication: { id: "order-8", ttl: "1s" } } as const;
     expect((await add(3, short)).outcome).toBe("added");
     await world.advance(1001);
     expect((await add(4, short)).outcome).toBe("added");

@@ -5,7 +5,7 @@ import { type JobOptions, Limiter } from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 
 const DEBOUNCE = { debounce: { id: "document", wait: "2s" } };
-const LATEST = { deduplication: { id: "document", replace: true, keepLastIfActive: true } };
+const LATEST = { deduplication: { id: "document", replace: true } };
 const FOLLOW = { deduplication: { id: "document", keepLastIfActive: true } };
 
 async function setup({ ordered }: { ordered: boolean }) {
@@ -63,7 +63,7 @@ describe("a delayed job that blocks its ordered lane", () => {
 });
 
 describe.each([false, true])("with ordered lanes: %s", (ordered) => {
-  it.each([DEBOUNCE, LATEST, { deduplication: { id: "document", replace: true } }])(
+  it.each([DEBOUNCE, LATEST])(
     "a job that waits for its first permit is replaced under %j",
     { tags: "slow" },
     async (opts) => {

@@ -119,6 +119,14 @@ describe("JobPlanner", () => {
     expect((await errorOf(() => plan(options as JobOptions))).code).toBe(code);
   });
 
+  it.each(["idempotencyKey", "idempotencyKeyTTL"])("names the replacement of %s", async (option) => {
+    const error = await errorOf(() => plan({ [option]: "1d" }));
+    expect(error).toMatchObject({
+      code: "unknown_option",
+      message: expect.stringContaining("deduplication: { id, ttl"),
+    });
+  });
+
   it("rejects invalid defaults at construction, including an ID", async () => {
     expect((await errorOf(() => new JobPlanner({ attempts: 0 }))).code).toBe("invalid_option");
     const defaults = { id: "JOB00000000001" } as SharedJobOptions;

@@ -33,12 +33,6 @@ describe("a limiter", () => {
     expect(() => setup({ max: 5 } as never).limiterOf()).toThrow("write rate: { max, duration }");
   });
 
-  it("warns of a rate whose duration looks like seconds", () => {
-    const { world, limiterOf } = setup({ rate: { max: 100, duration: 1 } });
-    limiterOf();
-    expect(world.ports.logger.messages("warn")).toHaveLength(1);
-  });
-
   it.each([
     { second: "the same rates in another order", rate: windows(2).reverse(), warnings: 0 },
     { second: "fewer rates", rate: windows(1), warnings: 1 },

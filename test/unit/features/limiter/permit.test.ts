@@ -215,7 +215,7 @@ describe("an abort", () => {
     { reply: "a permit, which is refunded", isUsedUp: false, remaining: 1 },
     { reply: "a wait, which does not begin", isUsedUp: true, remaining: 0 },
   ])("during a request ends the call when the reply brings $reply", async ({ isUsedUp, remaining }) => {
-    const { world, limiter, controller, ask, names } = callers({ rate: { max: 1, duration: 900 } });
+    const { world, limiter, controller, ask, names } = callers({ rate: { max: 1, duration: "900ms" } });
     if (isUsedUp) await ask("first");
     world.engine.faultOf = () => void controller.abort();
     const [result] = await Promise.all([ask("caller"), world.advance(500)]);

@@ -33,7 +33,7 @@ describe("a handler that has had a permit", () => {
   });
 
   it("waits in a step without using the step's timeout", async () => {
-    const { world, seen, call, work, add, limiterOf } = setup({ rate: { max: 1, duration: 900 } });
+    const { world, seen, call, work, add, limiterOf } = setup({ rate: { max: 1, duration: "900ms" } });
     const limiter = limiterOf();
     await add("a", 1, 0);
     const handler = async (_job: unknown, context: Context) => {

@@ -212,10 +212,10 @@ it("a postponed job still expires", async () => {
 
 it("runs that a provider's rate limit stops early do not start the count again", async () => {
   let calls = 0;
-  const before = () => calls++ % 2 === 0 && Promise.reject(new RateLimitError(10));
-  const { run, runs } = await invoices({ before });
-  await run(900);
-  expect(runs).toHaveLength(10);
+  const before = () => calls++ % 2 === 0 && Promise.reject(new RateLimitError("1s"));
+  const { run, runs, postponed } = await invoices({ before });
+  await run(10_500);
+  expect([runs.length, postponed().length]).toEqual([10, 1]);
 });
 
 it("jobs that wait for a limiter are postponed too, and finish although it stays busy", async () => {

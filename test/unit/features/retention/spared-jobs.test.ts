@@ -43,7 +43,7 @@ it.each([
   { tags: "slow" },
   async (options, state) => {
     const { world, kill, fill, states } = setup();
-    const own = [false, 20_000, { age: 30 * 86_400_000 }].map((removeOnFail) => ({ opts: { removeOnFail } }));
+    const own = [false, 20_000, { age: "30d" }].map((removeOnFail) => ({ opts: { removeOnFail } }));
     const asked = [...(await kill({}, ...own)), ...(await kill({ removeOnFail: false }))];
     const others = await kill({}, { name: "order" }, {}, { opts: { removeOnFail: 500 } });
     await fill();

@@ -134,7 +134,7 @@ describe("a completed job", () => {
 describe("a thousand expired completed jobs", () => {
   test("are deleted in slices of 25 by the sweeps", { tags: "slow" }, async () => {
     const { world, queue, kept } = setup();
-    world.worker(() => {}, { removeOnComplete: { age: 500 }, concurrency: 100 });
+    world.worker(() => {}, { removeOnComplete: { age: "500ms" }, concurrency: 100 });
     await queue.addBulk(Array.from({ length: 2500 }, (_, n) => ({ name: "a", data: n })));
     await world.settle();
     expect(await kept()).toHaveLength(2500);
@@ -269,7 +269,7 @@ describe("a queue's stored retention", () => {
     await world.settle();
     expect(await kept()).toEqual([]);
     await queue.setRetention({ removeOnComplete: { count: 20, age: "1h" } });
-    expect(await queue.retention()).toEqual({ removeOnComplete: { count: 20, age: 3_600_000 } });
+    expect(await queue.retention()).toEqual({ removeOnComplete: { count: 20, age: "1h" } });
     await queue.addBulk(Array.from({ length: 30 }, () => ({ name: "a", data: 1 })));
     await world.settle();
     expect(await kept()).toHaveLength(20);
@@ -310,7 +310,7 @@ describe("a queue's stored retention", () => {
       [["keep_n", "x", "keep_ms", "-1"], undefined],
       [["keep_n", "9007199254740991"], false],
       [["keep_n", "0"], true],
-      [["keep_ms", "7"], { age: 7 }],
+      [["keep_ms", "7"], { age: "7ms" }],
     ] as const) {
       await world.engine.store.command(["DEL", meta]);
       await world.engine.store.command(["HSET", meta, ...fields]);
@@ -320,7 +320,7 @@ describe("a queue's stored retention", () => {
     await expect(bad({ removeOnFail: 1 })).rejects.toMatchObject({ code: "unknown_option" });
     await expect(bad({ removeOnComplete: { age: 0 } })).rejects.toMatchObject({ code: "invalid_option" });
     await bad({});
-    expect(await queue.retention()).toEqual({ removeOnComplete: { age: 7 } });
+    expect(await queue.retention()).toEqual({ removeOnComplete: { age: "7ms" } });
     await world.closeAll();
   });
 });

@@ -1,4 +1,4 @@
-/** How long `snooze` and `RateLimitError` wait for what a provider returns, and when they warn. */
+/** How long `snooze` and `RateLimitError` wait for what a provider returns. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { controlOf, restoreControl } from "../../../../src/features/retry/control-error.ts";
@@ -75,7 +75,7 @@ describe.each(["handler", "step"])("in a %s", (place) => {
     world.worker("api", (_job, { step }) => (place === "step" ? step.run("call", call) : call()));
     await world.queue("api").add("call", {}, { lane: "acme", attempts: 1 });
     await world.clock.advance("70s");
-    return { seconds, warnings: world.logger.lines.filter(({ message }) => message.includes("suspicious_wait")) };
+    return seconds;
   }
 
   it.each<[string, Error, number[]]>([
@@ -85,18 +85,17 @@ describe.each(["handler", "step"])("in a %s", (place) => {
     ["a rate limit in seconds", new RateLimitError(response("7")), [0, 7, 14]],
     ["a rate limit until a Date", new RateLimitError(new Date(IN_A_MINUTE)), [0, 60, 61]],
     ["a lane's until an ISO time", new RateLimitError(new Date(IN_A_MINUTE).toJSON(), { scope: "lane" }), [0, 60, 61]],
-    ["a rate limit of 14 days", new RateLimitError("14d"), [0]],
-  ])("%s waits without a warning", async (_, error, seconds) => {
-    expect(await run(error)).toEqual({ seconds, warnings: [] });
-  });
-
-  it.each<[string, Error, number[]]>([
-    ["means 30 ms", snooze("30"), [0, 0, 0]],
-    ["means 2000 ms", new RateLimitError("2000"), [0, 2, 4]],
-    ["nothing waits", new RateLimitError(0), [0, 0, 0]],
-    ["22 days", new RateLimitError(NOW / 1000), [0]],
-    ["--lane NAME --lift-rate-limit", new RateLimitError(new Date(NOW + 15 * DAY_MS), { scope: "lane" }), [0]],
-  ])("warns once with %j, and still waits that long", async (text, error, seconds) => {
-    expect(await run(error)).toMatchObject({ seconds, warnings: [{ message: expect.stringContaining(text) }] });
+    ["a rate limit of 14 days in ms", new RateLimitError(14 * DAY_MS), [0]],
+    ["a longer rate limit with a unit", new RateLimitError("20d"), [0]],
+    ["a snooze for a header's text", snooze("30"), [0, 30, 60]],
+    ["a rate limit for a header's text", new RateLimitError("7"), [0, 7, 14]],
+    ["a snooze for a reset time as text", snooze(String(NOW / 1000)), [0, 30, 60]],
+    ["a rate limit of seconds as a number", new RateLimitError(30), [0, 1, 2]],
+    ["a rate limit of zero", new RateLimitError(0), [0, 1, 2]],
+    ["a rate limit that has passed", new RateLimitError(-5000, { scope: "lane" }), [0, 1, 2]],
+    ["a rate limit for a reset time in seconds", new RateLimitError(NOW / 1000), [0, 30, 60]],
+    ["a rate limit for a reset time in ms", new RateLimitError(NOW), [0, 30, 60]],
+  ])("%s sets the time of the next run", async (_, error, seconds) => {
+    expect(await run(error)).toEqual(seconds);
   });
 });

@@ -1,11 +1,8 @@
 /** Cron patterns, dates and time zones as people write them. */
 
 import { expect, it } from "vitest";
-import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { type RepeatOptions, repeatPlan } from "../../../../src/features/scheduler/scheduler-options.ts";
 import { scheduleSlots } from "../../../../src/features/scheduler/scheduler-registry.ts";
-import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 const times = (options: RepeatOptions) => scheduleSlots(options, { from: "2030-01-01", count: 12 });
 const stored = (options: RepeatOptions) => repeatPlan({ pattern: "0 9 * * *", ...options }).recurrence.rule;
@@ -69,17 +66,10 @@ it.each([
   [{ tz: "SST" }, "Pacific/Pago_Pago"],
   [{ startDate: " 2030-02-30" }, "does not exist"],
   [{ endDate: "1.2.2030" }, "day and month"],
+  [{ startDate: 1_900_000_000 }, "looks like Unix seconds"],
+  [{ endDate: 1_900_000_000 }, "looks like Unix seconds"],
 ])("rejects %j and names the cause", (options, cause) => {
   expect(() => stored(options)).toThrow(cause);
-});
-
-it("warns about a date in Unix seconds, and not about one in milliseconds", async () => {
-  const ports = createTestPorts();
-  const queue = new QueueCore("q", { engine: new EmbeddedEngine({ ports }), release: async () => {} }, { node: 1 });
-  await queue.upsertJobScheduler("ms", { every: "1h", startDate: 1_900_000_000_000 });
-  await queue.upsertJobScheduler("seconds", { every: "1h", startDate: 1_900_000_000 });
-  expect(ports.logger.lines).toMatchObject([{ level: "warn", fields: { option: "startDate", value: 1_900_000_000 } }]);
-  await queue.close();
 });
 
 it.each([

@@ -99,7 +99,7 @@ describe("retries", () => {
   it.each<[string, (tools: Tools) => Error, number]>([
     ["a delay", () => new DelayedError(70), 90],
     ["a delay until a date", ({ dateAt }) => new DelayedError(dateAt(70)), 70],
-    ["a rate limit", () => new RateLimitError(130), 150],
+    ["a rate limit", () => new RateLimitError(1130), 1150],
     ["a requeue", () => new RequeueError(), 20],
   ])("are neither used nor reset by %s", async (_, errorOf, at) => {
     let runs = 0;
@@ -109,7 +109,7 @@ describe("retries", () => {
         backoff: 20,
       }),
     );
-    expect(await t.traceAfter(300)).toBe(`1@0 2!@${at}`);
+    expect(await t.traceAfter(1300)).toBe(`1@0 2!@${at}`);
   });
 
   it.each<[string, Flow]>([

@@ -38,7 +38,7 @@ describe("step.add", () => {
     { jobId: "welcome-1", replaceFinished: true },
     { deduplication: { id: "welcome" } },
     { debounce: { id: "welcome", wait: 10 } },
-    { idempotencyKey: "welcome", idempotencyKeyTTL: 10 },
+    { deduplication: { id: "welcome", ttl: "10ms" } },
     { priority: 2, lane: "acme", delay: 10, attempts: 2, cost: 2, deadline: "1h" },
   ])("adds one job with %j, although its reply is lost and the job has finished before the repeat", async (opts) => {
     const { world, queue, result, mailed } = setup(async (_, { step }) => {

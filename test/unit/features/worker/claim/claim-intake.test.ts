@@ -165,20 +165,20 @@ describe("two unnamed jobs on a worker with named handlers", () => {
 
 it.each<[string, (now: number) => unknown]>([
   ["a failure", () => new Error("no")],
-  ["a snooze", () => snooze(130)],
-  ["a snooze until a date", (now) => new DelayedError(new Date(now + 130))],
-  ["a rate limit of the queue", () => new RateLimitError(130)],
-  ["a rate limit of the lane", () => new RateLimitError(130, { scope: "lane" })],
+  ["a snooze", () => snooze(1130)],
+  ["a snooze until a date", (now) => new DelayedError(new Date(now + 1130))],
+  ["a rate limit of the queue", () => new RateLimitError(1130)],
+  ["a rate limit of the lane", () => new RateLimitError(1130, { scope: "lane" })],
 ])("runs a job again on time after %s, without a wake-up signal", async (_, errorAt) => {
-  const { world, engine, start } = watchedWorker({ backoff: 130 });
+  const { world, engine, start } = watchedWorker({ backoff: 1130 });
   engine.losesTokens = true;
   await world.add({ lane: "acme" });
   const starts: number[] = [];
   start(() => {
     if (starts.push(world.elapsedMs) === 1) throw errorAt(world.ports.clock.now());
   });
-  await world.advance(200);
-  expect(starts).toEqual([0, 130]);
+  await world.advance(1200);
+  expect(starts).toEqual([0, 1130]);
 });
 
 it("sends at most 1 MiB of results in a request, or a larger result alone", async () => {

@@ -51,7 +51,7 @@ describe("the timeout", () => {
 
   it.each([130, 900])("is extended by exactly a wait of %i ms for a permit", async (waitMs) => {
     const { world, engine, start, failures } = setup();
-    const limiter = new LimiterCore("api", borrowed(engine), { rate: { max: 5, duration: 10 }, maxWait: "2s" });
+    const limiter = new LimiterCore("api", borrowed(engine), { rate: { max: 5, duration: "10ms" }, maxWait: "2s" });
     await limiter.pauseFor(waitMs);
     await world.add();
     start({ timeout: 700 }, (_, context) => limiter.run(context, () => aborted(context)));

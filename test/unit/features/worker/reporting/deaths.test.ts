@@ -187,21 +187,6 @@ it("tells a handler and a step which attempt is their last", async () => {
   expect(seen).toEqual([false, false, true, true, false, true]);
 });
 
-it.each(["deadline", "expireIn", "delay"])("warns once of a timestamp as %s", async (option) => {
-  const { add, warnings } = setup();
-  for (const value of [5000, 1_800_000_000_000, 1_800_000_000_001]) await add("fail", { [option]: value });
-  expect(warnings("timestamp")).toEqual([expect.stringContaining(`${option} is 1800000000000`)]);
-});
-
-it("warns of a timestamp as the deadline of a step, but not of a wait without one", async () => {
-  const { start, add, warnings } = setup();
-  const child = { name: "fail", queueName: "other" };
-  start({}, { ...HANDLERS, call: (_, { step }) => step.call("part", child, { deadline: 1_800_000_000_000 }) });
-  await add("order");
-  const { id } = await add("call");
-  expect(warnings("timestamp")).toEqual([expect.stringContaining(id)]);
-});
-
 describe("close", () => {
   it.each([
     [3000, 3000, 0],

@@ -101,18 +101,19 @@ describe("step.add and step.send", () => {
     expect([id === old, id]).toEqual([false, (await queue.getJob("one"))?.id]);
   });
 
-  it.each<JobOptions>([{ jobId: "one" }, { debounce: { id: "one", wait: 500 } }, { idempotencyKey: "one" }])(
-    "return the waiting job that holds %j",
-    async (opts) => {
-      const { queue, run, result } = loggedWorld({
-        waits: (step) => step.wait("go"),
-        flow: (step) => step.add("add", child("waits", opts)),
-      });
-      await run("waits", opts);
-      const id = await result({ id: await run() });
-      expect((await queue.searchJobs({ name: "waits" })).jobs).toMatchObject([{ id }]);
-    },
-  );
+  it.each<JobOptions>([
+    { jobId: "one" },
+    { debounce: { id: "one", wait: 500 } },
+    { deduplication: { id: "one", ttl: "30d" } },
+  ])("return the waiting job that holds %j", async (opts) => {
+    const { queue, run, result } = loggedWorld({
+      waits: (step) => step.wait("go"),
+      flow: (step) => step.add("add", child("waits", opts)),
+    });
+    await run("waits", opts);
+    const id = await result({ id: await run() });
+    expect((await queue.searchJobs({ name: "waits" })).jobs).toMatchObject([{ id }]);
+  });
 
   it("return a generated ID that is given again", async () => {
     const { run, result, code } = loggedWorld({});
