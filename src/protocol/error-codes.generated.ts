@@ -8,6 +8,7 @@ export type ErrorCode =
   | "invalid_queue"
   | "invalid_name"
   | "invalid_lane"
+  | "lane_conflict"
   | "invalid_weight"
   | "invalid_limit"
   | "invalid_rate"
@@ -108,6 +109,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   invalid_queue: { retryable: false },
   invalid_name: { retryable: false },
   invalid_lane: { retryable: false },
+  lane_conflict: { retryable: false },
   invalid_weight: { retryable: false },
   invalid_limit: { retryable: false },
   invalid_rate: { retryable: false },

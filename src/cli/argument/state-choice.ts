@@ -30,7 +30,7 @@ export function chosenState<State extends ListedState>(
 
 function stateParser(states: readonly ListedState[]): (word: string) => ListedState {
   return (word) => {
-    assertListedState(word, "echomq search <queue> --state pending");
+    assertListedState(word);
     if (states.includes(word)) return word;
     const words = states.join(", ");
     throw new CliError("usage", `the state must be one of ${words}, not ${word}`, { code: "unknown_state" });

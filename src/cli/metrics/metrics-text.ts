@@ -8,7 +8,7 @@ import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import { totalOf } from "../../features/recovery/retry/blocked-jobs.ts";
 import { LIMITER_GAUGES } from "../../runtime/telemetry/limiter-samples.ts";
 import { MEMORY_GAUGES } from "../../runtime/telemetry/memory-gauges.ts";
-import { QUEUE_STATES } from "../../runtime/telemetry/queue-states.ts";
+import { jobsByState } from "../../runtime/telemetry/queue-states.ts";
 import type { QueueReading } from "./queue-reading.ts";
 
 export const METRICS_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -25,8 +25,8 @@ const perLane =
 const FAMILIES: readonly Family[] = [
   [
     "echomq_queue_jobs",
-    "Number of jobs by state. The lanes state counts pending jobs that have a lane.",
-    ({ counts }) => QUEUE_STATES.map(([state, word]) => [counts[word] ?? 0, { state }]),
+    "Number of jobs by state.",
+    ({ counts }) => jobsByState(counts).map(([state, jobs]) => [jobs, { state }]),
   ],
   ["echomq_queue_runnable_jobs", "Jobs that pauses and limits would let start now.", ({ runnable }) => [[runnable]]],
   [

@@ -36,7 +36,7 @@ export async function readDemand(engine: Engine, queue: string): Promise<QueueDe
 }
 
 export interface QueueReading {
-  readonly counts: Readonly<Record<string, number>>;
+  readonly counts: Readonly<Record<(typeof ALL_COUNT_WORDS)[number], number>>;
   readonly runnable: number;
   readonly oldestMs: number | undefined;
   readonly isPaused: boolean;

@@ -3,7 +3,6 @@
  */
 
 import type { Command } from "commander";
-import { COUNT_WORDS } from "../../features/command/state-names.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -65,7 +64,7 @@ async function inspect(
   { isChecked }: { readonly isChecked: boolean },
 ): Promise<RemovalPreview> {
   const [counts, sizes, isPaused] = await Promise.all([
-    core.getJobCounts(...COUNT_WORDS),
+    core.getJobCounts("pending", "active", "schedule", "awaiting", "dead"),
     core.jobs.getSizes(queue, ["completed"]),
     core.isPaused(),
   ]);
@@ -77,8 +76,8 @@ async function inspect(
     const what = `${jobCount(counts.active)} ${counts.active === 1 ? "is" : "are"} active`;
     throw new CliError("failed", `${what}: wait for them, or use --force`, { code: "jobs_active" });
   }
-  const { pending, lanes, active, schedule, awaiting, dead } = counts;
-  const jobs = { pending, lanes, active, schedule, awaiting, dead, completed: sizes.completed };
+  const { pending, active, schedule, awaiting, dead } = counts;
+  const jobs = { pending, active, schedule, awaiting, dead, completed: sizes.completed };
   const total = Object.values(jobs).reduce((sum, count) => sum + count, 0);
   const parts = Object.entries(jobs).filter(([, count]) => count > 0);
   const list = parts.map(([word, count]) => `${word} ${count}`).join(", ");

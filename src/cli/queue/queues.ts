@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";
 import { Jobs } from "../../features/command/job-commands.ts";
 import { readQueueNames } from "../../features/command/queue-names.ts";
-import { COUNT_WORDS } from "../../features/command/state-names.ts";
+import { COUNT_WORDS, withLanesInPending } from "../../features/command/state-names.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,
@@ -69,11 +69,11 @@ async function describeQueues<Report>(
   return reports;
 }
 
-/** JSON has the protocol's counts, in which `pending` leaves out lanes and `completed` is cumulative. */
+/** JSON has the counts of `getJobCounts`, in which `completed` is cumulative. */
 async function readJsonCounts(engine: Engine, queue: string) {
   const jobs = new Jobs(engine);
   const [counts, isPaused] = await Promise.all([jobs.getCounts(queue, COUNT_WORDS), jobs.isPaused(queue)]);
-  return { isPaused, counts };
+  return { isPaused, counts: withLanesInPending(counts) };
 }
 
 /** Formats names and counts in aligned columns. */

@@ -10,6 +10,7 @@ import { type IdPage, readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { indexedTopLanes } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
+import { readPendingPage } from "../command/pending-ids.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type QueueNamesOptions, readQueueNames } from "../command/queue-names.ts";
 import { earlier, readOldestReadyTime } from "../command/ready-time.ts";
@@ -34,9 +35,9 @@ export interface PageOptions {
   readonly cursor?: string | undefined;
   /** Page size, 1 to 1000; default 100. */
   readonly limit?: number | undefined;
-  /** `first` lists in queue order and `last` in reverse. Default `first`. */
+  /** `first` lists in queue order and `last` in reverse, within each lane. Default `first`. */
   readonly from?: "first" | "last" | undefined;
-  /** For `pending` only: lists this lane instead of the jobs without a lane. */
+  /** For `pending` only: lists only this lane. */
   readonly lane?: string | undefined;
 }
 
@@ -76,8 +77,10 @@ export class QueueQueries {
     const { limit = PAGE_DEFAULT, from = "first", cursor } = options;
     assertWhole(limit, "limit", { min: 1, max: PAGE_MAX });
     if (from !== "first" && from !== "last") throw badOption("from", from, "must be first or last");
-    const key = listKey(this.#keys, state, options.lane);
-    return await readIdPage(this.#engine, { key, cursor, limit, ascending: from === "first" });
+    const request = { cursor, limit, ascending: from === "first" };
+    if (state === "pending" && options.lane === undefined)
+      return await readPendingPage(this.#engine, this.#keys, request);
+    return await readIdPage(this.#engine, { ...request, key: listKey(this.#keys, state, options.lane) });
   }
 
   /** Returns the ms that the longest-waiting job has been ready, or `undefined` if none is waiting. */

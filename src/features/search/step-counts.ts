@@ -11,12 +11,12 @@ import { laneKey } from "../../transition/store/keys.ts";
 import { listKey } from "../admin/list-key.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { readEach } from "../command/job-place.ts";
+import { walkLanesLazily } from "../command/lane-walk.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import type { StepKind } from "../steps/journal/step-entry.ts";
 import { BYTES_PER_UNIT } from "./job-scan.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
-import { walkLanesLazily } from "./lane-walk.ts";
 import { withCurrentSteps } from "./workflow-steps.ts";
 
 /** The workflows of one job name at one step. A workflow that waits at several steps counts for each. */

@@ -1,9 +1,9 @@
 /** Counts scheduled jobs by what they wait for. */
 
+import { walkLanesLazily } from "../command/lane-walk.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import type { WaitKind } from "./job-summary.ts";
-import { walkLanesLazily } from "./lane-walk.ts";
 import { withWait } from "./scheduled-waits.ts";
 
 /** A queue's scheduled jobs. With `isPartial`, only those that are due first were counted. */

@@ -1,13 +1,9 @@
-/** The values of the `state` label of `echomq_queue_jobs`. */
+/** The samples of `echomq_queue_jobs`. */
 
-import type { CountWord } from "../../features/command/state-names.ts";
+import { type CountWord, withLanesInPending } from "../../features/command/state-names.ts";
 
-/** Pairs each job state with its count name. */
-export const QUEUE_STATES = [
-  ["pending", "pending"],
-  ["lanes", "lanes"],
-  ["active", "active"],
-  ["scheduled", "schedule"],
-  ["awaiting_children", "awaiting"],
-  ["dead", "dead"],
-] as const satisfies readonly (readonly [string, CountWord])[];
+/** Pairs each value of the label `state` with its number of jobs. `counts` has the protocol's, with `lanes` apart. */
+export function jobsByState(counts: Readonly<Record<CountWord, number>>): [state: string, jobs: number][] {
+  const { pending, active, schedule, awaiting, dead } = withLanesInPending(counts);
+  return Object.entries({ pending, active, scheduled: schedule, awaiting_children: awaiting, dead });
+}

@@ -3,7 +3,15 @@
 import type * as Api from "../../../src/index.ts";
 import { flowJobOf, type JobData } from "./handler.ts";
 import type { ReplyEvent, Sighting } from "./history.ts";
-import type { AddStep, CallStep, JobSpec, Options, ScheduleStep, Step } from "./program.ts";
+import {
+  type AddStep,
+  type CallStep,
+  derivesLanes,
+  type JobSpec,
+  type Options,
+  type ScheduleStep,
+  type Step,
+} from "./program.ts";
 import { type Session, UNFINISHED } from "./session.ts";
 import type { SimulatedProcess } from "./simulated-process.ts";
 import { SILENT } from "./target.ts";
@@ -114,7 +122,7 @@ export class Caller {
     const { tags: _tags, ...untagged } = given;
     const opts = this.#session.program.isDefined ? untagged : given;
     const { lane: _, ...others } = opts;
-    return this.#session.derivesLanes && opts.deduplication?.policy === undefined ? others : opts;
+    return derivesLanes(this.#session.program) && opts.deduplication?.policy === undefined ? others : opts;
   }
 
   /** A program is JSON, so it holds the duration of a delay even if the call gets a `Date`. A parent takes none. */

@@ -49,7 +49,7 @@ export interface Feature {
     tools: Tools,
   ) => Pick<
     Program,
-    "isDefined" | "declaredLimits" | "hasDateDelays" | "queueOptions" | "latencyMs" | "limiter" | "pool"
+    "isDefined" | "movesJobs" | "declaredLimits" | "hasDateDelays" | "queueOptions" | "latencyMs" | "limiter" | "pool"
   >;
   /** Runs for each queue before the first step. */
   readonly setup?: (tools: Tools) => Action[];
@@ -254,6 +254,7 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
       "*.jobOptions *.jobNames *.tagsOf QueueOptions.laneOf QueueOptions.messageNames QueueOptions.defaultSendOptions",
     program: () => ({ isDefined: true }),
   },
+  "move to a lane": { since: "0.13.0", needs: ["definition"], program: () => ({ movesJobs: true }) },
   "declared limits": {
     since: "0.7.0",
     needs: ["definition", "concurrency", "bulk"],
@@ -600,6 +601,12 @@ const OPERATOR: Record<string, Feature> = {
     since: "0.3.0",
     covers: "DrainOptions.scheduled",
     acts: (t) => [t.call("drain", { lanes: t.chance(), scheduled: true })],
+  },
+  "undecided drain": { since: "0.13.0", acts: (t) => [t.call("drain", {})] },
+  "clean lanes": {
+    since: "0.13.0",
+    covers: "CleanOptions.lanes",
+    acts: (t) => [t.call("clean", { state: "pending", lanes: t.chance() })],
   },
   "drain lane": { acts: (t) => [{ ...t.call("drain"), lane: t.oneOf(...LANES) }] },
   clean: {

@@ -39,6 +39,23 @@ it("random programs keep the guarantees and exercise every pair of features", { 
   expect([...missing]).toEqual([]);
 });
 
+it("jobs move to their lanes beside expiry, rates and drains", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const programs = Array.from({ length: 40 }, (_, seed) =>
+    programFor(target, seed, [
+      "move to a lane",
+      "definition",
+      "undecided drain",
+      seed % 2 === 0 ? "expiry" : "queue rate",
+    ]),
+  );
+  let moved = 0;
+  await checkAll(programs, target, ({ program, history }) => {
+    moved += new Facts(program, history).runs.filter(({ lane }) => lane === "moved").length;
+  });
+  expect(moved).toBeGreaterThan(0);
+});
+
 it("a job expires while it waits for its first permit, and never after it", { timeout: 600_000 }, async () => {
   const target = memoryTarget(currentBuild());
   const programs = Array.from({ length: 40 }, (_, seed) =>

@@ -32,6 +32,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     exclusivity.concurrencyLimitsHold,
     sharing.limitersHold,
     sharing.poolsHold,
+    exclusivity.jobsMoveToTheirLanes,
     exclusivity.drainOverlooksNoJob,
   ],
   3: [

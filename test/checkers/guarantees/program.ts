@@ -165,6 +165,8 @@ export interface Program {
    * handle all jobs in their own thread.
    */
   readonly isDefined?: boolean;
+  /** Whether the lane function of those workers also has a lane for the jobs that the caller adds without one. */
+  readonly movesJobs?: boolean;
   /** The `limits` in the definitions of those workers. */
   readonly declaredLimits?: Options;
   /** Whether the caller passes each `delay` as the `Date` at which it ends. Schedulers and handlers keep durations. */
@@ -209,3 +211,8 @@ export function takesDefinition({ names, options = {} }: Partial<WorkerStep>): b
 
 /** The attempts of a job for which nothing sets them, by name and with a definition. */
 export const ATTEMPTS_DEFAULT = 10;
+
+/** Whether a program's definitions have a lane function. With one, they would refuse limits by name. */
+export function derivesLanes({ isDefined, setup }: Program): boolean {
+  return isDefined === true && !JSON.stringify(setup).includes('"names"');
+}

@@ -4,7 +4,7 @@ import type * as Api from "../../../src/index.ts";
 import { CALLER, EventLoops } from "./freezes.ts";
 import type { JobData } from "./handler.ts";
 import type { Event, Report, Sighting } from "./history.ts";
-import { JOB_NAMES, type Options, type Program, QUEUES, type QueueName } from "./program.ts";
+import { derivesLanes, JOB_NAMES, type Options, type Program, QUEUES, type QueueName } from "./program.ts";
 import { SimulatedProcess } from "./simulated-process.ts";
 import { SILENT, type Stage, type Target } from "./target.ts";
 
@@ -87,11 +87,6 @@ export class Session {
     return this.target.isVirtual && !this.isDisrupted;
   }
 
-  /** Whether its definitions have a lane function. With one, they would refuse limits by name. */
-  get derivesLanes(): boolean {
-    return this.program.isDefined === true && !JSON.stringify(this.program.setup).includes('"names"');
-  }
-
   newProcess(name = CALLER): SimulatedProcess {
     const { latencyMs = 0 } = this.program;
     return new SimulatedProcess({
@@ -127,13 +122,16 @@ export class Session {
     await Promise.all(all.map((each) => each.close({ timeout: 0 })));
   }
 
-  /** The definition for workers. It has no workflow, so that batch workers can use it too. */
-  definitionOf(queue: QueueName, more: Options = {}): Api.QueueDefinition {
+  /**
+   * The definition for workers. It has no workflow, so that batch workers can use it too. `otherLane` takes the jobs
+   * whose data names no lane.
+   */
+  definitionOf(queue: QueueName, more: Options = {}, otherLane?: string): Api.QueueDefinition {
     const job = this.program.queueOptions?.["schemas"] ? { data: SCHEMA_WITH_DEFAULT } : {};
     const jobs = Object.fromEntries(JOB_NAMES.map((name) => [name, job]));
-    const lane = (data: unknown) => (data as JobData).opts?.["lane"] as string | undefined;
+    const lane = (data: unknown) => ((data as JobData).opts?.["lane"] as string | undefined) ?? otherLane;
     const tags = (data: unknown) => (data as JobData).opts?.["tags"] as string[] | undefined;
-    const lanes = this.derivesLanes ? { lane } : {};
+    const lanes = derivesLanes(this.program) ? { lane } : {};
     return this.api.defineQueue(this.stage.prefix + queue, { jobs, ...lanes, tags, ...more }) as never;
   }
 

@@ -66,7 +66,8 @@ export class WorkerFleet {
     const handler = this.#handlerOf(step, process) as never;
     const isDefined = program.isDefined && takesDefinition(step);
     const limits = program.declaredLimits && { limits: program.declaredLimits };
-    const queue = (isDefined ? this.#session.definitionOf(step.queue, limits) : name) as string;
+    const otherLane = program.movesJobs ? "moved" : undefined;
+    const queue = (isDefined ? this.#session.definitionOf(step.queue, limits, otherLane) : name) as string;
     // The rules expect no history.
     const all = isDefined ? { workflowHistory: false as const, ...options } : options;
     const worker = (

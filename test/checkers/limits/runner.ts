@@ -208,8 +208,8 @@ class Session {
 
   async #hasJobs(): Promise<boolean> {
     for (const queue of this.#queues.values()) {
-      const { pending, lanes, active, scheduled } = await queue.getJobCounts();
-      if (pending + lanes + active + scheduled > 0) return true;
+      const { pending, active, scheduled } = await queue.getJobCounts();
+      if (pending + active + scheduled > 0) return true;
     }
     return false;
   }

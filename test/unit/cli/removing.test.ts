@@ -25,7 +25,7 @@ const FULL = { pending: 2, lanes: 3, schedule: 1, dead: 1 };
 
 describe("the confirmation", () => {
   it.each([
-    [["drain", "mail"], "Permanently remove 2 pending jobs of mail? [y/N] "],
+    [["drain", "mail", "--no-lanes"], "Permanently remove 2 pending jobs of mail? [y/N] "],
     [
       ["drain", "mail", "--lanes", "--schedule"],
       "Permanently remove 6 jobs of mail (2 pending, 3 in lanes, 1 scheduled)? [y/N] ",
@@ -38,7 +38,7 @@ describe("the confirmation", () => {
     ],
     [
       ["obliterate", "mail", "--force"],
-      "Permanently remove the queue mail with 7 jobs (pending 2, lanes 3, schedule 1, dead 1), " +
+      "Permanently remove the queue mail with 7 jobs (pending 5, schedule 1, dead 1), " +
         "its settings and counters? [y/N] ",
     ],
   ])("of %j says what would be removed, and declining removes nothing", async (args, question) => {
@@ -99,7 +99,7 @@ describe("--dry-run", () => {
         return openEngine(request);
       },
     };
-    expect((await run(["drain", "mail", "--dry-run"], options)).out).toBe(
+    expect((await run(["drain", "mail", "--no-lanes", "--dry-run"], options)).out).toBe(
       "would remove 2 pending jobs of mail; 3 in lanes and 1 scheduled stay\n",
     );
     expect((await run(["clean", "mail", "dead", "--older-than", "7d", "--dry-run"], options)).out).toBe(
@@ -113,7 +113,7 @@ describe("--dry-run", () => {
         outcome: "would-remove",
         found: 7,
         removed: 0,
-        jobs: { pending: 2, lanes: 3, active: 0, schedule: 1, awaiting: 0, dead: 1, completed: 0 },
+        jobs: { pending: 5, active: 0, schedule: 1, awaiting: 0, dead: 1, completed: 0 },
       },
       err: "",
     });
@@ -125,7 +125,7 @@ describe("--dry-run", () => {
 describe("drain", () => {
   it("removes jobs without a lane, and reports what remains", async () => {
     const { run, counts } = await setupFull();
-    const { code, out } = await run(["drain", "mail", "--yes"]);
+    const { code, out } = await run(["drain", "mail", "--no-lanes", "--yes"]);
     expect([code, out]).toEqual([0, "ok  removed 2 jobs; 3 in lanes and 1 scheduled stay\n"]);
     expect(await counts()).toEqual({ ...FULL, pending: 0 });
   });
@@ -178,7 +178,7 @@ describe("drain", () => {
 
   it("rejects --lane together with queue-wide options", async () => {
     const { runJson, counts } = await setupFull();
-    for (const option of ["--lanes", "--schedule"]) {
+    for (const option of ["--lanes", "--no-lanes", "--schedule"]) {
       const ran = await runJson(["drain", "mail", "--lane", "acme", option, "--yes"]);
       expect(ran).toMatchObject({ code: 2, json: { error: { code: "usage" } } });
     }
@@ -193,7 +193,17 @@ describe("clean", () => {
     const { runJson, counts } = await setupFull();
     const young = await runJson(["clean", "mail", "--state", "dead", "--older-than", "7d", "--yes"]);
     expect(young).toMatchObject({ code: 0, json: { outcome: "nothing", found: 0, olderThanMs: 604_800_000 } });
-    const limited = await runJson(["clean", "mail", "pending", "--older-than", "0ms", "--limit", "1", "--yes"]);
+    const limited = await runJson([
+      "clean",
+      "mail",
+      "pending",
+      "--older-than",
+      "0ms",
+      "--limit",
+      "1",
+      "--no-lanes",
+      "--yes",
+    ]);
     expect(limited.json).toEqual({
       queue: "mail",
       state: "pending",

@@ -157,7 +157,7 @@ it("drain removes the delayed jobs of more ordered lanes than one page lists", a
   const { queue } = await setUp(0);
   await queue.setLimits({ lanes: { ordered: true } });
   await queue.addBulk(NAMES.map((lane) => ({ name: "job", data: 1, opts: { lane, delay: 60_000 } })));
-  expect(await queue.drain({ scheduled: true })).toBe(NAMES.length);
+  expect(await queue.drain({ scheduled: true, lanes: false })).toBe(NAMES.length);
 });
 
 it("an add leaves an empty lane in its cooldown beside an overflow", async () => {

@@ -25,7 +25,14 @@ export function* rejectedCallsStoreNothing(facts: Facts): Iterable<string> {
   }
 }
 
-/** The operator's calls have valid arguments, so only the connection, a schema or a cap can make them throw. */
+function isUndecidedRemoval({ method, args: [options] }: Call): boolean {
+  return (method === "drain" || method === "clean") && (options as Options | undefined)?.["lanes"] === undefined;
+}
+
+/**
+ * The operator's calls have valid arguments, so only the connection, a schema, a cap or jobs in lanes can make them
+ * throw.
+ */
 export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
   for (const call of facts.calls) {
     const { step, method, error } = call;
@@ -36,6 +43,7 @@ export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
       ? facts.hasLostReplies || !facts.history.isVirtual
       : /^invalid_(?:step|payload)$/.test(error.code) ||
         (method === "retryFlow" && error.details["reason"] === "parent_gave_up") ||
+        (error.code === "lane_conflict" && isUndecidedRemoval(call)) ||
         (error.code === "backlog_full" && (method === "runJobScheduler" || method === "reassign"));
     if (!isExpected) yield `${method} threw ${error.code}: ${error.message}`;
   }

@@ -2,7 +2,7 @@
 
 import { type Add, type Call, type Facts, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
 import { isDamaged } from "../folder/folder-facts.ts";
-import { type JobSpec, type Options, takesDefinition } from "../program.ts";
+import { derivesLanes, type JobSpec, type Options, takesDefinition } from "../program.ts";
 
 /** The groups of which only one job may be under way, among those that this run belongs to. */
 function groupsOf(facts: Facts, run: Run): string[] {
@@ -183,6 +183,20 @@ export function* concurrencyLimitsHold(facts: Facts): Iterable<string> {
   }
 }
 
+/** A job's first run is in a lane if its worker's lane function has one for every job. */
+export function* jobsMoveToTheirLanes(facts: Facts): Iterable<string> {
+  if (!movesJobs(facts)) return;
+  for (const run of facts.runs) {
+    const isFirst = facts.runsOf(run.id)[0] === run;
+    if (isFirst && run.lane === undefined && takesDefinition(facts.worker(run.worker) ?? {}))
+      yield `${nameOf(run)} ran without its lane`;
+  }
+}
+
+function movesJobs({ program }: Facts): boolean {
+  return program.movesJobs === true && derivesLanes(program);
+}
+
 /** `drain` goes by the lane that the user gave a job, not by one that EchoMQ put it in. */
 export function* drainOverlooksNoJob(facts: Facts): Iterable<string> {
   // With latency, faults or batches, a job may have been claimed during the call and requeued after it.
@@ -198,7 +212,7 @@ export function* drainOverlooksNoJob(facts: Facts): Iterable<string> {
       const isPlain = outcome === "added" && /^add(?:Bulk)?$/.test(call.method) && call.end.order < drain.begin.order;
       // A replacement brings its own lane, so the drain must match each version that the job may have.
       const versions = [...facts.jobs.values()].filter((other) => other === job || mayReplace(other, job));
-      if (isPlain && isUntouched && versions.every((version) => drains(drain, version, state)))
+      if (isPlain && isUntouched && versions.every((version) => drains(drain, version, state, movesJobs(facts))))
         yield `drain left ${nameOf({ ...job, id })} ${state}`;
     }
   }
@@ -210,11 +224,12 @@ function mayReplace(other: JobSpec, job: JobSpec): boolean {
   return replaces && sharedKeyOf(other) === sharedKeyOf(job);
 }
 
-function drains({ step, args }: Call, job: JobSpec, state: string): boolean {
+function drains({ step, args }: Call, job: JobSpec, state: string, mayHaveMoved: boolean): boolean {
   const { lanes, scheduled, schedule = scheduled } = (args[0] ?? {}) as Options;
   const lane = step.do === "call" ? step.lane : undefined;
   const own = job.opts?.["lane"] ?? job.opts?.["concurrencyKey"];
-  const isTarget = lane === undefined ? own === undefined || lanes === true : own === lane;
+  // A drain that was not told about lanes either fails, or leaves nothing in them.
+  const isTarget = lane === undefined ? lanes !== false || (own === undefined && !mayHaveMoved) : own === lane;
   const mayBeDelayed = job.opts?.["delay"] !== undefined || !/singleton|stately/.test(sharedKeyOf(job) ?? "singleton");
   return isTarget && (mayBeDelayed ? schedule === true && /pending|scheduled/.test(state) : state === "pending");
 }

@@ -9,22 +9,21 @@ async function withBacklog() {
   return store;
 }
 
-it("jobs says how to list the jobs in lanes", async () => {
+it("jobs lists and counts the jobs in lanes", async () => {
   const { run, runJson } = await withBacklog();
-  expect((await run(["jobs", "mail", "pending"])).out.split("\n")).toEqual([
-    "none of 0 pending jobs without a lane",
-    "3 pending jobs in lanes; list them with: echomq search mail pending",
-    "",
-  ]);
-  expect((await runJson(["jobs", "mail", "pending"])).json).toMatchObject({ total: 0, inLanes: 3 });
-  expect((await run(["search", "mail", "pending"])).out).toContain("3 matching jobs");
+  expect((await run(["jobs", "mail", "pending", "--limit", "2"])).out).toContain("2 of 3 pending jobs");
+  const jobs = [{ lane: "acme" }, { lane: "acme" }, { lane: "acme" }];
+  expect((await runJson(["jobs", "mail", "pending"])).json).toMatchObject({ total: 3, jobs, next: null });
+  expect((await runJson(["counts", "mail"])).json).toMatchObject({ counts: { pending: 3 } });
 });
 
 it.each([[["drain", "mail", "--yes"]], [["clean", "mail", "pending", "--yes"]]])(
-  "%j reports the jobs that stay",
+  "%j must be told what to do with lanes, and reports the jobs that stay",
   async (args) => {
     const { run, runJson } = await withBacklog();
-    expect((await run(args)).out).toBe("nothing to remove; 3 in lanes stay\n");
-    expect((await runJson(args)).json).toMatchObject({ outcome: "nothing", keptInLanes: 3 });
+    expect(await runJson(args)).toMatchObject({ code: 1, json: { error: { code: "lane_conflict" } } });
+    expect((await run([...args, "--no-lanes"])).out).toBe("nothing to remove; 3 in lanes stay\n");
+    expect((await runJson([...args, "--no-lanes"])).json).toMatchObject({ outcome: "nothing", keptInLanes: 3 });
+    expect((await runJson([...args, "--lanes"])).json).toMatchObject({ outcome: "removed", removed: 3 });
   },
 );

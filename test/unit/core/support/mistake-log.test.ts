@@ -8,7 +8,6 @@ type Program = (world: TestWorld, options: { silenceWarnings: WarningCode[] }) =
 
 const jobs = { grant: {}, invite: {} };
 const shop = defineQueue("shop", { jobs, workflows: { order: {} } });
-const byTeam = defineQueue("files", { jobs, lane: () => "team" });
 const tomorrow = () => new Date(Date.now() + 86_400_000);
 
 /** Runs the workflow twice. */
@@ -31,16 +30,6 @@ async function warningsOf(program: Program, silenceWarnings: WarningCode[] = [],
 const NONE = { codes: [], stderr: [] };
 
 it.each<[WarningCode, string, Program]>([
-  ["ignored_name_limit", "a limit", (world, options) => world.queue(byTeam, options).lane("@grant").limit(2)],
-  [
-    "ignored_name_limit",
-    "a rate",
-    (world, options) => world.queue(byTeam, options).lane("@grant").rate({ max: 1, duration: "1s" }),
-  ],
-  ["ignored_name_limit", "a cap", (world, options) => world.queue(byTeam, options).lane("@grant").maxWaiting(2)],
-  ["ignored_name_limit", "a weight", (world, options) => world.queue(byTeam, options).lane("@grant").weight(2)],
-  ["ignored_name_limit", "order", (world, options) => world.queue(byTeam, options).lane("@grant").ordered(true)],
-  ["ignored_name_limit", "a pause", (world, options) => world.queue(byTeam, options).lane("@grant").pause()],
   ["unthrown_error", "a handler's snooze", flow(() => snooze("1m"))],
   ["unthrown_error", "another control error", flow(() => new UnrecoverableError("gone"))],
   ["unthrown_error", "a step's snooze", flow((step) => step.run("poll", (): unknown => snooze("1m")))],
@@ -58,8 +47,6 @@ it.each<[WarningCode, string, Program]>([
 
 it.each<[string, Program]>([
   ["a name's limit without derived lanes", (world) => world.queue(shop).lane("@grant").limit(2)],
-  ["removing a name's limit", (world) => world.queue(byTeam).lane("@grant").limit(null)],
-  ["a tenant that starts with @", (world) => world.queue(byTeam).lane("@ada").limit(2)],
   [
     "a shared deduplication ID",
     (world) =>

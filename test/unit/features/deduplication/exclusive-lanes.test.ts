@@ -62,7 +62,9 @@ describe.each(["singleton", "stately"] as const)("%s", (policy) => {
   it.each(["drain", "clean"])("%s removes it, and not a job that the user put in that lane", async (action) => {
     const { queue } = setup();
     const jobs = [await queue.add("a", {}, { deduplication }), await queue.add("b", {}, { lane: "d" })];
-    expect(await (action === "drain" ? queue.drain() : queue.clean({ state: "pending" }))).toBe(1);
+    expect(
+      await (action === "drain" ? queue.drain({ lanes: false }) : queue.clean({ state: "pending", lanes: false })),
+    ).toBe(1);
     expect(await Promise.all(jobs.map((job) => job.getState()))).toEqual(["absent", "pending"]);
   });
 });
@@ -98,11 +100,11 @@ describe("a delayed job in an ordered lane", () => {
 
   it("is drained with the other delayed jobs", async () => {
     const { queue, late } = await setupDelayed();
-    expect([await queue.drain(), await queue.drain({ scheduled: true }), await late.getState()]).toEqual([
-      0,
-      1,
-      "absent",
-    ]);
+    expect([
+      await queue.drain({ lanes: false }),
+      await queue.drain({ scheduled: true, lanes: false }),
+      await late.getState(),
+    ]).toEqual([0, 1, "absent"]);
   });
 });
 

@@ -127,17 +127,14 @@ describe("storing a job", () => {
     ]);
   });
 
-  it("applies to schedulers, and leaves the lanes of policies and ordered schedulers alone", async () => {
+  it("applies to schedulers", async () => {
     const world = openWorld();
     const queue = world.queue(mail);
     const lanes = new Set<string | undefined>();
     world.worker(mail, { send: (job) => void lanes.add(job.lane), count: () => 1 });
-    await queue.add("send", ACME, { deduplication: { id: "only", policy: "singleton" } });
     await queue.upsertJobScheduler("a", { every: "1h", limit: 1 }, { name: "send", data: ACME });
-    await queue.upsertJobScheduler("b", { every: "1h", limit: 1, overlap: "queue" }, { name: "send", data: ACME });
     await world.clock.advance("2h");
-    expect(lanes).toEqual(new Set(["only", "acme", "repeat:b"]));
-    expect(world.logger.messages("warn")).toEqual([expect.stringContaining('"ignored_lanes"')]);
+    expect(lanes).toEqual(new Set(["acme"]));
   });
 
   it("applies to each job of a flow, and to literals of a listed definition", async () => {
@@ -177,14 +174,13 @@ describe("storing a job", () => {
     expect(results).toEqual(["SECRET"]);
   });
 
-  it("warns of a job that was added without its lane, and runs it with the definition's options", async () => {
+  it("runs a job that was added by the queue's name with the definition's options", async () => {
     const world = openWorld();
     const seen: unknown[] = [];
     world.worker(mail, { send() {}, count: (job) => Promise.reject(new Error(String(seen.push(job.isLastAttempt)))) });
     await world.queue("mail").add("count", ACME);
     await world.drain({ scheduled: true });
     expect(seen).toEqual([false, true]);
-    expect(world.logger.messages("warn")[0]).toContain('without a lane, so the limits of its lane "acme"');
   });
 
   it("reaches listeners and batch workers", async () => {

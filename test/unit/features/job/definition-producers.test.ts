@@ -210,8 +210,7 @@ it("a flow's returned job validates updates, also if a literal has used its queu
 it("a job in a lane of its own still gets the tags", async () => {
   const world = openWorld();
   const queue = world.queue(sales);
-  await queue.upsertJobScheduler("daily", { every: "1d", overlap: "queue" }, { name: "sell", data: SALE });
-  await queue.runJobScheduler("daily");
+  await queue.add("sell", SALE, { deduplication: { id: "café", policy: "singleton" } });
   let id = "";
   world.worker(
     "sales",

@@ -270,7 +270,7 @@ describe("a waiting job", () => {
     await queue("a").cancel(cancelled!.id);
     await queue("a").remove(removed!.id);
     const drained = [
-      await queue("a").drain(),
+      await queue("a").drain({ lanes: false }),
       await queue("a").lane("x").drain(),
       await queue("a").drain({ lanes: true }),
     ];

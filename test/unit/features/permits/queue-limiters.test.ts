@@ -142,7 +142,7 @@ it.each([
   [["--lanes"], 1],
   [["--lanes", "--suspended"], 2],
   [["--lane", "acme"], 1],
-  [[], 0],
+  [["--no-lanes"], 0],
 ])("echomq drain %j finds the %i that it removes", { tags: "slow" }, async (flags, count) => {
   const { world } = await setup();
   await world.connection.command(["SADD", "{emq}:queues", "q"]);

@@ -634,7 +634,7 @@ describe("reading a queue", () => {
       { name: "a", data: 3, opts: { delay: 5000 } },
     ]);
     await jobs.claim("q", LEASE_MS);
-    const all = { pending: 1, lanes: 0, active: 1, schedule: 1, awaiting: 0, dead: 0, completed: 0, failed: 0 };
+    const all = { pending: 1, active: 1, schedule: 1, awaiting: 0, dead: 0, completed: 0, failed: 0 };
     expect(await queue.getJobCounts()).toEqual(all);
     expect(await queue.getJobCounts("active", "dead")).toEqual({ active: 1, dead: 0 });
     expect(await queue.count()).toBe(2);

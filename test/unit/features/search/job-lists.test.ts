@@ -402,11 +402,11 @@ describe("a bulk action", () => {
   });
 
   it.each<[string, string, (queue: QueueCore) => Promise<number>]>([
-    ["drain", "cdef", (queue) => queue.drain()],
-    ["drain of delayed jobs", "cd", (queue) => queue.drain({ scheduled: true })],
+    ["drain", "cdef", (queue) => queue.drain({ lanes: false })],
+    ["drain of delayed jobs", "cd", (queue) => queue.drain({ scheduled: true, lanes: false })],
     ["drain of lanes", "f", (queue) => queue.drain({ lanes: true })],
-    ["clean", "cdef", (queue) => queue.clean({ state: "pending" })],
-    ["clean by age", "abcdef", (queue) => queue.clean({ state: "pending", olderThan: 1 })],
+    ["clean", "cdef", (queue) => queue.clean({ state: "pending", lanes: false })],
+    ["clean by age", "abcdef", (queue) => queue.clean({ state: "pending", olderThan: 1, lanes: false })],
   ])("%s treats a job name's lane as no lane, and a delay in an ordered lane as a delay", async (_, left, act) => {
     const { queue, names } = setup();
     await queue.setLimits({ names: { b: { max: 5, duration: "1h" } } });

@@ -74,14 +74,14 @@ it("rereads its queues for each scrape", async () => {
   await queue.add("a", 1, { delay: "1h" });
   const of = async (metric: string) => samples(await metrics.text(), `echomq_queue_${metric}`, "read");
   const states = { 'state="active"': 0, 'state="awaiting_children"': 0, 'state="dead"': 0 };
-  expect(await of("jobs")).toEqual({ ...states, 'state="pending"': 1, 'state="lanes"': 1, 'state="scheduled"': 1 });
+  expect(await of("jobs")).toEqual({ ...states, 'state="pending"': 2, 'state="scheduled"': 1 });
   expect(await of("up")).toEqual({ "": 1 });
   expect(await of("paused")).toEqual({ "": 0 });
   expect(await of("workers")).toEqual({ "": 0 });
   expect((await of("oldest_pending_seconds"))[""]).toBeGreaterThanOrEqual(0);
   await queue.drain({ lanes: true });
   await queue.pause();
-  expect(await of("jobs")).toEqual({ ...states, 'state="pending"': 0, 'state="lanes"': 0, 'state="scheduled"': 1 });
+  expect(await of("jobs")).toEqual({ ...states, 'state="pending"': 0, 'state="scheduled"': 1 });
   expect(await of("paused")).toEqual({ "": 1 });
   expect(await of("oldest_pending_seconds")).toEqual({ "": 0 });
 });

@@ -15,7 +15,7 @@ function flowsOf({ world }: ReturnType<typeof stepWorld>): FlowProducer {
 it.each<[string, (queue: Queue, id: string) => Promise<unknown>]>([
   ["removed", (queue, id) => queue.remove(id)],
   ["cancelled", (queue, id) => queue.cancel(id)],
-  ["drained", (queue) => queue.drain({ scheduled: true, suspended: true })],
+  ["drained", (queue) => queue.drain({ scheduled: true, suspended: true, lanes: false })],
   ["cleaned", (queue) => queue.clean({ state: "scheduled", suspended: true })],
 ])("an ordered lane goes on when its suspended job is %s", async (_, end) => {
   for (const name of ["waits", "calls"]) {

@@ -201,8 +201,8 @@ test.each<[string, () => Promise<unknown>, number]>([
   await act();
   await world.advance(1000);
   expect(world.runs).toHaveLength(started + allowed);
-  const { pending, lanes, active } = await world.queue.getJobCounts();
-  expect([pending + lanes, active]).toEqual([call === "drain()" ? 0 : JOBS - world.runs.length, 0]);
+  const { pending, active } = await world.queue.getJobCounts();
+  expect([pending, active]).toEqual([call === "drain()" ? 0 : JOBS - world.runs.length, 0]);
 });
 
 test("a handler that asks the queue to back off keeps the prefetched jobs from starting", async () => {

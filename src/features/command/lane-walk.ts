@@ -2,9 +2,9 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { indexedLanes } from "../command/lane-index.ts";
-import { laneNameSnapshot } from "../command/lane-names.ts";
-import type { QueueKeys } from "../command/queue-keys.ts";
+import { indexedLanes } from "./lane-index.ts";
+import { laneNameSnapshot } from "./lane-names.ts";
+import type { QueueKeys } from "./queue-keys.ts";
 
 const PAGE_LANES = 100;
 
