@@ -77,6 +77,20 @@ it("survives a workflow that adds jobs up to the end of the reserve", async () =
   expect(usedBytes / MIB / 256).toBeCloseTo(0.75, 2);
 });
 
+it("accepts no more workflows than it can start", async () => {
+  const counts = await run(64, "backlog", "workflows", `file:${tempFolder()}`);
+  expect(counts).toMatchObject({ pending: 0, active: 0, dead: 0, scheduled: expect.toSatisfy((n) => n > 10_000) });
+});
+
+it.each(["long workflows", "failures"])("stops at a ceiling if %s outgrow it, also after a restart", async (kind) => {
+  const connection = `file:${tempFolder()}`;
+  for (let starts = 0; starts < 2; starts++) {
+    const { usedBytes, log } = await run(64, "backlog", kind, connection);
+    expect(usedBytes / MIB / 64).toBeCloseTo(0.775, 1);
+    expect(log).toContain("--max-old-space-size");
+  }
+});
+
 it("keeps its default cache of steps within a small heap", async () => {
   expect(await run(64, "resume", "", `file:${tempFolder()}`)).toMatchObject({ resumed: 200 });
 });

@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
+import { setTimeout } from "node:timers/promises";
 import { defineQueue, EventStream, Queue, Worker } from "echomq";
 
 const [program, input, ...connections] = process.argv.slice(2);
@@ -168,5 +169,40 @@ async function fanOut() {
   return await queue.getMemory();
 }
 
-console.log(JSON.stringify(await { fill, drain, history, kinds, resume, remove, excerpts, fanOut }[program]()));
+/** Runs a worker until its queue is empty, or it stands still in a folder that is beyond its limit. */
+async function workUntilStill(queue, worker) {
+  for (let last, counts; ; last = JSON.stringify(counts)) {
+    await setTimeout(1000);
+    ({ counts } = await queue.getOverview());
+    const memory = await queue.getMemory();
+    const isStill = JSON.stringify(counts) === last && memory.usedBytes > 1.08 * memory.maxBytes;
+    if (counts.pending + counts.active > 0 && !isStill) continue;
+    await worker.close({ timeout: 0 });
+    return { ...counts, ...memory };
+  }
+}
+
+/** Fills the folder if it is empty, and runs its jobs, which all stay. `input` says how they grow. */
+async function backlog() {
+  const shop = defineQueue("shop", { jobs: { fail: {} }, workflows: { order: { ifExhausted: "block" } } });
+  const queue = new Queue(shop, { connection: connections[0] });
+  queues.push(queue);
+  const job = { name: input === "failures" ? "fail" : "order", data: {}, opts: { attempts: 1 } };
+  const jobs = Array.from({ length: 250 }, () => job);
+  if ((await queue.count()) === 0) while (await queue.addBulk(jobs).catch(() => false));
+  const order = async (_job, { step }) => {
+    for (let n = 0; n < (input === "long workflows" ? 20 : 1); n++) await step.run(`mail ${n}`, () => text(100));
+    await step.wait("approve", { timeout: "3d" });
+  };
+  const fail = () => Promise.reject(new Error("HTTP 503"));
+  const worker = new Worker(shop, { order, fail }, { connection: connections[0], concurrency: 20 });
+  return await workUntilStill(
+    queue,
+    worker.on("dead", () => {}).on("failed", () => {}),
+  );
+}
+
+console.log(
+  JSON.stringify(await { backlog, fill, drain, history, kinds, resume, remove, excerpts, fanOut }[program]()),
+);
 for (const queue of queues) await queue.close();

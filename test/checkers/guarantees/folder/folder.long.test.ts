@@ -17,6 +17,7 @@ const WHEN_FULL = ["step waits", "wait outlasts timeout", "cancel during a wait"
 
 it.for([
   { trouble: "limit", situations: [...WHEN_FULL, "add throws out_of_memory"] },
+  { trouble: "full heap", situations: [...WHEN_FULL, "add throws out_of_memory"] },
   { trouble: "nearly full", situations: [...WHEN_FULL, "add throws not_stored"] },
   {
     trouble: "damage",

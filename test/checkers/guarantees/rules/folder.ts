@@ -140,3 +140,8 @@ export function* damageHarmsOnlyItsJob(facts: Facts): Iterable<string> {
 export function* foldersOpenAgain(facts: Facts): Iterable<string> {
   for (const { openError } of facts.eventsOf("folder")) if (openError !== undefined) yield openError;
 }
+
+export function* reservationsEnd(facts: Facts): Iterable<string> {
+  for (const { excessReservedBytes } of facts.eventsOf("folder"))
+    if (excessReservedBytes > 0) yield `${excessReservedBytes} bytes of heap stay reserved for no unstarted workflow`;
+}

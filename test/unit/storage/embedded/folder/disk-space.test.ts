@@ -229,7 +229,7 @@ describe("started work", () => {
   it.each([50_000, 5000])(
     "can be cancelled with its undos, which frees the disk (pages of %i bytes)",
     async (bytes) => {
-      const options = { pageBytes: bytes, count: 100, capacity: 150 * bytes, heapBytes: 150_000 };
+      const options = { pageBytes: bytes, count: 100, capacity: 150 * bytes, heapBytes: 30 * bytes };
       const { queue, files, seen, ids, advance } = await startWorkflows(options);
       expect(seen.calls.length).toBeLessThan(ids.length);
       const [started, peak] = [[...seen.calls], files.usedBytes];
