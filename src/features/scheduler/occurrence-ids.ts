@@ -7,6 +7,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { isServerFull } from "../../core/support/server-trouble.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { idFromParts } from "../../protocol/id.ts";
@@ -39,8 +40,8 @@ export class OccurrenceIds {
   async prepare(scheduler: StoredScheduler): Promise<void> {
     if (suffixOf(scheduler.record.get("id_suffix")) !== undefined) return;
     await this.#assign(scheduler, "create").catch((error: unknown) => {
-      // The scheduler is stored, and works: a worker assigns the suffix if this user may not reserve IDs.
-      if (!isEchoMQError(error, "permission")) throw error;
+      // The scheduler is stored, and works: a worker assigns the suffix if this user may not, or the store is full.
+      if (!isEchoMQError(error, "permission") && !isServerFull(error)) throw error;
     });
   }
 

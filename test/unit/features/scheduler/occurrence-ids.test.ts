@@ -3,6 +3,7 @@
 import { expect, it } from "vitest";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { idParts, idTime } from "../../../../src/protocol/id.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { CRON, dateAt, MINUTE, openSchedulerWorld, QUEUE } from "./scheduler-world.ts";
 
 function setup() {
@@ -45,6 +46,16 @@ it("differs between schedulers that fire together, also if they were stored with
   await world.queue.upsertJobScheduler("user-0", { every: "1m" });
   expect([world.runs.length, new Set(world.runs.map(({ id }) => id)).size]).toEqual([400, 400]);
   expect(await command("HGET", "{emq}:ids", "schedulers")).toBe(counter);
+});
+
+it("is left to a worker if the scheduler has taken the last of the store's room", async () => {
+  const { world } = setup();
+  const error = new EchoMQError("out_of_memory", "OOM");
+  failCalls(world.engine, "act", { error, only: (command) => command === "IDSUFFIX", times: 1 });
+  await world.queue.upsertJobScheduler("bill", { every: "1m" });
+  world.worker();
+  await world.advance(61_000);
+  expect(world.runs).toHaveLength(1);
 });
 
 it("is generated if another scheduler's waiting job has it", async () => {
