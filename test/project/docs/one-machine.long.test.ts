@@ -84,7 +84,7 @@ it("takes a shop from one process to Valkey, and charges its waiting order once"
   const dashboard = shell(`${DASHBOARD} --port 0`);
   expect((await fetch(await dashboard.printed(/http:\/\/127[\d.:]+/))).status).toBe(200);
   await run(ALERT);
-  expect(await run("npx --no echomq doctor orders --json")).toContain(String(Math.floor(0.7 * 512 * 2 ** 20)));
+  expect(await run("npx --no echomq doctor orders --json")).toContain(String(Math.floor((512 - 20) * 2 ** 20 * 0.7)));
   await run(place);
   await alone.printed(/charged order-2/);
   await Promise.all([dashboard.stop(), alone.stop()]);

@@ -11,6 +11,8 @@ vi.setConfig({ testTimeout: 300_000 });
 const CHILD = fileURLToPath(new URL("heap-child.mjs", import.meta.url));
 const MIB = 2 ** 20;
 
+const limitOf = (heap: number) => Math.floor((heap - 20) * MIB * 0.7);
+
 async function run(heap: number, ...args: string[]) {
   const flags = [`--max-old-space-size=${heap}`, "--expose-gc"];
   // The command line overrides this, so the limit must not follow it.
@@ -29,7 +31,7 @@ it.each([
 ])("survives $kind jobs in $folders folder(s) and a heap of $heap MB", async ({ heap, kind, folders }) => {
   const connections = Array.from({ length: folders }, () => `file:${tempFolder()}`);
   const filled = await run(heap, "fill", kind, ...connections);
-  expect(filled).toMatchObject({ code: "out_of_memory", maxBytes: Math.floor(0.7 * heap * MIB) });
+  expect(filled).toMatchObject({ code: "out_of_memory", maxBytes: limitOf(heap) });
   // The estimate neither wastes the heap nor uses up the application's part.
   expect(filled.heapUsed / MIB / heap).toBeGreaterThan(0.5);
   expect(filled.heapUsed / MIB / heap).toBeLessThan(0.85);
@@ -42,7 +44,7 @@ it.each([
 it("survives large jobs up to the limit of the disk, with a heap that stays nearly empty", async () => {
   const connection = `file:${tempFolder()}`;
   const filled = await run(256, "fill", "large", connection);
-  expect(filled).toMatchObject({ code: "out_of_memory", maxBytes: Math.floor(0.7 * 256 * MIB), isDisk: true });
+  expect(filled).toMatchObject({ code: "out_of_memory", maxBytes: limitOf(256), isDisk: true });
   expect(filled.heapUsed / MIB).toBeLessThan(25);
   expect(await run(256, "drain", "large", connection)).toMatchObject({
     completed: filled.added,
@@ -74,19 +76,19 @@ it.each([256, 512])("trims a default history that would outgrow the limit with a
 
 it("survives a workflow that adds jobs up to the end of the reserve", async () => {
   const { usedBytes } = await run(256, "fanOut", "", `file:${tempFolder()}`);
-  expect(usedBytes / MIB / 256).toBeCloseTo(0.75, 2);
+  expect(usedBytes / MIB / (256 - 20)).toBeCloseTo(0.75, 2);
 });
 
 it("accepts no more workflows than it can start", async () => {
   const counts = await run(64, "backlog", "workflows", `file:${tempFolder()}`);
-  expect(counts).toMatchObject({ pending: 0, active: 0, dead: 0, scheduled: expect.toSatisfy((n) => n > 10_000) });
+  expect(counts).toMatchObject({ pending: 0, active: 0, dead: 0, scheduled: expect.toSatisfy((n) => n > 9000) });
 });
 
 it.each(["long workflows", "failures"])("stops at a ceiling if %s outgrow it, also after a restart", async (kind) => {
   const connection = `file:${tempFolder()}`;
   for (let starts = 0; starts < 2; starts++) {
     const { usedBytes, log } = await run(64, "backlog", kind, connection);
-    expect(usedBytes / MIB / 64).toBeCloseTo(0.775, 1);
+    expect(usedBytes / limitOf(64)).toBeCloseTo(1.11, 1);
     expect(log).toContain("--max-old-space-size");
   }
 });

@@ -191,8 +191,9 @@ async function backlog() {
   const jobs = Array.from({ length: 250 }, () => job);
   if ((await queue.count()) === 0) while (await queue.addBulk(jobs).catch(() => false));
   const order = async (_job, { step }) => {
-    for (let n = 0; n < (input === "long workflows" ? 20 : 1); n++) await step.run(`mail ${n}`, () => text(100));
-    await step.wait("approve", { timeout: "3d" });
+    for (let n = 0; n < (input === "long workflows" ? 20 : 1); n++)
+      await step.run(`${n} ${text(120)}`, () => text(100));
+    await step.sleep("rest", "3d");
   };
   const fail = () => Promise.reject(new Error("HTTP 503"));
   const worker = new Worker(shop, { order, fail }, { connection: connections[0], concurrency: 20 });

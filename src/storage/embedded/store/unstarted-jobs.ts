@@ -4,7 +4,7 @@
  * A job is a workflow if its name is declared as one, or if a job of that name in its queue has started a step. Either
  * can become known after the jobs were added, so the unstarted jobs of every name are counted.
  *
- * The keyspace reports each job hash that enters or leaves it, and a hash reports each change of the fields that decide.
+ * The keyspace reports each job hash that enters or leaves it, and a hash reports each change of a deciding field.
  * Rollbacks and loading go through the same code, so the counts need no undo and are not stored.
  */
 

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { expect, it } from "vitest";
 import { tempFolder } from "../../../support/temp-folder.ts";
 
-/** Returns the heap, in MiB, of which the folder takes 70%. `prelude` runs before the folder opens. */
+/** Returns the heap, in MiB, of which the folder takes 70% beyond 20 MiB. `prelude` runs before the folder opens. */
 async function heapOf(flags: readonly string[], prelude = ""): Promise<number> {
   const program = `${prelude};
     const { Queue } = await import("echomq");
@@ -18,7 +18,7 @@ async function heapOf(flags: readonly string[], prelude = ""): Promise<number> {
   const env = { ...process.env, NODE_OPTIONS: "" };
   const args = [...flags, "--input-type=module", "-e", program];
   const { stdout } = await promisify(execFile)(process.execPath, args, { env });
-  return Math.round(Number.parseInt(stdout, 10) / 0.7 / 2 ** 20);
+  return Math.round(Number.parseInt(stdout, 10) / 0.7 / 2 ** 20) + 20;
 }
 
 it.each([

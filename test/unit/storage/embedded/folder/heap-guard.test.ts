@@ -166,7 +166,7 @@ describe("at the ceiling", () => {
     const undone: string[] = [];
     const order: Handler = async ({ id }, { step }) => {
       await step.run("charge", () => {}, { undo: () => void undone.push(id) });
-      for (let n = 0; n < 50; n++) await step.run(`mail ${n}`, () => (ran.push(`${id} ${n}`), "x".repeat(100)));
+      for (let n = 0; n < 50; n++) await step.run(`mail ${n}`, () => String(ran.push(`${id} ${n}`)).padEnd(100));
       await step.wait("approve", { timeout: "3d" });
     };
     const worker = world.work(shop, { order, mail }, { concurrency: 2, attempts: 1, timeout: "5s" });
