@@ -30,13 +30,16 @@ interface Turn {
 
 function generateTurns(seed: number): Turn[] {
   const { chance, oneOf, times } = new Draw(seed, 1);
-  return times(8, 16, () => ({
+  const random = (): Turn => ({
     policy: oneOf(...POLICIES),
     hasLimit: chance(0.8),
     restart: oneOf("no", "no", "strict", "strict", "allowEviction"),
     producer: oneOf(...PRODUCERS),
     shape: oneOf(...SHAPES),
-  }));
+  });
+  // Each producer meets a refusal, which chance alone can miss.
+  const refused = { policy: "allkeys-lru", hasLimit: true, restart: "strict" } as const;
+  return PRODUCERS.flatMap((producer) => [{ ...random(), ...refused, producer }, ...times(1, 3, random)]);
 }
 
 /** A program ends within a minute, so a process that has seen a safe server does not look again. */
@@ -53,7 +56,7 @@ async function produce(api: typeof Api, options: Api.QueueOptions, { producer, s
   await using queue = new api.Queue("main", options);
   await using flows = new api.FlowProducer({ connection: options.connection, logger: SILENT });
   if (producer === "addBulk") return await queue.addBulk([{ name: shape, data }]);
-  if (producer === "send with add") return await queue.send(`job ${data}`, "go", {}, { add: { name: shape, data } });
+  if (producer === "send with add") return await queue.send(`job ${data}`, "go", {}, { add: { name: "inbox", data } });
   if (producer === "flow")
     return await flows.add({
       queueName: "other",
@@ -67,9 +70,11 @@ async function produce(api: typeof Api, options: Api.QueueOptions, { producer, s
 function startWorker(api: typeof Api, options: { connection: Api.Engine }, followUps: number[]): Api.Worker {
   const handler: Api.Handler = async ({ name, data }, { step, children }) => {
     const followUp = { queueName: "main", name: "follow-up", data };
-    const add = async () => void (await new api.Queue("main", options).add("follow-up", data));
+    const add = async () => void (await new api.Queue("main", { ...options, logger: SILENT }).add("follow-up", data));
     if (name === "follow-up") return followUps.push(data as number);
-    if (name === "step.add") return await step.add("next", followUp);
+    // An unread message would start a successor.
+    if (name === "inbox") await step.wait("go", { timeout: "1h" });
+    if (name === "step.add" || name === "inbox") return await step.add("next", followUp);
     if (name === "step.call") return await step.call("next", followUp);
     if (name === "children") return await children.run({ followUp });
     return name === "queue.add" ? await add() : await step.run("next", add);
@@ -117,13 +122,10 @@ async function play(server: TestServer, turns: readonly Turn[]) {
 const server = useServer();
 
 it("a changing eviction policy refuses only new work, and only where the rule says", async () => {
-  const seen = new Set<string>();
   for (const seed of randomSeeds(rounds(15))) {
     const turns = generateTurns(seed);
     const refusals = predictRefusals(turns);
     const followUps = [...turns.keys()].filter((at) => !refusals[at]);
     expect(await play(server(), turns), JSON.stringify({ seed, turns })).toEqual({ refusals, followUps, dead: 0 });
-    for (const [at, { producer }] of turns.entries()) if (refusals[at]) seen.add(producer);
   }
-  expect(seen.size, "most producers met a refusal").toBeGreaterThan(PRODUCERS.length / 2);
 });

@@ -59,6 +59,24 @@ say(len(trips) / 200)`,
     expect(Number(lines[0])).toBeLessThanOrEqual(tripsMax);
   });
 
+  it("notices within a minute that the server has begun to evict keys, and a correction at once", async (context) => {
+    const { lines } = await linesOf(
+      `
+from valkey import Valkey
+server = Valkey.from_url(os.environ["ECHOMQ_URL"])
+server.config_set("maxmemory", "64mb")
+for seconds, policy in (0, "noeviction"), (30, "allkeys-lru"), (30, "allkeys-lru"), (0, "noeviction"):
+    server.config_set("maxmemory-policy", policy)
+    skip(seconds, 0)
+    try:
+        say(queue.add("job", 0) and "added")
+    except EchoMQError as error:
+        say(error.code)`,
+      context,
+    );
+    expect(lines).toEqual(["added", "added", "evicting_server", "added"]);
+  });
+
   it("needs only the documented ACL rules, also with a job_id, a state and a wait", async (context) => {
     const { server, start } = await openWorld(python, context);
     const url = server.url.replace("://", `://producer:${PASSWORD}@`);

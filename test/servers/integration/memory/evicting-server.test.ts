@@ -168,7 +168,8 @@ describe("stored work", () => {
     const parent = await queueOf(allowing).add("report", {}, { keepResult: "1m" });
     const ran: string[] = [];
     const handler: echomq.Handler = async ({ name }, context) => {
-      if (name === "report") return await context.children.run({ page: { ...JOB, name: "page" } });
+      const page = { ...JOB, name: "page", children: [{ ...JOB, name: "chart" }] };
+      if (name === "report") return await context.children.run({ page });
       if (name !== "order") return ran.push(name) && name;
       const { step } = context;
       await step.add("tell", JOB);
@@ -179,7 +180,7 @@ describe("stored work", () => {
     await queue.send(id, "approve", "yes");
     expect(await queue.result(id)).toMatchObject(["pack", expect.anything()]);
     expect(await queue.result(parent.id)).toEqual({ page: "page" });
-    expect(ran.sort()).toEqual(["pack", "page", "send"]);
+    expect(ran.sort()).toEqual(["chart", "pack", "page", "send"]);
   });
 
   it("whose handler adds a job waits without using an attempt, and says why", { tags: "slow" }, async () => {
