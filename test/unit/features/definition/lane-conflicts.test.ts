@@ -86,6 +86,25 @@ describe("a setting on the lane of a job name", () => {
     expect(await lane.status()).not.toEqual(before);
   });
 
+  it("is refused by the queue's name while a worker of the definition runs", async () => {
+    await using world = createTestWorld();
+    const queue = world.queue("shop");
+    const names = { sync: { max: 1, duration: "1s" } } as const;
+    const worker = world.worker(shop, () => {});
+    await world.advance("1s");
+    for (const [, set] of SETTINGS) await expect(set(queue.lane("@sync"))).rejects.toMatchObject(CONFLICT);
+    await expect(queue.setLimits({ concurrency: 1, names })).rejects.toMatchObject(CONFLICT);
+    expect((await queue.limits()).concurrency).toBeUndefined();
+    await queue.lane("@ada").limit(1);
+    await queue.setLimits({ names: { sync: null } });
+    // The next deploy has no lane function.
+    await world.queue(defineQueue("shop", { jobs: { sync: {} } })).setLimits({ names });
+
+    await worker.close();
+    await queue.lane("@sync").limit(1);
+    expect(await queue.lane("@sync").status()).toMatchObject({ limit: 1 });
+  });
+
   it("can be removed", async () => {
     await using world = createTestWorld();
     const lane = world.queue(shop).lane("@sync");
