@@ -15,9 +15,9 @@ export function isRefusedOption(error: unknown): error is EchoMQError {
   return isEchoMQError(error, "invalid_option") && error.details["isAmbiguous"] === true;
 }
 
-/** Returns the error for such an option of a job or its descendants. Other faults are left to the add. */
-export function refusalInJob(root: FlowJob): EchoMQError | undefined {
-  const jobs = new Set<FlowJob | undefined>([root]);
+/** Returns the error for such an option of these jobs or their descendants. Other faults are left to the add. */
+export function refusalInJobs(roots: readonly FlowJob[]): EchoMQError | undefined {
+  const jobs = new Set<FlowJob | undefined>(roots);
   try {
     for (const job of jobs) {
       if (job?.opts !== undefined) assertJobOptions(splitOptions(job.opts).options ?? {});

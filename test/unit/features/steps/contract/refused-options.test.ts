@@ -1,7 +1,7 @@
 /** An option that only a deploy can correct never makes a workflow undo its work. */
 
 import { describe, expect, it } from "vitest";
-import type { Handler, JobOptions, Queue, Step } from "../../../../../src/index.ts";
+import type { Context, Handler, JobOptions, Queue, Step } from "../../../../../src/index.ts";
 import { effectLog, stepWorld } from "../step-world.ts";
 
 const TIMESTAMP = Date.UTC(2030, 0);
@@ -11,7 +11,7 @@ const AGE = { removeOnComplete: { age: 3_600_000 } } as unknown as JobOptions;
 const mail = (opts: JobOptions | false) => ({ queueName: "mail", name: "send", data: {}, opts: opts || {} });
 
 /** The part of a workflow between its charge and its shipment, with the option or after its correction. */
-type Middle = (step: Step, isWrong: boolean, mails: Queue) => Promise<unknown>;
+type Middle = (step: Step, isWrong: boolean, more: { mails: Queue; children: Context["children"] }) => Promise<unknown>;
 
 const STEPS: Record<string, Middle> = {
   "idempotencyKey in step.add": (step, isWrong) => step.add("x", mail(isWrong && KEY)),
@@ -27,10 +27,10 @@ describe.each([false, true])("with a version: %s", (hasVersion) => {
   function setup(middle: Middle, isWrong = true) {
     const { done, effect } = effectLog();
     const code = { isWrong };
-    const handler: Handler = async (_, { step }) => {
+    const handler: Handler = async (_, { step, children }) => {
       if (hasVersion) await step.version(1);
       await step.run("charge", effect("charge"), { undo: effect("refund") });
-      await middle(step, code.isWrong, mails);
+      await middle(step, code.isWrong, { mails, children });
       await step.run("ship", effect("ship"));
     };
     const tools = stepWorld(handler, { worker: { attempts: 2 } });
@@ -43,7 +43,10 @@ describe.each([false, true])("with a version: %s", (hasVersion) => {
   it.each(
     Object.entries<Middle>({
       ...STEPS,
-      "idempotencyKey outside steps": (_, isWrong, mails) => mails.add("send", {}, isWrong ? KEY : {}),
+      "an age in children.run": (_, isWrong, { children }) => children.run({ x: mail(isWrong && AGE) }),
+      "an age in children.add": (_, isWrong, { children }) =>
+        children.add({ x: mail(isWrong && AGE) }).then(() => children.wait()),
+      "idempotencyKey outside steps": (_, isWrong, { mails }) => mails.add("send", {}, isWrong ? KEY : {}),
     }),
   )("%s blocks the job until a deploy corrects it", async (_, middle) => {
     const { world, done, code, started, finished, sendMails, blockOf } = setup(middle);
@@ -106,7 +109,7 @@ describe.each([false, true])("with a version: %s", (hasVersion) => {
   });
 
   it("an add in a step's function is tried again after the job's attempts", async () => {
-    const add: Middle = (step, isWrong, mails) =>
+    const add: Middle = (step, isWrong, { mails }) =>
       step.run("x", async () => void (await mails.add("send", {}, isWrong ? KEY : {})));
     const { world, done, code, started, finished } = setup(add);
     const job = await started();
