@@ -30,7 +30,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Singleton jobs": ["singleton", "stately"],
   Flows: ["flow", "chain", "graph", "batch callback", "spawn", "spawn timeout", "child schema"],
   "Cron jobs": ["scheduler", "overlap skip", "overlap queue", "missed runs"],
-  "Declared limits": ["declared limits", "declared order"],
+  "Declared limits": ["declared limits", "changed limits", "declared order"],
   Limiters: ["limiter", "limiterCost"],
   Tenants: ["default lane limit", "default lane rate", "ordered by default", "slot fairness"],
   Streams: ["stream writers"],

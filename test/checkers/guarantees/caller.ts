@@ -44,6 +44,7 @@ export class Caller {
       case "work":
         return await this.#record(step, () => this.#fleet.start(step));
       case "crash":
+        if (step.finishMs !== undefined) return await this.#record(step, () => this.#fleet.signal(step));
         return await this.#record(step, () => this.#fleet.crash(step.worker ?? "", step.afterCalls));
       case "lose reply":
         return await this.#record(step, () => this.#processOf(step.worker)?.loseReplyAfter(step.afterCalls));

@@ -260,6 +260,11 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
     needs: ["definition", "concurrency", "bulk"],
     program: (t) => ({ declaredLimits: { concurrency: t.int(1, 2), ...(t.chance() && { rate: rate(t) }) } }),
   },
+  "changed limits": {
+    since: "0.13.0",
+    needs: ["definition", "declared limits", "close worker"],
+    worker: (t) => ({ limits: { rate: t.oneOf(null, { max: 1000, duration: "1s" }, { max: 2000, duration: "1s" }) } }),
+  },
   "declared order": option("", ({ int }) => ({ lane: `tenant-${int(1, 2)}` }), {
     since: "0.8.0",
     needs: ["definition"],
@@ -658,6 +663,10 @@ const FAULTS: Record<string, Feature> = {
   crash: {
     weight: 2,
     acts: ({ worker, int }) => [{ do: "crash", worker: worker.worker, afterCalls: int(0, 6) }, worker],
+  },
+  signal: {
+    since: "0.13.0",
+    acts: ({ worker, ms }) => [{ do: "crash", worker: worker.worker, afterCalls: 0, finishMs: ms(0, 10) }, worker],
   },
   "worker loses reply": {
     acts: ({ worker, int }) => [{ do: "lose reply", worker: worker.worker, afterCalls: int(0, 6) }],

@@ -11,7 +11,7 @@ import type { Target } from "./target.ts";
 const SUBJECTS = ["limiter", "spawn", "batch worker", "add and wait", "steps", "deadline", "expiry", "scheduler"];
 
 /** These can repeat a job without a freeze, or need a second worker. */
-const REPEATING = /crash|loses reply|retry on disconnect|close worker|named handlers/;
+const REPEATING = /crash|signal|changed limits|loses reply|retry on disconnect|close worker|named handlers/;
 
 /** A permit with this lease survives the longest freeze. */
 const LONG_PERMIT_MS = 70_000;

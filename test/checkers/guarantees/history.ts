@@ -99,7 +99,17 @@ export type Report =
   | { readonly type: "limits missing"; readonly queue: string }
   /** A worker's log line that has the secret of a handler's error. */
   | { readonly type: "leak"; readonly worker: string; readonly line: string }
-  | { readonly type: "crash"; readonly worker: string }
+  /**
+   * After a `signal`, the worker's runs count as cut off from a `crash` on, when it puts them back before its `exit`.
+   */
+  | { readonly type: "crash" | "signal" | "exit"; readonly worker: string }
+  /** The `max` of a queue's rate once its workers have had time to review it, and what each of them declares. */
+  | {
+      readonly type: "rates";
+      readonly queue: string;
+      readonly stored?: number;
+      readonly declared: (number | undefined)[];
+    }
   | { readonly type: "fatal"; readonly worker: string; readonly message: string }
   /** The queue's unfinished jobs, right after a call that should have deleted some. */
   | { readonly type: "listing"; readonly call: number; readonly jobs: readonly Sighting[] }

@@ -6,6 +6,7 @@ import type { Program } from "./program.ts";
 import * as accounting from "./rules/accounting.ts";
 import * as deadlines from "./rules/deadlines.ts";
 import * as dependencies from "./rules/dependencies.ts";
+import * as deploys from "./rules/deploys.ts";
 import * as exclusivity from "./rules/exclusivity.ts";
 import * as folder from "./rules/folder.ts";
 import * as freezes from "./rules/freezes.ts";
@@ -30,6 +31,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     exclusivity.exclusivityLastsBetweenRuns,
     exclusivity.orderedLanesKeepOrder,
     exclusivity.concurrencyLimitsHold,
+    deploys.limitsFollowTheDeploy,
     sharing.limitersHold,
     sharing.poolsHold,
     exclusivity.jobsMoveToTheirLanes,
@@ -45,7 +47,12 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     waits.waitsInSecondsLastASecond,
     deadlines.stuckHandlersShowInHealth,
   ],
-  4: [stopping.stoppedWorkersStartNothing, stopping.workersSurviveTrouble],
+  4: [
+    stopping.stoppedWorkersStartNothing,
+    stopping.workersSurviveTrouble,
+    deploys.signalsDisturbNoHandler,
+    deploys.signalsAreNoCrashes,
+  ],
   5: [
     accounting.rejectedCallsStoreNothing,
     accounting.operatorCallsSucceed,

@@ -114,6 +114,8 @@ export interface WorkerStep {
   /** The job names that it handles. Default: one handler for all. */
   readonly names?: readonly string[];
   readonly options?: Options;
+  /** Replaces some of the program's `declaredLimits` in this worker's definition. */
+  readonly limits?: Options;
 }
 
 /** Calls a method. In `args`, `"$id"` stands for the picked job's ID and `"$place"` for `{ id, queueName }`. */
@@ -135,6 +137,8 @@ export interface FaultStep {
   readonly do: "crash" | "lose reply";
   readonly worker?: string;
   readonly afterCalls: number;
+  /** Turns a crash into a signal that nothing handles, and gives the worker's jobs this long. */
+  readonly finishMs?: number;
 }
 
 type FreezeStep = Omit<FaultStep, "do"> & { readonly do: "freeze"; readonly forMs: number };

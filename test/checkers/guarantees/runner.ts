@@ -88,6 +88,7 @@ class Run {
     if (isIdle && this.#fleet.reportsDeaths) await this.#patiently(() => this.#untilSwept());
     this.#session.report({ type: "final", jobs: await this.#patiently(() => this.#finalJobs()) });
     if (isIdle) await this.#patiently(() => this.#watchOutput());
+    if (isIdle) await this.#patiently(() => this.#fleet.reportRates());
     if (isIdle) this.#session.report({ type: "leftovers", names: await this.#patiently(() => this.#leftovers()) });
   }
 

@@ -3,6 +3,7 @@
  * knows no command, so it works with every release and engine.
  */
 
+import type { ExitingWorker, SignalPorts } from "../../../src/core/engine/signal-ports.ts";
 import type * as Api from "../../../src/index.ts";
 import type { EventLoop } from "../../support/event-loop.ts";
 
@@ -34,6 +35,8 @@ function portsOf({ engine: { kind, ports }, number, loop }: ProcessOptions): Api
 export class SimulatedProcess {
   /** Pass this as `connection`. */
   readonly connection: Api.Engine;
+  /** The worker that has asked to learn of a signal. */
+  exiting: ExitingWorker | undefined;
   readonly #options: ProcessOptions;
   /** Blocking reads and subscriptions, which the server ends when the process dies. */
   readonly #handles = new Set<{ close(): Promise<void> }>();
@@ -47,7 +50,11 @@ export class SimulatedProcess {
   constructor(options: ProcessOptions) {
     this.#options = options;
     const methods = new Map<string | symbol, Method>();
-    const ports = portsOf(options);
+    const beforeSignalExit = (worker: ExitingWorker) => {
+      this.exiting = worker;
+      return () => (this.exiting = undefined);
+    };
+    const ports: SignalPorts = { ...portsOf(options), beforeSignalExit };
     this.connection = new Proxy(options.engine, {
       get: (engine, name) => {
         if (name === "ports") return ports;

@@ -6,7 +6,7 @@ import type * as Api from "../../../src/index.ts";
 import { workerTimes } from "./freezes.ts";
 import { createHandlers, type Job, SECRET } from "./handler.ts";
 import type { Event, Report, StepMessage } from "./history.ts";
-import { QUEUES, type QueueName, takesDefinition, type WorkerStep } from "./program.ts";
+import { type FaultStep, QUEUES, type QueueName, takesDefinition, type WorkerStep } from "./program.ts";
 import { SandboxModules } from "./sandbox-module.ts";
 import type { Session } from "./session.ts";
 import type { SimulatedProcess } from "./simulated-process.ts";
@@ -25,6 +25,12 @@ export const WORKER_UNITS = { lease: 40, beat: 10, stopGrace: 4, backoff: 3 };
 
 /** How long a batch hangs. Its other jobs may have no timeout, so it cannot hang forever. */
 const BATCH_HANG_UNITS = 60;
+
+/** How long a worker waits for the server after a signal. */
+const REQUEUE_UNITS = 20;
+
+/** A worker reviews its declared limits once a minute, with its next report to the server. */
+const REVIEW_MS = 100_000;
 
 export class WorkerFleet {
   readonly #session: Session;
@@ -65,7 +71,7 @@ export class WorkerFleet {
     if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
     const isDefined = program.isDefined && takesDefinition(step);
-    const limits = program.declaredLimits && { limits: program.declaredLimits };
+    const limits = program.declaredLimits && { limits: { ...program.declaredLimits, ...step.limits } };
     const otherLane = program.movesJobs ? "moved" : undefined;
     const queue = (isDefined ? this.#session.definitionOf(step.queue, limits, otherLane) : name) as string;
     // The rules expect no history.
@@ -96,6 +102,41 @@ export class WorkerFleet {
       // Only stops its timers and sandboxes: no command reaches the server any more.
       void member.worker.close({ timeout: 0 }).catch(() => {});
     });
+  }
+
+  /** Does what a process does at a signal that nothing handles. */
+  async signal({ worker = "", finishMs = 0 }: FaultStep): Promise<void> {
+    const member = this.get(worker);
+    const exiting = member?.process.exiting;
+    if (member === undefined || exiting === undefined) return;
+    const { report, program } = this.#session;
+    member.isGone = true;
+    member.process.heal();
+    report({ type: "signal", worker });
+    await Promise.race([exiting.finish(), this.#session.sleep(finishMs)]);
+    report({ type: "crash", worker });
+    await exiting.requeue(REQUEUE_UNITS * program.unitMs);
+    member.process.crashAfter(0, () => report({ type: "exit", worker }));
+  }
+
+  /** Reports each queue's rate beside the declared ones, once every worker has reviewed it. */
+  async reportRates(): Promise<void> {
+    const { program, observers, report, hasExactTiming } = this.#session;
+    if (!hasExactTiming || !program.isDefined || !program.declaredLimits) return;
+    if (!program.steps.some((step) => step.do === "work" && step.limits !== undefined)) return;
+    await this.#session.sleep(REVIEW_MS);
+    for (const queue of QUEUES) {
+      const declared = this.heal()
+        .filter((step) => step.queue === queue && takesDefinition(step))
+        .map((step): Api.LimitsChange => ({ ...program.declaredLimits, ...step.limits }));
+      const { rate } = await observers[queue].limits();
+      report({
+        type: "rates",
+        queue,
+        ...(rate && { stored: rate.max }),
+        declared: declared.map((own) => own.rate?.max),
+      });
+    }
   }
 
   /** Ends the injected faults, and returns the workers that are still open. */

@@ -52,7 +52,7 @@ async function start(source: string, { jobs = 1, url = server().url, isProcessOn
   symlinkSync(root, join(cwd, "node_modules/echomq"));
   writeFileSync(join(cwd, "handler.mjs"), HANDLER);
   writeFileSync(join(cwd, "main.mjs"), PRELUDE + source);
-  const [command = "", ...args] = [...(isProcessOne ? ["unshare", ...AS_PROCESS_ONE] : []), process.execPath];
+  const [command, ...args] = [...(isProcessOne ? ["unshare", ...AS_PROCESS_ONE] : []), process.execPath];
   const env = { ...process.env, ECHOMQ_URL: url, QUEUE: name };
   const child = spawn(command, [...args, "main.mjs"], { cwd, env, stdio: ["ignore", "pipe", "ignore"] });
   onTestFinished(() => void child.kill("SIGKILL"));
