@@ -3,7 +3,9 @@
 import { type Facts, nameOf } from "../facts.ts";
 import type { Options, Step } from "../program.ts";
 
-/** Guarantee 4: from the signal until its process ends, a worker starts nothing, and aborts no handler because of it. */
+/**
+ * Guarantee 4: from the signal until its process ends, a worker starts nothing, and aborts no handler because of it.
+ */
 export function* signalsDisturbNoHandler(facts: Facts): Iterable<string> {
   for (const { worker, order: from } of facts.eventsOf("signal")) {
     const exit = facts.eventsOf("exit").find((event) => event.worker === worker);
