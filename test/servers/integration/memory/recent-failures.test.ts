@@ -57,13 +57,18 @@ it("a backlog drains into failures on a full server, which has room again once t
   expect([(await add(1)).length, await server.command("ACL", "LOG")]).toEqual([1, []]);
 });
 
-it("a full server has room again once its failures are cleaned", async () => {
-  const { server, queue, work, add, reaches } = await setup();
+it.each([
+  ["cleaned", (queue: Queue) => queue.clean({ state: "dead" })],
+  ["retried in bulk", (queue: Queue) => queue.retryJobs({})],
+])("a full server has room again once its failures are %s", async (_, cure) => {
+  const { server, queue, provider, work, add, reaches } = await setup();
   await add(200);
   await fillTo(server, 1.2);
   work();
   await reaches(200);
-  await queue.clean({ state: "dead" });
+  provider.isUp = true;
+  await cure(queue);
+  await reaches(0);
   expect(await add(1)).toHaveLength(1);
 });
 
