@@ -1,6 +1,7 @@
 """What a new socket does before its first command (docs/protocol/fence.md)."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from valkey.exceptions import AuthenticationError, ResponseError, ValkeyError
@@ -41,19 +42,26 @@ def lookup_socket(address: Address, options: dict[str, Any]) -> Any:
     return options.pop("connection_class")(**options, valkey_connect_func=log_in)
 
 
+@contextmanager
+def temporary_socket(address: Address, options: dict[str, Any]) -> Iterator[Any]:
+    socket = lookup_socket(address, options)
+    try:
+        yield socket
+    finally:
+        socket.disconnect()
+
+
 def is_sentinel(options: dict[str, Any], failure: ValkeyError) -> bool:
     """Whether that is why a new socket has failed. A sentinel has no keys or databases, and its own login."""
     is_hint = isinstance(failure, AuthenticationError) or "unknown command" in str(failure)
     if not is_hint or "host" not in options:
         return False
     login = {"username": None, "password": None} if isinstance(failure, AuthenticationError) else {}
-    socket = lookup_socket((options["host"], options["port"]), options | login | {"db": 0})
     try:
-        return bool(ask(socket, "ROLE")[0] == b"sentinel")
+        with temporary_socket((options["host"], options["port"]), options | login | {"db": 0}) as socket:
+            return bool(ask(socket, "ROLE")[0] == b"sentinel")
     except ValkeyError:
         return False
-    finally:
-        socket.disconnect()
 
 
 def check_version(send: Callable[..., Any]) -> None:

@@ -15,7 +15,7 @@ from typing import NamedTuple
 from valkey.exceptions import AuthenticationError, ConnectionError, ValkeyError
 
 from . import trouble
-from .handshake import ask, lookup_socket
+from .handshake import ask, temporary_socket
 from .url import Address, Server
 
 LOGIN_ADVICE = "sentinelPassword is missing or wrong. Sentinels have their own login, apart from the primary's"
@@ -100,11 +100,8 @@ class SentinelAnswers:
 
     def _run(self, sentinel: Address, query: _Query) -> None:
         try:
-            socket = lookup_socket(sentinel, self._server.sentinel_options)
-            try:
+            with temporary_socket(sentinel, self._server.sentinel_options) as socket:
                 words = ask(socket, *self.question)
-            finally:
-                socket.disconnect()
             query.reply.set_result(words)
         except BaseException as error:
             query.reply.set_exception(error)
