@@ -719,7 +719,7 @@ it("accepts a TLS certificate only for the host that it names", PATIENT, async (
   const authority = createAuthority();
   context.onTestFinished(() => authority.remove());
   const add = async (certificate, query, prelude = "") => {
-    const server = await startServer({ tcp: true, tls: { ...authority, ...certificate, asksClients: false } });
+    const server = await startServer({ tcp: true, tls: { ...authority, asksClients: false, ...certificate } });
     context.onTestFinished(() => server.stop());
     const script = `${prelude}\nfrom echomq import Queue; Queue("mail", "${server.url}?${query}").add("job", 0)`;
     return run(PYTHON, ["-c", script]).then(() => "added", String);
@@ -729,6 +729,11 @@ it("accepts a TLS certificate only for the host that it names", PATIENT, async (
   expect(await add(authority.client, trusted)).toContain("certificate is not valid for '127.0.0.1'");
   expect(await add(authority.client, "ssl_cert_reqs=none")).toBe("added");
   expect(await add(authority.server, `${trusted}&ssl_ciphers=nonsense`)).toContain("No cipher can be selected");
+  expect(await add(authority.server, `${trusted}&ssl_min_version=1`)).toContain("not a valid TLSVersion");
+  const mutual = { ...authority.server, asksClients: true };
+  const own = `ssl_certfile=${authority.client.certPath}&ssl_keyfile=${authority.client.keyPath}`;
+  expect(await add(mutual, `${trusted}&${own}`)).toBe("added");
+  expect(await add(mutual, `${trusted}&offline=fail`)).toContain("ConnectionError");
   // The default from Python 3.13, which the test's authority does not satisfy.
   const strict = `
 import ssl

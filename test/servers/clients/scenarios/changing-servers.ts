@@ -100,7 +100,10 @@ const STRANGERS = [
   { what: "another cluster, although the URL lists it,", start: startOneNode, isInUrl: true },
 ];
 
-const SCENARIOS: readonly Scenario[] = [
+/** All take seconds, but the core keeps one for each way to lose an add that the test under load can miss. */
+type Entry = Scenario & { readonly isInCore?: boolean };
+
+const SCENARIOS: readonly Entry[] = [
   {
     title: "adds go to the new Sentinel primary while the old one is still silent",
     expected: SAFE,
@@ -115,6 +118,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     title: "the replies of a replaced Sentinel primary are not believed, even if they are read with its replacement",
+    isInCore: true,
     expected: SAFE,
     async run(world) {
       const set = await startSentinelSet(world);
@@ -163,6 +167,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     title: "the replies of a cluster primary that wakes after its failover are not believed",
+    isInCore: true,
     expected: SAFE,
     async run(world) {
       const { primary, replica, producer } = await pauseClusterPrimary(world);
@@ -210,8 +215,9 @@ const SCENARIOS: readonly Scenario[] = [
     },
   },
   ...STRANGERS.map(
-    ({ what, start, isInUrl }): Scenario => ({
+    ({ what, start, isInUrl }): Entry => ({
       title: `nothing is written to ${what} when it takes the address of a cluster node`,
+      isInCore: isInUrl,
       expected: { ...SAFE, strangerKeys: 0 },
       async run(world) {
         const [node, stranger] = await Promise.all([startOneNode(world), start(world)]);
@@ -245,4 +251,6 @@ const SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-export const CHANGING_SERVERS = SCENARIOS.map((scenario): Scenario => ({ ...scenario, isSlow: true, whyNot }));
+export const CHANGING_SERVERS = SCENARIOS.map(
+  ({ isInCore, ...scenario }): Scenario => ({ ...scenario, whyNot, ...(isInCore ? {} : { isSlow: true }) }),
+);

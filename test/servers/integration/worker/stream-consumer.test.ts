@@ -50,6 +50,19 @@ describe.each(WAYS)("streams with %s", (_name, way) => {
     for (const consumer of consumers) await consumer.close();
   });
 
+  it("count no trimmed record as lag, and are idle only after the last record", async () => {
+    const { stream, consume } = await setup();
+    await stream.appendBatch(Array.from({ length: 150 }, (_, n) => ({ n: String(n) })));
+    await server().command("XGROUP", "CREATE", "emq:{q}:stream:s", "g", "0");
+    await server().command("XREADGROUP", "GROUP", "g", "c", "COUNT", "1", "NOACK", "STREAMS", "emq:{q}:stream:s", ">");
+    await server().command("XTRIM", "emq:{q}:stream:s", "MAXLEN", "100");
+    expect(await stream.groups()).toMatchObject([{ lag: 100 }]);
+    const handled: string[] = [];
+    await consume(handled, { idle: "1h" }).idle();
+    expect(handled).toHaveLength(100);
+    expect(await stream.groups()).toMatchObject([{ lag: 0, pending: 0 }]);
+  });
+
   it("resume after all connections break, with and without a group", { tags: "slow" }, async () => {
     const { stream, consume } = await setup();
     const handled: string[] = [];

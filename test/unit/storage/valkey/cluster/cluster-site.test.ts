@@ -9,6 +9,7 @@ import { ClusterSite, WAKE_LINES_MAX } from "../../../../../src/storage/valkey/c
 import { passFence } from "../../../../../src/storage/valkey/fence.ts";
 import type { SiteOptions } from "../../../../../src/storage/valkey/site.ts";
 import { Subscriber } from "../../../../../src/storage/valkey/subscriber.ts";
+import { EventLoop } from "../../../../support/event-loop.ts";
 import { A, B, C, FakeCluster, VERSION_SLOT } from "./fake-cluster.ts";
 
 const KEY = "emq:{mail}:wake";
@@ -18,7 +19,8 @@ async function connect(cluster = new FakeCluster(), wireVersion = "4") {
   const { ports } = cluster;
   const map = new ClusterMap();
   const dispatcher = new Dispatcher({
-    ports,
+    // It checks for stalls and silence only on a clock that can be late.
+    ports: new EventLoop(ports).ports,
     name: cluster.name,
     offline: "wait",
     timeoutMs: 5000,
@@ -160,6 +162,36 @@ describe("command sockets", () => {
     const late = await connect(cluster);
     await clock.advance(1000);
     expect([seen.failure, late.seen.failure]).toMatchObject([undefined, { code }]);
+  });
+});
+
+describe("a server that would lose writes", () => {
+  it("gets no call if it belongs to another cluster, and has taken a primary's address", async () => {
+    const { cluster, clock, read, sent } = await connect();
+    cluster.stop(B);
+    cluster.down.delete(B);
+    cluster.strangers.add(B);
+    cluster.commands.length = 0;
+    const reply = read();
+    await clock.advance(2000);
+    cluster.owner = C;
+    await clock.advance(1000);
+    expect([await reply, new Set(sent(`${B} `))]).toEqual([C, new Set([`${B} CLUSTER SLOTS`])]);
+  });
+
+  it.for([
+    ["is not believed if it was replaced", C, ["disconnected", C]],
+    ["fails no call if it is still the primary", B, [B, B]],
+  ] as const)("after a pause, %s", async ([, owner, expected]) => {
+    const { cluster, clock, read } = await connect();
+    await clock.advance(1000);
+    cluster.paused.add(B);
+    const reply = read().catch(({ code }: { code: string }) => code);
+    cluster.owner = owner;
+    await clock.advance(2000);
+    cluster.wake(B);
+    await clock.advance(0);
+    expect([await reply, await read()]).toEqual(expected);
   });
 });
 

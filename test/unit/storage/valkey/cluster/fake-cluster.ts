@@ -29,6 +29,10 @@ export class FakeCluster implements NodeSource {
   readonly down = new Set<string>();
   /** The nodes that never accept or refuse one. */
   readonly silent = new Set<string>();
+  /** The nodes that keep their sockets open, and reply to nothing until {@link wake}. */
+  readonly paused = new Set<string>();
+  /** The addresses that a node of another cluster has taken. */
+  readonly strangers = new Set<string>();
   /** Every command, after its node's address. */
   readonly commands: string[] = [];
   readonly #sockets = new Set<Socket>();
@@ -49,6 +53,17 @@ export class FakeCluster implements NodeSource {
   stop(address: string): void {
     this.down.add(address);
     for (const socket of this.#sockets) if (socket.address === address) this.#end(socket, new Error("ECONNRESET"));
+  }
+
+  /** A paused node answers its waiting calls before it learns of a failover. */
+  wake(address: string): void {
+    const { owner } = this;
+    this.paused.delete(address);
+    this.owner = address;
+    for (const socket of this.sockets("command")) {
+      for (let left = socket.session.sent.length; left > 0; left--) this.#serve(socket);
+    }
+    this.owner = owner;
   }
 
   #open(address: string, role: SocketRole, events: SessionEvents): FakeSession {
@@ -75,10 +90,13 @@ export class FakeCluster implements NodeSource {
   /** `GET` returns the node's address for any key but the version. A blocking read waits for the test's reply. */
   #serve({ address, session }: Socket): void {
     const [call] = session.sent;
-    if (call === undefined) return;
+    if (call === undefined || this.paused.has(address)) return;
     this.commands.push(`${address} ${session.texts[0]}`);
     const [first = "", second = ""] = call.args;
     if (call.name === "blpop" || call.name === "xread") return;
+    if (this.strangers.has(address)) {
+      return session.reply(call.name === "cluster" ? [[0, 16_383, ["", 1, "stranger"]]] : Buffer.from("4"));
+    }
     if (call.name === "cluster") return this.rejection ? session.reject(this.rejection) : session.reply(this.#slots());
     if (call.name === "get") {
       const [owner, value] = first === VERSION_KEY ? [A, "4"] : [this.owner, address];
@@ -91,7 +109,7 @@ export class FakeCluster implements NodeSource {
   }
 
   #slots(): unknown {
-    const node = (address: string) => [address.split(":")[0], 1];
+    const node = (address: string) => [address.split(":")[0], 1, `id of ${address}`];
     return [
       [0, VERSION_SLOT - 1, node(this.owner)],
       [VERSION_SLOT, VERSION_SLOT, node(A)],
