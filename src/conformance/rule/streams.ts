@@ -217,6 +217,11 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         3,
         "the third delivery",
       );
+      await peer.postpone(entryIdOf(generated[39] ?? ""));
+      const afterWait = async (ms: number) =>
+        ids((await peer.takeOver(0, entryIdOf(generated[38] ?? ""), 10, { waitMs: () => ms })).deliveries);
+      same(await afterWait(LONG_MS), [], "a postponed record before its wait is over");
+      same(await afterWait(0), generated.slice(39), "a postponed record after its wait");
       same(await peer.leave(), false, "leaving with pending records");
       same(await peer.acknowledge(generated.slice(30).map((id) => entryIdOf(id))), 10, "acknowledged");
       same(await peer.leave(), true, "leaving without pending records");

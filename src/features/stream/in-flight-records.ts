@@ -2,7 +2,7 @@
  * Tracks a consumer's ready, running, retrying and unacknowledged records.
  *
  * Holds `capacity` records plus {@link WAITING_MAX} awaiting a retry. The limits are separate so that failures cannot
- * block new records. Excess retries are dropped locally and claimed again once idle.
+ * block new records. Excess retries are dropped locally, and wait on the server.
  */
 
 import { runInCleanContext } from "../../core/engine/context-ports.ts";

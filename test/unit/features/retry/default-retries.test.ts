@@ -6,6 +6,8 @@
  */
 
 import { expect, it } from "vitest";
+import { WAITING_MAX } from "../../../../src/features/stream/in-flight-records.ts";
+import type { StreamHandler } from "../../../../src/features/stream/stream-events.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { openWorld } from "../definition/defined-world.ts";
 import { StreamWorld } from "../stream/stream-world.ts";
@@ -43,6 +45,27 @@ it("a stream's record gets the default retries", async () => {
   expectDefaultRetries(times);
   expect(await world.streams.read("q", "s.dead")).toHaveLength(1);
   await consumer.close();
+});
+
+it("records that fail together keep their waits, also those that do not fit in their consumers' memory", async () => {
+  const world = new StreamWorld();
+  const [count, startedAt] = [2 * WAITING_MAX + 50, world.ports.clock.now()];
+  const runs = new Map<string, number>();
+  let completed = 0;
+  const handler: StreamHandler = ({ entryId }) => {
+    runs.set(entryId, (runs.get(entryId) ?? 0) + 1);
+    return world.ports.clock.now() < startedAt + 6 * 60_000 ? down() : completed++;
+  };
+  await world.append(...Array.from({ length: count }, String));
+  const options = { backoff: { type: "exponential", delay: "2m" }, maxDeliveries: 3 } as const;
+  const consumers = [world.consumer(handler, options), world.consumer(handler, options, world.otherEngine())];
+  await world.advance(7 * 60_000);
+  expect({ completed, runs: new Set(runs.values()), pending: await world.pending() }).toEqual({
+    completed: count,
+    runs: new Set([3]),
+    pending: 0,
+  });
+  await Promise.all(consumers.map((consumer) => consumer.close()));
 });
 
 it("an outage of twenty minutes does not undo a workflow", async () => {

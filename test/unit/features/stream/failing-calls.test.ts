@@ -122,7 +122,8 @@ describe("a consumer", () => {
     expect(signals[0].aborted).toBe(false);
     await world.advance(1);
     expect(signals[0].reason).toMatchObject({ code: "lease_lost" });
-    expect(command.mock.calls.filter(([[name]]) => name === "XPENDING")).toHaveLength(1);
+    const renewals = command.mock.calls.filter(([parts]) => parts[0] === "XPENDING" && !parts.includes("IDLE"));
+    expect(renewals).toHaveLength(1);
   });
 
   it("reads a backlog that is larger than its buffer before any new record", async () => {

@@ -448,7 +448,7 @@ describe("failures", () => {
     await world.advance(IDLE_MS * 10);
     const words = world.engine.commands.slice(before).map(([word]) => word);
     // A look at what others hold, and one for what came unheard, twice in the time after which they are silent.
-    expect(words.filter((word) => word === "XAUTOCLAIM").length).toBeLessThanOrEqual(21);
+    expect(words.filter((word) => word === "XPENDING").length).toBeLessThanOrEqual(21);
     expect(words.length).toBeLessThanOrEqual(63);
     await consumer.close();
   });
