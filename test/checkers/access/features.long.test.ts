@@ -13,6 +13,7 @@ import { featuresOf } from "../guarantees/checker.ts";
 import { randomSeeds } from "../guarantees/current-build.ts";
 import { FEATURES } from "../guarantees/features.ts";
 import { generateProgram } from "../guarantees/generator.ts";
+import { QUEUES, type Step } from "../guarantees/program.ts";
 import { runProgram } from "../guarantees/runner.ts";
 import { SILENT, type Target } from "../guarantees/target.ts";
 import { programFor as limiterProgram } from "../limits/checker.ts";
@@ -96,7 +97,11 @@ it.each([[], ...Object.keys(SECTIONS).map((section) => [section]), Object.keys(S
         const program = generateProgram(seed, { unitMs: target.unitMs, available, required });
         // The feature `schema` also tries a scheduler.
         const steps = program.steps.filter((step) => step.do !== "schedule" || sections.includes("Cron jobs"));
-        await runProgram({ ...program, steps }, target);
+        // A producer that finds a declared limit missing reads the worker list, so the deploy script runs first.
+        const deploy = (program.declaredLimits ? QUEUES : []).map(
+          (queue): Step => ({ do: "call", queue, method: "setLimits", args: [program.declaredLimits] }),
+        );
+        await runProgram({ ...program, setup: [...deploy, ...program.setup], steps }, target);
       }
     });
     expect(denied).toEqual([]);
