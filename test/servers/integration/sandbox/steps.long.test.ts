@@ -147,7 +147,7 @@ it.each(MODES)("the calls in a %s are published in the worker's thread", async (
     import { RateLimitError, UnrecoverableError } from "echomq";
     let calls = 0;
     export default async (job, { step }) => {
-      await step.run("charge", () => { if (++calls === 1) throw new RateLimitError(20); }, { undo() {} });
+      await step.run("charge", () => { if (++calls === 1) throw new RateLimitError("1s"); }, { undo() {} });
       await step.sleep("rest", 1);
       await step.run("ship", () => { throw new UnrecoverableError(); });
     };`);
@@ -159,7 +159,7 @@ it.each(MODES)("the calls in a %s are published in the worker's thread", async (
   await fail("order");
   const job = { queue: queue.name, name: "order", worker: worker.id, workMs: expect.any(Number) as number };
   expect(messages).toMatchObject([
-    { ...job, step: "charge", isUndo: false, outcome: "postponed", waitMs: 20 },
+    { ...job, step: "charge", isUndo: false, outcome: "postponed", waitMs: 1000 },
     { ...job, step: "charge", isUndo: false, outcome: "completed", waitMs: 0 },
     { ...job, step: "ship", isUndo: false, outcome: "failed", waitMs: 0 },
     { ...job, step: "charge", isUndo: true, outcome: "completed", waitMs: 0 },
