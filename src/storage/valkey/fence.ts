@@ -61,6 +61,12 @@ export function isSentinelFault(error: EchoMQError): boolean {
   return error.details["role"] === "sentinel";
 }
 
+/** Reads the role from a reply of `ROLE`. */
+export function roleOf(reply: Reply): Reply | undefined {
+  const [role] = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
+  return role;
+}
+
 async function read(runCommand: RunCommand, key: Bytes, options: FenceOptions): Promise<Reply> {
   try {
     return await runCommand(["GET", key]);
@@ -74,8 +80,7 @@ async function read(runCommand: RunCommand, key: Bytes, options: FenceOptions): 
 }
 
 async function assertNoSentinel(runCommand: RunCommand, cause: EchoMQError): Promise<void> {
-  const reply = await runCommand(["ROLE"]).catch(() => null);
-  if (!Array.isArray(reply) || reply[0] !== "sentinel") return;
+  if (roleOf(await runCommand(["ROLE"]).catch(() => null)) !== "sentinel") return;
   const message = `The server is a sentinel, which ${SENTINEL_ADVICE}.`;
   throw new EchoMQError("invalid_connection", message, { cause, details: { role: "sentinel" } });
 }
