@@ -68,23 +68,33 @@ class SentinelAnswers:
         failure: ValkeyError = ConnectionError(f"No sentinel knows the primary {self._server.primary_name}")
         asked = {self._ask(sentinel): sentinel for sentinel in self._sentinels}
         voters: set[Address] = set()
-        votes: list[tuple[Address, int]] = []
+        awaited = set(self._sentinels)
         for reply in as_completed(asked):
+            awaited.remove(asked[reply])
             try:
-                if not self._note_reply(asked[reply]):
-                    continue
+                if self._note_reply(asked[reply]):
+                    voters.add(asked[reply])
             except ValkeyError as error:
                 # A dead sentinel must not hide a wrong password or certificate.
                 if trouble.is_outage(failure):
                     failure = AuthenticationError(LOGIN_ADVICE) if isinstance(error, AuthenticationError) else error
-                continue
-            voters.add(asked[reply])
-            votes = Counter(self._named[each] for each in self._sentinels if each in voters).most_common(1)
-            if self._announced() or 2 * votes[0][1] > len(self._sentinels):
+            if voters and (self._announced() or self._is_decided(voters, awaited)):
                 break
-        if not votes:
+        if not voters:
             raise failure
-        return self._announced() or votes[0][0]
+        return self._announced() or self._most_named(voters)[0]
+
+    def _most_named(self, voters: set[Address]) -> tuple[Address, int]:
+        return Counter(self._named[each] for each in self._sentinels if each in voters).most_common(1)[0]
+
+    def _is_decided(self, voters: set[Address], awaited: set[Address]) -> bool:
+        """Whether there is a majority, or the awaited sentinels can neither outvote the others nor report a switch."""
+        primary, votes = self._most_named(voters)
+        if 2 * votes > len(self._sentinels):
+            return True
+        counted = [each for each in self._sentinels if each in voters or each in awaited]
+        wins_ties = self._named.get(counted[0]) == primary
+        return awaited.isdisjoint(self._named) and 2 * votes + wins_ties > len(counted)
 
     def _announced(self) -> Address | None:
         return self._switched_to if time.monotonic() < self._trusted_until else None

@@ -1,5 +1,6 @@
 """Bounds the sockets of a connection pool, which would otherwise open and keep one for each thread in a call."""
 
+import copy
 import math
 import threading
 import time
@@ -14,6 +15,7 @@ from . import trouble
 SOCKETS_DEFAULT = 10
 RESERVED_SOCKETS = 2
 """For a worker's loop and its renewal of leases."""
+NOT_SENT = " (the call was not sent, because an earlier one failed with this error)"
 
 T = TypeVar("T")
 
@@ -46,26 +48,29 @@ class Line:
 class SharedTimeouts:
     """A timeout also fails the calls that were waiting for their turn, or each would sit out one of its own.
 
-    So does a call that gives up on a failover or a migration after more than `give_up_seconds`.
+    So does a call that gives up on an outage after more than `give_up_seconds`. They all get a copy of its error, so
+    that one `except` clause catches them, and each names the cause.
     """
 
     def __init__(self, give_up_seconds: float = math.inf) -> None:
         self._give_up_seconds = give_up_seconds
-        self._timed_out_at = 0.0
+        self._last: tuple[float, exceptions.ValkeyError] | None = None
+        """When the latest such call failed, and its error without the traceback."""
 
     def run(self, call: Callable[[], T], asked_at: float) -> T:
-        if self._timed_out_at > asked_at:
-            timeout = exceptions.TimeoutError("The call was not sent, because the server did not answer an earlier one")
-            trouble.mark(timeout)
-            trouble.mark_unsent(timeout)
-            raise timeout
+        if (last := self._last) and last[0] > asked_at:
+            shared = copy.copy(last[1])
+            shared.args = (str(shared).removesuffix(NOT_SENT) + NOT_SENT,)
+            trouble.mark(shared)
+            trouble.mark_unsent(shared)
+            raise shared
         started_at = time.monotonic()
         try:
             return call()
         except exceptions.ValkeyError as error:
             has_given_up = trouble.can_resend(error) and time.monotonic() - started_at > self._give_up_seconds
             if has_given_up or isinstance(error, exceptions.TimeoutError):
-                self._timed_out_at = time.monotonic()
+                self._last = time.monotonic(), copy.copy(error)
             raise
 
 

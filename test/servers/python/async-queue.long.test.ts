@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { Worker } from "../../../src/index.ts";
 import { until } from "../../support/until.ts";
-import { CLIENT, openWorld, usePython } from "./python-world.ts";
+import { CLIENT, openWorld, startProgram, usePython } from "./python-world.ts";
 
 const python = usePython(CLIENT);
 
@@ -148,6 +148,27 @@ asyncio.run(main())`,
     );
     await program.closed;
     expect([program.lines, proxy.acceptedCount]).toEqual([Array(60).fill("TimeoutError True"), 8]);
+  });
+
+  it("tells each waiting call that the login is refused", async (context) => {
+    const { server, proxy } = await openWorld(python, context);
+    await server.command("ACL", "SETUSER", "app", "on", ">secret", "~*", "&*", "+@all");
+    const source = `${SET_UP}
+from echomq import trouble
+async def main():
+    say(await queue.add("job", 0))
+    input()
+    for error in await asyncio.gather(*(queue.add("job", 0) for _ in range(24)), return_exceptions=True):
+        say(type(error).__name__, "username-password" in str(error), trouble.is_caused_by(error, trouble.is_outage))
+asyncio.run(main())`;
+    const url = `${proxy.url.replace("//", "//app:secret@")}?commandTimeout=3000`;
+    const program = startProgram(python, url, source, context);
+    await program.untilLines(1);
+    await server.command("ACL", "SETUSER", "app", "off");
+    proxy.cut();
+    program.proceed();
+    await program.closed;
+    expect(program.lines.slice(-16)).toEqual(Array(16).fill("AuthenticationError True True"));
   });
 
   it("uses no attempt of an async handler whose add meets an outage", async (context) => {

@@ -122,6 +122,19 @@ describe("a producer", () => {
     context.expect(await openQueue(primary.url, context).count()).toBe(3);
   });
 
+  it("does not wait for the second of two sentinels, which would lose a tie", async (context) => {
+    const primary = await serve(context);
+    const [first, silent] = [await sentinelFor(primary.port, context), await sentinelFor(primary.port, context)];
+    silent.freeze();
+    // No lookup times out, so only the first answer can end this one.
+    const source = `
+from echomq import handshake
+handshake.LOOKUP_SECONDS = 600
+Queue("models").add("job", 0)
+say("added")`;
+    context.expect(await startProgram(python, urlOf(first, silent), source, context).untilLines(1)).toEqual(["added"]);
+  });
+
   it("does not make each queued call of AsyncQueue wait for a failover in turn", async (context) => {
     const primary = await serve(context);
     const url = `${urlOf(await sentinelFor(primary.port, context))}?commandTimeout=2000`;
@@ -131,11 +144,12 @@ from echomq import AsyncQueue
 queue = AsyncQueue("models")
 async def main():
     for error in await asyncio.gather(*(queue.add("job", 0) for _ in range(24)), return_exceptions=True):
-        say(type(error).__name__)
+        say(type(error).__name__, "refused" in str(error), "an earlier one" in str(error))
 asyncio.run(main())`;
     const program = startProgram(python, url, source, context);
     await program.closed;
-    context.expect(program.lines).toEqual([...Array(8).fill("ConnectionError"), ...Array(16).fill("TimeoutError")]);
+    const [sent, queued] = ["ConnectionError True False", "ConnectionError True True"];
+    context.expect(program.lines).toEqual([...Array(8).fill(sent), ...Array(16).fill(queued)]);
   });
 
   it("sends the queued calls of AsyncQueue to the new primary while the old one is silent", async (context) => {

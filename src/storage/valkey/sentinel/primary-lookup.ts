@@ -39,14 +39,16 @@ export class PrimaryLookup {
     const { answers, name } = this.#options;
     if (answers.announced !== undefined) return answers.announced;
     const voters = new Set<Address>();
+    const awaited = new Set(answers.sentinels);
     let reason = new Error(`no sentinel knows the primary ${name}`);
     await Promise.all(
       answers.sentinels.map(async (sentinel) => {
         const failure = await this.#ask(sentinel);
+        awaited.delete(sentinel);
         if (failure === undefined) voters.add(sentinel);
         // A dead sentinel must not hide a wrong password.
         else if (!isEchoMQError(reason.cause, "auth")) reason = failure;
-        if (answers.announced !== undefined || answers.mostNamed(voters)?.isMajority === true) this.end();
+        if (answers.announced !== undefined || answers.isDecided(voters, awaited)) this.end();
       }),
     );
     const primary = answers.announced ?? answers.mostNamed(voters)?.primary;

@@ -63,11 +63,26 @@ export class SentinelAnswers {
 
   /** The primary that most of these sentinels name, and whether they are more than half of all. */
   mostNamed(voters: ReadonlySet<Address>): { readonly primary: Address; readonly isMajority: boolean } | undefined {
-    const votesFor = (primary: Address): number => [...voters].filter((voter) => this.#names(voter, primary)).length;
+    const votesFor = (primary: Address): number => this.#votesFor(primary, voters);
     const [primary] = this.#sentinels
       .flatMap((sentinel) => (voters.has(sentinel) ? (this.#named.get(sentinel) ?? []) : []))
       .sort((a, b) => votesFor(b) - votesFor(a));
     return primary && { primary, isMajority: 2 * votesFor(primary) > this.#sentinels.length };
+  }
+
+  /** Whether there is a majority, or the awaited sentinels can neither outvote the voters nor report a switch. */
+  isDecided(voters: ReadonlySet<Address>, awaited: ReadonlySet<Address>): boolean {
+    const most = this.mostNamed(voters);
+    if (most === undefined) return false;
+    if (most.isMajority) return true;
+    if ([...awaited].some((sentinel) => this.#named.has(sentinel))) return false;
+    const counted = this.#sentinels.filter((sentinel) => voters.has(sentinel) || awaited.has(sentinel));
+    const winsTies = counted[0] !== undefined && this.#names(counted[0], most.primary);
+    return 2 * this.#votesFor(most.primary, voters) + Number(winsTies) > counted.length;
+  }
+
+  #votesFor(primary: Address, voters: ReadonlySet<Address>): number {
+    return [...voters].filter((voter) => this.#names(voter, primary)).length;
   }
 
   #names(sentinel: Address, primary: Address): boolean {

@@ -6,9 +6,9 @@ import type { Scenario } from "../scenario.ts";
 
 const ONE_ATTEMPT = { ...KEPT, attempts: 1 };
 
-async function urlWithLogin(server: TestServer, password = "secret"): Promise<string> {
+async function urlWithLogin(server: TestServer, password = "secret", url = server.url): Promise<string> {
   await server.command("ACL", "SETUSER", "app", "on", ">secret", "~*", "&*", "+@all");
-  return server.url.replace("//", `//app:${password}@`);
+  return url.replace("//", `//app:${password}@`);
 }
 
 /** As after a failover, when the users are applied a moment later. */
@@ -37,6 +37,22 @@ export const OUTAGES: readonly Scenario[] = [
       const next = await world.queue.add("run", {}, KEPT);
       const [outcome, output] = [await world.outcome(id), await watching];
       return { outcome, output, next: (await world.outcome(next.id)).state };
+    },
+  },
+  {
+    title: "a worker names a refused login, although its outage began with another error",
+    expected: true,
+    isSlow: true,
+    async run(world) {
+      const proxy = await world.proxy();
+      const worker = world.work({}, await urlWithLogin(world.server, "secret", proxy.url));
+      await world.outcome((await world.queue.add("run", {})).id);
+      const fault = proxy.inject({ does: "refuse" });
+      proxy.cut();
+      await world.until(() => worker.log !== "");
+      await refuseLogins(world, () => fault.lift());
+      await world.outcome((await world.queue.add("run", {})).id);
+      return worker.log.includes("invalid username-password pair");
     },
   },
   {
