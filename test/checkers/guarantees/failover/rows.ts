@@ -31,6 +31,21 @@ export interface Row {
   readonly breaksOnlyAcrossShards?: boolean;
 }
 
+/**
+ * Repeats a write until it is confirmed, or reported as not durable. Resolves to whether it was confirmed. On a busy
+ * machine a call can time out, and a scenario that has no confirmed write has nothing to lose.
+ */
+async function isConfirmed(eventually: Scene["eventually"], write: () => Promise<unknown>): Promise<boolean> {
+  let hasReturned = false;
+  await eventually(() =>
+    write().then(
+      () => (hasReturned = true),
+      (error: Api.EchoMQError) => error.code === "not_durable",
+    ),
+  );
+  return hasReturned;
+}
+
 const parentGetsItsResult: Scenario = async ({ queueOn, flows, worker, queue, command, eventually }) => {
   const [parents, children] = [await queueOn("victim", "parent"), await queueOn("other", "child")];
   const flow = await flows.add({ name: "p", queueName: parents, children: [{ name: "c", queueName: children }] });
@@ -93,7 +108,7 @@ const addedJobStays: Scenario = async ({ queueOn, queue, eventually }) => {
   const jobs = queue(await queueOn("victim", "added"));
   const ids = [(await jobs.add("before", {})).id];
   return {
-    during: async () => ids.push((await jobs.add("during", {})).id),
+    during: () => isConfirmed(eventually, async () => ids.push((await jobs.add("during", {})).id)),
     hasHeld: () => eventually(async () => !(await Promise.all(ids.map((id) => jobs.getState(id)))).includes("absent")),
   };
 };
@@ -127,9 +142,10 @@ const occurrenceKeepsItsId: Scenario = async ({ queueOn, queue, worker, command,
   return {
     during() {
       // Other schedulers move the counter. Otherwise it could hand out the same number again after the failover.
+      // This is not repeated, because after the failover it could move the counter to the lost number.
       started = command("HINCRBY", "{emq}:ids", "schedulers", "1000")
-        .then(() => upsert("half"))
-        .then(() => (isHalfConfirmed = true), String)
+        .catch(String)
+        .then(async () => (isHalfConfirmed = await isConfirmed(eventually, () => upsert("half"))))
         .then(() => worker(jobs.name, ({ name, id }) => void ids[name as keyof typeof ids].add(id)));
       return started.then(() => eventually(haveRun));
     },
