@@ -22,7 +22,7 @@ import inspect
 def signatures(kind):
     return {name: inspect.signature(member) for name, member in vars(kind).items() if name[0] != "_"}
 say(signatures(Queue) == signatures(AsyncQueue), inspect.signature(Queue) == inspect.signature(AsyncQueue))
-for option in ("durability", "deduplication", "repeat", "jobId", "replace_finished", "defaultJobOptions"):
+for option in ("durability", "debounce", "repeat", "jobId", "replace_finished", "defaultJobOptions"):
     for call in (
         lambda **options: Queue("models", **options),
         lambda **options: AsyncQueue("models", **options),
