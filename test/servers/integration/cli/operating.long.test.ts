@@ -74,7 +74,7 @@ describe("listing on a real server", () => {
       "2 matching the age filter; 2 dead jobs in total",
     );
     expect((await json(["dead", name, "--older-than", "1h"])).json).toMatchObject({ total: 2, jobs: [], next: null });
-    expect((await json(["list", name, "pending"])).json).toMatchObject({ total: 1, jobs: { length: 1 } });
+    expect((await json(["list", name, "pending"])).json).toMatchObject({ total: 3, jobs: { length: 3 } });
     expect((await json(["list", name, "pending", "--lane", "acme"])).json).toMatchObject({ total: 2, next: null });
   });
 
@@ -106,7 +106,7 @@ describe("jobs on a real server", () => {
     const { id: plain } = await queue.add("welcome", {});
     const { id: laned } = await queue.add("welcome", {}, { lane: "acme" });
     const { json: page } = await json(["jobs", name, "pending"]);
-    expect((page as unknown as Page).jobs.map(({ id }) => id)).toEqual([plain, scheduled]);
+    expect((page as unknown as Page).jobs.map(({ id }) => id)).toEqual([plain, scheduled, laned]);
     expect((await json(["priority", name, laned, "2"])).json).toMatchObject({ outcome: "ok" });
     expect((await json(["delay", name, plain, "5m"])).json).toMatchObject({ outcome: "not_scheduled" });
   });
@@ -159,13 +159,13 @@ describe("removal on a real server", () => {
     expect((await human(["drain", name, "--lanes", "--dry-run"])).out).toBe(
       `would remove 900 jobs of ${name} (600 pending, 300 in lanes); 3 scheduled stay\n`,
     );
-    const requested = await human(["drain", name], { answer: "no" });
+    const requested = await human(["drain", name, "--no-lanes"], { answer: "no" });
     expect(requested).toEqual({
       code: 1,
       out: "nothing was removed\n",
       err: `Permanently remove 600 pending jobs of ${name}? [y/N] `,
     });
-    const drained = await human(["drain", name], { answer: "y" });
+    const drained = await human(["drain", name, "--no-lanes"], { answer: "y" });
     expect(drained.code).toBe(0);
     expect(drained.out).toMatch(/600 of 600 jobs\nok {2}removed 600 jobs; 300 in lanes and 3 scheduled stay\n$/);
     expect(await json(["drain", name, "--lanes", "--schedule", "--yes"])).toMatchObject({
@@ -200,9 +200,7 @@ describe("removal on a real server", () => {
       json: { error: { code: "not_paused" } },
     });
     const gone = await human(["obliterate", name, "--force"], { answer: "yes" });
-    expect(gone.err).toContain(
-      `Permanently remove the queue ${name} with 1000 jobs (pending 700, lanes 300), its settings`,
-    );
+    expect(gone.err).toContain(`Permanently remove the queue ${name} with 1000 jobs (pending 1000), its settings`);
     expect([gone.code, gone.out]).toMatchObject([0, expect.stringMatching(/1000 of 1000 jobs\nok {2}the queue/)]);
     expect(await keys()).toEqual([]);
     expect((await neighbour.json(["counts", neighbour.name])).json).toMatchObject({ counts: { pending: 1 } });
@@ -259,7 +257,7 @@ describe("the users of docs/operate/access.md", () => {
       const page = await as("reader", "jobs", name, "pending", "--limit", "1", "--from", from, "--older-than", "0ms");
       const cursor = /--cursor (\S+)/.exec(page)?.[1] ?? "";
       expect(await as("reader", "list", name, "pending", "--from", from, "--cursor", cursor)).toContain(
-        "2 of 3 pending",
+        "4 of 5 pending",
       );
     }
     expect(await as("reader", "dead", name)).toContain("1 of 1 dead jobs");

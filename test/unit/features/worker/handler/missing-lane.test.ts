@@ -1,8 +1,10 @@
 /** A job that was added without its lane moves there before it runs. */
 
-import { expect, it } from "vitest";
-import { BatchWorker, defineQueue, typed } from "../../../../../src/index.ts";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { BatchWorker, defineQueue, Queue, typed, Worker } from "../../../../../src/index.ts";
 import { createTestWorld } from "../../../../../src/integrations/testing/index.ts";
+import { tempFolder } from "../../../../support/temp-folder.ts";
 
 interface Order {
   readonly tenant: string;
@@ -96,6 +98,14 @@ it("a batch gets its jobs from their lanes", async () => {
   await world.advance("1m");
   expect(lanes).toEqual(["a", "a"]);
   await worker.close();
+});
+
+it("a sandbox gets its job from its lane", { tags: "slow" }, async () => {
+  const file = join(tempFolder({ "handler.mjs": "export default (job) => job.lane;" }), "handler.mjs");
+  const options = { connection: "memory:moved-to-sandbox" };
+  const [queue, worker] = [new Queue("shop", options), new Worker(shop, file, { ...options, sandbox: "thread" })];
+  onTestFinished(async () => void (await Promise.all([queue.close(), worker.close()])));
+  expect(await queue.addAndWait("bill", { tenant: "acme" })).toBe("acme");
 });
 
 it("a job whose lane cannot be told waits for a deploy that can, and keeps its attempt", async () => {
