@@ -12,9 +12,11 @@ export const dtrimScenarios: readonly ScenarioDraft[] = [
     name: "dtrim_deletes_only_old_failures",
     contract: "Default retention deletes failures beyond 10,000 once they are a week old, at a death or with `trim`.",
     async run(t) {
+      const rows: string[] = [];
       const fail = async () => {
         await t.act("ADMIT", ["", "1", t.id(), "p"]);
         const { id = "", attempts = 0 } = (await t.jobs.claim(t.queue, 600_000)) ?? {};
+        rows.push(t.key(`job:${id}`));
         await t.act("TURN", ["w", "600000", "0", ...DEFAULT_RETENTION, "k", "1", id, String(attempts), "no"]);
         return await t.command("ZCARD", t.key("dead"));
       };
@@ -31,7 +33,7 @@ export const dtrimScenarios: readonly ScenarioDraft[] = [
       for (const mode of ["spare", "report"]) same(await t.act("DTRIM", [mode]), [0, 0], `the reply to ${mode}`);
       for (const checked of [100, 1, 0]) same(await t.act("DTRIM", ["trim"]), [checked, 0], "the reply to trim");
       same(await t.command("ZCARD", t.key("dead")), KEPT + 3, "the dead jobs that are left");
-      await t.command("DEL", t.key("dead"), ...(await t.members("dead")).slice(-3).map((id) => t.key(`job:${id}`)));
+      await t.command("DEL", t.key("dead"), ...rows);
     },
   },
 ];
