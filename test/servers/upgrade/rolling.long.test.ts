@@ -55,10 +55,13 @@ const NODE_WORKER = `
   closeOnSignal([worker]);
 `;
 
+/** Has taken the upgrade step that lets running jobs finish at a signal. */
 const PYTHON_WORKER = `
 import os
 from echomq import Worker
-Worker("models", {"score": lambda job: os.write(1, f"score {job.data['n']}\\n".encode())}, concurrency=4).run()
+def score(job):
+    os.write(1, f"score {job.data['n']}\\n".encode())
+Worker("models", {"score": score}, concurrency=4, shutdown_timeout=25).run()
 `;
 
 /** What each round of a producer causes. */
@@ -162,6 +165,7 @@ it.each(["Valkey", "echomq serve"])(
     const left = { pending: 0, active: 0, scheduled: 0, dead: fleet.rounds };
     await expect.poll(() => fleet.ledger.length, PATIENCE).toBeGreaterThanOrEqual(fleet.rounds * EFFECTS.length);
     await expect.poll(() => shop.getJobCounts(), PATIENCE).toMatchObject(left);
+    await expect.poll(() => shop.limits(), PATIENCE).toMatchObject({ concurrency: 12 });
     await Promise.all(newWorkers.map((stop) => stop()));
     const wanted = Array.from({ length: fleet.rounds }, (_, n) => EFFECTS.map((name) => `${name} ${n}`)).flat();
     expect(fleet.ledger.toSorted()).toEqual(wanted.toSorted());
