@@ -15,7 +15,6 @@ export const RETENTION: readonly Scenario[] = [
   {
     title: "failures beyond 10,000 go once they are a week old, although no job dies, and a death deletes no newer one",
     expected: { whileIdle: 10_050, afterDeath: 10_051 },
-    isSlow: true,
     async run(world) {
       await fill(world, 250, 8);
       await fill(world, 10_050, 6);

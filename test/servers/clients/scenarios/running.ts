@@ -156,7 +156,6 @@ export const RUNNING: readonly Scenario[] = [
   {
     title: "a signal that the program does not handle requeues a job, and neither stops its handler nor counts a crash",
     expected: { state: "pending", failures: 0, crashes: 0, hasCleanedUp: false },
-    isSlow: true,
     async run(world) {
       const { id } = await world.queue.add("tidy", {}, { attempts: 1 });
       const worker = world.work();

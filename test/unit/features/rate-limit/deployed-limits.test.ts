@@ -214,6 +214,15 @@ it("obliterate leaves the declared limits of running workers, and nothing once t
   expect(await world.connection.command(["EXISTS", META])).toBe(0);
 });
 
+it("obliterate leaves no limit of a killed worker, whose entry no other worker has removed", async () => {
+  const { world, queue, deploy, list } = setUp();
+  await (await deploy({ concurrency: 9 })).close();
+  await list({ hasLimits: true });
+  await world.advance("11m");
+  await queue.obliterate({ force: true });
+  expect((await queue.limits()).concurrency).toBeUndefined();
+});
+
 it("an imported queue still knows which limits were set by hand", async () => {
   const [source, target] = [setUp(), setUp()];
   await (await source.deploy({ concurrency: 9, rate: hourly(9) })).close();
