@@ -155,7 +155,7 @@ export class Caller {
       ? queue.add(name, data, opts)
       : step.do === "addBulk"
         ? queue.addBulk(items)
-        : this.#addFlow(step));
+        : this.#addFlow(step, call));
     for (const { id, outcome, data } of addedJobsIn(added)) {
       report({ type: "stored", label: (data as JobData).label, id, outcome, call });
     }
@@ -181,8 +181,8 @@ export class Caller {
   }
 
   /** A partly stored flow waits forever, so this resumes it as the guide says. */
-  async #addFlow({ do: shape, jobs }: AddStep): Promise<unknown> {
-    const { flows, stage, program } = this.#session;
+  async #addFlow({ do: shape, jobs }: AddStep, call: number): Promise<unknown> {
+    const { flows, stage, program, report } = this.#session;
     const node = (job: JobSpec, isParent: boolean) => this.#withDates(flowJobOf(job, stage.prefix, { isParent }));
     const method = shape === "graph" ? "addDAG" : shape === "batch" ? "addBatch" : "add";
     const send = (flow: unknown) => Reflect.apply(Reflect.get(flows, method), flows, [flow]) as Promise<unknown>;
@@ -204,6 +204,7 @@ export class Caller {
         const { flow } = errorOf(error).details;
         if (flow === undefined || resumes === RESUMES_MAX) throw error;
         await this.#session.sleep(program.unitMs);
+        report({ type: "flow resumed", call });
         sent = send(flow);
       }
     }

@@ -7,6 +7,8 @@ import { randomSeeds } from "./current-build.ts";
 import { Facts } from "./facts.ts";
 import { freezingTarget } from "./freezes.ts";
 import { freezingProgram } from "./freezing-programs.ts";
+import type { Program } from "./program.ts";
+import type { Target } from "./target.ts";
 
 it.for([
   { workers: "one worker", isAlone: true, count: 56, situations: ["permit", "children", "batch", "job_timeout"] },
@@ -21,16 +23,40 @@ it.for([
   if (programs.length >= row.count) expect([...seen]).toEqual(expect.arrayContaining(row.situations));
 });
 
+/** More than a retry of one parent and its child sends. */
+const RETRY_COMMANDS_MAX = 40;
+
 it("a retry whose parent is removed during a freeze names the children that run again", {
   timeout: 120_000,
 }, async () => {
   const target = freezingTarget(currentBuild());
   const seen: string[] = [];
-  await checkAll([freezingProgram(target, 9066, { isAlone: true })], target, ({ history }) => {
+  const programs = Array.from({ length: RETRY_COMMANDS_MAX }, (_, afterCalls) => frozenRetry(target, afterCalls));
+  await checkAll(programs, target, ({ history }) => {
     seen.push(...history.events.map(({ type }) => type));
   });
   expect(seen).toContain("retried without parent");
 });
+
+/** The caller freezes after this many commands of a retry, and retention deletes the dead parent meanwhile. */
+function frozenRetry({ unitMs }: Target, afterCalls: number): Program {
+  const child = { label: "child", queue: "a", misstep: { does: "give up", times: 1 } } as const;
+  const parent = { label: "parent", queue: "b", children: [child], opts: { removeOnFail: { age: "5s" } } } as const;
+  return {
+    seed: afterCalls,
+    unitMs,
+    latencyMs: 1,
+    freezing: { isAlone: true, isOneProcess: false, hasDefaultLease: true },
+    setup: [],
+    steps: [
+      { do: "work", worker: "w1", queue: "a" },
+      { do: "work", worker: "w2", queue: "b" },
+      { do: "flow", jobs: [parent] },
+      { afterMs: 2000, do: "freeze", afterCalls, forMs: 20_000 },
+      { do: "call", queue: "b", method: "retry", args: ["$id"], pick: { states: "dead", nth: 0 } },
+    ],
+  };
+}
 
 /** What happened to the runs that a freeze has hit. Without these, the rules would pass by having nothing to judge. */
 function* situationsIn(facts: Facts): Iterable<string> {

@@ -95,6 +95,8 @@ export type Report =
   | { readonly type: "dead"; readonly worker: string; readonly id: string; readonly reason: string }
   /** A retry has warned that it runs `count` jobs without their parent. It names only the first few. */
   | { readonly type: "retried without parent"; readonly ids: readonly string[]; readonly count: number }
+  /** The caller adds the `details.flow` of this call's error. */
+  | { readonly type: "flow resumed"; readonly call: number }
   /** A producer has warned that a queue's workers run without the declared limits. */
   | { readonly type: "limits missing"; readonly queue: string }
   /** A worker's log line that has the secret of a handler's error. */

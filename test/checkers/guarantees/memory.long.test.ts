@@ -6,7 +6,7 @@ import { checkAll, featuresOf, programFor, type Result } from "./checker.ts";
 import { randomPrograms } from "./current-build.ts";
 import { Facts } from "./facts.ts";
 import { generateProgram } from "./generator.ts";
-import { ATTEMPTS_DEFAULT, jobsOf } from "./program.ts";
+import { ATTEMPTS_DEFAULT, jobsOf, type Program } from "./program.ts";
 import { memoryTarget } from "./target.ts";
 
 /** Programs aimed at the pairs that random ones missed, and the pairs that each aims at. */
@@ -114,4 +114,27 @@ it("lifting rate limits keeps the guarantees of paused, ordered and limited lane
     lifts += events.filter((event) => event.type === "reply" && event.result === -1).length;
   });
   expect(lifts).toBeGreaterThan(0);
+});
+
+it("a retry stores the rest of a nested add that a crash and a deadline have ended", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const child = { label: "child", queue: "b", children: [{ label: "grandchild", queue: "a" }] } as const;
+  const crashingAfter = (afterCalls: number): Program => ({
+    seed: afterCalls,
+    unitMs: target.unitMs,
+    latencyMs: 1,
+    setup: [],
+    steps: [
+      { do: "work", worker: "w1", queue: "a" },
+      { afterMs: 100, do: "crash", worker: "w1", afterCalls },
+      { do: "add", jobs: [{ label: "parent", queue: "a", opts: { deadline: 1000 }, spawns: [child] }] },
+      { afterMs: 500, do: "work", worker: "w2", queue: "a" },
+    ],
+  });
+  const programs = Array.from({ length: 20 }, (_, afterCalls) => crashingAfter(afterCalls));
+  let retries = 0;
+  await checkAll(programs, target, ({ program, history }) => {
+    retries += new Facts(program, history).callsTo("retry").length;
+  });
+  expect(retries).toBeGreaterThan(0);
 });

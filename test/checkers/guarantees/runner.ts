@@ -108,7 +108,8 @@ class Run {
 
   async #untilIdle(): Promise<boolean> {
     const { program, target, stage, events } = this.#session;
-    const progress = () => events.filter(({ type }) => type === "start").length + this.#fleet.sandboxEvents().length;
+    const starts = () => events.filter(({ type }) => type === "start").length;
+    const progress = () => starts() + this.#fleet.sandboxEvents().length + this.#fleet.damagedAttempts;
     let [seen, seenAt, polls] = [-1, 0, 0];
     const giveUpAt = stage.now() + 10 * target.patienceMs;
     while (stage.now() < giveUpAt) {
@@ -139,11 +140,12 @@ class Run {
     const nesting = this.#session.program.steps
       .flatMap(jobsOf)
       .filter(({ spawns = [] }) => spawns.some(({ children }) => children !== undefined));
-    const crashed = (await this.#patiently(() => this.#finalJobs())).filter(
-      ({ label, deathReason }) => deathReason === "crashed" && nesting.some((job) => job.label === label),
+    const cutOff = (await this.#patiently(() => this.#finalJobs())).filter(
+      ({ label, deathReason }) =>
+        /^(?:crashed|deadline)$/.test(deathReason ?? "") && nesting.some((job) => job.label === label),
     );
-    for (const { queue, id } of crashed) await this.#call({ queue, method: "retry", args: [id] });
-    return crashed.length > 0;
+    for (const { queue, id } of cutOff) await this.#call({ queue, method: "retry", args: [id] });
+    return cutOff.length > 0;
   }
 
   async #looksIdle(): Promise<boolean> {

@@ -38,6 +38,8 @@ export class WorkerFleet {
   readonly #helpers: { close(): Promise<void> }[] = [];
   #sandboxes: SandboxModules | undefined;
   #pool: Api.WorkerPool | undefined;
+  /** The attempts that damaged data has failed. No handler sees them. */
+  damagedAttempts = 0;
 
   constructor(session: Session) {
     this.#session = session;
@@ -84,6 +86,9 @@ export class WorkerFleet {
     worker.on("completed", ({ id }) => report({ type: "completed", worker: step.worker, id }));
     if (this.reportsDeaths)
       worker.on("dead", ({ id }, { reason }) => report({ type: "dead", worker: step.worker, id, reason }));
+    worker.on("failed", (_job, error) => {
+      if ((error as { code?: string }).code === "folder_damaged") this.damagedAttempts++;
+    });
     worker.on("lease-lost", (_job, { id }) => report({ type: "lease-lost", worker: step.worker, id }));
     worker.on("error", (error) => {
       if (worker.health().reason === "failed") report({ type: "fatal", worker: step.worker, message: String(error) });

@@ -1,7 +1,8 @@
 /** Guarantees 4 and 7: pausing, closing and cancelling take effect at once. */
 
-import { type Facts, NEVER, nameOf, type Run } from "../facts.ts";
+import { type Facts, type Moment, NEVER, nameOf, type Run } from "../facts.ts";
 import { wasHeldUp } from "../folder/folder-facts.ts";
+import { jobsOf } from "../program.ts";
 
 /** A job that was sent to a sandbox before the call starts there a moment after it. */
 const SANDBOX_LAG_MS = 1000;
@@ -36,6 +37,13 @@ function msAfter(cancelledAt: number, facts: Facts, run: Run): number {
   return awakeMs(Math.max(cancelledAt, ...replayed.map(({ at }) => at)), (run.abort ?? run.stop).at);
 }
 
+/** Whether the caller added the run's interrupted flow again, which stores a root that is gone anew (F3). */
+function wasFlowResumed(facts: Facts, run: Run, since: Moment): boolean {
+  const add = facts.calls.find(({ step }) => jobsOf(step).some(({ label }) => label === run.label));
+  if (add === undefined || add.end.order < since.order) return false;
+  return facts.eventsOf("flow resumed").some(({ call, order }) => call === add.call && order < run.start.order);
+}
+
 export function* cancellationIsImmediate(facts: Facts): Iterable<string> {
   for (const { id = "", result, begin, end } of facts.callsTo("cancel")) {
     for (const run of facts.runsOf(id)) {
@@ -56,7 +64,8 @@ export function* cancellationIsImmediate(facts: Facts): Iterable<string> {
       }
       const mayBeBack = facts.hasLostReplies || facts.mayHaveRetried(run.id, end, run.start) || run.isCutOff;
       const isChild = facts.edges.some(({ child }) => child.label === run.label);
-      if (result === "removed" && run.start.order > end.order && !mayBeBack && !isChild)
+      const isAddedAgain = wasFlowResumed(facts, run, begin);
+      if (result === "removed" && run.start.order > end.order && !mayBeBack && !isChild && !isAddedAgain)
         yield `${nameOf(run)} started after it was cancelled`;
     }
   }
