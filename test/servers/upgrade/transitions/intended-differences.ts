@@ -48,6 +48,13 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     command === "DTRIM" &&
     outcomes.every((outcome) => outcome === "atMaxmemory") &&
     stored.every(({ name, changed }) => name === "metrics:failed" && changed.every((field) => field === "allowed")),
+  "A PARK that sends a parent to its clean-up counts as an interruption": ({ command, args, outcomes, stored }) =>
+    command === "PARK" &&
+    outcomes.length === 0 &&
+    stored.every(
+      ({ name, changed, current }) =>
+        name === `job:${args[0]!}` && changed.join() === "deferred" && current["clean_up"] === "running",
+    ),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
