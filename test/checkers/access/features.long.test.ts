@@ -150,6 +150,19 @@ it("workflows that errors block need only the rules for flows", async () => {
   expect(denied).toEqual([]);
 });
 
+it("a child that joins a finished job needs only the rules for flows", async () => {
+  const denied = await deniedIn(["Flows"], async (target) => {
+    const kept = { label: "kept", queue: "a", opts: { jobId: "shared", removeOnComplete: false } } as const;
+    const steps: Step[] = [
+      { do: "work", worker: "w1", queue: "a" },
+      { do: "add", jobs: [kept] },
+      { afterMs: 500, do: "flow", jobs: [{ label: "parent", queue: "a", children: [{ ...kept, label: "child" }] }] },
+    ];
+    await runProgram({ seed: 0, unitMs: target.unitMs, setup: [], steps }, target);
+  });
+  expect(denied).toEqual([]);
+});
+
 it("jobs that wait in a limiter's lines need only the rules for limiters and tenants", async () => {
   const denied = await deniedIn(["Limiters", "Tenants"], async (target) => {
     for (const seed of randomSeeds(2)) await runLimiterProgram(limiterProgram(target, seed), target);
