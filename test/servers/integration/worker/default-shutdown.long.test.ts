@@ -148,6 +148,23 @@ describe("a signal that something else handles", { timeout: 120_000 }, () => {
     expect(await program.stop("SIGTERM")).toEqual({ end: 7, lines: ["started", "true"] });
   });
 
+  it("is left to a listener that the program reaches with process.emit", async () => {
+    const program = await start(`const worker = new Worker(name, busy);
+      process.on("SIGINT", () => void sleep(2000).then(() => (say(worker.isRunning()), process.exit(7))));
+      process.on("SIGTERM", () => process.emit("SIGINT"));`);
+    expect(await program.stop("SIGTERM")).toEqual({ end: 7, lines: ["started", "true"] });
+  });
+
+  it("is not what process.emit sends to no listener", async () => {
+    const program = await start(`const worker = new Worker(name, busy);
+      await new Promise((resolve) => worker.once("active", resolve));
+      process.emit("SIGTERM");
+      await sleep(10);
+      say(worker.isRunning());`);
+    expect(await program.stop("SIGTERM", 2)).toEqual({ end: "SIGTERM", lines: ["started", "true"] });
+    expect(await program.jobs()).toMatchObject([BACK]);
+  });
+
   it("ends the process at once when that listener raises it again, as it would without a worker", async () => {
     const program = await start(`new Worker(name, busy);
       process.on("SIGTERM", function last() {
