@@ -4,6 +4,7 @@ It does not wait for long jobs, because Docker kills after ten seconds. Nor does
 block could undo the work of a job that then runs again.
 """
 
+import multiprocessing
 import os
 import signal
 import sys
@@ -16,6 +17,7 @@ from typing import NamedTuple
 FINISH_SECONDS = 1
 REQUEUE_SECONDS = 0.5
 POLL_SECONDS = 0.01
+LAST_SWITCH_SECONDS = 0.1
 
 
 class RunningWorker(NamedTuple):
@@ -46,6 +48,7 @@ def start() -> None:
 
     def exit_unless_stopped() -> None:
         if not _stop_workers():
+            _terminate_children()
             os._exit(0)
 
     _exits.append(threading.Thread(target=exit_unless_stopped, daemon=True))
@@ -97,6 +100,17 @@ def _stop_workers() -> bool:
         return _wait_for(lambda: not _workers, REQUEUE_SECONDS)
     _wait_for(lambda: not any(thread.is_alive() for thread in threads), REQUEUE_SECONDS)
     return False
+
+
+def _terminate_children() -> None:
+    """`os._exit` skips the clean-up of `multiprocessing`, and a pool's processes would outlive their parent."""
+    children = multiprocessing.active_children()
+    if children:
+        # Keeps this thread running until the exit, so that no handler learns that its pool is broken.
+        sys.setswitchinterval(LAST_SWITCH_SECONDS)
+    for child in children:
+        with suppress(OSError, ValueError):  # Its handler may have closed it meanwhile.
+            child.terminate()
 
 
 def _flush_output() -> None:

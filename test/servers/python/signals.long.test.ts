@@ -49,6 +49,38 @@ describe("a signal", { timeout: 120_000 }, () => {
     expect(await queue.getJob(id)).toMatchObject(BACK);
   });
 
+  it.for([
+    ["ProcessPoolExecutor(1, fork)", "submit(time.sleep, 3600).result()"],
+    ["fork.Pool(1)", "apply(time.sleep, [3600])"],
+  ])("ends the processes of a handler's %s too", async ([pool, call], context) => {
+    const { queue, start } = await openWorld(python, context);
+    const { id } = await queue.add("job", 0);
+    const program = start(`
+import multiprocessing
+from concurrent.futures import ProcessPoolExecutor
+fork = multiprocessing.get_context("fork")
+def pooled(job):
+    try:
+        pool = ${pool}
+        threading.Timer(0, lambda: say(started())).start()
+        pool.${call}
+    finally:
+        say("refund")
+def started():
+    while not (children := multiprocessing.active_children()):
+        time.sleep(0.01)
+    return children[0].pid
+Worker("models", pooled).run()`);
+    await program.untilLines(1);
+    let hasEnded = false;
+    context.onTestFinished(() => void (hasEnded || process.kill(Number(program.lines[0]), "SIGKILL")));
+    program.child.kill("SIGTERM");
+    // The output stays open for as long as any process of the pool lives.
+    expect([await program.closed, program.lines.length]).toEqual([[0, null], 1]);
+    hasEnded = true;
+    expect(await queue.getJob(id)).toMatchObject(BACK);
+  });
+
   it("lets `run` return once the running job has finished", async (context) => {
     const { queue, start } = await openWorld(python, context);
     const { id } = await queue.add("job", 0);
