@@ -84,6 +84,34 @@ it("an old worker that restarts late changes nothing, and a rollback does", asyn
   expect(await settled()).toBe(9);
 });
 
+it("a worker says so if it runs under another service's limit for longer than a deploy takes", async () => {
+  const { world, deploy, settled, warnings } = setUp();
+  await deploy({ concurrency: 50, rate: hourly(9) });
+  await deploy({ concurrency: 2, rate: hourly(9) });
+  await world.advance("25m");
+  expect(warnings()).toEqual([]);
+  await world.advance("10m");
+  expect(await settled()).toBe(50);
+  expect(warnings()).toEqual([expect.stringMatching(/declare different limits.*: "concurrency" is 50 instead of 2\./)]);
+});
+
+it("two short disagreements are not reported as a long one, and neither are limits that add up", async () => {
+  const { world, deploy, warnings } = setUp();
+  await deploy({ concurrency: 9 });
+  await deploy({ rate: hourly(9) });
+  await world.advance("40m");
+  expect(warnings()).toEqual([]);
+
+  const other = setUp();
+  const old = await other.deploy({ concurrency: 9 });
+  await other.deploy({ concurrency: 2 });
+  await old.close();
+  await other.world.advance("40m");
+  await other.deploy({ concurrency: 2, rate: hourly(9) });
+  await other.world.advance("5m");
+  expect(other.warnings()).toEqual([]);
+});
+
 it("a canary's new limit applies at once, and goes with the canary", async () => {
   const { deploy, settled } = setUp();
   await deploy({ rate: hourly(9) });
