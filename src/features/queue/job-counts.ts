@@ -26,5 +26,5 @@ async function readAllCounts(jobs: Jobs, queue: string): Promise<Partial<Record<
 
 function refuseLanes(): never {
   const message = 'The count pending includes lanes. For its two parts, call getJobCounts("pending", "lanes").';
-  throw new EchoMQError("unknown_state", message, { details: { word: "lanes", use: "pending" } });
+  throw new EchoMQError("unknown_state", message, { details: { word: "lanes", use: "pending", needsDeploy: true } });
 }

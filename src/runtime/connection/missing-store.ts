@@ -17,6 +17,6 @@ const MESSAGE =
 
 /** Returns an engine that has failed permanently with `invalid_connection`. It holds nothing that needs closing. */
 export function missingStore(ports: Ports): Engine {
-  const error = new EchoMQError("invalid_connection", MESSAGE);
+  const error = new EchoMQError("invalid_connection", MESSAGE, { details: { needsDeploy: true } });
   return new DeferredEngine({ kind: "valkey", ports, wireVersion: WIRE_VERSION }, () => Promise.reject(error));
 }

@@ -12,6 +12,7 @@ export const FRESH_TRIES = {
   crashes: undefined,
   dueAt: undefined,
   exhausted: undefined,
+  needsDeploy: undefined,
   triesUntil: undefined,
   stopped: undefined,
 } as const;

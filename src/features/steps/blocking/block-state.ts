@@ -29,6 +29,8 @@ export interface FailingState {
   /** When the tries of the handler stop. Steps and called jobs have their own time. */
   readonly until?: number | undefined;
   readonly stopped?: TriesStopped | undefined;
+  /** An error that only a deploy can end has caused it, so it holds whatever the job's `ifExhausted`. */
+  readonly needsDeploy?: true | undefined;
 }
 
 /** A job's blocking state. Each member is the journal field of that name, as JSON. */
@@ -80,12 +82,12 @@ export function nextBlock(block: Block, event: BlockEvent): Block {
     }
     case "failed": {
       const { of, expected, message, child, stopped, now } = event;
-      const { since = now, until = now + TRIES_MS } = block.failing ?? {};
+      const { since = now, until = now + TRIES_MS, needsDeploy = event.needsDeploy } = block.failing ?? {};
       const retryAt = stopped === undefined ? event.dueAt : PARKED_AT;
       const error = listedError(event.error);
       return {
         blocked: { reason: "failing", expected, called: undefined, message, since, retryAt, error, child, stopped },
-        failing: { of, since, until, stopped },
+        failing: { of, since, until, stopped, needsDeploy },
         operatorTriesSeen: operatorTries,
       };
     }
@@ -111,7 +113,7 @@ export function nextBlock(block: Block, event: BlockEvent): Block {
       if (failing === undefined || (failing.stopped === undefined && event.now < (failing.until ?? 0))) return seen;
       // Nothing shows when a handler has got past its error, so it starts anew, with all its attempts.
       if (failing.of === "handler") return { failing: undefined, blocked: undefined, ...seen };
-      return { failing: { of: failing.of, since: failing.since }, ...seen };
+      return { failing: { of: failing.of, since: failing.since, needsDeploy: failing.needsDeploy }, ...seen };
     }
   }
 }

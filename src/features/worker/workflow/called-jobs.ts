@@ -82,6 +82,6 @@ async function failureOf(
     return { error: blocked.error, stopped: state === "scheduled" ? blocked.stopped : undefined };
   if (isWorkflow || lastError === undefined || !(isRetrying || hasStopped || state === "active")) return undefined;
   const [opts = ""] = await readFields(engine, place, "opts");
-  if (!isCalled(opts) || readOverrides(opts).attempts !== undefined) return undefined;
+  if (!isCalled(opts) || (readOverrides(opts).attempts !== undefined && !hasStopped)) return undefined;
   return { error: lastError, stopped: hasStopped ? "expired" : undefined };
 }
