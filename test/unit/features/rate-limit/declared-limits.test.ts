@@ -68,7 +68,7 @@ it("keeps stored limits that differ, adds the missing ones, and warns once", asy
   expect(world.logger.messages("warn")).toEqual([
     expect.stringContaining(
       '"concurrency" is 5 instead of 2; "maxWaiting" is 7 instead of unset; "lanes.rate" is ' +
-        '{"max":1,"duration":"60000ms","algorithm":"window"} instead of {"max":50,"duration":"1000ms","algorithm":"window"}. ' +
+        "1 per 60000 ms (window) instead of 50 per 1000 ms (window). " +
         "To use the declared ones, call queue.setLimits(definition.limits)",
     ),
   ]);
