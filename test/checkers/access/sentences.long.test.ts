@@ -452,7 +452,7 @@ describe("an operator", () => {
     expect(await operator.remove(completed[0]!)).toBe("ok");
     await operator.cancelJobs({ name: "fails" });
     await operator.removeJobs({ state: "completed" });
-    await operator.drain({ scheduled: true });
+    await operator.drain({ scheduled: true, lanes: true });
     await operator.obliterate({ force: true });
   });
 });
