@@ -19,6 +19,19 @@ export function timeoutOf(facts: Facts, run: Run): number {
   return (timeout ?? Number.POSITIVE_INFINITY) as number;
 }
 
+/** How long a run had lasted when its job was cancelled, or 0. That restarts the timeout of a replay (S30). */
+function msUntilCancelled(facts: Facts, run: Run): number {
+  const deadlines = facts.adds
+    .filter(({ id, job }) => id === run.id && job.opts?.["deadline"] !== undefined)
+    .map(({ job, call }) => call.end.at + Number(job.opts?.["deadline"]));
+  const calls = facts.callsTo("cancel cancelJobs", run.start, run.stop).filter(({ id = run.id }) => id === run.id);
+  const times = [...deadlines, ...calls.map(({ end }) => end.at)].filter((at) => at >= run.start.at);
+  // The history shows a cancellation by a parent only when the handler hears of it.
+  if (run.abort?.code === "cancelled") times.push(run.abort.at);
+  const [first = run.start.at] = times.filter((at) => at <= run.stop.at).sort((one, other) => one - other);
+  return first - run.start.at;
+}
+
 export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
   const { isVirtual } = facts.history;
   for (const run of facts.runs) {
@@ -35,7 +48,8 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
     const waitMs = facts.jobs.get(run.label)?.permit === undefined ? 0 : Number(facts.program.limiter?.maxWait ?? 0);
     const frozenMs = facts.frozenMs(run, run.start.at, run.start.at + ranMs);
     const extendedMs = Math.min(frozenMs, (EXTENSIONS_MAX * timeoutMs) / 2);
-    if (ranMs - frozenMs > timeoutMs + extendedMs + waitMs + slackMs)
+    const restartedMs = hasSteps && run.token > 1 ? Math.min(timeoutMs, msUntilCancelled(facts, run)) : 0;
+    if (ranMs - frozenMs > timeoutMs + extendedMs + waitMs + restartedMs + slackMs)
       yield `${nameOf(run)} ran for ${ranMs} ms with a timeout of ${timeoutMs} ms`;
   }
 }
