@@ -59,9 +59,10 @@ const HANDLERS = {
   },
   value: ({ data }) => VALUES[data](),
   async add({ data }) {
+    if (data.hasNoStore) delete process.env.ECHOMQ_URL;
     const queue = new Queue("mail", { connection: data.url ?? process.env.ECHOMQ_URL });
     try {
-      await queue.add("welcome", 0);
+      await queue.add("welcome", 0, { delay: data.delay });
     } catch (cause) {
       const wrappers = { error: Error, unrecoverable: UnrecoverableError };
       throw data.wrap ? new wrappers[data.wrap]("no mail", { cause }) : cause;

@@ -102,9 +102,11 @@ def value(job: Job) -> object:
 
 
 def add(job: Job) -> None:
+    if job.data.get("hasNoStore"):
+        os.environ.pop("ECHOMQ_URL", None)
     try:
         with Queue("mail", job.data.get("url")) as queue:
-            queue.add("welcome", 0)
+            queue.add("welcome", 0, delay=job.data.get("delay", 0) / 1000)
     except Exception as cause:
         if "wrap" not in job.data:
             raise

@@ -1,4 +1,6 @@
-/** A job that a blocking workflow has called waits out an outage (E7 in docs/reference/workflows/blocking-rules.md). */
+/**
+ * A called job waits out an outage, or waits for a deploy (E7 and E21 in docs/reference/workflows/blocking-rules.md).
+ */
 
 import { ALWAYS, type ClientWorld, HOUR } from "../client-world.ts";
 import { startOrder } from "../order.ts";
@@ -7,6 +9,8 @@ import type { Scenario } from "../scenario.ts";
 const STOP_LINE = /\n {4}at called job \(tries stop (\S+)\)$/;
 const FAILING = { failures: ALWAYS };
 const NO_WAIT = { backoff: 1 };
+const REFUSED_ADD = { delay: Date.UTC(2030, 0) };
+const NOT_BLOCKING = { opts: NO_WAIT, ifExhausted: "dead" } as const;
 
 async function lastError(world: ClientWorld, id: string): Promise<string> {
   return (await world.queue.getJob(id))?.lastError ?? "";
@@ -113,7 +117,7 @@ export const CALLED_JOBS: readonly Scenario[] = [
       { state: "dead", isRefunded: true },
     ],
     async run(world) {
-      const { child, ending } = await startOrder(world, "run", FAILING, { opts: NO_WAIT, ifExhausted: "dead" });
+      const { child, ending } = await startOrder(world, "run", FAILING, NOT_BLOCKING);
       world.work();
       return [await world.outcome(child), await ending()];
     },
@@ -168,6 +172,54 @@ export const CALLED_JOBS: readonly Scenario[] = [
       await world.until(() => Date.now() > stopAt + 1000);
       gate.open();
       return { retry: (await world.outcome(child)).retry, hoursLeft: await hoursLeft(world, child) };
+    },
+  },
+  {
+    title: "a child whose add needs a deploy is retried for 22 hours and then waits, so its workflow undoes nothing",
+    expected: [
+      { state: "scheduled", runs: 2, retry: "in 5 to 10 minutes" },
+      22,
+      { state: "scheduled", runs: 3, retry: "only by hand" },
+      { state: "completed", runs: 4 },
+      false,
+    ],
+    async run(world) {
+      const { child, ending } = await startOrder(world, "add", { ...REFUSED_ADD, wrap: "error" }, NOT_BLOCKING);
+      world.work({ attempts: 2 });
+      const seen = [await world.outcome(child), await hoursLeft(world, child)];
+      await stopRetriesAt(world, child, Date.now() - HOUR);
+      seen.push(await world.skipWait(child));
+      await (await world.queue.getJob(child))!.updateData({});
+      return [...seen, await world.skipWait(child), ((await ending()) as { isRefunded: boolean }).isRefunded];
+    },
+  },
+  {
+    title: "a child whose add needs a deploy waits after its own attempts, and dies once no parent waits for it",
+    expected: [
+      { state: "scheduled", runs: 2, retry: "only by hand" },
+      { state: "dead", runs: 3 },
+    ],
+    async run(world) {
+      const { child, vanish } = await startOrder(world, "add", REFUSED_ADD, { opts: { ...NO_WAIT, attempts: 2 } });
+      world.work();
+      const before = await world.outcome(child);
+      await vanish();
+      return [before, await world.skipWait(child)];
+    },
+  },
+  {
+    title: "a child whose add names no store needs a deploy too, unless its handler gives up",
+    expected: [
+      { state: "scheduled", runs: 1, retry: "in 5 to 10 minutes" },
+      { state: "dead", runs: 1 },
+    ],
+    whyNot: process.env["ECHOMQ_TEST_CLIENT"] ? "a client may use a default server without a URL" : undefined,
+    async run(world) {
+      const kept = await startOrder(world, "add", { hasNoStore: true }, NOT_BLOCKING);
+      const data = { hasNoStore: true, wrap: "unrecoverable" };
+      const rejected = await startOrder(world, "add", data, { ...NOT_BLOCKING, queueName: "market" });
+      world.work({ attempts: 1 });
+      return [await world.outcome(kept.child), await world.outcome(rejected.child)];
     },
   },
   parentLeaves("vanish", "shop"),
