@@ -1,0 +1,74 @@
+/** Runs a program under virtual time, and checks it against E21 in docs/reference/workflows/blocking-rules.md. */
+
+import type { Queue } from "../../../../src/index.ts";
+import type { Build } from "../../../servers/upgrade/release.ts";
+import { MINUTE_MS, type Program } from "./generator.ts";
+import { handlersOf, type Ledger } from "./shop.ts";
+
+const RETRY_MS_MAX = 10 * MINUTE_MS;
+const RETRIES_MS = 22 * 60 * MINUTE_MS;
+
+/** Returns the broken rules. `ECHOMQ_URL` must be unset. */
+export async function violationsOf(program: Program, build: Build): Promise<string[]> {
+  await using world = build.testing.createTestWorld();
+  const { ifExhausted, workerAttempts: attempts, ownAttempts, place } = program;
+  const definition = build.api.defineQueue("tenants", { jobs: { sync: {} }, lane: () => "acme" });
+  const tools = { build, tenants: world.queue(definition) as unknown as Queue, now: () => world.clock.now() };
+  const ledger: Ledger = { isCorrected: false, effects: [], callTimes: [] };
+  const handlers = handlersOf(program, ledger, tools);
+  const options = { attempts, removeOnComplete: false, ...(ifExhausted && { workflows: { order: { ifExhausted } } }) };
+  const startWorkers = () => ["orders", "packing"].map((name) => world.worker(name, handlers, options));
+  const orders = world.queue("orders");
+  const { id } = await orders.add("order", {});
+  const startedAt = world.clock.now();
+  const violations = new Set<string>();
+
+  function check(rule: string, holds: boolean): void {
+    if (!holds) violations.add(rule);
+  }
+
+  async function checkEnd(state: string, effects: string): Promise<void> {
+    check(`the order ends as ${state}`, (await orders.getState(id)) === state);
+    check(`the effects are ${effects}`, ledger.effects.join() === effects);
+  }
+
+  const isRetried = () => ownAttempts === undefined && world.clock.now() - startedAt < RETRIES_MS - RETRY_MS_MAX;
+
+  async function checkWait(): Promise<void> {
+    const { callTimes, effects } = ledger;
+    const lastCallAt = callTimes.at(-1) ?? -Infinity;
+    const { state, blocked } = (await orders.getJob(id))!;
+    check("nothing is undone or repeated", effects.join() === "charge");
+    check("the order stays alive", state !== "dead" && state !== "completed");
+    if (place.includes("step")) check("the order is blocked", blocked?.reason === "failing");
+    check("own attempts limit the calls", callTimes.length <= (ownAttempts ?? Infinity));
+    if (isRetried()) check("the retries go on", world.clock.now() - lastCallAt <= RETRY_MS_MAX);
+    // A plain job's 22 hours begin after its attempts, and its last retry can be due just after them.
+    check("the retries stop", lastCallAt - startedAt <= RETRIES_MS + 2 * RETRY_MS_MAX);
+  }
+
+  let workers = startWorkers();
+  for (const ms of program.waitsMs) {
+    await world.advance(ms);
+    await checkWait();
+    await Promise.all(workers.map((worker) => worker.close()));
+    workers = startWorkers();
+  }
+  if (violations.size > 0) return [...violations];
+
+  if (program.ending === "cancellation") {
+    await orders.cancel(id);
+    await world.advance("1m");
+    await checkEnd("dead", "charge,refund");
+  } else {
+    ledger.isCorrected = true;
+    if (!isRetried()) {
+      // A plain job is never listed as blocked.
+      const filter = place === "called job" || place === "child" ? {} : { blocked: true };
+      await world.queue(place.includes("step") ? "orders" : "packing").promoteJobs(filter);
+    }
+    await world.advance(RETRY_MS_MAX + MINUTE_MS);
+    await checkEnd("completed", "charge,ship");
+  }
+  return [...violations];
+}
