@@ -7,6 +7,7 @@
 
 import { EVICTION_ADVICE, evictionError, evictionPolicyOf, evictionText } from "../../core/engine/eviction.ts";
 import type { Ports } from "../../core/engine/ports.ts";
+import { ADDING } from "../../protocol/adding.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
 import { OVERDRAWING } from "../../protocol/overdrawing.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
@@ -20,21 +21,7 @@ import { inform } from "./suitability.ts";
 const READING_MS = 60_000;
 
 /** The commands that create a job or a stream's record. `PUT` is absent, because BullMQ accepts any server. */
-const ADDING: ReadonlySet<Verb> = new Set([
-  "ADMIT",
-  "CHILD",
-  "ENQUEUE",
-  "FADD",
-  "FIRE",
-  "FIRENOW",
-  "FLOW",
-  "GENQUEUE",
-  "HOLD",
-  "RELAY",
-  "SAPPEND",
-  "SCHEDULE",
-  "SSTART",
-]);
+const GUARDED: ReadonlySet<Verb> = new Set([...ADDING, "SAPPEND"]);
 
 /** What is known of one session's server. */
 interface Reading {
@@ -116,7 +103,7 @@ function startsWork({ operation, head, args }: PendingContent): boolean {
   if (operation === undefined) return head.name === "xadd" && /^\d/.test(args[1] ?? "");
   const { command } = operation;
   const keyword = operation.args[0];
-  return ADDING.has(command) && !(OVERDRAWING.has(command) && (keyword === "until" || keyword === "overdraw"));
+  return GUARDED.has(command) && !(OVERDRAWING.has(command) && (keyword === "until" || keyword === "overdraw"));
 }
 
 /** A server that forbids `INFO` is trusted, because no setting of its policy could satisfy this check. */
