@@ -6,7 +6,7 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -41,7 +41,9 @@ export function nodeProgram(version) {
     // Without a registry the reason is wanted soon.
     const patience = ["--fetch-retries=0", "--fetch-timeout=60000"];
     const flags = ["--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline", ...patience];
-    run("npm", ["install", `--prefix=${folder}`, ...flags, `${name}@${version}`]);
+    // `--prefix` would also move npm's global configuration, and so lose its `cafile`.
+    writeFileSync(join(folder, "package.json"), "{}");
+    run("npm", ["install", ...flags, `${name}@${version}`], folder);
     const program = join(folder, "node_modules", name, "bin", "node");
     const found = run(program, ["--version"]).trim();
     if (found !== `v${version}`) throw new Error(`${name}@${version} holds ${found}`);
@@ -53,9 +55,9 @@ export function nodeProgram(version) {
   }
 }
 
-function run(program, args) {
+function run(program, args, cwd) {
   try {
-    return execFileSync(program, args, { encoding: "utf8", timeout: FETCH_MS, stdio: ["ignore", "pipe", "pipe"] });
+    return execFileSync(program, args, { cwd, encoding: "utf8", timeout: FETCH_MS, stdio: ["ignore", "pipe", "pipe"] });
   } catch (error) {
     throw new Error(error.stderr?.trim().split("\n")[0] || String(error), { cause: error });
   }
