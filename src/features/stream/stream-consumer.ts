@@ -20,6 +20,7 @@ import { within } from "../../core/support/with-deadline.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
+import { DeadStreamTrimmer } from "./dead-stream-trimmer.ts";
 import { abortHandler, InFlightRecords } from "./in-flight-records.ts";
 import { StreamAcknowledger } from "./stream-acknowledger.ts";
 import { streamKey } from "./stream-commands.ts";
@@ -50,6 +51,7 @@ export class StreamConsumerCore implements AsyncDisposable {
   readonly #runner: StreamRunner;
   readonly #acknowledger: StreamAcknowledger;
   readonly #renewer: StreamRenewer;
+  readonly #deadTrimmer: DeadStreamTrimmer;
   readonly #waits = new Waits();
   readonly #ready: Promise<void>;
   #readyNow: () => void = () => undefined;
@@ -102,6 +104,7 @@ export class StreamConsumerCore implements AsyncDisposable {
     // Records that wait behind a crash suspect start once it has run for too long.
     this.#renewer = new StreamRenewer(parts, this.#acknowledger, () => this.#runner.startHandlers());
     this.#runner = new StreamRunner(parts, handler, this.#acknowledger);
+    this.#deadTrimmer = new DeadStreamTrimmer(parts);
     this.#reader = new StreamReader(parts, {
       onReady: () => this.#readyNow(),
       onRecords: () => this.#runner.startHandlers(),
@@ -119,6 +122,7 @@ export class StreamConsumerCore implements AsyncDisposable {
     this.#stopWatching = onFatalError(this.#engine, (error) => this.#giveUp(error));
     this.#loop = this.#reader.run();
     this.#renewer.start();
+    if (this.#settings.deadLength === undefined) this.#deadTrimmer.start();
   }
 
   /** Whether the consumer is running. */
@@ -205,6 +209,8 @@ export class StreamConsumerCore implements AsyncDisposable {
     this.#stopWatching();
     this.#readyNow();
     this.#runner.stop();
+    // Its round may be waiting out an outage, and can be cut short at any point.
+    void this.#deadTrimmer.stop();
     await this.#reader.stop();
     const quiet = this.#waits.until(() => this.#inFlight.runningCount === 0 && this.#acknowledger.pending.size === 0);
     await within(clock, quiet, timeoutMs);

@@ -463,11 +463,16 @@ describe("streams", () => {
   sentence("To append and consume", ["Streams"], async () => {
     let deliveries = 0;
     const options = { ...as("worker"), group: "g", from: "start", maxDeliveries: 1 } as const;
+    const dead = "emq:{mail}:stream:paid.dead";
+    const isDeadLength = (length: number) => async () => (await server().command("XLEN", dead)) === length;
+    const storeOld = "for at = 1, 10150 do redis.call('XADD', KEYS[1], '1-' .. at, 'old', '1') end";
+    await server().command("EVAL", storeOld, "1", dead);
     const consumer = closing(
       new StreamConsumer("mail", "paid", () => Promise.reject(new Error(`${++deliveries}`)), options),
     );
+    await until(isDeadLength(10_000));
     await streamOf("producer").append({ order: "1" });
-    await until(async () => (await server().command("XLEN", "emq:{mail}:stream:paid.dead")) === 1);
+    await until(isDeadLength(10_001));
     await consumer.close();
   });
 

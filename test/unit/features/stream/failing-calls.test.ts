@@ -326,7 +326,7 @@ describe("the options of a consumer", () => {
       idleMs: 30_000,
       maxDeliveries: 10,
       deadStream: "s.dead",
-      deadLength: 10_000,
+      deadLength: undefined,
       warnAfterMs: 300_000,
     });
   });
