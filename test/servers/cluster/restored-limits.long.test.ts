@@ -57,7 +57,9 @@ it("behind Sentinel, an empty primary gets the limits, and a failover keeps a re
   expect(await limitAtNextJob()).toBe(2);
   await queue.setLimits({ concurrency: null });
   await until(async () => String(await primary.command("INFO", "replication")).includes("state=online"));
-  await until(async () => (await replica.command("EXISTS", "emq:{calls}:workers", "emq:{calls}:meta")) === 1);
+  // Writes are replicated in order, so a replica with this key also has the removal.
+  await primary.command("SET", "marker", "1");
+  await until(async () => (await replica.command("EXISTS", "marker")) === 1);
   await survive(() => until(() => sentinels[0]!.command("SENTINEL", "FAILOVER", name).then(Boolean, () => false)));
   expect(await limitAtNextJob()).toBeUndefined();
 }, 120_000);

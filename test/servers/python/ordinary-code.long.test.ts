@@ -311,7 +311,7 @@ from echomq.failures import Failures, Retry
 def delays(opts):
     for token in range(1, 100):
         [claim] = read_claims([b"JOB", token, b"", b"", opts.encode(), b"", b"", b""], [])
-        if not isinstance(outcome := Failures(None, claim, {}).after("Error"), Retry):
+        if not isinstance(outcome := Failures(None, claim, {}).after("Error", False), Retry):
             return
         yield outcome.delay_ms
 jittered = list(delays(sys.argv[1]))
