@@ -125,10 +125,11 @@ it("npm test prints its progress into a pipe, and names a file that runs for lon
   edit("scripts/test/progress-reporter.mjs", "120_000", "0");
   // The other files can take more than the poll's default second on a busy machine.
   const waiting = 'it("waits", () => expect.poll(() => existsSync("seen"), { timeout: 20_000 }).toBe(true), 30_000)';
-  edit("test/servers/far.test.ts", 'it.skip("is skipped")', `import { existsSync } from "node:fs";\n${waiting}`);
+  // It goes first, because Vitest's throttle can hold back a file's earlier results until its next test ends.
+  edit("test/servers/far.test.ts", 'it("exists"', `import { existsSync } from "node:fs";\n${waiting};\nit("exists"`);
   const child = spawn(process.execPath, ["scripts/test.mjs", "--only=vitest"], { cwd, env });
   createInterface(child.stdout).on("line", (line) => {
-    if (line.includes("2 of 3 files done (2 tests passed, 0 failed); still running: test/servers/far.test.ts"))
+    if (line.includes("2 of 3 files done (1 tests passed, 0 failed); still running: test/servers/far.test.ts"))
       writeFileSync(join(cwd, "seen"), "");
   });
   await once(child, "close");
