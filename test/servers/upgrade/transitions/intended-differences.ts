@@ -5,6 +5,7 @@
  * After such a call, the comparison copies the release's data to the current side and goes on.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import type { Reply } from "../../../../src/core/engine/engine.ts";
 import { readOverrides } from "../../../../src/features/job/stored-options.ts";
 import type { Operation } from "../../../../src/storage/valkey/call/pending-call.ts";
@@ -30,6 +31,7 @@ export interface Difference extends Operation {
   readonly hasSameMessages: boolean;
   /** The current transition's. */
   readonly reply: unknown;
+  readonly releasedReply: unknown;
   /** The release's data before the call, by key. */
   readonly lastSeen: ReadonlyMap<string, Entries>;
   readonly stored: readonly KeyDifference[];
@@ -48,6 +50,11 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     command === "DTRIM" &&
     outcomes.every((outcome) => outcome === "atMaxmemory") &&
     stored.every(({ name, changed }) => name === "metrics:failed" && changed.every((field) => field === "allowed")),
+  "A full server does not refuse a DTRIM, which has no allowance to store": (difference) => {
+    const { command, reply, releasedReply, stored } = difference;
+    const replies = isDeepStrictEqual([releasedReply, reply], [{ refused: "OOM" }, [0, 0]]);
+    return command === "DTRIM" && replies && stored.length === 0;
+  },
   "A PARK that sends a parent to its clean-up counts as an interruption": ({ command, args, outcomes, stored }) =>
     command === "PARK" &&
     outcomes.length === 0 &&
