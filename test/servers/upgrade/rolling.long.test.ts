@@ -20,7 +20,7 @@ const EFFECTS_PER_STAGE = 40;
 /** Producers pause above this many missing effects, which bounds the backlog on a slow machine. */
 const OWED_MAX = 400;
 
-/** Prints each effect. The deploy also lowers the declared concurrency, which is the argument. */
+/** Prints each effect. The argument is the declared concurrency. */
 const NODE_WORKER = `
   const { closeOnSignal, defineQueue, Worker } = require("echomq");
   const effect = async (name, { n }) => {
@@ -30,7 +30,7 @@ const NODE_WORKER = `
   const shop = defineQueue("shop", {
     jobs: { mail: {}, flaky: { opts: { backoff: "5ms" } }, webhook: {}, refused: {} },
     workflows: { order: { ifExhausted: "block" } },
-    lane: ({ data }) => "tenant-" + (data.n % 5),
+    lane: ({ n }) => "tenant-" + (n % 5),
     limits: { concurrency: Number(process.argv[1]) },
   });
   const worker = new Worker(shop, {
@@ -77,11 +77,11 @@ class Fleet {
   }
 
   /** Resolves once the worker is busy, to a function that stops it as a platform does. */
-  async startWorker(language: "Node.js" | "Python", build: Build): Promise<() => Promise<void>> {
+  async startWorker(language: "Node.js" | "Python", build: Build, concurrency = 16): Promise<() => Promise<void>> {
     const [file, args] =
       language === "Python"
         ? [python, ["-c", PYTHON_WORKER]]
-        : [process.execPath, ["-e", NODE_WORKER, build === current ? "12" : "16"]];
+        : [process.execPath, ["-e", NODE_WORKER, String(concurrency)]];
     const child = spawn(file, args, { cwd: build.folder, env: envOf(build, this.#url) });
     onTestFinished(() => void child.kill("SIGKILL"));
     const closed = once(child, "close");
@@ -150,7 +150,7 @@ it.each(["Valkey", "echomq serve"])(
       await startServe(current, folder);
       await fleet.keepBusy();
     }
-    const newWorkers = [];
+    const newWorkers: (() => Promise<void>)[] = [];
     for (const [at, language] of languages.entries()) {
       newWorkers.push(await fleet.startWorker(language, current));
       await oldWorkers[at]!();
@@ -158,6 +158,12 @@ it.each(["Valkey", "echomq serve"])(
     const stopNewProducer = fleet.startProducer(current);
     await fleet.keepBusy();
     await stopOldProducer();
+    // The page says to change limits in a later deploy.
+    for (const at of [0, 2]) {
+      const replacement = await fleet.startWorker("Node.js", current, 12);
+      await newWorkers[at]!();
+      newWorkers[at] = replacement;
+    }
     await fleet.keepBusy();
     await stopNewProducer();
 
