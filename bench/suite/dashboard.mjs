@@ -119,7 +119,6 @@ async function runUntil(queue, id, state) {
     attempts: 2,
     backoff: 0,
     removeOnComplete: false,
-    silenceWarnings: ["unversioned_workflow"],
   });
   worker.on("attempt-failed", () => {});
   while ((await queue.getState(id)) !== state) await sleep(200);

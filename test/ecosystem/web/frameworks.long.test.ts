@@ -95,7 +95,7 @@ describe.each(Object.keys(signedIn))("%s", (framework) => {
     const worker = new Worker(
       "q",
       (_, { step }) => Promise.all(Array.from({ length: 50 }, (_each, at) => step.run(`part-${at}`, () => at))),
-      { connection, removeOnComplete: false, silenceWarnings: ["unversioned_workflow"] },
+      { connection, removeOnComplete: false },
     );
     const dashboard = createDashboard({ connection, authorize: () => true });
     const { closable, url } = await signedIn[framework]!(rowOf("docs/operate/dashboard.md")[1]!, { dashboard });

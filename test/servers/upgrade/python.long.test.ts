@@ -203,7 +203,7 @@ for (const [server, start] of Object.entries(SERVERS)) {
         const { data } = await step.wait("paid");
         return await step.call("receipt", { queueName: "mail", name: "echo", data });
       };
-      closing(new current.api.Worker("mail", { order }, { connection, silenceWarnings: ["unversioned_workflow"] }));
+      closing(new current.api.Worker("mail", { order }, { connection }));
       const { id } = await queue.add("order", 0, { ...KEPT, jobId: "order-1" });
       await expect.poll(() => queue.getState(id), PATIENCE).toBe("scheduled");
       const send: Call = ["send", ["order-1", "paid", "żółw"], { key: "payment-1" }];
@@ -219,7 +219,7 @@ for (const [server, start] of Object.entries(SERVERS)) {
       const shop = current.api.defineQueue("shop", { workflows: { order: { ifExhausted: "block" } } });
       const mail = current.api.defineQueue("mail", { jobs: { flaky: {} } });
       const order: Handler = (_, { step }) => step.call("send", mail.job("flaky", 4, { backoff: "1h" }));
-      closing(new current.api.Worker(shop, { order }, { connection, silenceWarnings: ["unversioned_workflow"] }));
+      closing(new current.api.Worker(shop, { order }, { connection }));
       const job = await closing(new current.api.Queue(shop, { connection })).add("order", 0, KEPT);
       for (const [at, client] of (["old Python", "new Python", "new Python"] as const).entries()) {
         const worker = startWorker(client, connection);

@@ -45,7 +45,7 @@ export async function enterPhase(run: RunParts, phase: "ending" | "undoing"): Pr
   }
 }
 
-/** How long a dry run, or a replay that collects undos, waits for the handler in one pause. */
+/** How long a replay that collects undos waits for the handler in one pause. */
 export function replayLimitMs({ timeoutMs }: OpenedJournal): number {
   return timeoutMs || CLEAN_UP_MS_DEFAULT;
 }
@@ -62,7 +62,7 @@ export async function untilCollected({ conditions, host, opened }: RunParts, tes
   return true;
 }
 
-/** Gives the handler the full time for its next pause. A dry run, whose phase is `frozen`, sets its own limits. */
+/** Gives the handler the full time for its next pause. A frozen run is about to be blocked. */
 export function restartTimeout({ state, host, tasks, opened }: RunParts): void {
   if (state.phase === "collecting") host.extendTimeout(replayLimitMs(opened) + BRANCHES_MS);
   else if (state.phase !== "frozen") tasks.extendTimeout();

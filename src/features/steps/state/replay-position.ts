@@ -48,8 +48,6 @@ export class ReplayPosition {
   /** The uncalled outcomes that unchanged code comes to, in their order. Only a replay that is behind needs them. */
   #ahead: Map<string, StepEntry> | undefined;
   #storedOrders = 0;
-  /** Like `lastOrder`, without the outcomes that are new in this run. */
-  lastStoredOrder = 0;
   #wasWaiting = false;
   /** How many stored outcomes of undos have not been delivered. The code before an undo has run. */
   #undosLeft = 0;
@@ -85,8 +83,8 @@ export class ReplayPosition {
   }
 
   /**
-   * Whether the replay has received no outcome, and has stored steps ahead. Children that ended before a job's first
-   * step have no entry, and their replay must not get one, because it would count as a new outcome.
+   * Whether the replay has received no outcome, and has stored steps ahead. In version 0, children that ended before
+   * the first step have no entry, and their replay must not get one, because it would count as a new outcome.
    */
   get isBeforeStoredSteps(): boolean {
     return this.lastOrder === 0 && this.uncalled.size > 0;
@@ -180,7 +178,6 @@ export class ReplayPosition {
     for (const name of this.#successors.get(order) ?? []) this.expect(name);
     this.#latestOrder = order;
     this.lastOrder = Math.max(this.lastOrder, order);
-    if (isStored) this.lastStoredOrder = Math.max(this.lastStoredOrder, order);
     if (isStored && kind === "undo") this.#undosLeft -= 1;
     else if (isStored) this.outcomesLeft -= 1;
     this.isReplaying = isStored && (this.outcomesLeft + this.#undosLeft > 0 || this.#wasWaiting);
@@ -220,7 +217,7 @@ export class ReplayPosition {
 }
 
 /** Whether the handler's own code calls a stored step again. The engine calls undos, and a race once it is decided. */
-export function isCalledByHandler(journal: StepJournal, entry: StepEntry): boolean {
+function isCalledByHandler(journal: StepJournal, entry: StepEntry): boolean {
   return entry.kind !== "undo" && entry.kind !== "race" && !isStale(journal, entry);
 }
 

@@ -1,5 +1,5 @@
 /**
- * Tells the server that a versioned job which has failed before is getting further (rule V14).
+ * Tells the server that a workflow which has failed before is getting further (rule V14).
  *
  * Otherwise failures would add up over a workflow's life, and an early outage would leave it one attempt for
  * the rest. The server resets them only when this run suspends, because the run itself has already been told whether it
@@ -13,19 +13,16 @@ import { FIELD } from "../journal/journal-fields.ts";
 export class AdvanceMark {
   readonly #token: number;
   readonly #storedSteps: ReadonlySet<string>;
-  #isVersioned: boolean;
   #isMarked = false;
 
-  constructor({ entries, fields }: StepJournal, token: number) {
+  constructor({ entries }: StepJournal, token: number) {
     this.#token = token;
     this.#storedSteps = new Set(Array.from(entries.keys(), entryField));
-    this.#isVersioned = fields.has(FIELD.startedOn);
   }
 
   /** Adds the mark to the first write that begins or ends a step. Another attempt of a stored step is no progress. */
   addTo(changes: readonly Change[]): readonly Change[] {
-    this.#isVersioned ||= changes.some(([field]) => field === FIELD.startedOn);
-    if (this.#isMarked || !this.#isVersioned) return changes;
+    if (this.#isMarked) return changes;
     this.#isMarked = changes.some(([field, value]) => {
       if (!isEntryField(field) || value === "") return false;
       return !this.#storedSteps.has(field) || parseEntry(field, value).state !== "waiting";

@@ -16,7 +16,7 @@ export interface Workflows {
   cancel(attempt: Attempt, reason: EchoMQError): void;
   /** After a codec error, returns further tries to decode the data. `undefined` if the job cannot have steps yet. */
   decodeAgain(attempt: Attempt, error: unknown): Promise<unknown> | undefined;
-  /** Takes a versioned job whose data cannot be decoded or, with `isInvalid`, fails its schema. */
+  /** Takes a workflow whose data cannot be decoded or, with `isInvalid`, fails its schema. */
   takeUnusableData(attempt: Attempt, error: unknown, isInvalid: boolean): boolean;
   /** Takes a job that the handler may not match, or whose tries may be over. If it can run, `carryOn` gets it back. */
   takeDeclined(attempt: Attempt, carryOn: (attempt: Attempt) => void): boolean;

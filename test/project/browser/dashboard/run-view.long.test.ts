@@ -25,7 +25,6 @@ describe.skipIf(whyNoChromium())(withReason("the run view", whyNoChromium()), ()
       attempts: 2,
       backoff: 0,
       removeOnComplete: false,
-      silenceWarnings: ["unversioned_workflow"],
     });
     const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
     worker.on("failed", () => {}).on("attempt-failed", () => {});

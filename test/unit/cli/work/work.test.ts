@@ -98,7 +98,7 @@ describe("work", () => {
 
   it("silences warnings by their code", async () => {
     const text = `export default (job, { step }) => step.run("a", () => 1);`;
-    for (const flags of [[], ["--silence-warnings", "unawaited_step,unversioned_workflow"]]) {
+    for (const flags of [[], ["--silence-warnings", "unawaited_step,unawaited_abort"]]) {
       const { work, host, queue } = setup({ text });
       await queue.add("flow", {});
       const code = work(...flags);

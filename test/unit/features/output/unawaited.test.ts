@@ -32,7 +32,7 @@ async function writing(place: string, write: Writer, options: WorkerOptions = {}
       attempts: options.attempts ?? 1,
     });
   };
-  const settings = { attempts: 1, backoff: 1, silenceWarnings: ["unversioned_workflow"], ...options } as WorkerOptions;
+  const settings = { attempts: 1, backoff: 1, ...options } as WorkerOptions;
   const sandboxed = place.includes("sandbox") ? await sandboxedWorker(handler, settings) : undefined;
   parts = sandboxed ?? watchedWorker();
   const worker = sandboxed?.worker ?? parts.start(handler, settings);

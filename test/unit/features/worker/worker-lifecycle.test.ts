@@ -12,7 +12,7 @@ import { QUEUE } from "./worker-world.ts";
 
 /** A worker that has started one job. */
 async function busy(handler: Handler = hang) {
-  const parts = watchedWorker({ silenceWarnings: ["unversioned_workflow"] });
+  const parts = watchedWorker();
   const { world } = parts;
   const [id] = await world.add();
   const worker = parts.start(handler);

@@ -240,7 +240,7 @@ it.each([
   const write = (line: string) => void lines.push(line);
   const { runFor, ends, result } = setup(
     async ({ step }) => (await step.run("a", () => 1)) + (await step.run("b", () => 2)),
-    { logger: { debug() {}, info() {}, warn: write, error: write }, silenceWarnings: ["unversioned_workflow"] },
+    { logger: { debug() {}, info() {}, warn: write, error: write } },
   );
   expect(await result(await runFor("10s"))).toBe(3);
   expect(["a", "b"].flatMap(ends)).toEqual(["completed, work 0, wait 0", "completed, work 0, wait 0"]);

@@ -44,7 +44,7 @@ it("warns once per class, and names the step", async () => {
       await step.run("post", () => new Response(""));
       await step.run("ask", () => new Answer());
     },
-    { worker: { logger: { debug() {}, info() {}, warn, error() {} }, silenceWarnings: ["unversioned_workflow"] } },
+    { worker: { logger: { debug() {}, info() {}, warn, error() {} } } },
   );
   for (const job of [await started(), await started()]) await finished(job);
   expect(warn.mock.calls.map(([, fields]) => fields)).toMatchObject([
@@ -60,7 +60,7 @@ it("warns of the result of a called job, but not of another job's", async () => 
       ask: () => ({ answers: [new Answer()] }),
       flow: (_, { step }) => step.call("ask", { name: "ask", queueName: "q" }).then(() => new Response("")),
     },
-    { worker: { logger: { debug() {}, info() {}, warn, error() {} }, silenceWarnings: ["unversioned_workflow"] } },
+    { worker: { logger: { debug() {}, info() {}, warn, error() {} } } },
   );
   await finished(await started());
   expect(warn.mock.calls.map(([, fields]) => fields)).toMatchObject([{ className: "Answer" }]);

@@ -15,7 +15,7 @@ import { QUEUE } from "../worker-world.ts";
 const SWEEP_MS = 2500;
 
 function setup() {
-  const parts = watchedWorker({ attempts: 1, silenceWarnings: ["unversioned_workflow"] });
+  const parts = watchedWorker({ attempts: 1 });
   const deaths: (JobDeath & { job: DeadJob })[] = [];
   const listen = (options: WorkerOptions = {}, handler: Handler = throwing()) =>
     parts.start(handler, options).on("dead", (job, death) => deaths.push({ job, ...death }));

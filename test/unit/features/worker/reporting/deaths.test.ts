@@ -22,7 +22,7 @@ function setup() {
   const [queue, flows] = [new Queue(QUEUE, options), new FlowProducer(options)];
   onTestFinished(async () => void (await Promise.all([queue.close(), flows.close(), world.closeAll()])));
   const start = (more: WorkerOptions = {}, handlers = HANDLERS) =>
-    world.worker(handlers, { logger, crashLimit: 1, silenceWarnings: ["unversioned_workflow"], ...more });
+    world.worker(handlers, { logger, crashLimit: 1, ...more });
   const warnings = (text: string) => logger.warn.mock.calls.map(([line]) => line).filter((line) => line.includes(text));
   const done = async <Value>(work: Promise<Value>) => (await Promise.all([work, world.advance(5)]))[0];
   const add = (name: string, opts = {}) => done(queue.add(name, { n: 7 }, opts));

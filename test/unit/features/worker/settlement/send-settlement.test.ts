@@ -33,7 +33,7 @@ it.each([
 describe("a job that send has added", () => {
   /** Each job reads one message, and then calls `end`. */
   async function setup(end: Handler = () => {}, { messages = 1, opts = {} } = {}) {
-    const parts = watchedWorker({ silenceWarnings: ["unversioned_workflow"] });
+    const parts = watchedWorker();
     for (let n = 0; n < messages; n++)
       await parts.queue.send("ada", "event", n, { add: { name: "a", data: {}, opts } });
     const worker = parts.start((job, context) => context.step.wait("event").then(() => end(job, context)));
