@@ -20,6 +20,10 @@ export interface Workflows {
   takeUnusableData(attempt: Attempt, error: unknown, isInvalid: boolean): boolean;
   /** Takes a job that the handler may not match, or whose tries may be over. If it can run, `carryOn` gets it back. */
   takeDeclined(attempt: Attempt, carryOn: (attempt: Attempt) => void): boolean;
+  /**
+   * Finds out whether a job on the last of its attempts dies if it fails. `carryOn` gets it back if that takes a read.
+   */
+  takeSpent(attempt: Attempt, carryOn: (attempt: Attempt) => void): boolean;
   /** Takes a failed attempt of a job that must not die of it: a workflow that errors block, or a job that one calls. */
   takeFailure(attempt: Attempt, failure: Failure): boolean;
   /** Keeps the messages that a folder has lost from the successor of a job that dies of that. */

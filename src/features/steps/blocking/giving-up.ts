@@ -1,0 +1,57 @@
+/**
+ * Decides whether ordinary errors may end a workflow that has no `ifExhausted`, and on which try
+ * (docs/reference/workflows/blocking-rules.md, E22).
+ *
+ * An outage must never run an undo, so a job that has one stays blocked. Any other gives up in the end, because one job
+ * with bad data would otherwise hold its lane, its schedule and its deduplication ID forever. The answer changes as
+ * steps start and commit, so it is derived from the journal each time.
+ */
+
+import { owesUndo, type StepJournal } from "../journal/journal.ts";
+import { FIELD } from "../journal/journal-fields.ts";
+import type { FunctionEntry } from "../journal/step-entry.ts";
+import { readBlock } from "./block-state.ts";
+
+/** What a workflow uses up before it gives up: the `attempts` that the user has set, or else its 22 hours of tries. */
+export type RetryLimit = "attempts" | "tries";
+
+/** A workflow, with the limit that its settings give it. Without one, errors never end it if they block it. */
+export interface LimitedJob {
+  readonly retryLimit?: RetryLimit | undefined;
+  readonly journal: StepJournal;
+}
+
+/** Whether giving up could run an undo: the job's own, or that of a called job, which would be cancelled. */
+export function wouldUndo(journal: StepJournal): boolean {
+  for (const [name, { kind, state, hook }] of journal.entries) {
+    if (state === "waiting" && (kind === "call" || kind === "children")) return true;
+    if (hook !== true && owesUndo(journal, name)) return true;
+  }
+  return false;
+}
+
+/** The limit that holds now. A job that is already cleaning up has none, so its undos and hooks are never given up. */
+export function limitOf({ retryLimit, journal }: LimitedJob): RetryLimit | undefined {
+  return retryLimit === undefined || journal.fields.has(FIELD.dying) || wouldUndo(journal) ? undefined : retryLimit;
+}
+
+/** Whether a step that has used the job's attempts fails if its try at `now` does. */
+export function isLastTry(job: LimitedJob, { triesUntil = Infinity }: FunctionEntry, now: number): boolean {
+  const limit = limitOf(job);
+  return limit === "attempts" || (limit === "tries" && now >= triesUntil);
+}
+
+/**
+ * Whether an error outside steps ends the job in this run. `isSpent`: the run is on the last of the job's attempts.
+ *
+ * The last try is the one that was scheduled after the 22 hours. That needs no clock, so the handler, its sandbox and
+ * the worker agree on it.
+ */
+export function isLastRun(job: LimitedJob, isSpent: boolean): boolean {
+  const limit = limitOf(job);
+  if (limit === undefined) return false;
+  const { failing, blocked } = readBlock(job.journal);
+  if (failing?.of !== "handler") return limit === "attempts" && isSpent;
+  const { until = Infinity, needsDeploy } = failing;
+  return needsDeploy !== true && (blocked?.retryAt ?? 0) >= until;
+}
