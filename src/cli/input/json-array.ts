@@ -9,9 +9,6 @@ import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { badRecord, type JobRecord, jobRecord, tooLong } from "./job-record.ts";
 import { parseJson } from "./json-document.ts";
 
-/** Whitespace and the bytes of a byte order mark, which may surround the array. */
-const PADDING = " \t\r\n\xef\xbb\xbf";
-
 /** Yields a job per item from item `from` on. Throws CliError `bad_line`. */
 export async function* readJsonArray(chunks: AsyncIterable<Uint8Array>, from = 1): AsyncGenerator<JobRecord> {
   const splitter = new ItemSplitter();
@@ -61,7 +58,7 @@ class ItemSplitter {
   }
 
   #passOutside(char: string): void {
-    if (PADDING.includes(char)) return;
+    if (" \t\r\n".includes(char)) return;
     if (this.#place === "after") throw badRecord("the input continues after the array. For JSON Lines, omit --format");
     if (char === "{") {
       throw badRecord(

@@ -5,11 +5,12 @@ import { exceededJsonLimit } from "../../core/support/json-limits.ts";
 import { utf8Of } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { CliError } from "../cli-error.ts";
-import type { Host } from "../host.ts";
 import { printable } from "../terminal/printable.ts";
 import { exceededHeap } from "./heap-limit.ts";
 import { tooLong } from "./job-record.ts";
-import { textChunks } from "./text-input.ts";
+import { type TextSource, textChunks } from "./text-input.ts";
+
+const UTF8 = new TextDecoder();
 
 /** Common causes of a syntax error that the parser's message does not explain. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
@@ -29,15 +30,11 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Parses a command's JSON argument, or stdin if that is `-`. Throws CliError `bad_json`, naming `what`. */
-export async function readJsonArgument(text: string, what: string, host: Host): Promise<unknown> {
-  return text === "-" ? await readJsonDocument(textChunks("-", host)) : parseJson(utf8Of(text), what, "bad_json");
-}
-
-/** One JSON document from a whole stream, such as a payload that is piped in. Throws CliError `bad_json`. */
-async function readJsonDocument(chunks: AsyncIterable<Uint8Array>): Promise<unknown> {
+export async function readJsonArgument(text: string, what: string, { host, encoding }: TextSource): Promise<unknown> {
+  if (text !== "-") return parseJson(utf8Of(text), what, "bad_json");
   const parts: Uint8Array[] = [];
   let length = 0;
-  for await (const chunk of chunks) {
+  for await (const chunk of textChunks("-", host, encoding)) {
     length += chunk.length;
     if (length > PAYLOAD_BYTES_MAX_DEFAULT) throw tooLong("the input", "bad_json");
     parts.push(chunk);
@@ -50,19 +47,12 @@ export function parseJson(bytes: Uint8Array, where: string, code: string): unkno
   if (bytes.length > PAYLOAD_BYTES_MAX_DEFAULT) throw tooLong(where, code);
   const exceeded = exceededJsonLimit(bytes) ?? exceededHeap(bytes);
   if (exceeded !== undefined) throw new CliError("usage", `${where} ${exceeded}`, { code });
-  const text = decode(bytes, where, code);
+  // Files that were joined have a byte order mark at the start of a line, which this drops.
+  const text = UTF8.decode(bytes);
   try {
     return JSON.parse(text);
   } catch (cause) {
     const why = MISTAKES.find(([form]) => form.test(text.trim()))?.[1] ?? printable(causeText(cause));
     throw new CliError("usage", `${where} is not valid JSON: ${why}`, { code, cause });
-  }
-}
-
-function decode(bytes: Uint8Array, where: string, code: string): string {
-  try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  } catch (cause) {
-    throw new CliError("usage", `${where} is not valid UTF-8: save it as UTF-8, or pass --encoding`, { code, cause });
   }
 }

@@ -1,11 +1,10 @@
 /** Reads a password from a file or the environment. Spaces are part of it; a byte order mark is not. */
 
-import { isUtf8 } from "node:buffer";
 import { causeText } from "../../protocol/cause-text.ts";
 import { unquoted } from "../../runtime/connection/env-value.ts";
 import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
-import { textChunks } from "./text-input.ts";
+import { type TextSource, textChunks } from "./text-input.ts";
 
 const PASSWORD_BYTES_MAX = 16_384;
 
@@ -13,23 +12,22 @@ const PASSWORD_BYTES_MAX = 16_384;
 export async function readPassword(
   path: string | undefined,
   variable: string,
-  host: Host,
+  { host, encoding }: TextSource,
 ): Promise<string | undefined> {
-  if (path !== undefined) return await readPasswordFile(path, host);
+  if (path !== undefined) return await readPasswordFile(path, host, encoding);
   const password = host.env[variable] || undefined;
   if (password !== undefined) warnOfPadding(password, host);
   return password;
 }
 
-/** Returns the password. Throws CliError if it is unreadable, empty, too long or not Unicode. */
-export async function readPasswordFile(path: string, host: Host): Promise<string> {
-  const line = await firstLine(textChunks(path, host)).catch((cause: unknown) => {
+/** Returns the password. Throws CliError if it is unreadable, empty or too long. */
+export async function readPasswordFile(path: string, host: Host, encoding?: string): Promise<string> {
+  const line = await firstLine(textChunks(path, host, encoding)).catch((cause: unknown) => {
     throw new CliError("failed", `the password cannot be read: ${causeText(cause)}`, { cause });
   });
   const invalid = (why: string) => new CliError("usage", `the first line of ${path}, the password, ${why}`);
   if (line.length > PASSWORD_BYTES_MAX) throw invalid(`is longer than ${PASSWORD_BYTES_MAX} bytes`);
-  if (!isUtf8(line)) throw invalid("is not valid UTF-8: save the file as UTF-8");
-  const password = new TextDecoder().decode(line);
+  const password = line.toString();
   if (password === "") throw invalid("is empty");
   warnOfPadding(password, host);
   return password;
@@ -44,7 +42,7 @@ function warnOfPadding(password: string, host: Host): void {
   }
 }
 
-async function firstLine(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+async function firstLine(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   let line = Buffer.alloc(0);
   for await (const chunk of chunks) {
     const end = chunk.findIndex((byte) => byte === 0x0a || byte === 0x0d);

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { jobPauseWarnings } from "../../features/queue/change-warnings.ts";
+import { type EncodingFlag, encodingOption } from "../argument/encoding-option.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { type DefinitionsFlag, definitionsOption, loadDefinitions, queueIn } from "../input/definition-module.ts";
@@ -33,22 +34,23 @@ const meanings = { ok: { isGood: true, text: "goes on without calling that funct
 const warnings = { on: "ok", read: jobPauseWarnings } as const;
 
 type Target = [queue: string, id: string, step: string];
+type StepOptions = ServerOptions & DefinitionsFlag & EncodingFlag;
 
 /** Creates the `echomq complete-step` command. */
 export function completeStepCommand(context: CommandContext): Command {
   return commandOf(STEP)
     .argument("[result]", "JSON result, or - for stdin (default: none)")
+    .addOption(encodingOption("stdin"))
     .addOption(definitionsOption())
-    .action(
-      async (...[queue, id, step, text, options]: [...Target, string | undefined, ServerOptions & DefinitionsFlag]) => {
-        const result = text === undefined ? undefined : await readJsonArgument(text, "the result", context.host);
-        const source = queueIn(await loadDefinitions(options, context), queue);
-        await reportOutcome<"ok">(
-          { context, spec: STEP, options, queue, source },
-          { id, change: (core) => core.completeStep(id, step, result).then(() => "ok"), meanings, warnings },
-        );
-      },
-    );
+    .action(async (...[queue, id, step, text, options]: [...Target, string | undefined, StepOptions]) => {
+      const input = { host: context.host, encoding: options.encoding };
+      const result = text === undefined ? undefined : await readJsonArgument(text, "the result", input);
+      const source = queueIn(await loadDefinitions(options, context), queue);
+      await reportOutcome<"ok">(
+        { context, spec: STEP, options, queue, source },
+        { id, change: (core) => core.completeStep(id, step, result).then(() => "ok"), meanings, warnings },
+      );
+    });
 }
 
 /** Creates the `echomq complete-undo` command. */

@@ -7,6 +7,7 @@ import { BODY_BYTES_DEFAULT } from "../../integrations/http/options.ts";
 import { listenHttp } from "../../runtime/platform/listen-http.ts";
 import { endStreams } from "../../runtime/platform/open-streams.ts";
 import { ServerDrain } from "../../runtime/platform/server-drain.ts";
+import { type EncodingFlag, encodingOption } from "../argument/encoding-option.ts";
 import { givenText, listenHost } from "../argument/non-empty-text.ts";
 import { flushSpans, type TraceFlag, traceOption, tracingOf } from "../argument/trace-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -38,7 +39,7 @@ const SPEC: ServerCommandSpec = {
   role: "application",
 };
 
-interface Options extends ServerOptions, DefinitionsFlag, TraceFlag {
+interface Options extends ServerOptions, DefinitionsFlag, TraceFlag, EncodingFlag {
   readonly queue?: string[];
   readonly port: number;
   readonly host: string;
@@ -55,6 +56,7 @@ export function httpCommand(context: CommandContext): Command {
     .option("--port <n>", "port to listen on; 0 picks a free one", wholeNumber({ min: 0, max: 65_535 }), 4200)
     .option("--host <address>", "address to listen on", listenHost, "127.0.0.1")
     .option("--token-file <path>", "file whose first line is the token", givenText("the path of a file"))
+    .addOption(encodingOption("--token-file"))
     .option(
       "--body-limit <bytes>",
       "maximum size of a request",
@@ -69,7 +71,7 @@ async function run(options: Options, context: CommandContext): Promise<number> {
   const definitions = await loadDefinitions(options, context);
   const served = options.queue?.map((name) => queueIn(definitions, name)) ?? definitions;
   if (served === undefined) throw new CliError("usage", "--queue or --definitions is required");
-  const token = await readPassword(options.tokenFile, TOKEN_VARIABLE, host);
+  const token = await readPassword(options.tokenFile, TOKEN_VARIABLE, { host, encoding: options.encoding });
   if (token === undefined)
     throw new CliError("usage", `a token is required: set ${TOKEN_VARIABLE} or pass --token-file`);
   const { createHttpApi } = await import("../../integrations/http/index.ts");

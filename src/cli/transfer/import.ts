@@ -15,6 +15,7 @@ import {
   verifyExport,
 } from "../../features/admin/transfer/import-queues.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
+import { type EncodingFlag, encodingOption } from "../argument/encoding-option.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -42,7 +43,7 @@ const IMPORT: ServerCommandSpec = {
   isReadonly: false,
 };
 
-interface ImportCommandOptions extends ServerOptions {
+interface ImportCommandOptions extends ServerOptions, EncodingFlag {
   readonly queue?: readonly string[];
   readonly dryRun?: boolean;
 }
@@ -53,9 +54,10 @@ export function importCommand(context: CommandContext): Command {
     .argument("[file]", "export file; omit or use - for stdin", "-")
     .option("--queue <queue...>", "import only these queues")
     .option("--dry-run", "validate and summarize the export without connecting to a server")
+    .addOption(encodingOption("the export"))
     .action(async (file: string, options: ImportCommandOptions) => {
       const { host } = context;
-      const chunks = () => withinHeap(unlessJobList(textChunks(file, host)));
+      const chunks = () => withinHeap(unlessJobList(textChunks(file, host, options.encoding)));
       if (options.dryRun === true) await printContent(host, chunks(), options);
       else await runImport(context, canReread(file) ? chunks : chunks(), options);
     });

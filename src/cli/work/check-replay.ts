@@ -11,6 +11,7 @@ import { type ReplayReport, replayWorkflows } from "../../features/replay-check/
 import type { DataReport } from "../../features/replay-check/data-check.ts";
 import { failsJobs } from "../../features/replay-check/data-findings.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import { type EncodingFlag, encodingOption } from "../argument/encoding-option.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,
@@ -48,7 +49,7 @@ const LISTED_MAX = 20;
 /** A check of fewer jobs shows no progress. */
 const PROGRESS_JOBS_MIN = 100;
 
-interface CheckOptions extends ServerOptions, DefinitionsFlag {
+interface CheckOptions extends ServerOptions, DefinitionsFlag, EncodingFlag {
   readonly export?: string;
   readonly strict?: boolean;
 }
@@ -59,6 +60,7 @@ export function checkReplayCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .argument("<module>", "path of the module")
     .option("--export <file>", "read the queue from a file that echomq export wrote, instead of a server")
+    .addOption(encodingOption("--export"))
     .option("--strict", "also exit with 1 for an unknown name, an invalid message or any other finding")
     .addOption(definitionsOption())
     .action(async (queue: string, module: string, options: CheckOptions) => {
@@ -72,7 +74,7 @@ export function checkReplayCommand(context: CommandContext): Command {
       const report =
         options.export === undefined
           ? await withQueue({ context, spec: CHECK_REPLAY, options, queue, source }, check)
-          : await checkExport(withinHeap(textChunks(options.export, host)), source, check);
+          : await checkExport(withinHeap(textChunks(options.export, host, options.encoding)), source, check);
       const isIncomplete = report.unhandledNames.length > 0 && (report.checked === 0 || options.strict === true);
       const hasBadData = report.data?.findings.some((finding) => options.strict === true || failsJobs(finding));
       const hasPassed = report.blockedCount === 0 && !isIncomplete && hasBadData !== true;

@@ -60,7 +60,7 @@ it.each([
 
 it.each([
   ["utf8.jsonl", "utf8", '{"to":"Müller"}\n', []],
-  ["guessed.csv", "latin1", "Müller\n", []],
+  ["utf8.csv", "utf8", "Müller\n", []],
   ["declared.csv", "latin1", "Müller\n", ["--encoding", "windows-1252"]],
 ] as const)("the command keeps the accents of %s", { timeout: 120_000 }, async (name, encoding, row, flags) => {
   const file = join(folder, name);

@@ -22,34 +22,36 @@ import { setupStore } from "./store.ts";
 const folder = suiteFolder();
 const file = join(folder, "input");
 
-async function add(content: string | Uint8Array) {
+async function add(content: string | Uint8Array, ...flags: string[]) {
   await writeFile(file, content);
   const store = setupStore();
-  const ran = await store.run(["add", "mail", "n", "--file", file]);
+  const ran = await store.run(["add", "mail", "n", "--file", file, ...flags]);
   return { ...ran, store, count: await store.queue.count() };
 }
 
-describe.each<[string, (text: string) => string | Uint8Array]>([
+describe.each<[string, (text: string) => string | Uint8Array, encoding?: string]>([
   ["CRLF", (text) => text.replaceAll("\n", "\r\n")],
   ["a byte order mark", (text) => `\uFEFF${text}`],
   ["no final newline", (text) => text.trimEnd()],
   ["blank lines", (text) => text.replaceAll("\n", "\n\n")],
-  ["UTF-16LE", (text) => Buffer.from(`\uFEFF${text}`, "utf16le")],
-  ["UTF-16BE", (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
-])("a file with %s", (_, save) => {
+  ["UTF-16LE", (text) => Buffer.from(`\uFEFF${text}`, "utf16le"), "utf-16le"],
+  ["UTF-16BE", (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(), "utf-16be"],
+])("a file with %s", (_, save, encoding) => {
+  const flags = encoding === undefined ? [] : ["--encoding", encoding];
+
   it("is added and imported", { tags: "slow" }, async () => {
-    const { store } = await add(save('{"to":"Zoë"}\n'));
+    const { store } = await add(save('{"to":"Zoë"}\n'), ...flags);
     await store.run(["export", "mail", "--out", file]);
     await writeFile(file, save(await readFile(file, "utf8")));
     const target = setupStore({ isBare: true });
-    await target.run(["import", file]);
+    await target.run(["import", file, ...flags]);
     const claimed = await target.jobs.claim("mail", 1000);
     expect((await target.queue.getJob(claimed?.id ?? "none"))?.data).toEqual({ to: "Zoë" });
   });
 
   it("holds a password", async () => {
     await writeFile(file, save("sécret\n"));
-    expect(await readPasswordFile(file, {} as Host)).toBe("sécret");
+    expect(await readPasswordFile(file, {} as Host, encoding)).toBe("sécret");
   });
 });
 
@@ -63,15 +65,10 @@ it.each([
   ["echomq import", '{"format":"echomq-export","version":1}\n{}'],
   ["CSV", "to,name\nada@example.com,Ada"],
   ["is empty", "\n"],
-  ["compressed", gzipSync("{}")],
+  ["Unpack an archive", gzipSync("{}")],
   ["\\u001b", "\x1b[31m"],
 ])("adds nothing and reports %s", async (cause, content) => {
   expect(await add(content)).toMatchObject({ count: 0, err: expect.stringContaining(cause) });
-});
-
-it("warns if the whole input is one array", async () => {
-  expect(await add("[{},{}]")).toMatchObject({ count: 1, err: expect.stringContaining("one JSON array") });
-  expect((await add("[1]\n[2]")).err).not.toContain("warning");
 });
 
 it.each([
@@ -79,7 +76,7 @@ it.each([
   ['"secret"', "quotes"],
 ])("keeps the password %j from the environment, with a warning", async (password, cause) => {
   const host = fakeHost({ env: { PASSWORD: password } });
-  expect(await readPassword(undefined, "PASSWORD", host)).toBe(password);
+  expect(await readPassword(undefined, "PASSWORD", { host, encoding: undefined })).toBe(password);
   expect(host.stderr()).toContain(cause);
 });
 
@@ -104,7 +101,9 @@ describe("a PEM file", () => {
 });
 
 it("does not apply JSON limits inside strings", async () => {
-  expect((await add(JSON.stringify([`"${"[".repeat(2000)}1234567890123456789`, 1e20, 0.1 + 0.2]))).count).toBe(1);
+  expect(
+    (await add(JSON.stringify({ list: [`"${"[".repeat(2000)}1234567890123456789`, 1e20, 0.1 + 0.2] }))).count,
+  ).toBe(1);
 });
 
 const whyNoPipe = process.platform === "win32" && "needs mkfifo";
@@ -155,7 +154,7 @@ it("ignores whitespace after a folder's path, unless a folder has that name", { 
   expect((await run(["add", "mail", "n", "--url", "file: "])).code).toBe(2);
 });
 
-it("recognises UTF-16 that a pipe delivers one byte at a time", async () => {
+it("decodes UTF-16 that a pipe delivers one byte at a time", async () => {
   const input = [...Buffer.from('\uFEFF{"to":"zoë"}', "utf16le")].map((byte) => Uint8Array.of(byte));
-  expect(String(await buffer(textChunks("-", fakeHost({ input }))))).toBe('{"to":"zoë"}');
+  expect(String(await buffer(textChunks("-", fakeHost({ input }), "utf-16le")))).toBe('{"to":"zoë"}');
 });

@@ -81,18 +81,19 @@ describe("a password", () => {
     const longest = "x".repeat(16_384);
     expect([await read("secr", "et", "\rrest", "more"), await read(longest, "\n")]).toEqual(["secret", longest]);
     await expect(read(longest, "x\n")).rejects.toThrow("is longer than 16384 bytes");
-    await expect(read(Buffer.from("sécret", "latin1"))).rejects.toThrow("is not valid UTF-8");
+    await expect(read(Buffer.from("sécret", "latin1"))).rejects.toThrow("is not UTF-8 text. Pass --encoding");
     await expect(read("", "\nsecret")).rejects.toThrow("is empty");
   });
 
   it("comes from the file before the environment, where an empty one counts as none", async () => {
     const host = fakeHost({ input: ["from file "], env: { SET: "from env", EMPTY: "" } });
-    expect([await readPassword(undefined, "SET", host), await readPassword(undefined, "EMPTY", host)]).toEqual([
+    const source = { host, encoding: undefined };
+    expect([await readPassword(undefined, "SET", source), await readPassword(undefined, "EMPTY", source)]).toEqual([
       "from env",
       undefined,
     ]);
     expect(host.stderr()).toBe("");
-    expect([await readPassword("-", "SET", host), host.stderr()]).toEqual([
+    expect([await readPassword("-", "SET", source), host.stderr()]).toEqual([
       "from file ",
       expect.stringContaining("whitespace"),
     ]);
@@ -104,23 +105,34 @@ describe("piped text", () => {
     String(await buffer(textChunks("-", fakeHost({ input: [Buffer.from(hex, "hex")] }), encoding)));
 
   it.each([
-    ["61006200", undefined, "ab"],
-    ["00610062", undefined, "ab"],
-    ["efbbbfc3a9", "windows-1252", "\uFEFFé"],
-    ["636166e9", "windows-1252", "café"],
+    ["efbbbfc3a9", undefined, "é"],
+    ["8093e9949c", "windows-1252", "€“é”œ"],
+    ["50617765b3", "windows-1250", "Paweł"],
+    ["c8e2e0ed", "windows-1251", "Иван"],
+    ["5a6f91", "macintosh", "Zoë"],
+    ["8e529363", "shift_jis", "山田"],
+    ["d5c5ceb0", "gb18030", "张伟"],
+    ["fffe6100e900", "utf-16le", "aé"],
+    ["feff006100e9", "utf-16be", "aé"],
   ])("with the bytes %s and the encoding %s is %j", async (hex, encoding, text) => {
     expect(await decode(hex, encoding)).toBe(text);
   });
 
   it.each([
-    ["504b0304", "it is compressed or a workbook"],
-    ["d0cf11e0", "it is a workbook"],
-    ["28b52ffd", "it is compressed;"],
-    ["fffe0000", "it is UTF-32"],
-    ["0000feff", "it is UTF-32"],
-    ["fffe610062", ""],
-  ])("with the bytes %s is rejected", async (hex, words) => {
-    await expect(decode(hex)).rejects.toThrow(`the input cannot be read: ${words}`);
+    ["windows-1250", "50617765b3"],
+    ["UTF-16", "fffe61006200"],
+    ["a workbook", "d0cf11e0"],
+    ["text that ends inside a character", "61c3"],
+  ])("is rejected if it is %s", async (_, hex) => {
+    const message = expect.stringContaining("the input is not UTF-8 text. Pass --encoding");
+    await expect(decode(hex)).rejects.toMatchObject({ code: "bad_file", message });
+  });
+
+  it.each([
+    ["UTF-16 without a byte order mark", "61006200"],
+    ["a download that ends in zeros", "612c32350000"],
+  ])("is rejected for a NUL if it is %s", async (_, hex) => {
+    await expect(decode(hex)).rejects.toThrow(/has a NUL character.* Pass --encoding/);
   });
 
   it("is read only once, unlike a file whose name resembles a pipe's", () => {

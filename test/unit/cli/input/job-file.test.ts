@@ -38,7 +38,11 @@ describe("a CSV file", () => {
     ["PowerShell's type line", `#TYPE System.Management.Automation.PSCustomObject\r\n${CSV}`],
     ["CR line endings", CSV.replaceAll("\n", "\r")],
     ["a byte order mark and quotes", '\uFEFF"name","zip"\r\n"Zoë","01234"\r\n"Ada",""'],
-    ["UTF-16", Buffer.from(`\uFEFF${CSV.replaceAll(",", "\t")}`, "utf16le")],
+    ["a count of its rows", `${CSV}(2 rows)\n`],
+    ["a divider below the header", CSV.replace("\n", "\n----,--\n")],
+    ["the layout of psql", " name | zip\n------+-------\n Zoë  | 01234\n Ada  |\n(2 rows)\n"],
+    ["a repeated header", CSV.replace("Ada", "name,zip\nAda")],
+    ["the header of a joined file", CSV.replace("Ada", '\uFEFF"name","zip"\nAda')],
     ["spaces around values", CSV.replaceAll(",", " , ")],
     ["empty rows and columns", ",,\nname,zip,\n\nZoë,01234,\n,,\nAda,,\n"],
   ])("with %s becomes one job per row", async (_, content) => {
@@ -46,11 +50,8 @@ describe("a CSV file", () => {
   });
 
   it.each([
-    ["windows-1252", Buffer.from(CSV, "latin1")],
     ["starts at row 2", `Customers,\n${CSV}`],
     ["starts at row 3", `Customers\n\n${CSV}`],
-    ["row 4 counts the rows above it", `${CSV}(2 rows)\n`],
-    ["repeat the column names", CSV.replace("Ada", "name,zip\nAda")],
   ])("is read with the one warning %j", async (warning, content) => {
     const { err, data } = await add("list.csv", content);
     expect(data).toEqual(DATA);
@@ -58,25 +59,76 @@ describe("a CSV file", () => {
   });
 
   it.each([
-    ["row 4 looks like a total", "item,n\nnut,1\nbolt,2\nTotal,3\n,\nGrand total:,3\n", 4],
-    ["row 2 looks like a row of units", "item,weight\n,kg\nnut,1.5\n", 2],
-    ["row 2 looks like a divider", "| a | b |\n|---|---|\n| 1 | 2 |\n", 2],
-    ["row 3 has only 2 of 3 values", "item,size,n\nnut,M4,1\nbolt,M\npin,M", 3],
-    ["read as one column", "note\nyes\nno, thanks\nmaybe\n", 3],
-    ["row 2 has a separator", 'email\nada@example.com, Ada, "{""new"": true}\n', 1],
-    ["row 3 looks like a count of rows", "phrase\nSave\n(1 row)\nCancel\n", 3],
-    ["row 1 looks like a title", "Customer report\nemail\nada@example.com\n", 2],
-    ["row 1 looks like a title", "Customers\n\nname\nAda\n", 2, "--format", "tsv"],
-    ["To skip it, pass --from-line", "E-mail\nada@example.com\n", 2, "--columns", "to"],
-    ["To skip it, pass --from-line", "# Exported today\nAda\n", 2, "--columns", "to"],
-    ["row 2 looks like a comment", "name\n# Exported today\nAda\n", 2],
-    ["starts like a web page", "<html>\n<head>\n<body>\n", 3, "--columns", "tag"],
-    ["starts like a web page", "<html><h1>Forbidden</h1></html>\n", 1, "--columns", "to"],
-    ["starts like a web page", "<html><b>Export</b></html>\nname\nAda\n", 1, "--header-line", "2"],
-  ])("keeps every row, with the one warning %j", async (warning, content, count, ...flags) => {
-    const { err, data } = await add("list.csv", content, ...flags);
-    expect(data).toHaveLength(count);
-    expect(err.trim().split("\n")).toEqual([expect.stringContaining(warning)]);
+    ['row 4 ("Total") looks like a total', "item,n\nnut,1\nbolt,2\nTotal,3\n", 3],
+    ['row 2 ("Total") looks like a total', "payee,amount\nTotal,500\nada,1\n", 2],
+    ['row 3 ("Total due") looks like a total', "item,n\nnut,1\nTotal due,1 EUR\n", 2],
+    ['row 4 ("3") looks like a total', "item,n\nnut,1\nbolt,2\n,3\n", 3],
+    ['row 2 ("kg") looks like units', "item,weight\n,kg\nnut,1.5\n", 2],
+    ['row 2 ("m2") looks like units', "room,area\n,m2\nhall,15\n", 2],
+    ['row 2 ("-") looks like units', "item,n\n,-\nnut,1\n", 2],
+    ["looks like units or a second header", "Who,What\naddress1,amount\nMain Road,15\n", 2],
+    ['row 3 ("---") looks like a divider', "item,n\nnut,1\n---,---\nbolt,2\n", 3],
+    ['row 3 ("bolt") looks like a row that lacks values', "item,size,n\nnut,M4,1\nbolt,M\npin,M,2", 3],
+    ['row 3 ("(1 row)") looks like a count of rows', "phrase\nSave\n(1 row)\nCancel\n", 3],
+    ['row 3 ("(7 rows)") looks like a count of rows', "item,n\nnut,1\n(7 rows),\n", 2],
+    ['row 3 ("# Exported today") looks like a comment', "name\nAda\n# Exported today\n", 2],
+    ['row 3 ("word") looks like the header', "word\nverb\nword\nnoun\n", 3],
+  ])("is refused because %s, until it gets --every-row", async (cause, content, count) => {
+    const refused = await add("list.csv", content);
+    expect(refused).toEqual({ code: 2, data: [], err: expect.stringContaining(cause) });
+    expect(refused.err).toContain("--every-row");
+    const { err, data } = await add("list.csv", content, "--every-row");
+    expect({ err, count: data.length }).toEqual({ err: "", count });
+  });
+
+  it("is refused with every kind of row that --every-row would add", async () => {
+    const { err } = await add("list.csv", `item,size,n\n${"nut,M4\n".repeat(5)}Total,,5\n`);
+    expect(err).toMatch(/row 2 .*row 3 .*row 4 .*lacks values, and so do 2 more; row 7 \("Total"\) looks like a total/);
+  });
+
+  it.each([[[]], [["--every-row"]]])("that ends inside a row is refused with %j", async (flags) => {
+    const ran = await add("list.csv", "payee,amount,currency\nada,100,EUR\nbob,25", ...flags);
+    expect(ran).toEqual({ code: 2, data: [], err: expect.stringMatching(/row 3 has only 2 of 3 values.*cut off/) });
+  });
+
+  it.each<[string, string, string[], number, ...string[]]>([
+    ["row 1", "Customer report\nemail\nada@example.com\n", ["--header-line", "2"], 1],
+    ["row 1", "Customers\n\nname\nAda\n", ["--header-line", "3"], 1, "--format", "tsv"],
+    ["row 1", "E-mail\nada@example.com\n", ["--from-line", "2"], 1, "--columns", "to"],
+    ["row 1", "# Exported today\nAda\n", ["--from-line", "2"], 1, "--columns", "to"],
+    ["row 1", "ada,,\nbob,25,EUR\n", ["--from-line", "1"], 2, "--columns", "payee,amount,currency"],
+    ["row 1", "name,\nAda,London\nBob,Paris\n", ["--header-line", "2"], 1],
+    ["row 1", "# of seats,city\nfew,London\nmany,Paris\n", ["--header-line", "1"], 2],
+    ["row 1", "payee,amount\nada,1\n\na,b,c,d,e\n1,2,3,4,5\n", ["--header-line", "4"], 1],
+    ["row 2", "email\nada@example.com\n\nto,n\nbob,2\n", ["--header-line", "4"], 1],
+    ["row 6", "a\nb\nc\nd\ne\nf\n\nto,n\nbob,2\n", ["--header-line", "8"], 1],
+    ["row 1", "name\nAda\n\nHopper, Grace\nKay, Alan\n", ["--header-line", "1"], 3],
+    ["row 1", "email\nada@example.com,Ada\nbob@example.com\n", ["--header-line", "1"], 2],
+    ["row 2", 'email\nada, "{""new"": true}\n', ["--header-line", "1"], 1],
+  ])("is refused at %s of %j, until it gets %j", async (row, content, choice, count, ...flags) => {
+    const refused = await add("list.csv", content, ...flags);
+    expect(refused).toEqual({ code: 2, data: [], err: expect.stringMatching(`^echomq: ${row} .*${choice[0]}`) });
+    const { err, data } = await add("list.csv", content, ...flags, ...choice);
+    expect({ err, count: data.length }).toEqual({ err: "", count });
+  });
+
+  it.each([
+    ["<html>\n<head>\n<body>\n", "--columns", "tag"],
+    ["<html><h1>Forbidden</h1></html>\n", "--columns", "to"],
+    ["<html>\n<head>\n<body>\n", "--header-line", "2"],
+  ])("is refused as a web page for %j with %s", async (content, ...flags) => {
+    expect(await add("list.csv", content, ...flags)).toMatchObject({
+      data: [],
+      err: expect.stringContaining("web page"),
+    });
+  });
+
+  it.each([
+    ["windows-1252", Buffer.from(`\uFEFF${CSV}`)],
+    ["utf-16le", Buffer.from("\uFEFFname\nAda\n", "utf16le").swap16()],
+  ])("is refused if its byte order mark contradicts %s", async (encoding, content) => {
+    const ran = await add("list.csv", content, "--encoding", encoding);
+    expect(ran).toMatchObject({ data: [], err: expect.stringContaining("Check --encoding") });
   });
 
   it.each([
@@ -87,6 +139,12 @@ describe("a CSV file", () => {
     ["<table>,<text>\norders,<b>Hi</b>\n", 1],
     ["<table>\n<b>Hi</b>\n", 1, "--header-line", "1"],
     ['"<html>"\n</html>\n', 2, "--columns", "tag"],
+    ["note\nyes\nno, thanks\nmaybe\n", 3],
+    ["key,text\ntotal,Gesamt\n", 1],
+    ["to,zip\nada,SW1A\nbob,10115\n", 2],
+    ["payee,amount\nTotal Wine,5\nada,1\n", 2],
+    ["email\nada@example.com\nemail\nbob@example.com\n", 2],
+    ["item,n\nTotal,1\nnut,2\n", 1, "--from-line", "3"],
     ["colour\n#ff0000\n#00ff00\n", 2],
     ["email\n\nada@example.com\nbob@example.com\n", 2],
     ["email\nNULL\nada@example.com\n", 2],
@@ -105,12 +163,7 @@ describe("a CSV file", () => {
     ["a file without a header", "Ada\nBob\n\n(2 row(s) affected)\n", "--columns", "name"],
   ])("skips the count below %s", async (_, content, ...flags) => {
     const { err, data } = await add("list.csv", content, ...flags);
-    expect({ err, last: data.at(-1) }).toEqual({ err: expect.stringContaining("counts the"), last: { name: "Bob" } });
-  });
-
-  it("keeps a value of a pipe that looks like a count, if a bad row follows it", async () => {
-    const { data } = await run(["-", "--format", "csv"], ['phrase\nSave\n(1 row)\n"x']);
-    expect(data).toEqual([{ phrase: "Save" }, { phrase: "(1 row)" }]);
+    expect({ err, last: data.at(-1) }).toEqual({ err: "", last: { name: "Bob" } });
   });
 
   it("does not take a missing number for a unit", async () => {
@@ -124,14 +177,15 @@ describe("a CSV file", () => {
     ["price, net;n\n1,5;2\n", [{ "price, net": "1,5", n: "2" }]],
     ['a,b\n5" disk," x\r\n""y"""\n', [{ a: '5" disk', b: ' x\r\n"y"' }]],
     [
-      "a\tb\tc\n\t\tz\nx\ty",
+      "a\tb\tc\n\t\tz\nx\ty\n",
       [
         { a: "", b: "", c: "z" },
         { a: "x", b: "y", c: "" },
       ],
+      "--every-row",
     ],
     [",__proto__\n0,x\n", [JSON.parse('{"column1":"0","__proto__":"x"}')]],
-    [Buffer.from("a\n5 \x80\n", "latin1"), [{ a: "5 €" }]],
+    [Buffer.from("a\n5 \x80\n", "latin1"), [{ a: "5 €" }], "--encoding", "windows-1252"],
     [Buffer.from("a\n\xc8\xe2\xe0\xed\n", "latin1"), [{ a: "Иван" }], "--encoding", "windows-1251"],
     ["1,2\n", [{ a: "1", b: "2" }], "--columns", "a,b"],
     ["id,2024\n1,2\n", [{ id: "1", 2024: "2" }], "--header-line", "1"],
@@ -159,12 +213,14 @@ describe("a CSV file", () => {
     ["Markdown code fence", "```csv\na,b\n1,2\n```\n"],
     ["Markdown code fence", "```\nname\nAda\n```\n"],
     ["--encoding", Buffer.from("a\n\xc8\xe2\xe0\xed\n", "latin1")],
+    ["--encoding", Buffer.from("name;n\nPawe\xb3;1\n", "latin1")],
+    ["--encoding", Buffer.from(CSV.replace("ë", "e"), "utf16le")],
     ["web page or XML", "<html>\r\n<head><title>403 Forbidden</title></head>\r\n</html>\r\n"],
     ["web page or XML", "<br />\n<b>Fatal error</b>: out of memory\n"],
     ["web page or XML", "<Error><Code>AccessDenied</Code></Error>"],
     ["web page or XML", '<?xml version="1.0"?>\n<row id="1"/>\n'],
     ["16384 columns", `a,b\n${",".repeat(20_000)}\n`],
-    ["save the sheet as CSV", Buffer.from("504b03040000", "hex")],
+    ["save a workbook as CSV", Buffer.from("504b03040000", "hex")],
   ])("adds nothing and reports %j", async (cause, content) => {
     expect(await add("list.csv", content)).toMatchObject({ data: [], err: expect.stringContaining(cause) });
   });
@@ -216,11 +272,11 @@ describe("a CSV file", () => {
     ["paths", "/uploads/a.png\n/uploads/beach.png"],
     ["names with IDs", "Ada,cus_N4f8Kq21\nGrace,cus_P7x2Lm90"],
     ["names with one plan", "Ada,pro\nGrace,pro"],
-  ])("warns once that the first of a list of %s is read as the header", async (_, rows) => {
+  ])("refuses to take the first of a list of %s for the header", async (_, rows) => {
     const list = `${rows}\n${rows.split("\n")[1]}\n`;
-    const { code, err, data } = await add("list.csv", list);
-    expect([code, data.length, err.match(/row 1 is read as the header.*--columns/g)?.length]).toEqual([0, 2, 1]);
-    expect((await add("list.csv", list, "--header-line", "1")).err).not.toContain("header");
+    const err = expect.stringMatching(/row 1 may not be a header.*--columns/);
+    expect(await add("list.csv", list)).toEqual({ code: 2, data: [], err });
+    expect((await add("list.csv", list, "--header-line", "1")).data).toHaveLength(2);
   });
 
   it.each([
@@ -232,17 +288,25 @@ describe("a CSV file", () => {
     "customerBillingAddressId\n507f191e810c19729de860ea",
     "Größe,Address 2\nklein,Flat 12 B",
     "name,,zip\nAda,,1",
-  ])("takes the header of %j without a warning", async (content) => {
+  ])("takes the header of %j as it is", async (content) => {
     expect(await add("list.csv", content)).toMatchObject({ code: 0, err: expect.not.stringContaining("header") });
   });
 
-  it("says that a list of one ID is read as the header", async () => {
-    expect((await add("list.csv", "cus_N4f8Kq21\n")).err).toMatch(/row 1 is read as the header.*--columns/);
+  it("refuses a list of one ID, but not a header without rows", async () => {
+    expect(await add("list.csv", "cus_N4f8Kq21\n")).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("--columns"),
+    });
+    expect(await add("list.csv", "name,zip\n")).toMatchObject({ code: 0, err: expect.stringContaining("is empty") });
   });
 
-  it("keeps the rows of a pipe before a bad one, however it is chunked", async () => {
-    const ran = await run(["-", "--format", "csv"], byteByByte(`${CSV}"x`));
-    expect(ran).toEqual({ code: 2, data: DATA, err: expect.stringContaining("row 4") });
+  it("is read from a pipe, however it is chunked", async () => {
+    expect(await run(["-", "--format", "csv"], byteByByte(CSV))).toEqual({ code: 0, data: DATA, err: "" });
+  });
+
+  it("adds no row of a pipe whose total comes after the first batch", async () => {
+    const ran = await run(["-", "--format", "csv"], ["item,n\n", "nut,1\n".repeat(1500), "Total,1500\n"]);
+    expect(ran).toEqual({ code: 2, data: [], err: expect.stringContaining("row 1502") });
   });
 });
 
@@ -273,20 +337,35 @@ describe("a JSON array", () => {
     expect(ran).toMatchObject({ data: [], err: expect.stringContaining(cause) });
   });
 
-  it("stays one job without --format", async () => {
-    expect(await add("list.json", "[1,2]")).toMatchObject({
-      data: [[1, 2]],
-      err: expect.stringContaining("--format json"),
-    });
+  it.each(["list.json", "list.csv", "list"])(
+    "on the only line of %s is refused until it gets --format",
+    async (name) => {
+      const err = expect.stringMatching(/line 1 is one JSON array.*--format json .*--format jsonl/);
+      expect(await add(name, "[1,2]\n")).toEqual({ code: 2, data: [], err });
+      expect((await add(name, "[1,2]\n", "--format", "json")).data).toEqual([1, 2]);
+      expect((await add(name, "[1,2]\n", "--format", "jsonl")).data).toEqual([[1, 2]]);
+    },
+  );
+
+  it("is one job in a .jsonl file, or beside other lines", async () => {
+    expect(await add("list.jsonl", "[1,2]\n")).toEqual({ code: 0, err: "", data: [[1, 2]] });
+    expect(await add("list.json", "[1]\n[2]\n")).toEqual({ code: 0, err: "", data: [[1], [2]] });
   });
 });
 
 it("does not parse the JSON lines that --from-line skips", async () => {
-  expect((await run(["-", "--from-line", "3"], ["title\n", Uint8Array.of(0xff, 0x0a), "1\n"])).data).toEqual([1]);
+  expect((await run(["-", "--from-line", "3"], ["title\n{bad\n", "1\n"])).data).toEqual([1]);
 });
 
-it("warns of a quoted CSV column that is read as JSON Lines", async () => {
-  expect((await run(["-"], ['"email"\n"a@b.example"\n'])).err).toContain("--format csv");
+it("refuses to read a quoted CSV column as JSON Lines", async () => {
+  const ran = await run(["-"], ['"email"\n"a@b.example"\n']);
+  expect(ran).toEqual({ code: 2, data: [], err: expect.stringMatching(/line 1 is a string.*--format csv/) });
+});
+
+it("refuses a pipe that is too large to check, and adds nothing", { tags: "slow" }, async () => {
+  const line = Buffer.from(`1${" ".repeat(2 ** 20 - 2)}\n`);
+  const ran = await run(["-", "--from-line", "256"], Array<Buffer>(257).fill(line));
+  expect(ran).toEqual({ code: 1, data: [], err: expect.stringContaining("exceeds 256 MiB. Save it as a file") });
 });
 
 describe("several files", () => {

@@ -38,11 +38,6 @@ describe("readJsonLines", () => {
     expect(await read(inChunks(text, [7]))).toEqual([[1, "a\u2028b\u0085c"]]);
   });
 
-  it("rejects binary data, with the line number", async () => {
-    const bytes = new Uint8Array([0x31, 0x0a, 0x22, 0xff, 0x22, 0x0a]);
-    await expect(read(inChunks(bytes, [3]))).rejects.toMatchObject({ code: "bad_line", message: /^line 2 / });
-  });
-
   it("rejects an oversized line before it has fully arrived", async () => {
     const block = new Uint8Array(2 ** 20).fill(0x31);
     let blocks = 0;

@@ -94,7 +94,7 @@ describe("one job", () => {
     [["{bad"], [], "bad_json"],
     [["-"], ["{bad"], "bad_json"],
     [["-"], [], "bad_json"],
-    [["-"], [new Uint8Array([0x22, 0xff, 0x22])], "bad_json"],
+    [["{}", "--encoding", "utf-16le"], [], "usage"],
     [["{}", "--file", "x"], [], "usage"],
     [["--file", "x", "--id", "JOB0Nb1VTbfnu4"], [], "usage"],
     [["--file", "x", "--job-id", "X"], [], "usage"],
@@ -154,12 +154,12 @@ describe("a file", () => {
     expect(await queue.count()).toBe(0);
   });
 
-  it("that is piped in adds the lines before a bad one", async () => {
+  it("that is piped in adds nothing if a line after the first batch is bad", async () => {
     const { runJson, queue } = setupStore();
-    const { code, json } = await runJson(["add", "mail", "n", "--file", "-"], { input: [numbers(3), "{bad\n"] });
+    const { code, json } = await runJson(["add", "mail", "n", "--file", "-"], { input: [numbers(1500), "{bad\n"] });
     expect(code).toBe(2);
-    expect(json).toMatchObject({ error: { code: "bad_line", message: expect.stringMatching(/^line 4/) } });
-    expect(await queue.count()).toBe(3);
+    expect(json).toMatchObject({ error: { code: "bad_line", message: expect.stringMatching(/^line 1501/) } });
+    expect(await queue.count()).toBe(0);
   });
 
   it("that does not exist has its own error", async () => {

@@ -117,12 +117,12 @@ describe("add --file", () => {
   });
 
   it("names the file of each warning if there are several", async () => {
-    expect(await add({ a: "", b: "[1]" })).toEqual({
+    expect(await add({ a: "", "b.csv": "Report\n\nto,n\nada,1\n" })).toEqual({
       code: 0,
       err:
-        "warning: b: the input is one JSON array, so it is one job. For one job per item, pass --format json\n" +
+        "warning: b.csv: the table starts at row 3, so the rows above it are skipped. Pass --header-line to choose\n" +
         "warning: a is empty, so nothing was added from it\n",
-      data: [[1]],
+      data: [{ to: "ada", n: "1" }],
     });
   });
 

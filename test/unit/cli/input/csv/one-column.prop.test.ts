@@ -1,4 +1,4 @@
-/** Generated lists with one column: what surrounds the values is noticed, and no value is lost. */
+/** Generated lists with one column: what surrounds the values becomes no job, and no value is lost. */
 
 import fc from "fast-check";
 import { expect, it } from "vitest";
@@ -38,42 +38,37 @@ it("a last row that counts the rows above it, with or without the blank ones, is
     const count = file.list.length + (file.countsBlanks ? file.blanks : 0);
     const lines = ["name", ...file.list, ...Array(file.blanks).fill(""), file.footer.replace("#", `${count}`), ""];
     const result = await read(lines, file.newline);
-    expect(result).toEqual({ values: file.list, warnings: [expect.stringContaining("so it is skipped")] });
+    expect(result).toEqual({ values: file.list, warnings: [] });
   }));
 
-it("such a row is a job if it has another count, or is not the last", () =>
+it("such a row needs --every-row if it has another count, or is not the last", () =>
   forAll({ list, newline, footer, offset: fc.constantFrom(-1, 0, 1, 25) }, async (file) => {
     const lookalike = file.footer.replace("#", `${file.list.length + file.offset}`);
     const values = [...file.list, lookalike, ...(file.offset === 0 ? file.list : [])];
-    const warnings = [expect.stringContaining("looks like a count of rows")];
-    expect(await read(["name", ...values], file.newline)).toEqual({ values, warnings });
+    await expect(read(["name", ...values], file.newline)).rejects.toThrow("looks like a count of rows");
+    expect(await read(["name", ...values], file.newline, { everyRow: true })).toEqual({ values, warnings: [] });
   }));
 
 const title = fc.constantFrom(["Customers", ""], ["Customer report", "March 2030", ""], ["# Exported"], ["-- a list"]);
 
-it("a title gets a warning, which choosing the header ends", () =>
+it("a title is refused until the header is chosen", () =>
   forAll({ list, newline, title }, async (file) => {
     const lines = [...file.title, "name", ...file.list];
-    expect((await read(lines, file.newline)).warnings).toEqual([expect.stringMatching(/^row 1 looks like a title/)]);
+    await expect(read(lines, file.newline)).rejects.toThrow(/^row 1 .* may be a title/);
     const chosen = await read(lines, file.newline, { headerLine: file.title.length + 1 });
     expect(chosen).toEqual({ values: file.list, warnings: [] });
   }));
 
-it("a separator before an unclosed quote gets a warning with its row", () =>
+it("a separator before an unclosed quote is refused with its row", () =>
   forAll({ list, newline, separator: fc.constantFrom(",", ";", "\t", "|") }, async (file) => {
-    const { warnings } = await read(["name", ...file.list, `ada${file.separator}"open`], file.newline);
-    expect(warnings).toEqual([expect.stringContaining(`row ${file.list.length + 2} has a separator`)]);
+    const reading = read(["name", ...file.list, `ada${file.separator}"open`], file.newline);
+    await expect(reading).rejects.toThrow(`row ${file.list.length + 2} has an open quote`);
   }));
 
-const start = fc.constantFrom(
-  "<!DOCTYPE html>",
-  "\uFEFF<html lang=en>",
-  '<?xml version="1.0"?>',
-  " <!-- 403 --><HTML>",
-);
+const start = fc.constantFrom("<!DOCTYPE html>", "<html lang=en>", '<?xml version="1.0"?>', " <!-- 403 --><HTML>");
 const options = fc.constantFrom<CsvOptions>({}, { columns: ["name"] }, { headerLine: 1 }, { delimiter: "\t" });
 
-it("a document is refused, but its values are jobs if each is a whole document", () =>
+it("a document is refused, but its values are jobs if the first is in quotes", () =>
   forAll({ list, newline, start, options }, async (file) => {
     const elements = file.list.map((value) => `<p>${value}</p>`);
     await expect(read([file.start, ...elements], file.newline, file.options)).rejects.toMatchObject({
@@ -81,5 +76,6 @@ it("a document is refused, but its values are jobs if each is a whole document",
       message: expect.stringContaining("web page or XML"),
     });
     const values = elements.map((element) => `<html>${element}</html>`);
-    expect((await read(values, file.newline, { columns: ["name"] })).values).toEqual(values);
+    const lines = values.with(0, `"${values[0]}"`);
+    expect((await read(lines, file.newline, { columns: ["name"] })).values).toEqual(values);
   }));
