@@ -41,6 +41,7 @@ export type ErrorCode =
   | "flow_too_large"
   | "flow_unknown_node"
   | "children_timeout"
+  | "returned_failure"
   | "step_failed"
   | "step_limit"
   | "step_deadline"
@@ -142,6 +143,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   flow_too_large: { retryable: false },
   flow_unknown_node: { retryable: false },
   children_timeout: { retryable: false },
+  returned_failure: { retryable: true },
   step_failed: { retryable: false },
   step_limit: { retryable: false },
   step_deadline: { retryable: false },

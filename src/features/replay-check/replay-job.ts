@@ -10,6 +10,7 @@ import type { Mismatch } from "../job/blocked-state.ts";
 import { readOverrides } from "../job/stored-options.ts";
 import { validated } from "../payload/schema.ts";
 import { applyOperatorChanges } from "../recovery/journal/operator-changes.ts";
+import { unlessFailure } from "../retry/returned-failure.ts";
 import type { RunSlot } from "../steps/host/step-host.ts";
 import { counterOf, isUnreadableJournal } from "../steps/journal/journal.ts";
 import { FIELD } from "../steps/journal/journal-fields.ts";
@@ -122,7 +123,7 @@ async function replay(
     attempt.run.setContext(context);
     startUntracked(attempt);
     const run = context.stepsIfAny();
-    new Promise((settle) => settle(handlers.run(job, context))).then(
+    new Promise((settle) => settle(unlessFailure(handlers.run(job, context)))).then(
       (value) => run?.end({ value }),
       (error: unknown) => run?.end({ error }),
     );

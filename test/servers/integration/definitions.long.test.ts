@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it, onTestFinished } from "vitest";
 import type * as Package from "../../../src/index.ts";
-import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
@@ -63,7 +62,7 @@ async function project() {
     "plans.mjs": PLANS,
     "plain.mjs": "export default { trial() {} };",
     "jobs.ndjson": '{"tenantId":"acme"}\n{"tenantId":"globex"}\n',
-    "snooze.mjs": 'import { snooze } from "echomq"; export default () => snooze("1m");',
+    "refused.mjs": 'export default () => new Response("down", { status: 503 });',
     "bad.csv": "Tenant,to\nacme,ada\n",
     "bad.ndjson": '{"tenantId":"acme"}\n{}\n',
   };
@@ -111,12 +110,11 @@ it.each(MODES)("a %s sandbox runs middleware, and applies the definitions of the
   expect([await job.result(), await job.getState()]).toEqual([["acme", "acme", "invalid_payload"], "completed"]);
 });
 
-it.each(MODES)("a %s sandbox warns of a snooze that its handler returns", async (sandbox) => {
+it.each(MODES)("a %s sandbox fails a job whose handler returns a failed response", async (sandbox) => {
   const { mail, folder, options, closing } = await project();
-  const logger = new RecordingLogger();
-  closing(new echomq.Worker(mail, join(folder, "snooze.mjs"), { ...options, sandbox, logger }));
-  await (closing(new echomq.Queue(mail, options)) as Package.Queue).addAndWait("send", { tenantId: "acme" });
-  expect(logger.lines.filter(({ fields }) => fields["code"] === "unthrown_error")).toHaveLength(1);
+  closing(new echomq.Worker(mail, join(folder, "refused.mjs"), { ...options, sandbox }));
+  const queue = closing(new echomq.Queue(mail, options)) as Package.Queue;
+  await expect(queue.addAndWait("send", { tenantId: "acme" }, { attempts: 1 })).rejects.toThrow("HTTP status 503");
 });
 
 it("a sandbox's invalid messages and writes are logged, without their values", async () => {

@@ -246,13 +246,6 @@ Worker("models", call).run()`);
     expect(await limited.getState()).toBe("pending");
   });
 
-  it("fail the attempt if they are returned, because the work is not done", async (context) => {
-    const { queue, start, ended } = await openWorld(python, context);
-    start(`${IMPORTS}Worker("models", lambda job: Snooze(5)).run()`);
-    const job = await ended(await queue.add("poll", 0, { attempts: 1 }));
-    expect([job?.state, job?.lastError]).toEqual(["dead", expect.stringContaining("returned Snooze: raise it")]);
-  });
-
   it("warn of a job that keeps raising RateLimitError", async (context) => {
     const { queue, start } = await openWorld(python, context);
     const { id } = await queue.add("call", 0);
@@ -263,5 +256,40 @@ Worker("models", call).run()`);
     await until(() => worker.log.endsWith("\n"));
     expect(worker.log).toMatch(/has now been put back 5 times\..*echomq cancel/);
     expect(worker.log).toContain(id);
+  });
+});
+
+describe.concurrent("a returned failure", () => {
+  const PROGRAM = `
+import httpx, io, requests
+from echomq import Snooze
+def refused():
+    response = requests.Response()
+    response.status_code, response.url, response.raw = 503, "https://example.com/?key=secret", io.BytesIO()
+    return response
+VALUES = {
+    "error": lambda: ValueError("Too far"),
+    "final": lambda: UnrecoverableError("No such user"),
+    "snooze": lambda: Snooze(3600),
+    "requests": refused,
+    "httpx": lambda: httpx.Response(404, request=httpx.Request("GET", "https://example.com/?key=secret")),
+    "redirect": lambda: httpx.Response(303),
+    "data": lambda: {"status": 503},
+}
+`;
+
+  it.for(["def", "async def"])("of a `%s` handler counts as raised", async (kind, context) => {
+    const { queue, start, ended } = await openWorld(python, context);
+    start(`${PROGRAM}${kind} handle(job):\n    return VALUES[job.name]()\nWorker("models", handle).run()`);
+    const run = async (name: string, attempts = 1) => await ended(await queue.add(name, 0, { attempts }));
+    const failed = (message: string) => ({ state: "dead", error: { code: "returned_failure", message } });
+    expect(await run("error")).toMatchObject(failed("An error was returned: Too far"));
+    expect(await run("requests")).toMatchObject(failed("A response with HTTP status 503 was returned"));
+    expect(await run("httpx")).toMatchObject(failed("A response with HTTP status 404 was returned"));
+    expect(await run("final", 9)).toMatchObject({ state: "dead", error: { name: "UnrecoverableError" } });
+    expect(await run("redirect")).toMatchObject({ state: "completed" });
+    expect(await run("data")).toMatchObject({ state: "completed", returnValue: { status: 503 } });
+    const snoozed = await queue.add("snooze", 0, { attempts: 1 });
+    await until(async () => (await snoozed.getState()) === "scheduled");
   });
 });

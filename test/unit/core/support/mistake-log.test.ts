@@ -1,7 +1,7 @@
 /** Likely mistakes warn in the first run and can be silenced, and similar code that is right does not warn. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { defineQueue, type Step, snooze, UnrecoverableError, type WarningCode } from "../../../../src/index.ts";
+import { defineQueue, type Step, type WarningCode } from "../../../../src/index.ts";
 import { createTestWorld, type TestWorld, type TestWorldOptions } from "../../../../src/integrations/testing/index.ts";
 
 type Program = (world: TestWorld, options: { silenceWarnings: WarningCode[] }) => Promise<unknown>;
@@ -30,9 +30,6 @@ async function warningsOf(program: Program, silenceWarnings: WarningCode[] = [],
 const NONE = { codes: [], stderr: [] };
 
 it.each<[WarningCode, string, Program]>([
-  ["unthrown_error", "a handler's snooze", flow(() => snooze("1m"))],
-  ["unthrown_error", "another control error", flow(() => new UnrecoverableError("gone"))],
-  ["unthrown_error", "a step's snooze", flow((step) => step.run("poll", (): unknown => snooze("1m")))],
   ["test_clock_behind", "a sleep", flow((step) => step.sleep("expiry", tomorrow()))],
   [
     "test_clock_behind",
@@ -52,7 +49,6 @@ it.each<[string, Program]>([
     (world) =>
       world.queue("q").addBulk(["a", "b"].map((name) => ({ name, data: {}, opts: { deduplication: { id: "7" } } }))),
   ],
-  ["an ordinary error as a result", flow(() => new Error("declined"))],
   ["data that names an error", flow(() => ({ name: "UnrecoverableError" }))],
   ["a date by the world's clock", flow((step) => step.sleep("expiry", "2024-07-15T00:00:00Z"))],
   ["a long duration", flow((step) => step.sleep("expiry", "9000d"))],

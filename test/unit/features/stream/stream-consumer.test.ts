@@ -28,6 +28,16 @@ function names(count: number): string[] {
 }
 
 describe("a stream consumer", () => {
+  it("delivers a record again if its handler has returned a failed response", async () => {
+    const world = new StreamWorld();
+    const statuses = [503, 200];
+    await world.append("a");
+    const consumer = world.consumer(async () => new Response(null, { status: statuses.shift()! }));
+    await world.advance(60_000);
+    expect({ statuses, pending: await world.pending() }).toEqual({ statuses: [], pending: 0 });
+    await consumer.close();
+  });
+
   it("handles and acknowledges existing and new records in order", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting();

@@ -9,7 +9,7 @@ import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import { CALLER_RUN } from "../../../../src/features/permits/limiter-host.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import { snooze } from "../../../../src/features/retry/control-error.ts";
+import { UnrecoverableError } from "../../../../src/features/retry/control-error.ts";
 import { withUnfinishedWork } from "../../../../src/features/retry/unfinished-work.ts";
 import type { Context, JobContext } from "../../../../src/features/worker/handler/context.ts";
 import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
@@ -145,9 +145,14 @@ describe("a handler's ending", () => {
     expect([errors, first.connected]).toMatchObject([[{ name: "TypeError", message: "bad", code: 7 }], true]);
   });
 
-  it("warns of a control error that was returned and not thrown", async () => {
-    const { events, warnings } = await started(() => snooze("1m"));
-    expect([events, warnings()]).toEqual([["completed"], [expect.stringContaining("returned snooze()")]]);
+  it("fails the job with a failed response that it returns", async () => {
+    const { errors } = await started(async () => new Response("down", { status: 503 }));
+    expect(errors).toMatchObject([{ code: "returned_failure", details: { status: 503 } }]);
+  });
+
+  it("takes a returned control error as thrown", async () => {
+    const { events, errors } = await started(() => new UnrecoverableError("No such user"));
+    expect({ events, errors }).toMatchObject({ events: ["dead"], errors: [{ name: "UnrecoverableError" }] });
   });
 
   it.each([
@@ -342,7 +347,6 @@ describe("a workflow", () => {
   });
 
   it.each<[string, Handler, string]>([
-    ["returns a control error", (_, { step }) => step.run("a", () => snooze("1m")), "unthrown_error"],
     ["loses a result's data", (_, { step }) => step.run("a", () => new Map([[1, 2]])), "Map"],
     [
       "has a listener that throws",

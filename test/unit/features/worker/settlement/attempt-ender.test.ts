@@ -35,15 +35,6 @@ test("the error of a handler that has lost its lease uses no attempt", async () 
   expect(events).toEqual(["lost: it could not be renewed in time", "completed"]);
 });
 
-test("a returned snooze completes the job with a warning", async () => {
-  const { world, start, events, logger } = watchedWorker();
-  await world.add();
-  start(() => snooze("1m"));
-  await world.advance(10);
-  expect(events).toEqual(["completed"]);
-  expect(logger.messages("warn").join()).toContain("counts as success. Throw it instead.");
-});
-
 test("a server failure that delays a job is logged, and a snooze is not", async () => {
   const { world, start, events, logger } = watchedWorker({ attempts: 1 });
   const error = new EchoMQError("out_of_memory", "OOM");
