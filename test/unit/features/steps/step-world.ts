@@ -10,7 +10,12 @@ import type {
   StepInfo,
   WorkerOptions,
 } from "../../../../src/index.ts";
-import { checkInvariants, createTestWorld, type WaitedState } from "../../../../src/integrations/testing/index.ts";
+import {
+  checkInvariants,
+  createTestWorld,
+  type TestWorld,
+  type WaitedState,
+} from "../../../../src/integrations/testing/index.ts";
 
 type Workflow = Handler | Record<string, Handler>;
 
@@ -70,6 +75,17 @@ export function timedWorld(time: Duration, ...setup: Parameters<typeof stepWorld
       return job;
     },
   };
+}
+
+/** Leaves a suspended job as a release before 0.13 has stored it for a handler without `step.version`. */
+export async function asVersionZero({ connection }: TestWorld, id: string): Promise<void> {
+  const row = `emq:{q}:job:${id}`;
+  const { versioned: _, ...opts } = JSON.parse(String(await connection.command(["HGET", row, "opts"]))) as Record<
+    string,
+    unknown
+  >;
+  await connection.command(["HSET", row, "opts", JSON.stringify(opts)]);
+  await connection.command(["HDEL", `${row}:steps`, "w:version"]);
 }
 
 /** A step's function that always throws. */

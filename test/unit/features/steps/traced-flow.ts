@@ -19,7 +19,7 @@ export interface Tools extends Pick<Context, "step" | "children" | "signal"> {
 export type Flow = (tools: Tools) => unknown;
 
 export interface Setup {
-  /** 0 declares none. Default 1. */
+  /** With 0, the handler does not call `step.version`. Default 1. */
   readonly version?: number;
   readonly job?: JobOptions;
   readonly worker?: WorkerOptions;

@@ -18,16 +18,26 @@ async function collecting(first: Code, next: Code, timeout = 0) {
 const rejecting = (error: Error) => () => Promise.reject(error);
 
 describe("a replay that throws before an undo", () => {
+  it("fails the clean-up at once with an UnrecoverableError", async () => {
+    const replay = vi.fn(rejecting(new UnrecoverableError("no tenant")));
+    const order = await collecting(awaitPayment, replay);
+    const { cleanUp, lastError } = await order.after("1s");
+    expect([cleanUp, lastError]).toEqual([
+      "failed",
+      expect.stringMatching(/no longer declares its undo \(its replay threw: .*no tenant\)/),
+    ]);
+    expect(replay).toHaveBeenCalledOnce();
+  });
+
   it.each([
     ["an ordinary error", 4, new Error("no tenant")],
-    ["an UnrecoverableError", 1, new UnrecoverableError("no tenant")],
     ["a cancellation", 1, new EchoMQError("cancelled", "no tenant")],
-  ])("fails the clean-up with %s in attempt %i", async (_, runs, error) => {
+  ])("blocks the job with %s in attempt %i", async (_, runs, error) => {
     const replay = vi.fn(rejecting(error));
     const order = await collecting(awaitPayment, replay);
-    expect((await order.after("1m")).lastError).toMatch(
-      /no longer declares its undo \(its replay threw: .*no tenant\)/,
-    );
+    let job = await order.after(10);
+    for (let turn = 0; turn < 100 && job.blocked === undefined; turn++) job = await order.after(200);
+    expect(job.blocked?.message).toContain("no tenant");
     expect(replay).toHaveBeenCalledTimes(runs);
   });
 
@@ -38,22 +48,17 @@ describe("a replay that throws before an undo", () => {
     expect([(await order.after("1m")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
   });
 
-  it("blocks a versioned job until it gets further", async () => {
+  it("blocks the job until it gets further", async () => {
     const order = await collecting(versioned(awaitPayment), versioned(failing("no tenant")));
     expect((await order.after("20s")).blocked?.message).toContain("no tenant");
     order.deploy(versioned(awaitPayment));
     expect([await order.after("1m"), order.done]).toMatchObject([{ cleanUp: "done", blocked: undefined }, ["refund"]]);
   });
-
-  it("ends a versioned job with an UnrecoverableError", async () => {
-    const order = await collecting(versioned(awaitPayment), versioned(rejecting(new UnrecoverableError())));
-    expect(await order.after("1s")).toMatchObject({ state: "dead", cleanUp: "failed" });
-  });
 });
 
-it("a replay that returns before an undo fails the clean-up at once", async () => {
+it("a replay that returns before an undo blocks the job at once", async () => {
   const order = await collecting(awaitPayment, () => "skipped");
-  expect((await order.after(10)).lastError).toMatch(/no longer declares its undo\n/);
+  expect(await order.after(10)).toMatchObject({ cleanUp: "running", blocked: { expected: "charge" } });
 });
 
 describe("a replay that pauses before an undo", () => {
@@ -116,7 +121,7 @@ it("an undo can use the handler's signal although the replay times out after dec
   expect([(await order.after("10s")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
 });
 
-it("a versioned replay that waits at an unknown step is blocked after a second", async () => {
+it("a replay that waits at an unknown step is blocked after a second", async () => {
   const order = await collecting(
     versioned(awaitPayment),
     versioned(({ step }) => step.wait("review")),
@@ -147,14 +152,6 @@ it("an undo sees the results of later steps, although the replay is slow to reac
   expect(order.done).toEqual(["refund invoice 7"]);
 });
 
-it("an unversioned replay is repeated with another placeholder if it cannot use the first", async () => {
-  const order = await collecting(awaitPayment, async (tools) => {
-    for (const item of await tools.step.run("list", () => ["desk"])) tools.effect(item)();
-    await awaitPayment(tools);
-  });
-  expect([(await order.after(10)).cleanUp, order.done]).toEqual(["done", ["refund"]]);
-});
-
 describe("a parallel branch", () => {
   const chargeAfter =
     (ms: number): Code =>
@@ -163,16 +160,11 @@ describe("a parallel branch", () => {
 
   it.each([
     ["was slow in the first run too", chargeAfter(5000), chargeAfter(5000)],
-    ["has become slow in a versioned job", versioned(chargeAfter(0)), versioned(chargeAfter(5000))],
+    ["has become slow", versioned(chargeAfter(0)), versioned(chargeAfter(5000))],
     ["takes less than a second", chargeAfter(0), chargeAfter(900)],
   ])("is waited for if it %s", async (_, first, next) => {
     const order = await collecting(first, next);
     expect([(await order.after("6s")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
-  });
-
-  it("gets only a second in an unversioned job, if nothing shows that it is slow", async () => {
-    const order = await collecting(chargeAfter(0), ({ step }) => step.wait("paid"));
-    expect((await order.after(1100)).cleanUp).toBe("failed");
   });
 });
 

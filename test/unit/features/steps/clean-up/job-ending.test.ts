@@ -15,17 +15,12 @@ describe("a handler that returns", () => {
     expect([(await order.after("2s")).state, order.done]).toEqual(["completed", ["audit"]]);
   });
 
-  it.each([
-    ["with a version", versioned],
-    ["without a version", (code: Code) => code],
-  ])("%s does not wait for the fallback of a branch that has lost", async (_, wrap) => {
-    const order = await startOrder(
-      wrap(({ step, pause }) =>
-        Promise.race([
-          step.run("air", failing("full"), ONCE).catch(() => step.run("sea", () => pause(3000))),
-          step.run("road", () => pause(100)),
-        ]),
-      ),
+  it("does not wait for the fallback of a branch that has lost", async () => {
+    const order = await startOrder(({ step, pause }) =>
+      Promise.race([
+        step.run("air", failing("full"), ONCE).catch(() => step.run("sea", () => pause(3000))),
+        step.run("road", () => pause(100)),
+      ]),
     );
     expect((await order.after("1s")).state).toBe("completed");
   });
@@ -33,7 +28,9 @@ describe("a handler that returns", () => {
   it("after a cancellation waits for the clean-up of a parallel branch", async () => {
     const order = await startOrder(({ step, effect }) =>
       Promise.race([
-        step.wait("packed").catch(() => step.sleep("settle", "1m").then(() => step.run("unpack", effect("unpack")))),
+        step
+          .wait("packed")
+          .catch(() => step.shield(() => step.sleep("settle", "1m").then(() => step.run("unpack", effect("unpack"))))),
         step.wait("paid").catch(() => {}),
       ]),
     );
@@ -56,33 +53,24 @@ it("a job is retried if it throws the cancellation of another job", async () => 
   expect([(await order.after(10)).state, order.done, order.errors]).toEqual(["scheduled", [], [error]]);
 });
 
-describe("a cancelled job whose replay throws keeps its attempts", () => {
-  it("if it has stored steps ahead", async () => {
-    const code: Code = (tools) => awaitPayment(tools).catch(() => tools.step.run("mail", tools.effect("mail")));
-    const order = await startOrder(code);
-    order.deploy(vi.fn(code).mockImplementationOnce(({ charge }) => charge().then(failing("no database"))));
-    await order.cancel();
-    expect([(await order.after("5s")).cleanUp, order.done]).toEqual(["done", ["mail", "refund"]]);
-  });
-
-  it("if it has a version", async () => {
-    const order = await startOrder(versioned(awaitPayment));
-    order.deploy(
-      versioned(vi.fn(awaitPayment).mockImplementationOnce(({ charge }) => charge().then(failing("no database")))),
-    );
-    await order.cancel();
-    expect([(await order.after("5s")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
-  });
+it("a cancelled job whose replay throws before its stored steps keeps its attempts", async () => {
+  const code: Code = (tools) =>
+    awaitPayment(tools).catch(() => tools.step.shield((step) => step.run("mail", tools.effect("mail"))));
+  const order = await startOrder(code);
+  order.deploy(vi.fn(code).mockImplementationOnce(({ charge }) => charge().then(failing("no database"))));
+  await order.cancel();
+  expect([(await order.after("5s")).cleanUp, order.done]).toEqual(["done", ["mail", "refund"]]);
 });
 
 describe("a cancelled job that does not match its code", () => {
   const renamed: Code = ({ step, charge }) => charge().then(() => step.wait("settled"));
 
   it.each([
-    ["started without a version", awaitPayment, versioned(renamed)],
+    ["has version 0", awaitPayment, renamed],
     ["needs a later version", versioned(({ step }) => step.wait("paid"), 2), () => "older code"],
-  ])("is blocked if it %s", async (_, first, next) => {
+  ])("is blocked if it %s", async (title, first, next) => {
     const order = await startOrder(first);
+    if (title === "has version 0") await order.asVersionZero();
     order.deploy(next);
     await order.cancel();
     expect([(await order.after("2s")).state, await order.queue.getBlockedCount(), order.done]).toEqual([
@@ -145,7 +133,7 @@ describe("a retry of a job that threw its own error after a fallback (rule C14)"
     const order = await startOrder(code, ONCE);
     order.deploy(vi.fn(code).mockRejectedValueOnce(new Error("no database")));
     await order.queue.retry(order.id);
-    expect((await order.after("1s")).lastError).toContain("no database");
+    expect((await order.after(10)).blocked?.message).toContain("no database");
     expect(courier).toHaveBeenCalledOnce();
   });
 
@@ -230,7 +218,7 @@ it("a bulk retry takes a job that died at a step, although it had used a fallbac
 it("a plain retry repeats a failed refund that the catch block swallowed, and keeps the cancellation", async () => {
   const refund = vi.fn().mockRejectedValueOnce(new Error("declined"));
   const order = await startOrder(
-    ({ step }) => step.wait("paid").catch(() => step.run("refund", refund).catch(() => {})),
+    ({ step }) => step.wait("paid").catch(() => step.shield(() => step.run("refund", refund)).catch(() => {})),
     ONCE,
   );
   await order.cancel();
@@ -240,15 +228,6 @@ it("a plain retry repeats a failed refund that the catch block swallowed, and ke
   expect(refund).toHaveBeenCalledTimes(2);
 });
 
-it("a wait for children that a deploy has put in place of the first step throws the cancellation", async () => {
-  const order = await startOrder(({ step }) => step.wait("packed"));
-  order.deploy(({ step, context, effect }) =>
-    context.children.run({ pack: { queueName: "c", name: "pack" } }).catch(() => step.run("refund", effect("refund"))),
-  );
-  await order.cancel();
-  expect([(await order.after("1m")).state, order.done]).toEqual(["dead", ["refund"]]);
-});
-
 it("a parallel catch block can wait for a limiter before each of its steps", async () => {
   const order = await startOrder(({ step, context, effect }) =>
     Promise.all([
@@ -256,7 +235,7 @@ it("a parallel catch block can wait for a limiter before each of its steps", asy
       step.wait("packed").catch(async () => {
         for (const name of ["unpack", "restock", "mail"]) {
           await limiter.run(context, () => {});
-          await step.run(name, effect(name));
+          await step.shield(() => step.run(name, effect(name)));
         }
       }),
     ]),

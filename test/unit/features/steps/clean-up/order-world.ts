@@ -1,7 +1,7 @@
 /** One order on virtual time, whose code a test can replace between its runs. */
 
 import type { Context, Duration, Handler, JobOptions, Step } from "../../../../../src/index.ts";
-import { effectLog, timedWorld } from "../step-world.ts";
+import { asVersionZero, effectLog, timedWorld } from "../step-world.ts";
 
 /** What an order's code is written with. */
 export interface Tools {
@@ -54,6 +54,7 @@ export async function startOrder(first: Code, options: JobOptions = {}) {
     deploy(next: Code) {
       code = next;
     },
+    asVersionZero: () => asVersionZero(world, id),
     cancel: () => queue.cancel(id, "withdrawn"),
     /** Ends the job without running its code, and then has it replayed for its undos. */
     async collectUndos() {

@@ -71,14 +71,11 @@ describe("a cancelled job", () => {
   const onCancel =
     (cleanUp: Code): Code =>
     (tools) =>
-      tools.step.wait("paid").catch(() => cleanUp(tools));
+      tools.step.wait("paid").catch(() => tools.step.shield(() => cleanUp(tools)));
   const failedRefund = ({ step }: Tools) => step.run("refund", failing("declined"), ONCE);
 
-  it.each([
-    ["without a version", onCancel(failing("bug"))],
-    ["with a version", versioned(onCancel(failing("bug")))],
-  ])("%s has an error of its catch block in lastError, but no failed clean-up", async (_, code) => {
-    const { job } = await cancelled(code);
+  it("has an error of its catch block in lastError, but no failed clean-up", async () => {
+    const { job } = await cancelled(onCancel(failing("bug")));
     expect(job.lastError).toMatch(/^withdrawn\nThe handler then threw Error: bug/);
     expect(job.cleanUp).toBeUndefined();
   });
@@ -92,7 +89,6 @@ describe("a cancelled job", () => {
       "declined",
     ],
     ["repeats a step's name", ({ step }) => Promise.all([1, 2].map(() => step.sleep("rest", 1))), "called twice"],
-    ["calls step.has without a version", ({ step }) => step.has("paid"), "step.version"],
     ["nests steps", ({ step }) => step.run("outer", () => step.sleep("inner", 1)), "cannot be nested"],
   ])("has a failed clean-up if its catch block %s", async (_, cleanUp, text) => {
     const { job, errors } = await cancelled(onCancel(cleanUp));
@@ -132,23 +128,7 @@ describe("a cancelled job", () => {
     expect(job.lastError).toBe("withdrawn");
   });
 
-  it.each<[string, Code]>([
-    ["an error of its own", failing("bug")],
-    ["an invalid step", ({ step }) => Promise.all([1, 2].map(() => step.sleep("rest", 1)))],
-  ])("says that its replay did not reach the cancellation because of %s", async (_, next) => {
-    const { job } = await cancelled(({ step }) => step.wait("paid"), next);
-    expect(job.lastError).toMatch(/^Clean-up failed: The handler failed before it reached the cancellation: /);
-  });
-
-  it("names the first three steps that its replay has skipped", async () => {
-    const { job } = await cancelled(awaitPayment, async (tools) => {
-      for (const name of "abcd") await tools.step.sleep(name, "1d");
-      await awaitPayment(tools);
-    });
-    expect(job.lastError).toBe('withdrawn\nStep "a" was skipped\nStep "b" was skipped\nStep "c" was skipped');
-  });
-
-  it("describes the mismatch of a versioned replay", async () => {
+  it("describes the mismatch of its replay", async () => {
     const { job } = await cancelled(
       versioned(awaitPayment),
       versioned(({ charge }) => charge()),
@@ -156,31 +136,10 @@ describe("a cancelled job", () => {
     expect(job.lastError).toMatch(/^Clean-up failed: The handler did not reach the step/);
     expect(job.lastError).toContain('The handler returned before it called step.wait("paid")');
   });
-
-  it("reports a catch block behind a wait that a deploy has added, and a retry runs it", async () => {
-    const code: Code = async ({ step, effect }) => {
-      await step.run("charge", () => {});
-      await step.wait("paid").catch(() => step.run("refund", effect("refund")));
-    };
-    const order = await startOrder(code);
-    order.deploy((tools) => tools.step.wait("review").then(() => code(tools)));
-    await order.queue.send(order.id, "paid");
-    await order.after("10s");
-    await order.cancel();
-    expect((await order.after("2m")).lastError).toMatch(/^Clean-up failed: The handler did not reach the step/);
-    await order.queue.retry(order.id, { cleanUp: true });
-    expect([(await order.after("2m")).cleanUp, order.done]).toEqual(["done", ["refund"]]);
-  });
 });
 
-it.each<[string, Code]>([
-  [
-    "an unversioned handler's UnrecoverableError",
-    ({ charge }) => charge().then(() => Promise.reject(new UnrecoverableError())),
-  ],
-  ["a versioned handler's ordinary error", versioned(({ charge }) => charge().then(failing("bug")))],
-])("a bulk retry does not take %s for a rejection", async (_, code) => {
-  const { queue, done } = await startOrder(code, ONCE);
+it("a bulk retry does not take a handler's ordinary error for a rejection", async () => {
+  const { queue, done } = await startOrder(({ charge }) => charge().then(failing("bug")), ONCE);
   const onSkip = vi.fn();
   expect([done, await queue.retryJobs({}, { dryRun: true, onSkip }), onSkip.mock.calls]).toEqual([["refund"], 1, []]);
 });

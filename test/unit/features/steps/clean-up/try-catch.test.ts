@@ -1,4 +1,4 @@
-/** Clean-up that a handler writes with `try`, `catch` and `finally`. */
+/** Clean-up that a handler writes with `try`, `catch` and `finally`. After a cancellation, it needs a shield. */
 
 import { describe, expect, it, vi } from "vitest";
 import {
@@ -24,7 +24,7 @@ function saga(work: (context: Context) => unknown, before?: (step: Step) => unkn
         await ownWork(context);
         await context.step.run("ship", effect("ship"));
       } catch (error) {
-        await context.step.run("refund", refund);
+        await context.step.shield((step) => step.run("refund", refund));
         throw error;
       }
     };
@@ -74,45 +74,6 @@ describe("a cancellation is thrown where the job was", () => {
     expect(done).toEqual(REFUNDED);
   });
 
-  const audit = (step: Step) => step.run("audit", () => ({ id: 1 })).then(({ id }) => id);
-  it.each<[string, (context: Context) => unknown, ((step: Step) => unknown) | undefined]>([
-    ["added a step at the top", paid, audit],
-    ["added a sleep at the top", paid, (step) => step.sleep("new", "1d")],
-    ["added a sleep and then a step at the top", paid, (step) => step.sleep("new", "1d").then(() => audit(step))],
-    ["added a step before the wait", ({ step }) => step.run("note", () => {}).then(() => step.wait("paid")), undefined],
-    ["renamed the wait", async ({ step }) => (await step.wait("paid-2")).data, undefined],
-    ["removed the wait", () => {}, undefined],
-  ])("after a deploy that %s", async (_, work, before) => {
-    const { done, handlerOf } = saga(paid);
-    const { queue, worker, start, started, finished } = stepWorld(handlerOf());
-    const job = await started();
-    await worker.close();
-    await queue.cancel(job.id);
-    start(handlerOf(work, before));
-    await finished(job, "dead");
-    expect(done).toEqual(REFUNDED);
-  });
-
-  it.each<[string, (step: Step, name: string) => unknown]>([
-    ["wait", (step, name) => step.wait(name)],
-    ["sleep", (step, name) => step.sleep(name, "1d")],
-  ])("after a deploy that renamed both a completed step and the %s", async (_, pause) => {
-    const work =
-      (version: number) =>
-      async ({ step }: Context) => {
-        await step.run(`notify-${version}`, () => {});
-        await pause(step, `pause-${version}`);
-      };
-    const { done, handlerOf } = saga(work(1));
-    const { queue, worker, start, started, finished } = timedWorld("1s", handlerOf());
-    const job = await started();
-    await worker.close();
-    await queue.cancel(job.id);
-    start(handlerOf(work(2)));
-    await finished(job, "dead");
-    expect(done).toEqual(REFUNDED);
-  });
-
   it.each([
     ["before", ["paid", "cancelled"]],
     ["after", ["cancelled"]],
@@ -139,7 +100,7 @@ describe("a cancellation is thrown where the job was", () => {
   it("in a first step that a shutdown interrupted", async () => {
     const release = vi.fn();
     const { world, queue, worker, start, finished } = stepWorld((_, { step }) =>
-      step.run("reserve", untilAborted).catch(() => step.run("release", release)),
+      step.run("reserve", untilAborted).catch(() => step.shield(() => step.run("release", release))),
     );
     const job = await queue.add("flow", {});
     await world.clock.advance(1);
@@ -172,33 +133,6 @@ describe("clean-up is an ordinary run", () => {
     expect([(await finished(job, "dead")).lastError, done]).toEqual(["withdrawn", REFUNDED]);
   });
 
-  const refundJob = { queueName: "c", name: "refund" };
-  it.each<[string, (context: Context) => Promise<unknown>]>([
-    ["step.call", ({ step }) => step.call("refund", refundJob)],
-    ["children.run", ({ children }) => children.run({ refund: refundJob })],
-  ])("that keeps waiting in %s after a deploy has removed the cancelled step", async (_, refund) => {
-    const { done, effect } = effectLog();
-    const handlerOf =
-      (waits: boolean): Handler =>
-      async (_job, context) => {
-        const { step } = context;
-        await step.run("charge", effect("charge"));
-        if (waits) await step.wait("paid").catch(() => {});
-        await Promise.all([refund(context), step.sleep("pause", "5s")]);
-        await step.run("mail", effect("mail"));
-      };
-    const { world, queue, worker, start, started, finished } = timedWorld("1s", handlerOf(true));
-    const job = await started();
-    await queue.cancel(job.id);
-    await world.clock.advance("1s");
-    await worker.close();
-    start(handlerOf(false));
-    await world.clock.advance("10s");
-    world.worker("c", effect("refund"));
-    await finished(job, "dead");
-    expect(done).toEqual(["charge", "refund", "mail"]);
-  });
-
   it("that fails loudly if it is never reached", async () => {
     const { handlerOf } = saga(paid, vi.fn(failing("connection reset")).mockReturnValueOnce(undefined as never));
     const { queue, started, finished } = stepWorld(handlerOf());
@@ -223,7 +157,7 @@ describe("clean-up is an ordinary run", () => {
     const { world, queue, started, finished } = timedWorld("1m", (_, { step }) =>
       always(step.wait("paid"), async () => {
         load();
-        await step.run("refund", refund);
+        await step.shield(() => step.run("refund", refund));
       }),
     );
     const job = await started();
@@ -271,7 +205,9 @@ describe("clean-up is an ordinary run", () => {
   });
 
   it("that outlasts a stall of the server", async () => {
-    const { done, handlerOf } = saga(({ step }) => always(step.wait("paid"), () => step.run("release", () => {})));
+    const { done, handlerOf } = saga(({ step }) =>
+      always(step.wait("paid"), () => step.shield(() => step.run("release", () => {}))),
+    );
     const { world, queue, started, finished } = timedWorld("1m", handlerOf());
     const job = await started();
     const act = world.connection.act.bind(world.connection);
@@ -291,9 +227,11 @@ describe("clean-up is an ordinary run", () => {
       await step
         .wait("paid")
         .catch(() =>
-          where === "inside"
-            ? step.run("refund", () => limiter.run(context, refund))
-            : limiter.run(context, () => step.run("refund", refund)),
+          step.shield(() =>
+            where === "inside"
+              ? step.run("refund", () => limiter.run(context, refund))
+              : limiter.run(context, () => step.run("refund", refund)),
+          ),
         );
     });
     const limiter = new Limiter("bank", { connection: world.connection, concurrency: 1 });
@@ -311,7 +249,9 @@ describe("clean-up is an ordinary run", () => {
         try {
           await (cause === "failures" ? step.run(what, failing("full"), { attempts: 1 }) : step.wait(what));
         } catch (error) {
-          await step.run(`undo-${what}`, ({ attempt }) => (attempt > failures ? effect(what)() : failing("busy")()));
+          const undo = () =>
+            step.run(`undo-${what}`, ({ attempt }) => (attempt > failures ? effect(what)() : failing("busy")()));
+          await (cause === "failures" ? undo() : step.shield(undo));
           throw error;
         }
       };

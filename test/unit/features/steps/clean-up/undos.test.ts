@@ -146,30 +146,20 @@ describe("a rollback", () => {
     return order;
   }
 
+  it("does not begin if a deploy has removed a step with an undo", async () => {
+    const order = await rejectedAfterDeploy(
+      ({ charge }) => charge(),
+      () => {},
+    );
+    expect([(await order.after("10s")).blocked?.expected, order.done]).toEqual(["charge", []]);
+  });
+
   it("waits for a slow branch to declare its undo", async () => {
     const order = await rejectedAfterDeploy(
       ({ charge }) => charge(),
       ({ pause, charge }) => pause(20_000).then(charge),
     );
-    expect([(await order.after("21s")).state, order.done]).toEqual(["completed", ["refund"]]);
-  });
-
-  it("throws after 30 seconds if a deploy has removed a step with an undo", async () => {
-    const order = await rejectedAfterDeploy(
-      ({ charge }) => charge(),
-      () => {},
-    );
-    expect((await order.after("29s")).state).toBe("active");
-    expect((await order.after("20s")).cleanUp).toBe("running");
-    expect((await order.after("1m")).lastError).toMatch(/\n.*"charge" was not undone/);
-  });
-
-  it("does not wait for a removed step that has no undo", async () => {
-    const order = await rejectedAfterDeploy(
-      ({ step }) => step.run("mail", () => {}),
-      () => {},
-    );
-    expect((await order.after("10s")).state).toBe("completed");
+    expect([(await order.after("1m")).state, order.done]).toEqual(["completed", ["refund"]]);
   });
 });
 

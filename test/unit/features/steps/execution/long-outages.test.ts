@@ -21,14 +21,13 @@ it("a definition's default backoff grows to a day, and no further", async () => 
 });
 
 /** Returns the attempt of each run. Those with the given tokens throw before they call `code`. */
-async function attemptsOf(code: (context: Context) => Promise<unknown>, failingRuns: number[], isVersioned = true) {
+async function attemptsOf(code: (context: Context) => Promise<unknown>, failingRuns: number[]) {
   const attempts: number[] = [];
   const { world, started } = stepWorld({
     child: (_, { step }) => step.sleep("work", "1s"),
     async flow({ attempt, token }, context) {
       attempts.push(attempt);
       if (failingRuns.includes(token)) throw new Error("down");
-      if (isVersioned) await context.step.version(1);
       await code(context);
     },
   });
@@ -54,10 +53,6 @@ it("the end of a stored step counts as new", async () => {
 
 it("another attempt of a step does not", async () => {
   expect(await attemptsOf(({ step }) => step.run("call", failing("down")), [2])).toEqual([1, 1, 2, 2]);
-});
-
-it("an unversioned workflow keeps its count", async () => {
-  expect(await attemptsOf(sleep, [1, 2], false)).toEqual([1, 2, 3, 3]);
 });
 
 it("a job that was blocked on its last attempt has them all again, and its tries use none", async () => {

@@ -49,13 +49,6 @@ it("still counts the step's first backoff as progress, which gives the job its a
   expect(attempts).toEqual([1, 2, 2, 1]);
 });
 
-it("creates no journal, so a job that has stored nothing can still be drained", async () => {
-  const call = refusedOnce();
-  const t = await tracedFlow(({ step }) => step.run("model", call), { version: 0 });
-  await t.queue.drain();
-  expect(await t.steps()).toBe("gone");
-});
-
 it.each([
   ["removes", ["load", "mail"]],
   ["renames", ["load", "other model"]],

@@ -49,7 +49,9 @@ describe("step.race", () => {
       await step.sleep("replay", "1m");
       return [winner, value];
     });
-    world.worker("c", (_, { step }) => always(step.wait("reply"), () => step.run("stop", effect("child stopped"))));
+    world.worker("c", (_, { step }) =>
+      always(step.wait("reply"), () => step.shield(() => step.run("stop", effect("child stopped")))),
+    );
     const job = await queue.add("flow", {});
     expect([await result(job), done]).toEqual([
       ["late", "nothing"],

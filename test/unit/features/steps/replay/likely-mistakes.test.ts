@@ -25,7 +25,6 @@ async function warningsOf(flow: Flow, worker: WorkerOptions = {}, names = ["flow
 const work = () => 1;
 
 const MISTAKES: readonly [WarningCode, string, Flow][] = [
-  ["unversioned_workflow", 'started step "rest" without a version', ({ step }) => step.sleep("rest", "1h")],
   [
     "unawaited_step",
     'without awaiting step "mail"',
@@ -61,7 +60,7 @@ it.each(MISTAKES)("%s: %s", { tags: "slow" }, async (code, text, flow) => {
 
 it("silencing one code leaves the others", async () => {
   const flow: Flow = ({ step }) => void step.sleep("rest", 1);
-  const codes = (await warningsOf(flow, { silenceWarnings: ["unversioned_workflow"] })).map(([code]) => code);
+  const codes = (await warningsOf(flow, { silenceWarnings: ["step_inside_permit"] })).map(([code]) => code);
   expect(codes).toEqual(["unawaited_step"]);
 });
 
@@ -97,6 +96,6 @@ it.each<[string, Flow]>([
 
 it("silenceWarnings takes only an array of known codes", () => {
   const { world } = stepWorld(work);
-  for (const silenceWarnings of [["unversioned"], "unawaited_step", null] as never[])
-    expect(() => world.worker("q", work, { silenceWarnings })).toThrow(/silenceWarnings.*unversioned_workflow/);
+  for (const silenceWarnings of [["unawaited"], "unawaited_step", null] as never[])
+    expect(() => world.worker("q", work, { silenceWarnings })).toThrow(/silenceWarnings.*step_inside_permit/);
 });

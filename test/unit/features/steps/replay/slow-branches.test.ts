@@ -67,22 +67,24 @@ it.each([2000, 8000])("a cancellation undoes a branch that takes %i ms to reach 
   expect([(await finished(job, "dead")).cleanUp, done]).toEqual(["done", ["release"]]);
 });
 
-it.each([
-  ["cancels its child", {}, "completed", undefined],
-  ["reports its undo", { undo: () => {} }, "dead", "failed"],
-] as const)("a race whose loser a deploy has removed %s", async (_, options, state, cleanUp) => {
+it("a race whose loser a deploy has removed is blocked, and undoes that loser after a rollback", async () => {
   const { done, effect } = effectLog();
   const book = async (step: Step) => {
-    await step.run("hold", () => {}, options);
-    await step.call("ship", { queueName: "c", name: "ship", opts: { delay: "2h" } });
+    await step.run("hold", () => {}, { undo: effect("release") });
+    await step.call("ship", { queueName: "c", name: "ship", opts: { delay: "5h" } });
   };
   const before: Handler = (_job, { step }) => step.race("decision", { book, late });
-  const { world, worker, start, started, finished } = timedWorld("3h", before);
+  const { world, queue, worker, start, started, finished } = timedWorld("6h", before);
   world.worker("c", effect("ship"));
   const job = await started();
   await worker.close();
-  start((_job, { step }) => step.race("decision", { late }));
-  expect([(await finished(job, state)).cleanUp, done]).toEqual([cleanUp, []]);
+  const changed = start((_job, { step }) => step.race("decision", { late }));
+  await world.clock.advance("61m");
+  expect((await queue.getJob(job.id))?.blocked).toMatchObject({ expected: "hold" });
+  await Promise.all([changed.close(), world.clock.advance("10s")]);
+  start();
+  await finished(job);
+  expect(done).toEqual(["release"]);
 });
 
 it.each<[string, (step: Step) => unknown]>([

@@ -88,11 +88,11 @@ it("separates scheduled jobs by what they wait for, and reads no result or messa
 
 it("counts a failure as an attempt, and a wait only as a run", async () => {
   const { world, queue, started } = stepWorld(
-    async ({ attempt }, { step }) => {
-      await step.sleep(`nap-${attempt}`, "1m");
+    async (_job, { step }) => {
+      await step.sleep("nap", "1m");
       throw new Error("again");
     },
-    { worker: { attempts: 2, backoff: () => 60_000 } },
+    { worker: { attempts: 4, backoff: () => 60_000 } },
   );
   await started();
   const seen = [];
@@ -100,7 +100,7 @@ it("counts a failure as an attempt, and a wait only as a run", async () => {
     seen.push(...(await queue.searchJobs()).jobs.map(({ attempt, attempts }) => `${attempt}/${attempts}`));
     await world.clock.advance("70s");
   }
-  expect(seen).toEqual(["1/1", "1/2", "2/3", "2/4"]);
+  expect(seen).toEqual(["1/1", "1/2", "2/3", "3/4"]);
 });
 
 it("names the slow steps of the current run, and sends nothing for quick ones", async () => {

@@ -220,11 +220,15 @@ it("cancelling twice leaves the clean-up of a job and of its child alone", async
     child: (_, { step }) =>
       step
         .wait("never")
-        .catch(() => step.call("u", { queueName: "q", name: "undo", data: "child", opts: { delay: "1m" } })),
+        .catch(() =>
+          step.shield(() => step.call("u", { queueName: "q", name: "undo", data: "child", opts: { delay: "1m" } })),
+        ),
     flow: (_, { step }) =>
       step
         .call("c", { queueName: "q", name: "child" })
-        .catch(() => step.call("u", { queueName: "q", name: "undo", data: "flow", opts: { delay: "2m" } })),
+        .catch(() =>
+          step.shield(() => step.call("u", { queueName: "q", name: "undo", data: "flow", opts: { delay: "2m" } })),
+        ),
   });
   const job = await started();
   for (const _ of [1, 2]) {
@@ -274,11 +278,11 @@ it("a full backlog stops neither a resume nor a call", async () => {
   expect(await result(job)).toBe(7);
 });
 
-it("a handler's own failure retries the job with its journal, and keeps its attempts across sleeps", async () => {
+it("a handler's own failure retries the job with its journal", async () => {
   const work = vi.fn();
-  const { started, finished } = stepWorld(async (job, { step }) => {
+  const { started, finished } = stepWorld(async (_job, { step }) => {
     await step.run("a", work);
-    await step.sleep(`rest-${job.attempt}`, "1s");
+    await step.sleep("rest", "1s");
     failing("outside")();
   });
   const dead = await finished(await started({ attempts: 2 }), "dead");

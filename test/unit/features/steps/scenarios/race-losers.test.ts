@@ -94,7 +94,7 @@ test("a retry runs a rollback that lost a race which the job's cancellation had 
   const job = await started();
   await queue.cancel(job.id);
   await finished(job, "dead");
-  await queue.retry(job.id);
+  await queue.retry(job.id, { fromStep: "review" });
   expect([await result(job), done]).toEqual(["refunded", ["mail"]]);
 });
 

@@ -1,10 +1,8 @@
-/** What a deploy does to a job in progress, with and without a version. */
+/** What a deploy does to a job in progress. */
 
 import { describe, expect, it } from "vitest";
-import { placeholder } from "../../../../../src/features/steps/unversioned/placeholders.ts";
 import { KnownMismatches } from "../../../../../src/features/steps/versions/known-mismatches.ts";
-import { codeOf } from "../../../../support/errors.ts";
-import { failing } from "../step-world.ts";
+import { asVersionZero, failing } from "../step-world.ts";
 import { child, type Flow, type Tools, tracedFlow } from "../traced-flow.ts";
 
 const paid = ({ step }: Tools) => step.wait("paid");
@@ -27,7 +25,7 @@ const race =
     step.race("race", { [winner]: () => 1 });
 const pack: Flow = ({ children }) => children.run({ box: child("pack") });
 
-describe("with a version", () => {
+describe("changed code", () => {
   const versions = "The job started on version 3, and the handler declares version 5.";
 
   it.each<[string, string, number, Flow]>([
@@ -39,8 +37,8 @@ describe("with a version", () => {
     ["error", "before it reached step.version: down", 0, failing("down")],
     ["error", "before it reached step.version", 0, ({ step }) => step.version(0)],
     ["version", "It needs version 3 or later, but the handler declares version 2.", 2, paid],
-    ["version", "It needs version 3 or later, but the handler declares no version.", 0, paid],
-    ["version", "the handler returned without calling step.version", 0, () => {}],
+    ["version", "It needs version 3 or later, but the handler declares version 1.", 0, paid],
+    ["version", "It needs version 3 or later, but the handler declares version 1.", 0, () => {}],
   ])("a job is blocked for the reason %s: %s", async (reason, text, version, flow) => {
     const t = await tracedFlow(inTurn(run("charge"), paid), { version: 3, job: { attempts: 1 } });
     await t.deploy(flow, version);
@@ -83,22 +81,7 @@ describe("with a version", () => {
     expect(await t.stored()).toMatchObject({ failures: 0, blocked: { expected: "c", since: t.origin + 300 } });
   });
 
-  it.each<[string, Flow]>([
-    ["before its first step", inTurn(pack, run("label"))],
-    ["without a name", inTurn(run("label"), ({ children }) => children.wait(), run("seal"))],
-  ])("a job of version 0 passes a wait for children %s", async (_, before) => {
-    const t = await tracedFlow(inTurn(before, paid, run("ship")), { version: 0 });
-    t.serveChildren();
-    await t.pass(10);
-    await t.deploy(undefined, 1);
-    await t.send("paid");
-    expect(t.trace.filter((name) => name.endsWith("@10"))).toEqual(["ship@10"]);
-  });
-
-  it.each([
-    [1, "1@0 2@10 1@30"],
-    [0, "1@0 2@10 2@30"],
-  ])("a new step resets the failures of version %i to %s", async (version, trace) => {
+  it("a new step resets the failures", async () => {
     let runs = 0;
     const t = await tracedFlow(
       async ({ step, job, note }) => {
@@ -106,9 +89,9 @@ describe("with a version", () => {
         if (++runs === 1) throw new Error("down");
         await step.sleep("rest", 20);
       },
-      { version, job: { backoff: 10 } },
+      { job: { backoff: 10 } },
     );
-    expect(await t.traceAfter(50)).toBe(trace);
+    expect(await t.traceAfter(50)).toBe("1@0 2@10 1@30");
   });
 
   it("another failed attempt of a stored step resets no failure", async () => {
@@ -131,184 +114,59 @@ describe("with a version", () => {
   });
 });
 
-describe("without a version", () => {
+describe.each([
+  ["version 1", false],
+  ["version 0", true],
+])("a handler that declares no version, and a job of %s", (_, isZero) => {
+  async function started(flow: Flow) {
+    const t = await tracedFlow(flow, { version: 0 });
+    if (isZero) await asVersionZero(t.world, t.id);
+    return t;
+  }
+
   it.each<[string, Flow, Flow]>([
+    ["a renamed step", run("charge"), run("collect")],
+    ["an added step", run("charge"), inTurn(run("audit"), run("charge"))],
+    ["a removed step", run("charge"), inTurn()],
     ["a step of another kind", run("charge"), wait("charge")],
     ["a race without its winner", race("old"), race("new")],
-  ])("%s throws invalid_step", async (_, before, after) => {
-    const t = await tracedFlow(inTurn(before, paid), { version: 0 });
-    await t.deploy((tools) => Promise.resolve(after(tools)).catch(codeOf));
+  ])("%s blocks the job until a rollback", async (_, before, after) => {
+    const t = await started(inTurn(before, paid, run("ship")));
+    const effects = [...t.trace];
+    await t.deploy(inTurn(after, paid, run("ship")));
     await t.send("paid");
-    expect(await t.resultAfter(0)).toBe("invalid_step");
+    expect([(await t.stored()).blocked?.reason, t.trace]).toEqual(["step", effects]);
+    await t.deploy();
+    expect([(await t.stored()).state, t.trace]).toEqual(["completed", [...effects, "ship@0"]]);
   });
 
-  it("a race cancels the child of a removed loser, and throws for its undo", async () => {
-    const t = await tracedFlow(
-      (tools) =>
-        tools.step.race("race", {
-          won: () => paid(tools),
-          lost: (own) => tools.act("seat", "release").then(() => own.call("call", child("ship"))),
-        }),
-      { version: 0 },
-    );
+  it("a cancellation runs no code on a result that it does not have", async () => {
+    const order = inTurn(run("charge", "refund"), paid);
+    const t = await started(order);
+    await t.deploy(inTurn(async ({ step, note }) => note(`parcel ${await step.run("label", () => 7)}`), order));
+    await t.cancel();
+    expect([await t.traceAfter(100), (await t.stored()).blocked?.called]).toEqual(["charge@0", "label"]);
+    await t.deploy();
+    expect([await t.traceAfter(0), (await t.stored()).cleanUp]).toEqual(["charge@0 refund@100", "done"]);
+  });
+
+  it("a first version check that declares 2 changes only new jobs", async () => {
+    const t = await started(inTurn(run("charge"), paid));
     await t.deploy(async (tools) => {
-      await tools.step.race("race", { won: () => paid(tools) }).catch(({ message }: Error) => tools.note(message));
-      await tools.step.wait("end");
+      const version = await tools.step.version(2);
+      if (version >= 2) await tools.act("audit");
+      await inTurn(run("charge"), paid)(tools);
+      return version;
     });
     await t.send("paid");
-    await t.pass(5100);
-    t.serveChildren();
-    await t.pass(0);
-    expect(t.trace).toEqual(["seat@0", expect.stringContaining('Step "seat" lost the race "race"')]);
+    expect([await t.resultAfter(0), t.trace]).toEqual([isZero ? 0 : 1, ["charge@0"]]);
   });
+});
 
-  const nothing = inTurn();
-  const reads =
-    (use: (message: { data: { tags: string[] } }) => unknown): Flow =>
-    async ({ step }) =>
-      use((await step.wait("review")) as never);
-  const needsYes = reads(({ data }) => data.tags[0] === "yes" || failing("rejected")());
-  const audit: Flow = async ({ step }) => (await step.run<{ id: 1 }>("audit", failing("down"), { attempts: 1 })).id;
-  const order =
-    (style: string, top: Flow, place: Flow): Flow =>
-    async (tools) => {
-      await top(tools);
-      await tools.act("charge", style === "an undo" ? "refund" : undefined);
-      try {
-        await place(tools);
-        await tools.act("ship");
-      } catch (error) {
-        if (style === "a catch block") await tools.act("refund");
-        throw error;
-      }
-    };
-  const effectsOf = async (t: Awaited<ReturnType<typeof tracedFlow>>) => (await t.traceAfter(100)).replace(/@\d+/g, "");
-
-  it.each<[string, Flow, Flow, string]>([
-    ["runs a new function on the way", run("audit"), inTurn(run("seat"), paid), "charge audit seat refund"],
-    ["skips a new function after a new wait", inTurn(wait("review"), run("audit")), paid, "charge refund"],
-    ["skips a new call", ({ step }) => step.call("call", child("pack")), paid, "charge refund"],
-    ["skips a new function that fails", audit, paid, "charge refund"],
-    ["skips new parallel waits", ({ step }) => Promise.all([step.wait("a"), step.wait("b")]), paid, "charge refund"],
-    [
-      "gets past code that uses a skipped result",
-      reads(({ data }) => [...data.tags, data.tags.at(1)]),
-      paid,
-      "charge refund",
-    ],
-    ["does not go on if its wait was removed", nothing, nothing, "charge refund"],
-    ["does not go on if its wait was renamed", nothing, wait("settled"), "charge refund"],
-    ["does not restart", nothing, inTurn(run("seat"), ({ step }) => step.restart()), "charge refund"],
-    [
-      "ends a new endless loop",
-      nothing,
-      async ({ step }) => {
-        for (let at = 0; ; at++) await step.sleep(`poll-${at}`, 10);
-      },
-      "charge refund",
-    ],
-    [
-      "stores no data from a placeholder",
-      inTurn(wait("review"), ({ job }) => job.updateData("made up")),
-      paid,
-      "charge refund",
-    ],
-  ])("a cancelled job %s", async (_, top, place, effects) => {
-    const t = await tracedFlow(order("a catch block", nothing, paid), { version: 0 });
-    await t.deploy(order("a catch block", top, place));
-    await t.cancel();
-    expect(await t.traceAfter(5500).then(() => effectsOf(t))).toBe(effects);
-    const { state, cleanUp, data } = await t.stored();
-    expect([state, cleanUp, data, await t.world.queue("c").count()]).toEqual(["dead", undefined, {}, 0]);
-  });
-
-  it("a cancelled job does not repeat a step under its new name", async () => {
-    const codeWith = (name: string) => order("an undo", nothing, inTurn(run(name), paid));
-    const t = await tracedFlow(codeWith("mail"), { version: 0 });
-    await t.deploy(codeWith("notify"));
-    await t.cancel();
-    expect(await effectsOf(t)).toBe("charge mail refund");
-    expect((await t.stored()).lastError).toContain('Step "notify" was skipped');
-  });
-
-  it.each(["an undo", "a catch block"])("%s that no placeholder reaches fails the clean-up", async (style) => {
-    const t = await tracedFlow(order(style, nothing, paid), { version: 0, job: { backoff: 0 } });
-    await t.deploy(order(style, needsYes, paid));
-    await t.cancel();
-    expect([await effectsOf(t), (await t.stored()).cleanUp]).toEqual(["charge", "failed"]);
-  });
-
-  it.each([
-    ["an undo", "charge audit refund"],
-    ["a catch block", "charge"],
-  ])("a new function whose real result leads to %s gives: %s", async (style, effects) => {
-    const t = await tracedFlow(order(style, nothing, paid), { version: 0 });
-    const top: Flow = async ({ step, note }) => {
-      if ((await step.run<string>("audit", () => Promise.resolve(note("audit")).then(() => "fine"))) !== "fine")
-        throw new Error("rejected");
-    };
-    await t.deploy(order(style, top, paid));
-    await t.cancel();
-    expect(await effectsOf(t)).toBe(effects);
-  });
-
-  it.each<[string, Flow]>([
-    ["waits at an added step", reads(({ data }) => data.tags.length)],
-    ["waits for an added call", ({ step }) => step.call("call", child("pack"))],
-    ["fails at an added step", audit],
-  ])("a job that %s still runs the undo behind it", async (_, top) => {
-    const t = await tracedFlow(order("an undo", nothing, paid), { version: 0 });
-    await t.deploy(order("an undo", top, paid));
-    await t.send("paid");
-    await t.cancel();
-    expect([await effectsOf(t), (await t.stored()).cleanUp]).toEqual(["charge refund", "done"]);
-  });
-
-  it("a replay for undos passes the children from before the first step", async () => {
-    const t = await tracedFlow(order("an undo", pack, paid), { version: 0 });
-    t.serveChildren();
-    await t.pass(0);
-    await t.queue.cancel(t.id, "stop", { force: true });
-    await t.queue.retry(t.id, { cleanUp: true });
-    expect(await effectsOf(t)).toBe("pack charge refund");
-  });
-
-  it("a skipped step decides no race", async () => {
-    const t = await tracedFlow(order("an undo", nothing, paid), { version: 0 });
-    await t.deploy(order("an undo", ({ step }) => step.race("review", { go: () => step.sleep("rest", "1h") }), paid));
-    await t.cancel();
-    expect(await effectsOf(t)).toBe("charge refund");
-    expect(await t.states()).not.toContain("review completed");
-  });
-
-  it("a clean-up that has begun goes on after its cancelled step is renamed", async () => {
-    const codeWith =
-      (name: string): Flow =>
-      ({ step, act }) =>
-        act("charge")
-          .then(() => step.wait(name))
-          .then(
-            () => act("ship"),
-            () => step.wait("bank").then(() => act("refund")),
-          );
-    const t = await tracedFlow(codeWith("paid"), { version: 0 });
-    await t.cancel();
-    await t.deploy(codeWith("settled"));
-    await t.send("bank");
-    expect(await effectsOf(t)).toBe("charge refund");
-  });
-
-  it("the last placeholder ends a loop over itself, and cannot be used once real work begins", () => {
-    interface Link {
-      readonly parent?: Link;
-    }
-    let isUsable = true;
-    const [looped, kept] = [placeholder(2, () => true), placeholder(2, () => isUsable)] as [Link, Link];
-    expect(() => {
-      for (let turn = 0, link = looped; turn <= 10_000; turn++) link = link.parent!;
-    }).toThrow("was skipped");
-    expect(Number(kept.parent)).toBeNaN();
-    isUsable = false;
-    expect(() => kept.parent).toThrow("was skipped");
-  });
+it("a handler without a version may return before its first step after a restart", async () => {
+  const t = await tracedFlow(
+    ({ job, act, step }) => job.data === "done" || act("bill").then(() => step.restart("done")),
+    { version: 0 },
+  );
+  expect([await t.traceAfter(10), (await t.stored()).state]).toEqual(["bill@0", "completed"]);
 });

@@ -1,4 +1,4 @@
-/** Workflows that declare a version: deploys, blocked jobs and the lasting cancellation. */
+/** Versions of workflows: deploys, blocked jobs and the lasting cancellation. */
 
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
@@ -14,7 +14,7 @@ import {
 } from "../../../../../src/index.ts";
 import { prometheusMetrics } from "../../../../../src/runtime/telemetry/prometheus.ts";
 import { until } from "../../../../support/until.ts";
-import { always, effectLog, failing, stepWorld } from "../step-world.ts";
+import { always, asVersionZero, effectLog, failing, stepWorld } from "../step-world.ts";
 
 type Code = (step: Step, version: number) => Promise<unknown>;
 
@@ -58,7 +58,8 @@ async function setup(first: (steps: Steps) => Handler = ({ order }) => versioned
 
 describe("a deploy", () => {
   test.each([0, 1])("with a guard changes only new jobs, not one of version %i", { tags: "slow" }, async (old) => {
-    const t = await setup(({ order }) => (old === 0 ? (_job, { step }) => order(step, 0) : versioned(1, order)));
+    const t = await setup();
+    if (old === 0) await asVersionZero(t.world, t.job.id);
     await t.deploy(
       versioned(2, async (step, version) => {
         if (version >= 2) await step.run("fraud", t.effect("fraud"));
@@ -97,13 +98,6 @@ describe("a deploy", () => {
     ],
     ["throws before it takes step", () => failing("bug"), { reason: "error" }],
     ["declares an invalid version", (t) => versioned(1.5, t.order), { reason: "error" }],
-    [
-      "drops the version",
-      (t) =>
-        (_job, { step }) =>
-          t.order(step, 0),
-      { reason: "version" },
-    ],
   ];
 
   test.each(changes)("that %s blocks the job until a rollback", { tags: "slow" }, async (_, changed, blocked) => {
@@ -129,7 +123,7 @@ describe("a deploy", () => {
     "of a handler without steps does not repeat it while the job waits for %s",
     { tags: "slow" },
     async (way, effects) => {
-      const t = await setup();
+      const t = await setup(({ order }) => versioned(2, order));
       await t.deploy(t.effect("plain"));
       await t.pack();
       if (way.includes("cancellation")) await t.queue.cancel(t.job.id);
@@ -224,25 +218,6 @@ describe("a deploy", () => {
       expect((await t.stored()).blocked?.reason).toBe("version");
     },
   );
-
-  test("without a version is reported once for each job name", async () => {
-    const t = await setup(
-      ({ order }) =>
-        (_job, { step }) =>
-          order(step, 0),
-    );
-    const other = await t.started();
-    await t.deploy((_job, { step }) => t.charge(step, "bill").then(() => t.rest(step)));
-    await t.queue.send(other.id, "packed");
-    await t.pack();
-    expect(t.warnings()).toEqual([
-      // One for each of the two workers.
-      expect.stringContaining('started step "charge" without a version'),
-      expect.stringContaining('started step "bill" without a version'),
-      expect.stringContaining('when it started step "bill"'),
-      expect.stringContaining('its stored step "charge"'),
-    ]);
-  });
 
   test("lets the running step end, and hands the rest over in spite of a rate limit", async () => {
     const { done, effect } = effectLog();
@@ -408,39 +383,8 @@ describe("a cancellation", () => {
       }),
     );
     await t.queue.cancel(t.job.id);
-    expect((await t.finished(t.job, "dead")).lastError).toContain('refused after the cancellation: "tool-0", "tool-1"');
+    expect((await t.finished(t.job, "dead")).lastError).toContain('Clean-up failed: Steps "tool-0", "tool-1"');
     expect(t.done).toEqual(effects);
-  });
-
-  test("without a version warns of a placeholder, and of steps long after it", async () => {
-    const t = await setup(
-      ({ order }) =>
-        (_job, { step }) =>
-          order(step, 0),
-    );
-    await t.deploy(async (_job, { step }) => {
-      await step.sleep("cool-off", "1d");
-      await step.wait("fraud");
-      await t.order(step, 0).catch(() => {});
-      for (let turn = 0; turn < 30; turn++) await step.run(`tool-${turn}`, () => {});
-    });
-    await t.queue.cancel(t.job.id);
-    await t.pass(120_000);
-    for (const problem of ["got a placeholder", "long after its cancellation"])
-      expect(t.warnings().filter((text) => text.includes(problem))).toHaveLength(1);
-  });
-
-  test("still runs the catch block of a job of version 0", async () => {
-    const code = (t: Steps, step: Step) => t.rest(step).catch(() => step.run("refund", t.effect("refund")));
-    const t = await setup(
-      (steps) =>
-        (_job, { step }) =>
-          code(steps, step),
-    );
-    await t.deploy(versioned(1, (step) => code(t, step)));
-    await t.queue.cancel(t.job.id);
-    await t.finished(t.job, "dead");
-    expect(t.done).toEqual(["refund"]);
   });
 });
 
