@@ -9,7 +9,6 @@ import {
   inVersion,
   type Message,
   type Node,
-  nodesOf,
   type Program,
   unrolled,
   type Version,
@@ -25,8 +24,11 @@ type InRun<Type extends Event["type"]> = Omit<Seen<Type>, "run"> & { readonly ru
 export interface Run extends Omit<Seen<"run">, "job"> {
   readonly job: Job;
   readonly gots: Got[];
-  /** What its code passes to `step.version`, and what it got back. */
+  /** The version of its code, and that on which the job started, once the run has shown itself to be a workflow. */
   readonly declared: number;
+  /** Its code does not call `step.version`. */
+  readonly isImplied: boolean;
+  readonly isDefined: boolean;
   startedOn?: number;
   end?: Seen<"end">;
   suspend?: Seen<"suspend">;
@@ -129,7 +131,6 @@ export class Facts {
   readonly #byType = new Map<string, Event[]>();
   readonly #nodes = new Map<string, { node: Node; place: Place }>();
   readonly #runs = new Map<string, Run>();
-  readonly #skipped = new Map<Run, Node[]>();
   readonly #executions = new Map<string, Execution>();
 
   constructor(program: Program, history: History, before?: Facts) {
@@ -247,9 +248,7 @@ export class Facts {
       if (first === undefined || first.isNew || errorIn(first) !== "step_failed" || "branches" in node) return [];
       const work = [...gots.filter(({ isNew }) => isNew), ...executions, ...children.flatMap(({ runs }) => runs)];
       // A parallel failure can end the handler before the reopened step runs.
-      const unanswered = asks.filter(
-        ({ run }) => run.end !== undefined && !this.#skipped.has(run) && !gots.some((got) => got.run === run),
-      );
+      const unanswered = asks.filter(({ run }) => run.end !== undefined && !gots.some((got) => got.run === run));
       // A call whose child has completed without a result fails again at once.
       const isInstant = node.kind === "call" && node.returns === "bigint";
       const repeats = isInstant ? asks.filter(({ run }) => run !== first.run && errorIn(first.run.end)) : [];
@@ -302,13 +301,22 @@ export class Facts {
     switch (event.type) {
       case "run": {
         const job = this.jobs.get(event.job) ?? this.#addChild(event);
-        const { declares, isGuarded, isDefined } = this.program.versioning ?? {};
+        const { declares, isGuarded, isDefined = false } = this.program.versioning ?? {};
         // Guarded code follows the job's version.
         const { version } = (isGuarded && job.runs.at(-1)) || event;
-        const declared = declares?.[event.version - 1] ?? 0;
-        const run = { ...event, job, gots: [], declared, version: declared > 0 ? version : event.version };
-        // Code that leaves its version to the definition is never told one, and treats every job as version 1.
-        if (isDefined && declared === 1) Object.assign(run, { startedOn: 1, version: event.version });
+        const stated = declares?.[event.version - 1] ?? 0;
+        const isImplied = stated === 0 || (isDefined && stated === 1);
+        // Such code is never told a version, and treats every job as version 1.
+        const run = {
+          ...event,
+          job,
+          gots: [],
+          declared: stated || 1,
+          isImplied,
+          isDefined,
+          version: isImplied ? event.version : version,
+        };
+        if (isImplied && isDefined) Object.assign(run, { startedOn: 1 });
         job.runs.push(run);
         this.#runs.set(event.run, run);
         return;
@@ -347,40 +355,21 @@ export class Facts {
   #noteInStep(event: Seen<"ask" | "note" | "got" | "begin">): void {
     const run = this.#runs.get(event.run)!;
     const step = this.#stepOf(run.job, event.step, run.generation);
+    // A job by name becomes a workflow with its first step.
+    if (event.type === "ask" && run.isImplied && beginsWorkflow(step.node)) run.startedOn = 1;
     if (event.type === "ask") step.asks.push({ ...event, run });
     else if (event.type === "note") step.notes.push({ ...event, run });
     else if (event.type === "begin") {
       const execution = { ...event, run };
       this.#executions.set(event.execution, execution);
       (event.undoes === undefined ? step.executions : step.undos).push(execution);
-    } else if ((run.declared === 0 && isSkipped(step, event, this.#roundOf(event))) || this.#followsSkips(step, event))
-      this.#skipped.set(run, [...(this.#skipped.get(run) ?? []), step.node]);
-    else if (!this.#isLeftBehind(run, event) && !this.#endsBySkip(run, step)) {
+    } else if (!this.#isLeftBehind(run, event)) {
       const last = step.gots.at(-1);
       const got = { ...event, run, isNew: last === undefined || gist(step, last) !== gist(step, event) };
       step.gots.push(got);
       run.gots.push(got);
       if (got.isNew && step.node.kind === "wait") this.#messageIn(got, step)?.takers.push({ step, got });
     }
-  }
-
-  /** A timer that only replays have reached, each by skipping a step, has not started and so cannot be due. */
-  #followsSkips({ node, asks, gots }: Step, got: Seen<"got">): boolean {
-    const isTimer = node.kind === "sleep" || node.kind === "wait";
-    if (!isTimer || !("value" in got.outcome) || got.outcome.value !== null || got.abort !== undefined) return false;
-    const since = this.#roundOf(got).n;
-    const earlier = asks.filter(({ n }) => n > since).slice(0, -1);
-    const wasAlwaysSkipped = earlier.every(({ run }) => this.#skipped.get(run)?.includes(node) === true);
-    const { run, at } = asks.at(-1)!;
-    return wasAlwaysSkipped && this.#skipped.has(run) && !isDue(node, got.at - at) && !gots.some(isValue);
-  }
-
-  /** A skipped step also ends its group. That means nothing once the handler or the group has ended. */
-  #endsBySkip(run: Run, { node, gots }: Step): boolean {
-    const skipped = this.#skipped.get(run);
-    if (skipped === undefined || !("branches" in node || node.kind === "shield")) return false;
-    const hasEnded = gots.some(({ n }) => n > this.#roundOf(run).n);
-    return run.end !== undefined || (hasEnded && nodesOf([node]).some((each) => skipped.includes(each)));
   }
 
   #roundOf(event: { readonly n: number }): Seen<"round"> {
@@ -447,91 +436,46 @@ function gist({ node }: Step, { outcome }: { readonly outcome: Outcome }): strin
   return winnerIn({ outcome }) ?? "done";
 }
 
-/**
- * A job that is about to die may skip the steps that only new code reaches. If any other job skips one, the reference
- * interpreter misses it.
- */
-function isSkipped(step: Step, { outcome, at }: Seen<"got">, round: Seen<"round">): boolean {
-  const { node, job, asks, gots, executions, children } = step;
-  if (!("value" in outcome)) return false;
-  const values = node.kind === "children" ? (outcome.value as unknown[]) : [outcome.value];
-  if (values.some((value) => value !== null)) return false;
-  if ("only" in node) return true;
-  // A retry that takes another path can leave a step with an undo out of reach, just as a deploy can.
-  const hasFailed = gots.some((got) => got.n > round.n && !isValue(got) && got.n > (executions.at(-1)?.n ?? 0));
-  if (node.kind === "run" && round.retry !== undefined && job.sighting.cleanUp === "failed" && hasFailed) return true;
-  if (!nodesOf(job.code).some((each) => "only" in each)) return false;
-  // In search of an undo, a replay also goes past an error that new code has received first.
-  const last = gots.at(-1);
-  const cancellation = gots.find((got) => got.n > round.n && errorIn(got) === "cancelled");
-  const work = [...executions, ...children.flatMap(({ runs }) => runs)];
-  const isNewError =
-    last !== undefined &&
-    (last.n > round.n ||
-      (job.origin === undefined ? round.retry?.by === "cleanUp" : job.sighting.cleanUp === "failed")) &&
-    !isValue(last) &&
-    [gots.findLast(({ isNew }) => isNew), executions.at(-1), cancellation].some((event) => event?.run.version === 2);
-  if (isNewError && !work.some(({ n }) => n > last.n) && !("branches" in node)) return true;
-  // A retry can discard a step, so only this round shows whether old code has started it.
-  const recent = asks.filter(({ n }) => n > round.n);
-  const hasReturnedNothing =
-    "returns" in node &&
-    node.returns === "nothing" &&
-    (children.length > 0 || executions.some(({ finish }) => isValue(finish)));
-  const isLeftBehind = asks.every((ask) => ask.run.end !== undefined && ask.run.end.at <= ask.at);
-  const isCurrent = ({ n }: { readonly n: number }) => n > round.n;
-  const recordsNoStart =
-    node.kind === "children" || (node.kind === "run" && (!("undo" in node) || !executions.some(isCurrent)));
-  const isUnrecorded = !gots.some(isCurrent) && (isLeftBehind || recordsNoStart);
-  if ((recent[0]!.run.version === 1 && !isUnrecorded) || hasReturnedNothing) return false;
-  return !isDue(node, at - asks[0]!.at);
-}
-
-function isDue(node: Node, elapsedMs: number): boolean {
-  const ms = node.kind === "sleep" ? node.ms : node.kind === "wait" ? node.timeout : undefined;
-  return ms !== undefined && elapsedMs >= ms - ROUNDING_MS;
-}
-
 function mayHaveMarked({ reply }: Call): boolean {
   return reply === undefined || reply.reply === "marked" || reply.isRepeated;
 }
 
-/** Whether the job was a workflow before this event. One that only adds children is an ordinary job. */
-export function hadSteps(job: Job, event: { readonly n: number } | undefined): boolean {
-  if (isNumbered(job)) return true;
-  const isOrdinary = job.steps.some(({ node }) => node.kind === "children");
-  const limit = isOrdinary ? (event?.n ?? 0) : Number.POSITIVE_INFINITY;
-  return job.allSteps.some(
-    ({ node, asks }) => ["run", "call", "sleep", "wait"].includes(node.kind) && asks[0]!.n < limit,
-  );
+function beginsWorkflow(node: Node): boolean {
+  return isLeaf(node) || node.kind === "rollback" || node.kind === "restart";
 }
 
-/**
- * A completed step that a deploy has removed looks the same as one, with its clean-up, behind an early `return`. And a
- * cancellation that interrupts an added step keeps the handler from the stored steps behind it.
- */
-function hasMissedStep({ steps, sighting, runs }: Job): boolean {
-  const isCause = ({ node, executions, gots }: Step) =>
-    "only" in node &&
-    executions.some(({ finish }) => finish !== undefined) &&
-    (node.only === 1 || errorIn(gots.at(-1)) === "cancelled");
-  const isReported =
-    sighting.deathReason === "cancelled" && /did not reach|reached the clean-up/.test(sighting.lastError ?? "");
-  return isReported && runs.at(-1)?.version === 2 && steps.some(isCause);
+/** Whether the job was a workflow before this event. One that only adds children is an ordinary job. */
+export function hadSteps(job: Job, event: { readonly n: number } | undefined): boolean {
+  const { runs, generation } = job;
+  const isDeclared = (run: Run) => run.startedOn !== undefined && (!run.isImplied || run.isDefined);
+  if (runs.some((run) => run.generation === generation && isDeclared(run))) return true;
+  const isOrdinary = job.steps.some(({ node }) => node.kind === "children");
+  const limit = isOrdinary ? (event?.n ?? 0) : Number.POSITIVE_INFINITY;
+  return job.allSteps.some(({ node, asks }) => isLeaf(node) && asks[0]!.n < limit);
+}
+
+/** V6: whether the job reports a step that it did call outside a shield, and that threw the cancellation. */
+export function hasRefusedStep({ steps, sighting: { lastError = "" } }: Job): boolean {
+  const named = /Steps? (.*?) did not run after the cancellation/.exec(lastError)?.[1] ?? "";
+  return steps.some(({ node, place, asks, executions }) => {
+    const label = node.kind === "children" ? `${node.name}-0` : node.kind === "restart" ? "restart" : node.name;
+    const isLate = ({ run, n }: Step["asks"][number]) =>
+      !executions.some((execution) => execution.run === run) &&
+      run.gots.some((got) => errorIn(got) === "cancelled" && (got.n < n || got.step === node.name));
+    return named.includes(`"${label}"`) && (!place.isShielded || place.isParallel) && asks.some(isLate);
+  });
 }
 
 /** Whether a cancelled job's own code may have failed to clean up. */
 export function hasFailedByHand(facts: Facts, job: Job): boolean {
   const { steps, sighting, runs } = job;
-  if (hasMissedStep(job) || facts.diedUnmatched(job)) return true;
+  if (hasRefusedStep(job) || facts.diedUnmatched(job)) return true;
   const last = runs.at(-1);
-  const missesStep = last?.version === 2 && steps.some(({ node }) => "only" in node && node.only === 1);
-  const errors = missesStep ? ["blip", "own"] : ["blip"];
   const hasHeard = steps.some(
     ({ gots, place }) =>
       place.races.length === 0 && gots.some((got) => got.run === last && errorIn(got) === "cancelled"),
   );
-  const isCutShort = errors.includes(errorIn(last?.end) ?? "") && !hasHeard;
+  const isCutShort = errorIn(last?.end) === "blip" && !hasHeard;
   return (
     sighting.deathReason === "cancelled" &&
     (isCutShort || steps.some(({ gots }) => (errorIn(gots.at(-1)) ?? "cancelled") !== "cancelled"))
@@ -585,7 +529,7 @@ export function isLeaf({ kind }: Node): boolean {
   return ["run", "call", "sleep", "wait"].includes(kind);
 }
 
-/** Whether the job started on a version above 0. */
+/** Whether the job has a version, which makes it a workflow. */
 export function isNumbered({ runs, generation }: Job): boolean {
   return runs.some((run) => run.generation === generation && (run.startedOn ?? 0) > 0);
 }

@@ -60,10 +60,10 @@ export const VERSIONED: Choices = {
   versionings: [
     { declares: [1, 2], isGuarded: true },
     { declares: [1, 2], isGuarded: true },
-    { declares: [0, 1], isGuarded: true },
+    { declares: [0, 2], isGuarded: true },
     { declares: [1, 2] },
     { declares: [1, 1] },
-    { declares: [1, 1] },
+    { declares: [0, 0] },
   ],
 };
 
@@ -98,7 +98,7 @@ export const DEFINED: Choices = {
   ],
 };
 
-/** Unchanged code without a version that uses `step.rollback` and `undoAttempts`. */
+/** Code that does not call `step.version`, and uses `step.rollback` and `undoAttempts`. */
 export const UNDECLARED: Choices = { versionings: [{ declares: [0, 0] }] };
 
 /** Where a node stands. */
@@ -203,7 +203,7 @@ class Generator {
     if (this.#versioning === undefined) return;
     this.#changeRate = 0;
     this.#startsOn = seed % 4 === 0 ? 2 : 1;
-    if (this.#versioning.declares[1] > 0) this.#editRate = abilities.overrides ? 0.4 : oneOf(0, 0.1, 0.2, 0.4);
+    this.#editRate = abilities.overrides ? 0.4 : oneOf(0, 0.1, 0.2, 0.4);
     if (this.#undoRate > 0 && chance()) this.#kinds.push("rollback", "rollback", "rollback");
     if (this.#editRate > 0) this.#actions.push("deploy", "deploy", "deploy");
   }
@@ -374,7 +374,13 @@ class Generator {
       case "loop":
         return { kind, name, count: int(2, 3), body: this.#block(scope), ...(chance(0.4) && { isParallel: true }) };
       case "try": {
-        const cleanUp = () => this.#block({ ...scope, isCleanUp: true });
+        // After a cancellation, only a block in a shield runs.
+        const cleanUp = (): Code => {
+          const block = this.#block({ ...scope, isCleanUp: true });
+          return this.#abilities.hasUndo && chance()
+            ? [{ kind: "shield", name: this.#name("shield"), body: block }]
+            : block;
+        };
         const ends = oneOf({}, {}, { ends: "swallow" }, { ends: "own error" });
         const body = [
           ...this.#block(scope),
@@ -418,13 +424,11 @@ class Generator {
   }
 
   #run(scope: Scope, failureRate: number): Node {
-    const { chance, int, oneOf } = this.#draw;
-    // A step that comes or goes inside a race would change the race itself.
-    const only = !scope.isRacing && chance(this.#changeRate) && { only: oneOf(1, 2, 2) };
-    const script = this.#script(only ? 0 : failureRate);
+    const { chance, int } = this.#draw;
+    const script = this.#script(failureRate);
     const attempts = chance(0.4) && { attempts: int(2, 3) };
     const name = this.#name("run");
-    return { kind: "run", name, ...script, ...attempts, ...only, ...(!only && this.#oddValue()), ...this.#undo(scope) };
+    return { kind: "run", name, ...script, ...attempts, ...this.#oddValue(), ...this.#undo(scope) };
   }
 
   #script(failureRate: number): Script {

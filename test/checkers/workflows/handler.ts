@@ -118,7 +118,7 @@ class Run {
     for (const node of this.#followed(code)) {
       if (this.#follows === 3 && !this.#passesRepairedGuard(node, step)) continue;
       if (node.pauseMs) await this.#pause(node.pauseMs, undefined);
-      if (node.kind !== "run" || this.#has(node)) values.push((await this.#node(node, step)) ?? null);
+      values.push((await this.#node(node, step)) ?? null);
       if (node.kind === "wait" && node.replyMs !== undefined) await this.#reply(node, values.at(-1), step);
     }
     return values;
@@ -165,8 +165,7 @@ class Run {
     const where = { run: this.#run, step: node.name };
     report({ type: "ask", ...where });
     return this.#start(node, step).then(
-      (result) => {
-        const value = isPlaceholder(result) ? undefined : result;
+      (value) => {
         report({ type: "got", ...where, outcome: valueOutcome(value), abort: abortOf(signal) });
         return value;
       },
@@ -362,11 +361,6 @@ class Run {
       });
     });
   }
-}
-
-/** Like `undefined`, these mean that the step was skipped. The rules decide whether it could be. */
-function isPlaceholder(value: unknown): boolean {
-  return typeof value === "function" || (Array.isArray(value) && Object.isFrozen(value));
 }
 
 /** Its name does not end in "Error", because nothing may depend on that. */

@@ -11,7 +11,7 @@ export type Version = 1 | 2 | 3;
 export type Edit = "added" | "removed" | "renamed" | "moved";
 
 export interface Versioning {
-  /** What the versions of the code pass to `step.version`. With 0, they do not call it. */
+  /** What the versions of the code pass to `step.version`. With 0, they do not call it, and so have version 1. */
   readonly declares: readonly [number, number, number?];
   /** The second version applies its edits only to the jobs that started on it. */
   readonly isGuarded?: boolean;
@@ -33,7 +33,7 @@ export interface Script {
   readonly isDeaf?: boolean;
   readonly usesLimiter?: boolean;
   readonly freeze?: OwnFreeze;
-  /** The only version of an unversioned program that has it. */
+  /** For an undo, the only version of the code that has it. */
   readonly only?: Version;
   /** The step is a `step.add` or `step.send` to the sink instead. An undo calls it before its other work. */
   readonly emits?: "add" | "deduplicated add" | "send" | "send with ifDead";

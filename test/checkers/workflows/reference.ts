@@ -6,7 +6,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { errorIn, type Facts, type Got, isNumbered, isValue, type Job, type Step, winnerIn } from "./facts.ts";
+import { errorIn, type Facts, type Got, isValue, type Job, type Step, winnerIn } from "./facts.ts";
 import type { Code, Node, NodeOf, Version } from "./program.ts";
 
 export interface Failure {
@@ -33,10 +33,8 @@ export interface Prediction {
   readonly objections: readonly (readonly [rule: string, text: string])[];
 }
 
-/** `handling` is the code of the error that the surrounding `catch` or `finally` block handles. */
 interface Position {
   readonly since: number;
-  readonly handling?: string | undefined;
 }
 
 export function predict(facts: Facts, job: Job, version: Version = job.runs.at(-1)?.version ?? 1): Prediction {
@@ -54,7 +52,7 @@ class Interpreter {
   readonly #reopenedAt: number;
   readonly #generation: number;
   readonly #version: Version;
-  /** When the code left the path of an earlier run, as at a new step that failed. Older results may lie ahead. */
+  /** When the code left the path of an earlier run. Older results may lie ahead. */
   #divertedAt = 0;
 
   constructor(facts: Facts, job: Job, version: Version) {
@@ -69,15 +67,10 @@ class Interpreter {
     const values: unknown[] = [];
     let { since } = position;
     for (const node of this.#facts.nodesIn(code, this.#job, this.#version)) {
-      const only = node.kind === "run" ? node.only : undefined;
-      if (only !== undefined && only !== this.#version) continue;
-      if (only !== undefined && this.#job.sighting.state === "dead" && this.#isSkipped(node)) continue;
       const ending = this.#node(node, { ...position, since });
-      if (ending.is === "error" && only !== undefined) this.#divertedAt = this.#find(node)!.asks[0]!.n;
       if (ending.is !== "value") return ending;
       values.push(ending.value);
-      // A step that a deploy added runs after the stored steps below it.
-      if (only === undefined) ({ since } = ending);
+      ({ since } = ending);
     }
     return { is: "value", value: values, since };
   }
@@ -110,20 +103,16 @@ class Interpreter {
     }
   }
 
-  /** A step that a deploy adds to a parallel branch, or that a retry reopens in `Promise.race`, delays its branch. */
+  /** A step that a retry reopens in `Promise.race` delays its branch. */
   get #mayHaveOtherWinner(): boolean {
-    return this.#job.steps.some(({ node, place, gots }) => {
+    return this.#job.steps.some(({ place, gots }) => {
       const wasReopened = errorIn(gots.findLast(({ n }) => n < this.#facts.round.n)) === "step_failed";
-      return (place.isParallel && "only" in node && node.only === 2) || (place.isInPromiseRace && wasReopened);
+      return place.isInPromiseRace && wasReopened;
     });
   }
 
   #find(node: Node): Step | undefined {
     return this.#job.find(node.name, this.#generation);
-  }
-
-  #isSkipped(node: Node): boolean {
-    return this.#got(node) === undefined && this.#find(node) !== undefined;
   }
 
   #got(node: Node): Got | undefined {
@@ -135,23 +124,7 @@ class Interpreter {
     const [step, got] = [this.#find(node), this.#got(node)];
     if (step === undefined || got === undefined) return { is: "unfinished", name: node.name, since: position.since };
     const since = Math.max(position.since, step.gots.findLast(({ isNew }) => isNew)!.n);
-    if ("error" in got.outcome) {
-      const isOnlyCancellation =
-        this.#job.cancels.length <= 1 && step.place.races.length === 0 && !this.#facts.isForced(this.#job);
-      if (
-        got.outcome.error === "cancelled" &&
-        position.handling === "cancelled" &&
-        isOnlyCancellation &&
-        !isNumbered(this.#job) &&
-        since > position.since
-      ) {
-        this.objections.push([
-          "cleanUpIsNotCancelled",
-          `${node.name} cleans up after the cancellation, and was cancelled`,
-        ]);
-      }
-      return { is: "error", code: got.outcome.error, source: step, since };
-    }
+    if ("error" in got.outcome) return { is: "error", code: got.outcome.error, source: step, since };
     // Another version may have had the steps in another order.
     const last = step.executions
       .slice(-1)
@@ -173,7 +146,7 @@ class Interpreter {
   #try(node: NodeOf<"try">, position: Position): Ending {
     let ending = this.sequence(node.body, position);
     if (ending.is === "error" && node.catch !== undefined) {
-      const [caught, failure] = this.#cleanUp(node.catch, ending, position);
+      const [caught, failure] = this.#cleanUp(node.catch, ending);
       if (caught.is !== "value" || node.ends === "swallow") ending = caught;
       else ending = { ...failure, code: node.ends === "own error" ? "own" : failure.code, since: caught.since };
     }
@@ -182,13 +155,13 @@ class Interpreter {
       const last = this.sequence(node.finally, { ...position, since: ending.since });
       return last.is === "value" ? { ...ending, since: last.since } : last;
     }
-    const [last, failure] = this.#cleanUp(node.finally, ending, position);
+    const [last, failure] = this.#cleanUp(node.finally, ending);
     return last.is === "value" ? { ...failure, since: last.since } : last;
   }
 
-  #cleanUp(code: Code, failure: Ending & Failure, position: Position): [Ending, Failure] {
+  #cleanUp(code: Code, failure: Ending & Failure): [Ending, Failure] {
     const stepCount = this.path.length;
-    const ending = this.sequence(code, { since: failure.since, handling: position.handling ?? failure.code });
+    const ending = this.sequence(code, { since: failure.since });
     // After a step's failure, the job waits only for the functions that have begun.
     const hasBegun = (name: string) =>
       this.#facts

@@ -1,5 +1,6 @@
 /** Shrunk programs in which the checker has found a fault that few programs show. */
 
+import { isDeepStrictEqual } from "node:util";
 import { expect, it } from "vitest";
 import { currentBuild } from "../../servers/upgrade/release.ts";
 import { memoryTarget } from "../guarantees/target.ts";
@@ -26,60 +27,6 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ do: "send", messages: [{ name: "a" }] }] }],
     latencyMs: 2,
-  },
-  "an undo runs although a deploy has put an unfinished step before its own": {
-    seed: 912260,
-    unitMs: 100,
-    code: [
-      {
-        kind: "Promise.all",
-        name: "all1",
-        branches: [
-          [
-            { kind: "run", name: "run8", ms: 300, only: 2 },
-            { kind: "run", name: "run9", undo: {} },
-          ],
-          [
-            { kind: "run", name: "run19", ms: 300 },
-            {
-              kind: "try",
-              name: "try21",
-              body: [
-                { kind: "run", name: "run22", ms: 300 },
-                { kind: "run", name: "run23", fails: 2 },
-              ],
-              finally: [
-                { kind: "run", name: "run24", ms: 500 },
-                { kind: "run", name: "run25", ms: 200 },
-              ],
-            },
-          ],
-        ],
-      },
-    ],
-    rounds: [{ actions: [{ afterMs: 1109, do: "deploy", ms: 200 }] }],
-    latencyMs: 2,
-  },
-  "an undo runs although a deploy has put a cancelled step before its own": {
-    seed: 922465,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run2", ms: 700, only: 2 },
-      { kind: "run", name: "run10", ms: 400, isDeaf: true, undo: {} },
-      { kind: "throw", name: "throw14" },
-    ],
-    rounds: [
-      { actions: [] },
-      {
-        retry: { by: "retryDead of the parent" },
-        actions: [
-          { do: "deploy", ms: 200 },
-          { afterMs: 904, do: "cancel" },
-        ],
-      },
-    ],
-    timeout: 3000,
-    hasParent: true,
   },
   "a child that has ended wins step.race against a function that returns later": {
     seed: 912512,
@@ -333,26 +280,6 @@ const PROGRAMS: Record<string, Program> = {
       { retry: { by: "fromStep", pick: 14 }, actions: [] },
     ],
   },
-  "an undo in a catch block runs although a deploy has removed an earlier undo": {
-    seed: 932498,
-    unitMs: 100,
-    code: [
-      {
-        kind: "try",
-        name: "try3",
-        body: [
-          { kind: "sleep", name: "sleep5", ms: 500 },
-          { kind: "run", name: "run6", only: 1, undo: {} },
-          { kind: "run", name: "run8", fails: 2, undo: { ms: 700 } },
-        ],
-        catch: [{ kind: "run", name: "run9", ms: 200, undo: {} }],
-      },
-    ],
-    rounds: [
-      { actions: [{ afterMs: 1317, do: "deploy", ms: 0 }] },
-      { retry: { by: "fromStep", pick: 6 }, actions: [] },
-    ],
-  },
   "a race that followed a reopened failure is run again": {
     seed: 932461,
     unitMs: 100,
@@ -500,24 +427,6 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [{ afterMs: 10, do: "cancel" }] }, { retry: { by: "cleanUp" }, actions: [] }],
     timeout: 3000,
-  },
-  "a cancelled replay skips the step that a deploy has added, not the one beside it": {
-    seed: 941968,
-    unitMs: 100,
-    code: [
-      {
-        kind: "Promise.all",
-        name: "all1",
-        branches: [
-          [{ kind: "run", name: "run3", ms: 800, isDeaf: true }],
-          [
-            { kind: "run", name: "run10", only: 2 },
-            { kind: "run", name: "run11" },
-          ],
-        ],
-      },
-    ],
-    rounds: [{ actions: [{ afterMs: 200, do: "deploy", ms: 0 }, { do: "cancel" }] }],
   },
   "a cancellation is not thrown at children that ended before the first step": {
     seed: 942163,
@@ -671,57 +580,6 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [] }, { retry: { by: "retryDead" }, actions: [] }],
     deadline: 200,
   },
-  "an undo runs although a cancellation was thrown at a step that a deploy has added": {
-    seed: 1008638,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run2", only: 2 },
-      {
-        kind: "try",
-        name: "try5",
-        body: [
-          { kind: "run", name: "run9", undo: {} },
-          { kind: "run", name: "run10", fails: 1 },
-        ],
-        catch: [{ kind: "run", name: "run12", ms: 500 }],
-        ends: "own error",
-      },
-    ],
-    rounds: [
-      {
-        actions: [
-          { afterMs: 401, do: "deploy", ms: 3000 },
-          { do: "pause", ms: 900 },
-          { afterMs: 901, do: "cancel" },
-        ],
-      },
-    ],
-    latencyMs: 2,
-  },
-  "a cancelled job does not go forward after a deploy has removed the cancelled step": {
-    seed: 1002524,
-    unitMs: 100,
-    code: [
-      {
-        kind: "try",
-        name: "try1",
-        body: [
-          {
-            kind: "try",
-            name: "try2",
-            body: [
-              { kind: "run", name: "run3", only: 1 },
-              { kind: "run", name: "run5" },
-            ],
-            catch: [{ kind: "sleep", name: "sleep6", ms: 600 }],
-            ends: "own error",
-          },
-        ],
-        catch: [{ kind: "run", name: "run7", ms: 800 }],
-      },
-    ],
-    rounds: [{ actions: [{ do: "cancel" }, { do: "deploy", ms: 0, afterMs: 1401 }] }],
-  },
   "a log line is not repeated after children that ended before the first step": {
     seed: 1006488,
     unitMs: 100,
@@ -787,24 +645,6 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ do: "cancel" }] }],
     latencyMs: 1,
-  },
-  "a cancellation is thrown at children.run if a deploy has removed the other step": {
-    seed: 1010790,
-    unitMs: 100,
-    code: [
-      {
-        kind: "Promise.all",
-        name: "all1",
-        branches: [
-          [{ kind: "children", name: "children2", count: 1, body: [{ kind: "run", name: "run3" }] }],
-          [{ kind: "run", name: "run5", only: 1 }],
-        ],
-      },
-    ],
-    rounds: [
-      { actions: [{ do: "cancel" }, { afterMs: 1, do: "deploy", ms: 3000 }] },
-      { retry: { by: "retry" }, actions: [{ do: "cancel" }] },
-    ],
   },
   "a function does not overtake a message that is being decoded": {
     seed: 1011723,
@@ -997,17 +837,6 @@ const PROGRAMS: Record<string, Program> = {
       { retry: { by: "retry" }, actions: [] },
     ],
   },
-  "a cancellation is thrown at a skipped step after the code behind it has timed out": {
-    seed: 1028795,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run1", only: 1 },
-      { kind: "run", name: "run3", fails: 3, how: "crash" },
-      { kind: "stall", name: "stall12" },
-    ],
-    rounds: [{ actions: [{ afterMs: 104, do: "deploy", ms: 3000 }, { do: "cancel" }] }],
-    timeout: 3000,
-  },
   "a retry reopens the losers of a race that had itself lost": {
     seed: 1029218,
     unitMs: 100,
@@ -1143,41 +972,6 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [] }],
     latencyMs: 1,
   },
-  "a cancelled job does not take the next step of a parallel branch for a new one": {
-    seed: 1052260,
-    unitMs: 100,
-    code: [
-      {
-        kind: "Promise.all",
-        name: "all1",
-        branches: [
-          [
-            { kind: "run", name: "run10", ms: 300, isDeaf: true },
-            { kind: "run", name: "run11" },
-          ],
-          [
-            {
-              kind: "try",
-              name: "try16",
-              body: [
-                { kind: "run", name: "run17", only: 2 },
-                { kind: "run", name: "run18" },
-              ],
-              finally: [{ kind: "run", name: "run20", fails: 1, how: "hang" }],
-            },
-          ],
-        ],
-      },
-    ],
-    rounds: [
-      {
-        actions: [
-          { afterMs: 205, do: "cancel" },
-          { do: "deploy", ms: 0 },
-        ],
-      },
-    ],
-  },
   "a replay for the clean-up gets past children that ended before the first step": {
     seed: 1051366,
     unitMs: 100,
@@ -1194,27 +988,6 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [
       { actions: [{ afterMs: 9, do: "cancel", inBulk: true }] },
       { retry: { by: "retry" }, actions: [] },
-      { retry: { by: "retry" }, actions: [] },
-    ],
-  },
-  "a step that a deploy adds before a caught failure does not keep a retry from reopening it": {
-    seed: 1066810,
-    unitMs: 100,
-    code: [
-      {
-        kind: "try",
-        name: "try5",
-        body: [
-          { kind: "run", name: "run6", only: 2 },
-          { kind: "run", name: "run7", fails: 2 },
-        ],
-        catch: [{ kind: "run", name: "run9" }],
-        ends: "own error",
-      },
-    ],
-    rounds: [
-      { actions: [] },
-      { retry: { by: "retryJobs" }, actions: [{ do: "deploy", ms: 200 }] },
       { retry: { by: "retry" }, actions: [] },
     ],
   },
@@ -1279,59 +1052,6 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [] }],
     latencyMs: 3,
-  },
-  "children before the first step stay completed when a deploy has removed the place of a cancellation": {
-    seed: 1081828,
-    unitMs: 100,
-    code: [
-      { kind: "children", name: "children1", count: 1, body: [{ kind: "note", name: "note2" }] },
-      {
-        kind: "Promise.all",
-        name: "all3",
-        branches: [
-          [
-            {
-              kind: "try",
-              name: "try4",
-              body: [
-                { kind: "run", name: "run5", ms: 800 },
-                { kind: "run", name: "run7", only: 2 },
-                { kind: "run", name: "run9", fails: 2, undo: {} },
-              ],
-              catch: [{ kind: "run", name: "run14", ms: 500 }],
-              ends: "own error",
-            },
-          ],
-          [{ kind: "run", name: "run20", ms: 800 }],
-        ],
-      },
-    ],
-    rounds: [
-      { actions: [{ do: "cancel" }] },
-      { retry: { by: "retry" }, actions: [] },
-      { retry: { by: "retry" }, actions: [{ do: "deploy", ms: 3000 }] },
-    ],
-    deadline: 3100,
-  },
-  "a retried clean-up does not wait again for children that have ended": {
-    seed: 1085360,
-    unitMs: 100,
-    code: [
-      {
-        kind: "shield",
-        name: "shield2",
-        body: [
-          { kind: "run", name: "run3", ms: 700, only: 1, undo: {} },
-          {
-            kind: "children",
-            name: "children10",
-            count: 2,
-            body: [{ kind: "run", name: "run12", returns: "bigint", undo: { ms: 800 } }],
-          },
-        ],
-      },
-    ],
-    rounds: [{ actions: [{ do: "deploy", ms: 0, afterMs: 1 }] }, { retry: { by: "cleanUp" }, actions: [] }],
   },
   "a retry after force does not wait for the children that were being cancelled": {
     seed: 1089893,
@@ -1411,32 +1131,6 @@ const PROGRAMS: Record<string, Program> = {
       },
     ],
     rounds: [{ actions: [{ do: "send", messages: [{ name: "a", data: "unreadable" }] }] }],
-  },
-  "clean-up is not cancelled when a deploy delays the branch that was cancelled first": {
-    seed: 1103871,
-    unitMs: 100,
-    code: [
-      {
-        kind: "Promise.all",
-        name: "all1",
-        branches: [
-          [
-            {
-              kind: "try",
-              name: "try2",
-              body: [{ kind: "run", name: "run6", fails: 1 }],
-              catch: [
-                { kind: "run", name: "run8", only: 2 },
-                { kind: "run", name: "run9", ms: 500 },
-              ],
-              finally: [{ kind: "sleep", name: "sleep10", ms: 1100 }],
-            },
-          ],
-          [{ kind: "sleep", name: "sleep13", ms: 700 }],
-        ],
-      },
-    ],
-    rounds: [{ actions: [{ afterMs: 409, do: "deploy", ms: 200 }, { do: "cancel" }] }],
   },
   "a retry reopens the losers of a race inside a branch that had lost": {
     seed: 1109431,
@@ -1619,57 +1313,6 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [] }],
     latencyMs: 1,
   },
-  "an undo behind a step that a deploy has added runs beside another branch's clean-up": {
-    seed: 1198767,
-    unitMs: 100,
-    code: [
-      {
-        kind: "Promise.all",
-        name: "all2",
-        branches: [
-          [
-            { kind: "run", name: "run4", only: 2 },
-            { kind: "run", name: "run5", undo: {} },
-          ],
-          [
-            { kind: "call", name: "call10", body: [{ kind: "note", name: "note11" }] },
-            { kind: "run", name: "run12" },
-          ],
-          [
-            {
-              kind: "try",
-              name: "try17",
-              body: [{ kind: "wait", name: "wait19", for: ["a"] }],
-              catch: [{ kind: "run", name: "run20", undo: {} }],
-            },
-          ],
-        ],
-      },
-    ],
-    rounds: [{ actions: [{ afterMs: 314, do: "deploy", ms: 0 }, { do: "cancel" }] }],
-  },
-  "a shield does not run behind a step that a cancelled replay has skipped": {
-    seed: 1169439,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run1", ms: 700, isDeaf: true, only: 1 },
-      {
-        kind: "try",
-        name: "try2",
-        body: [{ kind: "run", name: "run6" }],
-        finally: [{ kind: "shield", name: "shield11", body: [{ kind: "run", name: "run14" }] }],
-      },
-    ],
-    rounds: [
-      {
-        actions: [
-          { afterMs: 409, do: "cancel" },
-          { do: "deploy", ms: 0 },
-        ],
-      },
-      { retry: { by: "retry" }, actions: [] },
-    ],
-  },
   "a parent does not retry a child whose new failure it has received": {
     seed: 1210911,
     unitMs: 100,
@@ -1686,32 +1329,6 @@ const PROGRAMS: Record<string, Program> = {
       { kind: "run", name: "run8", ms: 700, fails: 2, how: "crash" },
     ],
     rounds: [{ actions: [{ afterMs: 1009, do: "cancel" }] }],
-  },
-  "a race stays decided after a retry although a deploy has added a step before it": {
-    seed: 1241498,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run1", only: 2 },
-      {
-        kind: "step.race",
-        name: "race2",
-        branches: [
-          [{ kind: "wait", name: "wait4", for: ["a"] }],
-          [
-            {
-              kind: "try",
-              name: "try6",
-              body: [
-                { kind: "run", name: "run7", ms: 300 },
-                { kind: "run", name: "run8", fails: 1 },
-              ],
-              finally: [{ kind: "sleep", name: "sleep9", ms: 800 }],
-            },
-          ],
-        ],
-      },
-    ],
-    rounds: [{ actions: [{ afterMs: 905, do: "deploy", ms: 0 }] }, { retry: { by: "retry" }, actions: [] }],
   },
   "a call in a parallel catch block adds its child after a cancelled handler has returned": {
     seed: 2102070,
@@ -1797,54 +1414,11 @@ const PROGRAMS: Record<string, Program> = {
     rounds: [{ actions: [] }, { retry: { by: "fromStep", pick: 11 }, actions: [] }],
     deadline: 400,
   },
-  "clean-up goes on when a deploy renames the step that was cancelled": {
-    seed: 12280106508,
-    unitMs: 100,
-    code: [
-      {
-        kind: "try",
-        name: "try2",
-        body: [
-          { kind: "run", name: "run3", only: 2 },
-          { kind: "run", name: "run4", only: 1 },
-        ],
-        catch: [{ kind: "sleep", name: "sleep5", ms: 700 }],
-      },
-    ],
-    rounds: [{ actions: [{ do: "cancel" }, { afterMs: 109, do: "deploy", ms: 0 }] }],
-  },
   "a passing codec error does not retry a call's child twice": {
     seed: 12280210147,
     unitMs: 100,
     code: [{ kind: "call", name: "call1", body: [{ kind: "run", name: "run4", fails: 2 }] }],
     rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ do: "blip", in: "encode" }] }],
-  },
-  "a cancelled job does not go past a group from which a deploy has removed steps": {
-    seed: 12280211045,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run1", only: 2 },
-      { kind: "run", name: "run2", ms: 300, fails: 2 },
-      {
-        kind: "Promise.all",
-        name: "all6",
-        branches: [
-          [
-            { kind: "note", name: "note7" },
-            { kind: "run", name: "run8" },
-          ],
-          [{ kind: "run", name: "run9", ms: 400, only: 1 }],
-          [{ kind: "run", name: "run11", only: 1 }],
-        ],
-      },
-      { kind: "run", name: "run13" },
-    ],
-    rounds: [
-      { actions: [] },
-      { retry: { by: "retryJobs" }, actions: [] },
-      { retry: { by: "fromStep", pick: 3 }, actions: [{ afterMs: 701, do: "deploy", ms: 0 }, { do: "cancel" }] },
-    ],
-    latencyMs: 2,
   },
   "a cancelled replay passes all the parallel children that precede the first step": {
     seed: 12280300724,
@@ -1867,24 +1441,6 @@ const PROGRAMS: Record<string, Program> = {
       },
     ],
     rounds: [{ actions: [{ afterMs: 400, do: "cancel", inBulk: true }] }],
-  },
-  "a cancellation is thrown at a skipped step rather than at the restart behind it": {
-    seed: 12280409228,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run2", ms: 400, isDeaf: true, only: 1 },
-      { kind: "sleep", name: "sleep3", ms: 300 },
-      { kind: "restart", name: "restart4" },
-    ],
-    rounds: [
-      {
-        actions: [
-          { afterMs: 100, do: "deploy", ms: 0 },
-          { afterMs: 201, do: "pause", ms: 500 },
-          { afterMs: 100, do: "cancel" },
-        ],
-      },
-    ],
   },
   "a failed clean-up below a child without steps is reported": {
     seed: 12280403561,
@@ -1930,133 +1486,6 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ afterMs: 104, do: "deploy", ms: 0 }] }],
   },
-  "a clean-up with many waits ends although a deploy has removed a parallel step": {
-    seed: 12281302198,
-    unitMs: 100,
-    code: [
-      {
-        kind: "try",
-        name: "try1",
-        body: [
-          {
-            kind: "Promise.all",
-            name: "all2",
-            branches: [
-              [
-                {
-                  kind: "try",
-                  name: "try7",
-                  body: [{ kind: "sleep", name: "sleep9", ms: 800 }],
-                  catch: [
-                    { kind: "run", name: "run10", ms: 700, only: 1, undo: {} },
-                    { kind: "run", name: "run11" },
-                  ],
-                },
-              ],
-              [{ kind: "wait", name: "wait15", for: ["a", "b"], timeout: 1300 }],
-            ],
-          },
-        ],
-        catch: [{ kind: "wait", name: "wait19", for: ["a"] }],
-        ends: "own error",
-        finally: [
-          { kind: "sleep", name: "sleep26", ms: 400 },
-          {
-            kind: "Promise.all",
-            name: "all27",
-            branches: [
-              [
-                { kind: "sleep", name: "sleep28", ms: 900 },
-                { kind: "wait", name: "wait29", for: ["a"], timeout: 700 },
-              ],
-              [
-                { kind: "wait", name: "wait31", for: ["b"] },
-                { kind: "sleep", name: "sleep32", ms: 600 },
-              ],
-            ],
-          },
-        ],
-      },
-    ],
-    rounds: [{ actions: [{ do: "cancel" }, { afterMs: 209, do: "deploy", ms: 0 }] }],
-  },
-  "a slow replay for undos outlasts the news of its job's cancellation": {
-    seed: 12281408995,
-    unitMs: 100,
-    code: [
-      {
-        kind: "Promise.all",
-        name: "all1",
-        branches: [
-          [{ kind: "run", name: "run4", ms: 200, undo: {} }],
-          [
-            {
-              kind: "try",
-              name: "try6",
-              body: [
-                { kind: "run", name: "run7", undo: { ms: 800 } },
-                { kind: "run", name: "run9", fails: 2 },
-              ],
-              catch: [{ kind: "run", name: "run10", ms: 500, only: 1 }],
-            },
-          ],
-        ],
-      },
-    ],
-    rounds: [
-      { actions: [{ afterMs: 808, do: "cancel", force: true }] },
-      { retry: { by: "cleanUp" }, actions: [{ do: "deploy", ms: 3000 }] },
-    ],
-    latencyMs: 3,
-  },
-  "a skipped wait is not taken for a timeout in a later replay": {
-    seed: 12281401162,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run3", ms: 500, only: 1, undo: {} },
-      { kind: "run", name: "run4", fails: 2, undo: { fails: 3, how: "crash" } },
-      {
-        kind: "step.race",
-        name: "race30",
-        branches: [[{ kind: "run", name: "run32" }], [{ kind: "wait", name: "wait34", for: ["a"], timeout: 200 }]],
-      },
-    ],
-    rounds: [{ actions: [{ afterMs: 117, do: "deploy", ms: 200 }] }],
-  },
-  "a wait behind a skipped step is not taken for a timeout after a retry": {
-    seed: 12281505690,
-    unitMs: 100,
-    code: [
-      {
-        kind: "Promise.all",
-        name: "all1",
-        branches: [
-          [
-            { kind: "run", name: "run4", only: 2 },
-            { kind: "run", name: "run5" },
-          ],
-          [
-            {
-              kind: "try",
-              name: "try10",
-              body: [{ kind: "run", name: "run12", ms: 500 }],
-              finally: [{ kind: "wait", name: "wait14", for: ["a"], timeout: 900 }],
-            },
-          ],
-        ],
-      },
-    ],
-    rounds: [
-      {
-        actions: [
-          { do: "cancel", afterMs: 1101 },
-          { do: "deploy", ms: 3000 },
-          { do: "send", messages: [{ name: "a" }] },
-        ],
-      },
-      { retry: { by: "fromStep", pick: 13 }, actions: [{ do: "cancel" }] },
-    ],
-  },
   "a job that crashes in its first step after its children is still an ordinary one": {
     seed: 12281401719,
     unitMs: 100,
@@ -2087,44 +1516,19 @@ const PROGRAMS: Record<string, Program> = {
       { retry: { by: "retry" }, actions: [] },
     ],
   },
-  "a removed clean-up step can be reported if the handler throws its own error": {
-    seed: 12281503202,
-    unitMs: 100,
-    code: [
-      {
-        kind: "try",
-        name: "try4",
-        body: [{ kind: "run", name: "run5", ms: 100 }],
-        catch: [{ kind: "run", name: "run7", only: 1 }],
-        ends: "own error",
-      },
-    ],
-    rounds: [{ actions: [{ afterMs: 1, do: "deploy", ms: 3000 }, { do: "cancel" }] }],
-  },
-  "an added step that a cancellation has interrupted keeps its key in the retry of the clean-up": {
-    seed: 12281706585,
-    unitMs: 100,
-    code: [
-      { kind: "run", name: "run1", ms: 700, only: 2 },
-      {
-        kind: "try",
-        name: "try6",
-        body: [{ kind: "run", name: "run7" }],
-        finally: [{ kind: "run", name: "run9", ms: 700 }],
-      },
-    ],
-    rounds: [
-      {
-        actions: [
-          { afterMs: 200, do: "deploy", ms: 0 },
-          { afterMs: 600, do: "cancel" },
-        ],
-      },
-      { retry: { by: "retry" }, actions: [] },
-    ],
-  },
 };
 
+/** Puts every `catch` and `finally` block into a shield, so that it also runs after a cancellation. */
+function withShields(program: Program): Program {
+  return JSON.parse(JSON.stringify(program), function (this: { name?: string }, key, value: unknown) {
+    return key === "catch" || key === "finally"
+      ? [{ kind: "shield", name: `${this.name}-${key}`, body: value }]
+      : value;
+  }) as Program;
+}
+
 it.for(Object.entries(PROGRAMS))("%s", { tags: "slow" }, async ([, program]) => {
-  expect((await check(program, memoryTarget(currentBuild()))).violations).toEqual([]);
+  const shielded = withShields(program);
+  for (const each of isDeepStrictEqual(shielded, program) ? [program] : [program, shielded])
+    expect((await check(each, memoryTarget(currentBuild()))).violations).toEqual([]);
 });

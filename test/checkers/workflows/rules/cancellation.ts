@@ -76,8 +76,8 @@ export const cancelledJobsStop: Rule = function* (facts) {
     if (cancel === undefined) continue;
     const shields = job.allSteps.filter(({ node }) => node.kind === "shield");
     for (const step of job.allSteps) {
-      const { node, place, executions } = step;
-      if (place.isCleanUp || place.isShielded || "only" in node) continue;
+      const { place, executions } = step;
+      if (place.isCleanUp || place.isShielded) continue;
       for (const { n, at, run } of executions) {
         const isDelayed = shields.some(({ asks, gots }) => asks[0]!.n < n && !gots.some((got) => got.n < n));
         const hasHeard = run.gots.some((got) => got.n < n && isCancellation(got));

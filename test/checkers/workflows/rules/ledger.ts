@@ -314,17 +314,10 @@ function mayHaveFailed(facts: Facts, step: Step): boolean {
   const isUntouched =
     facts.round.retry?.by !== "cleanUp" && facts.recent([...step.executions, ...step.undos]).length === 0;
   if (earlier !== undefined && isUntouched && mayHaveFailed(facts.before!, earlier)) return true;
-  // Without the step that failed, new code does not enter the `catch` block.
-  const isRemoved = ({ node }: Step) => "only" in node && node.only === 1;
-  const isUnreached =
-    step.place.isCleanUp === true &&
-    step.asks.at(-1)!.run !== step.job.runs.at(-1) &&
-    step.job.steps.some((other) => isRemoved(other) && errorIn(other.gots.at(-1)) !== undefined);
-  // Nor does a retry in which the step has not failed again.
+  // A retry in which the step has not failed again does not enter the `catch` block.
   if (step.place.isCleanUp === true && facts.round.retry?.by !== "cleanUp" && facts.recent(step.asks).length === 0)
     return true;
-  const isDropped = undo.only === 1 || isRemoved(step) || isUnreached;
-  if (isDropped && step.job.runs.at(-1)!.version === 2) return true;
+  if (undo.only === 1 && step.job.runs.at(-1)!.version === 2) return true;
   return (
     facts.mayHaveCrashed(CRASH_LIMIT) &&
     (step.job.sighting.cleanUp === "failed" || step.job.sighting.state === "completed")

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorIn, type Facts, type Got, isPastDeadline, isValue, ROUNDING_MS, type Step } from "../facts.ts";
-import { blocksOf, CRASH_LIMIT, type NodeOf, nodesOf } from "../program.ts";
+import { blocksOf, CRASH_LIMIT, type NodeOf } from "../program.ts";
 import { inline } from "../program-text.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
@@ -30,15 +30,6 @@ export const replaysAgree: Rule = function* (facts) {
     const isUnexplained = (got: Got, at: number) =>
       at > 0 && !isOtherGroup(got) && !facts.hasReopened(step.job, changes[at - 1]!.run.n, got.run.n);
     if (!changes.some(isUnexplained) || step.node.kind === "stall" || facts.mayBeRetriedTwice(step.job)) continue;
-    if (wasSkippedInVain(step, changes)) continue;
-    // In a job that dies, a step that a deploy adds to a group can be skipped, or fail before the others.
-    if (
-      isGroup &&
-      changes.at(-1)!.run.version === 2 &&
-      step.job.sighting.state === "dead" &&
-      nodesOf([step.node]).some((node) => "only" in node)
-    )
-      continue;
     yield `${nameOf(step)} gave ${changes.map(({ outcome }) => inline(outcome)).join(", and then ")}`;
   }
 };
@@ -59,15 +50,6 @@ export const attemptsAreBounded: Rule = function* (facts) {
       yield `${nameOf(step)} failed ${most} times`;
   }
 };
-
-/** A cancelled replay skips steps in search of one that a deploy has removed, and then starts again. */
-function wasSkippedInVain({ node, job }: Step, [first, second, third]: readonly Got[]): boolean {
-  const looksSkipped = "branches" in node ? isValue(first) : isDeepStrictEqual(first!.outcome, { value: null });
-  const hasRemovedStep = job.steps.some(({ node }) => "only" in node && node.only === 1);
-  return (
-    hasRemovedStep && first!.run.version === 2 && looksSkipped && errorIn(second) === "cancelled" && third === undefined
-  );
-}
 
 function hasCause(facts: Facts, step: Step, got: Got): boolean {
   const { node, asks, children } = step;

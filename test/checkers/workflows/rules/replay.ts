@@ -18,12 +18,7 @@ export const replayIsSilent: Rule = function* (facts) {
     };
     const progress = facts.all("progress").filter((event) => event.job === job.id && event.line === line).length;
     // The code after the last stored step is no replay, so each attempt of the job may repeat it.
-    // Nor is the code after a step that a deploy has added.
-    const isAdded = (name: string) => (job.find(name, generation)!.node as { only?: number }).only === 2;
-    const followsNewStep = notes.some(({ run, n }) =>
-      run.gots.some((got) => got.isNew && got.n < n && isAdded(got.step)),
-    );
-    const most = Math.max(1, job.runs.filter(({ end }) => end !== undefined).length) + Number(followsNewStep);
+    const most = Math.max(1, job.runs.filter(({ end }) => end !== undefined).length);
     const [{ n, run }] = notes as [(typeof notes)[number]];
     // A line that other code did not have may lie before stored steps, where every run is a replay.
     const isNew =

@@ -100,17 +100,6 @@ export const retriesReopenTheFailure: Rule = function* (facts) {
   if (source.place.races.length > 0 && root.steps.some(isUnclean)) return;
   // Of nested failures, a retry reopens only the latest.
   if (facts.reopenings(root).length > 0) return;
-  // A replay that misses a stored step cannot tell a deploy from a passing error, so it reopens nothing.
-  const isRemoved = ({ node, gots }: Step) => "only" in node && node.only === 1 && gots.length > 0;
-  if (root.runs.at(-1)!.version === 2 && root.steps.some(isRemoved) && errorIn(root.runs.at(-1)!.end) === "own") return;
-  // A step that a deploy has added after the failure gets the retry further.
-  const replayedAt = facts.recent(step.gots)[0]?.n ?? 0;
-  if (
-    root.steps.some(
-      ({ node, executions: [first] }) => "only" in node && node.only === 2 && (first?.n ?? 0) > replayedAt,
-    )
-  )
-    return;
   // Steps after the failure that this retry has redone must be undone first, so the next retry reopens it.
   const hasUndone = (round: Facts) => round.root.steps.some(({ undos }) => round.recent(undos).length > 0);
   const wasPutOff = before!.round.retry?.by === "retry" && before!.recent(source.executions).length === 0;
@@ -174,7 +163,7 @@ export const cleanUpRetriesStayCancelled: Rule = function* (facts) {
             .map(({ n }) => n),
     ),
   );
-  const isCleanUpStep = from?.place.isCleanUp === true && !("only" in from.node) && from.asks[0]!.n > cancelledAt;
+  const isCleanUpStep = from?.place.isCleanUp === true && from.asks[0]!.n > cancelledAt;
   const repeatsFailure = before.root.sighting.cleanUp === "failed" && round.retry!.by !== "fromStep";
   if (!isCleanUpStep && !repeatsFailure) return;
   const { state, deathReason } = root.sighting;

@@ -20,6 +20,7 @@ import {
 } from "../facts.ts";
 import { hasOwnCodec, JOB_ATTEMPTS } from "../program.ts";
 import { mayBeCancelled } from "./cancellation.ts";
+import { wasKilled } from "./endings.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
 /** How long a worker retries a codec that throws (S6). */
@@ -27,13 +28,10 @@ const CODEC_RETRIES_MS = 4300;
 
 /** V1 and V2. */
 export const jobsKeepTheirVersion: Rule = function* (facts) {
-  const { declares } = facts.program.versioning ?? {};
-  if (declares === undefined) return;
   for (const job of facts.jobs.values()) {
     for (const run of facts.recent(job.runs).filter((each) => hasGoneOn(facts, each))) {
       const { startedOn = 0, declared, generation } = run;
       const earlier = job.runs.filter((other) => other.generation === generation && other.n <= run.n);
-      // Code without a version stores nothing until a step has ended.
       const first = earlier.find((other) => hasGoneOn(facts, other))!;
       if (startedOn !== (first.startedOn ?? 0) || !earlier.some((other) => other.declared === startedOn))
         yield `${nameOf(job)} started on version ${first.startedOn ?? 0}, but run ${run.run} took it for ${startedOn}`;
@@ -66,7 +64,7 @@ export const storedStepsAreNotDropped: Rule = function* (facts) {
  * attempt.
  */
 export const onlyChangedCodeBlocks: Rule = function* (facts) {
-  const [lower, higher] = facts.program.versioning?.declares ?? [];
+  const [lower, higher] = (facts.program.versioning?.declares ?? []).map((declared) => declared || 1);
   for (const block of facts.inRound("blocked")) {
     const { job: id, reason, text, ends, n } = block;
     const job = facts.jobs.get(id);
@@ -130,6 +128,24 @@ export const cancellationsLast: Rule = function* (facts) {
   }
 };
 
+/** V6. `cleanUpIsReported` checks that no other step is reported. */
+export const refusedStepsAreReported: Rule = function* (facts) {
+  for (const job of facts.jobs.values()) {
+    const { deathReason, cleanUp, lastError = "" } = job.sighting;
+    const last = facts.recent(job.runs).at(-1);
+    if (deathReason !== "cancelled" || last === undefined || wasKilled(facts, job)) continue;
+    const refused = job.steps.find(
+      ({ node, place, asks }) =>
+        isLeaf(node) &&
+        !place.isShielded &&
+        asks.every(({ run, n }) => n > heardAt(job, run)) &&
+        asks.some(({ run, n }) => run === last && n < (last.end?.n ?? 0)),
+    );
+    if (refused !== undefined && (cleanUp !== "failed" || !lastError.includes("did not run after the cancellation")))
+      yield `${nameOf(refused)} was refused, but its job reports ${cleanUp}: ${lastError}`;
+  }
+};
+
 /** V7. The engine's word that the code did not match is not enough. `effectsAreUndone` checks that every undo ran. */
 export const unmatchedCleanUpsAreJustified: Rule = function* (facts) {
   for (const job of [...facts.jobs.values()].filter((each) => facts.diedUnmatched(each))) {
@@ -151,7 +167,7 @@ export const closingWorkersStartNothing: Rule = function* (facts) {
   if (!facts.history.hasExactTiming) return;
   for (const { worker, at } of facts.inRound("closing")) {
     for (const step of facts.steps) {
-      for (const begun of step.executions.filter(({ run }) => run.worker === worker && run.declared > 0)) {
+      for (const begun of step.executions.filter(({ run }) => run.worker === worker)) {
         const isLate = begun.at > at + facts.slackMs && begun.n <= (begun.run.end ?? begun).n;
         if (isLate && !isInOpenRace(facts, step, begun))
           yield `${worker} began ${begun.execution} while it was closing`;
@@ -223,10 +239,10 @@ function isFaultOnLastAttempt(facts: Facts, { reason, text, ends, n }: Seen<"blo
 }
 
 function hasGoneOn(facts: Facts, run: Run): boolean {
-  const { startedOn, gots, declared, job, suspend } = run;
-  // A definition's version is stored by the first step, without a reply to the handler. A run that throws, crashes or
+  const { startedOn, isImplied, job, suspend } = run;
+  // An implied version is stored by the first step, without a reply to the handler. A run that throws, crashes or
   // loses its job before then has stored nothing, so only what follows that write shows that it happened.
-  if (declared === 1 && facts.program.versioning?.isDefined) {
+  if (isImplied) {
     const hasLostJob = facts.all("lease lost").some((lost) => lost.job === job.id && lost.worker === run.worker);
     const isSuspended = suspend !== undefined && !hasLostJob;
     return job.allSteps
@@ -234,7 +250,7 @@ function hasGoneOn(facts: Facts, run: Run): boolean {
       .flatMap((step) => [...step.gots, ...step.executions, ...(isSuspended ? step.asks : [])])
       .some((event) => event.run === run);
   }
-  return startedOn !== undefined || gots.some((got) => /^(run|sleep|wait|call)/.test(got.step) && isValue(got));
+  return startedOn !== undefined;
 }
 
 /** When a run received its job's cancellation. In a race, the same error can mean a defeat. */

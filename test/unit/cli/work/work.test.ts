@@ -97,7 +97,7 @@ describe("work", () => {
   });
 
   it("silences warnings by their code", async () => {
-    const text = `export default (job, { step }) => step.run("a", () => 1);`;
+    const text = `export default async (job, { step }) => { void step.version(1); await step.run("a", () => 1); };`;
     for (const flags of [[], ["--silence-warnings", "unawaited_step,unawaited_abort"]]) {
       const { work, host, queue } = setup({ text });
       await queue.add("flow", {});
@@ -105,7 +105,7 @@ describe("work", () => {
       await until(async () => (await queue.getJobCounts("completed")).completed === 1);
       host.interrupt("SIGTERM");
       expect(await code).toBe(0);
-      expect(host.stderr().includes("without a version")).toBe(flags.length === 0);
+      expect(host.stderr().includes("without awaiting")).toBe(flags.length === 0);
     }
     expect(await setup().work("--silence-warnings", "typo")).toBe(2);
   });

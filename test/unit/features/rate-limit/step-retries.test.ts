@@ -35,20 +35,16 @@ it.each(["queue", "lane", "lane default"])(
   },
 );
 
-it.each([
-  [true, "a0 a0 a0 a1 a1 a2"],
-  [false, "a0 a0 a0 a0 a0 a0"],
-])("parallel retries beside a running step are each charged only with a version (%s)", async (isVersioned, calls) => {
+it("parallel retries beside a running step are each charged", async () => {
   const { world, work, flaky, seconds, texts } = outage();
   await texts.setLimits({ rate: { max: 4, duration: 1000 } });
   await texts.add("a", {}, { cost: 2 });
   work("texts", async (_, { step }) => {
-    if (isVersioned) await step.version(1);
     const sends = ["one", "two"].map((name) => step.run(name, flaky("a"), RETRY));
     await Promise.all([...sends, step.run("slow", () => world.pause(3000))]);
   });
   await world.advance(3500);
-  expect(seconds()).toBe(calls);
+  expect(seconds()).toBe("a0 a0 a0 a1 a1 a2");
 });
 
 it.each([500, 1500])("a job that is cancelled after %d ms undoes its step without waiting for the rate", async (ms) => {

@@ -59,7 +59,7 @@ it("cancels a parent before its child, and spares the child that cleans up", asy
     async flow(_, { step }) {
       await step.call("ship", child("ship")).catch(async (error: { code: string }) => {
         done.push(error.code);
-        await step.call("refund", child("refund"));
+        await step.shield(() => step.call("refund", child("refund")));
       });
     },
     ship: (_, { step }) => step.wait("picked-up"),

@@ -187,7 +187,7 @@ describe("a cancellation", () => {
   ])("with force %s leaves the child of a clean-up %s", async (force, state) => {
     const { queue, run, settled } = loggedWorld({
       waits,
-      flow: (step, ...rest) => step.wait("go").catch(() => call("refund")(step, ...rest)),
+      flow: (step, ...rest) => step.wait("go").catch(() => step.shield(() => call("refund")(step, ...rest))),
     });
     const id = await run();
     await settled(queue.cancel(id));

@@ -153,8 +153,10 @@ it.each([
   const { queue, run, settled, done, down } = loggedWorld({
     flow: (step, work) =>
       step.wait("go").catch(async (error) => {
-        await step.run("tell", work("tell"));
-        await step.run("return", work("ship"));
+        await step.shield(async () => {
+          await step.run("tell", work("tell"));
+          await step.run("return", work("ship"));
+        });
         throw error;
       }),
   });

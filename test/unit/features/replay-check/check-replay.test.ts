@@ -22,7 +22,7 @@ test("counts jobs by version, runs no function and writes nothing", async () => 
   const { world, queue, worker, started } = stepWorld({ flow, part: () => "label" });
   const limiter: Limiter = new Limiter("bank", { connection: world.connection, concurrency: 1 });
   const ids: string[] = [];
-  for (current of [0, 1, 1]) ids.push((await started()).id);
+  for (current of [0, 2, 2]) ids.push((await started()).id);
   await worker.close();
   await queue.send(ids[0]!, "go");
   await queue.cancel(ids[1]!);
@@ -33,8 +33,8 @@ test("counts jobs by version, runs no function and writes nothing", async () => 
     blockedCount: 0,
     blocked: [],
     versions: [
-      { name: "flow", version: 0, count: 1 },
-      { name: "flow", version: 1, count: 2 },
+      { name: "flow", version: 1, count: 1 },
+      { name: "flow", version: 2, count: 2 },
     ],
     unhandledNames: [],
   });

@@ -38,7 +38,7 @@ it("lists versions and missing handlers in order, and leaves out finished workfl
     checked: 3,
     blockedCount: 0,
     blocked: [],
-    versions: ["a", "b", "default"].map((name) => ({ name, version: 0, count: 1 })),
+    versions: ["a", "b", "default"].map((name) => ({ name, version: 1, count: 1 })),
     unhandledNames: ["y", "z"],
   });
 });

@@ -160,7 +160,7 @@ test("a resumed workflow that is cancelled before it reaches its first step stil
       await context.step.wait("approve");
       await context.step.wait("ship");
     } finally {
-      await context.step.run("release", () => void events.push("released"));
+      await context.step.shield((step) => step.run("release", () => void events.push("released")));
     }
   });
   await world.advance(50);

@@ -248,15 +248,11 @@ describe("context.children beside steps", () => {
 });
 
 describe("a new schema that rejects a workflow's data", () => {
-  it.each([
-    ["blocks a versioned job at once", true],
-    ["retries an unversioned job", false],
-  ])("%s", async (_, isVersioned) => {
+  it("blocks the job at once", async () => {
     let isValid = true;
     const { queue, run, settled, warned } = loggedWorld(
       {
         async flow(step) {
-          if (isVersioned) await step.version(1);
           await step.wait("go");
         },
       },
@@ -267,7 +263,7 @@ describe("a new schema that rejects a workflow's data", () => {
     await settled(queue.send(id, "go"));
     expect([await queue.getState(id), await queue.getBlockedCount(), warned("undos wait")]).toEqual([
       "scheduled",
-      Number(isVersioned),
+      1,
       [],
     ]);
   });
