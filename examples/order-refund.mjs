@@ -11,7 +11,7 @@ import { setTimeout } from "node:timers/promises";
 import { defineQueue, Queue, typed, UnrecoverableError, Worker } from "echomq";
 
 const orders = defineQueue("orders", {
-  workflows: { order: { ifExhausted: "block", messages: { packed: typed() }, opts: { attempts: 2, backoff: "10ms" } } },
+  workflows: { order: { messages: { packed: typed() }, opts: { attempts: 2, backoff: "10ms" } } },
 });
 
 const reservations = new Set();

@@ -12,7 +12,7 @@ import { defineQueue, Queue, typed, UnrecoverableError, Worker } from "echomq";
 
 const warehouse = defineQueue("warehouse", { jobs: { ship: {} } });
 const orders = defineQueue("orders", {
-  workflows: { order: { ifExhausted: "block", result: typed(), messages: { approve: typed(), reject: typed() } } },
+  workflows: { order: { result: typed(), messages: { approve: typed(), reject: typed() } } },
 });
 
 const charges = new Set(); // Stands in for a payment provider.

@@ -14,7 +14,7 @@ const RESULT_BYTES = 1e6;
 const NOISE = randomBytes(RESULT_BYTES / 2).toString("hex");
 const ids = Array.from({ length: jobs }, (_, n) => `document-${n}`);
 const documents = defineQueue("documents", {
-  workflows: { read: { ifExhausted: "block", messages: { approve: typed() } } },
+  workflows: { read: { messages: { approve: typed() } } },
 });
 
 // The system's own peak would include that of the parent, from before this program replaced it.

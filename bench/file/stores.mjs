@@ -42,7 +42,7 @@ export const STORES = {
   EchoMQ: (folder) => openEchoMQ(folder, { jobs: { job: {} } }),
 
   "EchoMQ workflows": (folder) =>
-    openEchoMQ(folder, { workflows: { job: { ifExhausted: "block" } } }, async ({ step }) => {
+    openEchoMQ(folder, { workflows: { job: {} } }, async ({ step }) => {
       for (const name of STEPS) await step.run(name, () => nextTurn(name));
     }),
 

@@ -3,7 +3,7 @@
 import { defineQueue, Queue, typed, Worker } from "../../dist/index.js";
 import { CHILD_MS, CHILDREN, STEPS } from "./scenarios.mjs";
 
-const workflow = { ifExhausted: "block", messages: { approve: typed() } };
+const workflow = { messages: { approve: typed() } };
 const shop = defineQueue("network", {
   jobs: { child: {} },
   workflows: { order: workflow, steps: workflow, call: workflow, children: workflow, message: workflow },

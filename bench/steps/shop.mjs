@@ -5,8 +5,8 @@ import { AGENT_STEPS, APPROVAL_MS, AT_ONCE } from "./whole-workflows.mjs";
 
 const shop = defineQueue("shop", {
   workflows: {
-    order: { ifExhausted: "block", data: typed(), messages: { approve: typed() } },
-    agent: { ifExhausted: "block", data: typed() },
+    order: { data: typed(), messages: { approve: typed() } },
+    agent: { data: typed() },
   },
   lane: (data) => data.tenant,
 });

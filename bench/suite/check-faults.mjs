@@ -16,7 +16,7 @@ import { EXIT_MISSED_TARGET } from "../runner/exit-codes.mjs";
 const ROUNDS = 5;
 const TARGET_MS = 2000;
 
-const shop = defineQueue("shop", { workflows: { order: { ifExhausted: "block", messages: { approve: typed() } } } });
+const shop = defineQueue("shop", { workflows: { order: { messages: { approve: typed() } } } });
 
 async function scenario(world, { service, atEnd }) {
   const charges = service("charges", new Set());

@@ -6,7 +6,6 @@ import { z } from "zod";
 export const chat = defineQueue("assistant", {
   workflows: {
     turn: {
-      ifExhausted: "block",
       data: z.object({ tenant: z.string(), question: z.string(), history: z.array(z.unknown()) }),
       // One name for each tool call that needs an approval.
       messages: { "approve *": z.boolean() },

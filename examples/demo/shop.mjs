@@ -4,7 +4,7 @@ import { defineQueue, UnrecoverableError } from "echomq";
 
 export const shop = defineQueue("shop", {
   // Few attempts and short pauses keep the demo quick. The defaults suit a real shop.
-  workflows: { order: { ifExhausted: "block", opts: { attempts: 3, backoff: "500ms" } } },
+  workflows: { order: { opts: { attempts: 3, backoff: "500ms" } } },
   lane: (order) => order.tenant, // Tenants take turns.
 });
 

@@ -3,5 +3,5 @@
 import { defineQueue, typed } from "echomq";
 
 export const chats = defineQueue("assistant", {
-  workflows: { ask: { ifExhausted: "block", messages: { approve: typed(), reject: typed() } } },
+  workflows: { ask: { messages: { approve: typed(), reject: typed() } } },
 });

@@ -54,7 +54,7 @@ export async function startOrderWorkflow(connection: Engine, mail: MailService):
   const queue = new Queue("orders", { connection });
   await queue.setRetention({ removeOnComplete: 100 });
   const options = { concurrency: 6, attempts: 3, backoff: "30s", heartbeatInterval: "8s", removeOnFail: 100 } as const;
-  const workflows = { "fulfil-order": { ifExhausted: "block" } } as const;
+  const workflows = { "fulfil-order": {} };
   new Worker("orders", fulfil, { connection, ...options, workflows }).on("error", () => {});
   const place = async (order: number) => {
     const fate = FATES[order % FATES.length] ?? "approved";

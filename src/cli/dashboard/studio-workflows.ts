@@ -68,7 +68,7 @@ function handlersOf(connection: Engine) {
 export async function startStudio(connection: Engine): Promise<() => Promise<void>> {
   const { clock } = connection.ports;
   const handlers = handlersOf(connection);
-  const workflows = { "publish-meeting": { ifExhausted: "block" } } as const;
+  const workflows = { "publish-meeting": {} };
   const options = { connection, concurrency: 6, attempts: 3, backoff: "2s", heartbeatInterval: "8s" } as const;
   const meetings = new Queue("meetings", { connection });
   for (const queue of [meetings, new Queue("media", { connection })])

@@ -15,8 +15,8 @@ const GIVES_UP = [
   "examples/document-pipeline/pipeline.mjs",
 ];
 
-/** The workflows whose next scheduled run redoes all of their work. A blocked one would only hold that run up. */
-const REDONE = ["refreshPrices"];
+/** The scheduled workflows. The next run redoes all the work of one, and every run of the other must happen. */
+const SETTINGS = ['refreshPrices: { ifExhausted: "dead" }', 'billMonth: { ifExhausted: "block" }'];
 
 /** Each example, and each block of code in a page. */
 const samples = trackedFiles()
@@ -44,15 +44,15 @@ function itemsAfter(opening: RegExp, code: string): string[][] {
 /** The options of each `step.run` and `step.call`. */
 const stepOptionsIn = (code: string) => itemsAfter(/step\.(?:run|call)\(/g, code).map(([, , options = ""]) => options);
 
-it("every workflow blocks, unless a later run redoes its work", () => {
+it("only the workflows on a schedule have `ifExhausted`", () => {
   const workflows = samples.flatMap(({ code, place }) =>
     itemsAfter(/\bworkflows: \{/g, code)
       .flat()
       .map((entry) => ({ place, entry })),
   );
   expect(workflows.length).toBeGreaterThan(30);
-  const settingOf = (entry: string) => (REDONE.some((name) => entry.trim().startsWith(`${name}:`)) ? "dead" : "block");
-  expect(workflows.filter(({ entry }) => !entry.includes(`ifExhausted: "${settingOf(entry)}"`))).toEqual([]);
+  const withSetting = workflows.filter(({ entry }) => entry.includes("ifExhausted"));
+  expect(withSetting.map(({ entry }) => entry.trim())).toEqual(SETTINGS);
 });
 
 it("every sample with an undo marks its commit", () => {
@@ -74,9 +74,9 @@ it("a step has attempts only where it must give up", () => {
   expect(limited.map(({ path }) => path)).toEqual(GIVES_UP);
 });
 
-it("the page on failures follows an order, with a diagram, before it states the five rules", () => {
-  const [story = "", rest = ""] = readText("docs/guide/workflow-failures.md").split("## The five rules");
+it("the page on failures follows an order, with a diagram, before it states the rules in one table", () => {
+  const [story = "", rest = ""] = readText("docs/guide/workflow-failures.md").split("## When the attempts are used up");
   expect(story).toContain("```ts run");
   expect(story).toContain("```mermaid");
-  expect(rest.split("\n## ")[0]!.match(/^\d\. /gm)).toHaveLength(5);
+  expect(rest.split("\n## ")[0]!.match(/^\| --- /gm)).toHaveLength(1);
 });

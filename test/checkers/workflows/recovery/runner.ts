@@ -1,6 +1,6 @@
 /**
  * Plays a program's outages, its customers, and an operator who follows
- * docs/reference/workflows/workflows-without-blocking.md.
+ * docs/reference/workflows/blocking-rules.md.
  */
 
 import { deepStrictEqual } from "node:assert";
