@@ -12,6 +12,7 @@ const explain = (job: string) => `echomq explain ${job}`;
 const REASONS: Readonly<Record<RetrySkipReason, readonly [text: string, command: (job: string) => string]>> = {
   cancelled: ["the job was cancelled", explain],
   clean_up_failed: ["the workflow's clean-up failed", (job) => `echomq retry ${job} --clean-up`],
+  failed_rerun: ["the workflow had completed, and its rerun has failed", explain],
   mailbox_full: ["the messages to redeliver do not fit", (job) => `echomq retry ${job} --messages discard`],
   out_of_order: ["the workflow's messages could be handled out of order", explain],
   rejected: ["the workflow has given up, and has run its undos", explain],

@@ -41,11 +41,14 @@ export type RetryDecision =
   /** `retryFlow` does not requeue it. Its parent's retry runs it, replaces it or does without it. */
   | { readonly action: "leave_to_parent" }
   /** A bulk retry leaves it dead. */
-  | { readonly action: "skip"; readonly reason: "cancelled" | "clean_up_failed" | "rejected" | "rolled_back" }
+  | {
+      readonly action: "skip";
+      readonly reason: "cancelled" | "clean_up_failed" | "failed_rerun" | "rejected" | "rolled_back";
+    }
   /** A single retry throws, and changes nothing. */
   | {
       readonly action: "refuse";
-      readonly reason: "clean_up_failed" | "no_failed_clean_up" | "blocked_while_ending" | "over";
+      readonly reason: "clean_up_failed" | "failed_rerun" | "no_failed_clean_up" | "blocked_while_ending" | "over";
     }
   | { readonly action: "refuse"; readonly reason: "undo_in_doubt"; readonly step: string };
 
@@ -60,6 +63,7 @@ export function decideRetry(job: RetriedJob, kind: RetryKind): RetryDecision {
     const isNeedless = marks.state === "dead" && !hasFailed;
     return isNeedless ? { action: "refuse", reason: "no_failed_clean_up" } : { action: "repeat_clean_up" };
   }
+  if (kind.state === "dead" && isFailedRerun(job)) return { action: "refuse", reason: "failed_rerun" };
   if (kind.state === "dead" && job.isFailing === true) return { action: "resume" };
   if (kind.state !== "dead" || journal === undefined) return { action: "continue" };
   if (!hasFailed)
@@ -69,7 +73,15 @@ export function decideRetry(job: RetriedJob, kind: RetryKind): RetryDecision {
   return isOwnCleanUp ? { action: "repeat_clean_up" } : { action: "refuse", reason: "clean_up_failed" };
 }
 
-function decideBulk({ marks: { status }, journal }: RetriedJob): RetryDecision {
+/** Whether it had completed, and has died in a rerun. Repeating its clean-up would undo the run that completed. */
+function isFailedRerun({ marks, journal }: RetriedJob): boolean {
+  return marks.status === "clean_up_failed" && journal?.fields.has(FIELD.keptUpTo) === true;
+}
+
+function decideBulk(job: RetriedJob): RetryDecision {
+  if (isFailedRerun(job)) return { action: "skip", reason: "failed_rerun" };
+  const { journal } = job;
+  const { status } = job.marks;
   if (status === "cancelled" || status === "clean_up_failed") return { action: "skip", reason: status };
   if (journal === undefined) return { action: "continue" };
   if (hasFailedCleanUp(journal)) return { action: "skip", reason: "clean_up_failed" };
@@ -78,6 +90,7 @@ function decideBulk({ marks: { status }, journal }: RetriedJob): RetryDecision {
 }
 
 function decideInFlow(job: RetriedJob): RetryDecision {
+  if (isFailedRerun(job)) return { action: "refuse", reason: "failed_rerun" };
   // That does none of the job's work, and its parent's clean-up cannot succeed without it.
   if (job.marks.status === "clean_up_failed") return { action: "repeat_clean_up" };
   return job.isGivenUp === true ? { action: "leave_to_parent" } : decideRetry(job, { state: "dead" });

@@ -3,7 +3,7 @@
  *
  * A control error stands for itself. Any other gets the code `returned_failure`, because the function may have caught
  * it on purpose, as in `catch (error) { return error }`. Such an error is therefore never a reason to run undos (rule
- * E22 in docs/reference/workflows/blocking-rules.md).
+ * E25 in docs/reference/workflows/blocking-rules.md).
  */
 
 import { memberOf } from "../../core/support/error-text.ts";

@@ -64,6 +64,7 @@ export async function flowRoots(engine: Engine, job: JobPlace): Promise<JobPlace
 }
 
 async function decide(engine: Engine, { job, marks, isGivenUp }: Omit<Relative, "children">): Promise<RetryDecision> {
-  const journal = marks.cleanUp === "done" ? await readIntactJournal(engine, job) : undefined;
+  const journal =
+    marks.cleanUp === "done" || marks.cleanUp === "failed" ? await readIntactJournal(engine, job) : undefined;
   return decideRetry({ marks, isBlocked: false, isGivenUp, journal }, "flow");
 }

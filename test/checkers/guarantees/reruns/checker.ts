@@ -1,4 +1,4 @@
-/** Checks ledgers against the rule that a retry warns of what it repeats, undoes and deletes, and of nothing else. */
+/** Checks ledgers against the rules of a retry: it warns of what it repeats and deletes, and refunds no kept step. */
 
 import type { Target } from "../target.ts";
 import { generateProgram, type Program } from "./program.ts";
@@ -35,15 +35,18 @@ function* repeatedWorkIsWarnedOf({ parts }: Program, ledger: Ledger): Iterable<s
   if (repeated === undefined && isWarned && mustRepeat) yield "the retry warned of completed work, but repeated none";
 }
 
-function* earlierUndosAreWarnedOf({ ending }: Program, ledger: Ledger): Iterable<string> {
-  const { id, effects, undos, warnings, wasCompleted } = ledger;
+/** Only the handler's rejection or rollback, or a race, undoes a step that the rerun of a completed job has kept. */
+function* keptStepsStand({ ending, parts }: Program, ledger: Ledger): Iterable<string> {
+  const { id, effects, undos, wasCompleted, hasPassed } = ledger;
+  if (!wasCompleted) return;
   const isNew = (key: string) =>
     effects.some((each) => each.isAfterRetry && (each.key === key || each.calls[0] === key));
-  const undo = undos.find(({ key, job, isAfterRetry }) => wasCompleted && job === id && isAfterRetry && !isNew(key));
-  const isWarned = warnings.has("risks_undos");
-  if (undo !== undefined && !isWarned) yield `${undo.key} of a completed job was undone without a warning`;
-  if (undo === undefined && isWarned && (ending !== "complete" || !wasCompleted))
-    yield "the retry warned of undos, but none ran";
+  const isKept = ({ key, job, isAfterRetry }: Ledger["undos"][number]) =>
+    job === id && isAfterRetry && !isNew(key) && !key.startsWith("hook");
+  const undo = undos.find(isKept);
+  const isDecided = (ending === "fail" && hasPassed) || /"(?:rollback|race)"/.test(JSON.stringify(parts));
+  if (undo !== undefined && !isDecided) yield `${undo.key} of a completed job was undone by its rerun`;
+  if (ending === "fail" && hasPassed && ledger.cleanUp === "failed") yield "a rejected rerun has kept its steps";
 }
 
 function* deletedChildrenAreNamed(_: Program, { deleted, warnings }: Ledger): Iterable<string> {
@@ -52,7 +55,7 @@ function* deletedChildrenAreNamed(_: Program, { deleted, warnings }: Ledger): It
     yield `the retry deleted [${deleted.join()}], but warned of ${count}: [${ids.join()}]`;
 }
 
-const RULES = [repeatedWorkIsWarnedOf, earlierUndosAreWarnedOf, deletedChildrenAreNamed];
+const RULES = [repeatedWorkIsWarnedOf, keptStepsStand, deletedChildrenAreNamed];
 
 /** Runs and checks the programs of these seeds. Returns the kinds of warning, or throws a report of a failure. */
 export async function checkReruns(target: Target, seeds: Iterable<number>): Promise<Set<unknown>> {

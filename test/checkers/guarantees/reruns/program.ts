@@ -25,8 +25,8 @@ export interface Program {
   /** Chooses among the stored steps. Without it, the retry has no `fromStep`. */
   readonly fromStep: number | undefined;
   readonly isBulk: boolean;
-  /** What happens once the retried workflow has passed all its steps. */
-  readonly ending: "complete" | "fail" | "cancel";
+  /** What happens once the retried workflow has passed all its steps. At `bounce`, a further step fails for good. */
+  readonly ending: "complete" | "fail" | "cancel" | "bounce";
 }
 
 export function generateProgram(seed: number): Program {
@@ -53,5 +53,13 @@ export function generateProgram(seed: number): Program {
   const failing = chance() ? { name: oneOf(...runs), isFinal: chance() } : undefined;
   const fromStep = chance(0.7) ? int(0, 99) : undefined;
   const isBulk = failing !== undefined && fromStep === undefined && chance();
-  return { seed, parts, blocks: chance(), failing, fromStep, isBulk, ending: oneOf("complete", "fail", "cancel") };
+  return {
+    seed,
+    parts,
+    blocks: chance(),
+    failing,
+    fromStep,
+    isBulk,
+    ending: oneOf("complete", "fail", "cancel", "bounce"),
+  };
 }

@@ -21,6 +21,7 @@ export interface Ledger {
   readonly deleted: string[];
   id?: string;
   wasCompleted?: boolean;
+  cleanUp?: string | undefined;
   isRetried: boolean;
   /** Whether the retried workflow has passed all its steps. A retry of a child can be stopped before that. */
   hasPassed?: true;
@@ -88,6 +89,7 @@ function handlerOf({ failing, ending }: Program, api: typeof Api, queueName: str
     if (!ledger.isRetried) return;
     ledger.hasPassed = true;
     if (ending === "fail") throw new api.UnrecoverableError("Rejected");
+    if (ending === "bounce") await top.run("mail", () => Promise.reject(new api.UnrecoverableError("Bounced")));
     if (ending === "cancel") await top.wait("end");
   };
 }
@@ -122,6 +124,7 @@ async function run(program: Program, target: Target, stage: Stage, ledger: Ledge
     await queue.resume();
     await settle();
     if (program.ending === "cancel" && ledger.isRetried) await queue.cancel(id).then(settle);
+    ledger.cleanUp = (await queue.getJob(id))?.cleanUp;
     for (const [hook, at] of await hooksOf(queue, id))
       if (earlierHooks.get(hook) !== at) ledger.effects.push({ name: hook, key: hook, isAfterRetry: true, calls: [] });
     for (const each of completed) if ((await queue.getState(each)) === "absent") ledger.deleted.push(each);

@@ -287,6 +287,29 @@ export const DEAD: Scenario[] = [
     },
   },
   {
+    name: "a failed rerun is finished from its step, and no advice refunds it",
+    covers: ["its rerun has failed"],
+    async run({ queue, ledger, down, start, add, advance, cli, status, follow }) {
+      start();
+      const id = await add("sale", { removeOnComplete: false });
+      down.add("ship");
+      await cli("retry", id, "--completed", "--from-step", SHIP);
+      await advance("6h");
+      down.clear();
+      const alert = await status();
+      const advice = [alert, await cli("retry", id), await follow(await cli("retry", "--all"), "explain")];
+      expect(advice.filter((text) => text.includes("its rerun has failed") && !text.includes("--clean-up"))).toEqual(
+        advice,
+      );
+      expect(await follow(alert, "steps")).toContain("ship is down");
+      await cli("retry", id, "--from-step", SHIP);
+      expect({ state: await queue.getState(id), ledger }).toEqual({
+        state: "completed",
+        ledger: ["charge", "ship", "ship"],
+      });
+    },
+  },
+  {
     name: "a forced cancellation leaves its refund to a later clean-up",
     covers: ["was stopped without", "some of its work may not be undone", "the undo of step … has not"],
     async run({ world, ledger, down, start, add, cli }) {

@@ -1,0 +1,117 @@
+/** The rerun of a completed workflow does not undo the steps that it has kept. */
+
+import { describe, expect, it } from "vitest";
+import { type Step, UnrecoverableError } from "../../../../src/index.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { type Code, loggedWorld } from "../steps/logged-world.ts";
+
+type Work = Parameters<Code>[1];
+
+const bounce = (step: Step) => step.run("notice", () => Promise.reject(new UnrecoverableError("No such mailbox")));
+
+/** Completes an order, and reruns it from its label. The rerun then goes on to `ending`. */
+async function rerun(ending: (step: Step, work: Work) => unknown) {
+  const state = { ending: undefined as typeof ending | undefined };
+  const site = loggedWorld({
+    async flow(step, work) {
+      await step.onFailure("alert", work("alert"));
+      await step.run("charge", work("charge"), { undo: work("refund") });
+      await step.run("label", work("label"), { undo: work("void") });
+      await state.ending?.(step, work);
+    },
+  });
+  const { queue, done, settled } = site;
+  const id = await site.run();
+  state.ending = ending;
+  done.length = 0;
+  await settled(queue.retry(id, { state: "completed", fromStep: "label" }));
+  return { ...site, id, state, job: async () => (await queue.getJob(id))! };
+}
+
+describe("a rerun undoes only its own steps", () => {
+  it.each<[string, (step: Step, work: Work) => unknown]>([
+    ["a step fails for good", bounce],
+    ["a step uses up its attempts", (step, work) => step.run("ship", work("ship"))],
+    ["the handler throws an ordinary error", (_, work) => work("ship")()],
+  ])("if %s", async (_, ending) => {
+    const { done, job } = await rerun(ending);
+    expect(done).toEqual(["label", "void", "alert"]);
+    expect(await job()).toMatchObject({ state: "dead", cleanUp: "failed" });
+    expect((await job()).lastError).toContain('"charge" belongs to the run that completed');
+  });
+
+  it("if it is cancelled", async () => {
+    const { queue, id, done, settled } = await rerun((step) => step.wait("never"));
+    await settled(queue.cancel(id));
+    expect(done).toEqual(["label", "void", "alert"]);
+  });
+
+  it("also after a further retry", async () => {
+    const { queue, id, done, settled } = await rerun(bounce);
+    await settled(queue.retry(id, { fromStep: "label" }));
+    expect(done).toEqual(["label", "void", "alert", "label", "void", "alert"]);
+  });
+
+  it("which include a kept step that a further retry has repeated", async () => {
+    const { queue, id, done, settled, job } = await rerun(bounce);
+    done.length = 0;
+    await settled(queue.retry(id, { fromStep: "charge" }));
+    expect({ done, cleanUp: (await job()).cleanUp }).toEqual({
+      done: ["charge", "label", "void", "refund", "alert"],
+      cleanUp: "done",
+    });
+  });
+
+  it("which are all of them after a restart", async () => {
+    let runs = 0;
+    const { done } = await rerun((step) => (runs++ === 0 ? step.restart({}) : bounce(step)));
+    expect(done).toEqual(["label", "charge", "label", "void", "refund", "alert"]);
+  });
+});
+
+describe("the kept steps are undone", () => {
+  it.each<[string, (step: Step) => unknown]>([
+    ["throws UnrecoverableError", () => Promise.reject(new UnrecoverableError("Fraud"))],
+    ["rolls back", (step) => step.rollback("fraud").then(() => bounce(step))],
+  ])("if the handler %s", async (_, ending) => {
+    const { done, job } = await rerun(ending);
+    expect({ done, cleanUp: (await job()).cleanUp }).toEqual({
+      done: ["label", "void", "refund", "alert"],
+      cleanUp: "done",
+    });
+  });
+
+  it("if an operator retries the clean-up", async () => {
+    const { queue, id, done, settled, job } = await rerun(bounce);
+    done.length = 0;
+    await settled(queue.retry(id, { cleanUp: true }));
+    expect({ done, cleanUp: (await job()).cleanUp }).toEqual({ done: ["refund"], cleanUp: "done" });
+  });
+});
+
+describe("a failed rerun", () => {
+  it("is finished by a retry from a step", async () => {
+    const { queue, id, done, state, settled, job } = await rerun(bounce);
+    state.ending = undefined;
+    await settled(queue.retry(id, { fromStep: "label" }));
+    expect({ state: (await job()).state, isRefunded: done.includes("refund") }).toEqual({
+      state: "completed",
+      isRefunded: false,
+    });
+  });
+
+  it("is refunded by no other retry, and no advice is to retry its clean-up", async () => {
+    const { queue, id, done, settled } = await rerun(bounce);
+    const skips: unknown[] = [];
+    await settled(queue.retryJobs({}, { onSkip: ({ reason }) => void skips.push(reason) }));
+    const advice = [
+      (await errorOf(() => queue.retry(id))).message,
+      (await errorOf(() => queue.retryFlow(id))).message,
+      (await queue.explain(id)).text,
+      ...(await queue.getProblems()).filter(({ code }) => code === "clean_up_failed").map(({ message }) => message),
+    ];
+    expect(advice).toEqual(Array.from({ length: 4 }, () => expect.stringContaining("its rerun has failed") as unknown));
+    expect(advice.join()).not.toMatch(/clean-?up/i);
+    expect({ skips, isRefunded: done.includes("refund") }).toEqual({ skips: ["failed_rerun"], isRefunded: false });
+  });
+});
