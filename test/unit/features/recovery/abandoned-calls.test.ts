@@ -49,6 +49,6 @@ it.each([
 ])("if its parent's pending retry %s, it is %s", async (_, outcome, order) => {
   const { queue, id, retryChild } = await setup(order);
   await queue.pause();
-  expect(await queue.retry(id)).toBe("ok");
+  expect(await queue.retry(id, order === ship ? {} : { fromStep: "charge" })).toBe("ok");
   expect(await retryChild()).toBe(outcome);
 });

@@ -90,7 +90,7 @@ describe.each([
     await queue.cancel(order.id);
     expect((await finished(order, "dead")).cleanUp).toBe("done");
     expect(done).toEqual(["refund"]);
-    await queue.retry(order.id);
+    await queue.retry(order.id, { fromStep: "charge" });
     await finished(order);
     expect(done).toEqual(["refund", ...effects]);
   });

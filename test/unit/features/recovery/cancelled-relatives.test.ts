@@ -4,8 +4,11 @@ import { describe, expect, it } from "vitest";
 import { type Context, FlowProducer } from "../../../../src/index.ts";
 import { Jobs } from "../../../../src/low-level.ts";
 import { outageWorld } from "../steps/outage-world.ts";
+import { asUndoneEarlier } from "../steps/undone-earlier.ts";
 
 const SHIPMENT = { queueName: "q", name: "plain", opts: { jobId: "shipment" } };
+
+const FROM_CHARGE = { fromStep: "charge" };
 
 const PARTS = {
   call: ({ step }: Context) => step.call("ship", SHIPMENT),
@@ -36,7 +39,11 @@ describe.each(["call", "nested", "children"] as const)("a shipment by %s", (part
     const { queue, world, id, down, done, recover, finished } = await setup(PARTS[part], isCharged);
     await queue.pause();
     down.clear();
-    await (retried === "one job" ? queue.retry(id) : queue.retryJobs(retried === "all jobs" ? {} : { name: "parent" }));
+    if (retried !== "one job") await asUndoneEarlier(world);
+    const how = isCharged ? FROM_CHARGE : {};
+    await (retried === "one job"
+      ? queue.retry(id, how)
+      : queue.retryJobs(retried === "all jobs" ? {} : { name: "parent" }));
     if (retried === "one job") await world.clock.advance(1);
     await queue.cancelJobs({ name: "plain" });
     await queue.resume();
@@ -50,7 +57,7 @@ describe.each(["call", "nested", "children"] as const)("a shipment by %s", (part
       const { queue, id, down, done, finished } = await setup(PARTS[part], isCharged);
       await queue.cancelJobs({ name: "plain" });
       down.clear();
-      await queue.retry(id);
+      await queue.retry(id, isCharged ? FROM_CHARGE : {});
       await finished({ id });
       expect(done.at(-1)).toBe("ship");
     },
@@ -58,11 +65,13 @@ describe.each(["call", "nested", "children"] as const)("a shipment by %s", (part
 });
 
 it("a child that is cancelled while its parent redoes earlier steps fails that parent", async () => {
-  const { queue, id, done, recover, finished } = await setup((context) =>
+  const { queue, world, id, done, down, finished } = await setup((context) =>
     context.step.sleep("pack", "1m").then(() => PARTS.children(context)),
   );
   await finished({ id }, "dead");
-  await recover();
+  down.clear();
+  await queue.retry(id, FROM_CHARGE);
+  await world.clock.advance(10);
   await queue.cancel("shipment");
   await finished({ id }, "dead");
   expect(done).toEqual(["charge", "refund", "charge", "refund"]);
@@ -72,11 +81,12 @@ it.each([
   ["cancel", [0, "cancelled"]],
   ["remove", [1]],
 ] as const)("after %s of a waiting child, a bulk retry gives %j", async (action, outcome) => {
-  const { queue, id, recover, finished } = await setup(({ step }) =>
+  const { queue, world, id, recover, finished } = await setup(({ step }) =>
     step.call("ship", { ...SHIPMENT, opts: { jobId: "shipment", delay: "1m" } }),
   );
   await queue[action]("shipment");
   await finished({ id }, "dead");
+  await asUndoneEarlier(world);
   expect(await recover()).toEqual(outcome);
 });
 
@@ -139,7 +149,8 @@ it("the low-level cancel marks a dead workflow, and a worker stops its children"
 });
 
 it("a second bulk retry does not run the grandchild of a call that the first has redone", async () => {
-  const { recover, done } = await setup(PARTS.nested);
+  const { world, recover, done } = await setup(PARTS.nested);
+  await asUndoneEarlier(world);
   await recover();
   expect([await recover(), done]).toEqual([[0], ["charge", "refund", "charge", "ship"]]);
 });
@@ -149,7 +160,7 @@ it.each(["call", "children"] as const)(
   { tags: "slow" },
   async (part) => {
     const kept = (name: string) => ({ queueName: "q", name, opts: { jobId: name } });
-    const { run, recover, done } = outageWorld((call) => ({
+    const { world, run, recover, done } = outageWorld((call) => ({
       async parent(_, context) {
         await context.step.run("charge", call("charge"), { undo: call("refund") });
         await PARTS.nested(context);
@@ -164,6 +175,7 @@ it.each(["call", "children"] as const)(
     }));
     await run("parent");
     expect(done.splice(0)).toEqual(["charge", "mail", "reserve", "release", "refund"]);
+    await asUndoneEarlier(world);
     await recover();
     expect(done).toEqual(["charge", "reserve", "ship"]);
   },

@@ -4,7 +4,9 @@ import { describe, expect, it } from "vitest";
 import { type JobStatus, marksOf, readMarks } from "../../../../src/features/job/job-marks.ts";
 import { decideRetry, type RetryKind } from "../../../../src/features/recovery/decide-retry.ts";
 import { readIntactJournal } from "../../../../src/features/steps/journal/intact-journal.ts";
+import type { EchoMQError } from "../../../../src/index.ts";
 import { type Code, loggedWorld } from "../steps/logged-world.ts";
+import { asUndoneEarlier } from "../steps/undone-earlier.ts";
 
 const BULK = "bulk";
 const SINGLE = { state: "dead" } as const;
@@ -45,7 +47,8 @@ describe("by a job's marks", () => {
 
 describe("an order that died at ship", () => {
   const charge: Code = (step, work) => step.run("charge", work("charge"));
-  const chargeWithUndo: Code = (step, work) => step.run("charge", work("charge"), { undo: work("refund") });
+  const chargeWithUndo: Code = (step, work) =>
+    step.run("charge", work("charge"), { undo: work("refund"), undoAttempts: 1 });
   const approval: Code = (step) => step.wait("approval");
   const voucher: Code = (step, work) => step.run("voucher", work("voucher"));
   const ship: Code = (step, work) => step.run("ship", work("ship"));
@@ -63,6 +66,7 @@ describe("an order that died at ship", () => {
     readonly steps: readonly Code[];
     readonly refundFails?: true;
     readonly isCancelled?: true;
+    readonly isOfEarlierRelease?: true;
     readonly status: JobStatus;
     readonly bulk: string;
     readonly single: string;
@@ -71,11 +75,19 @@ describe("an order that died at ship", () => {
   }
 
   const goesOn = { bulk: "continue", single: "continue" };
-  const undone = { status: "undone", ...goesOn } as const;
+  const undone = { status: "undone", isOfEarlierRelease: true, ...goesOn } as const;
 
   it.each<Order>([
     { when: "no step has an undo", steps: [charge, ship], status: "failed", ...goesOn, work: ["ship"] },
-    { when: "charge has an undo", steps: [chargeWithUndo, ship], ...undone, work: ["charge", "ship"] },
+    {
+      when: "charge has an undo",
+      steps: [chargeWithUndo, ship],
+      status: "undone",
+      bulk: "skip rejected",
+      single: "refuse over",
+      work: [],
+    },
+    { when: "0.12.0 has undone charge", steps: [chargeWithUndo, ship], ...undone, work: ["charge", "ship"] },
     { when: "an approval lies between", steps: [chargeWithUndo, approval, ship], ...undone, work: ["charge"] },
     {
       when: "a voucher without an undo lies between",
@@ -106,8 +118,8 @@ describe("an order that died at ship", () => {
       isCancelled: true,
       status: "cancelled",
       bulk: "skip cancelled",
-      single: "continue",
-      work: ["charge", "ship"],
+      single: "refuse over",
+      work: [],
     },
   ])("when $when", async (order) => {
     const { world, engine, queue, down, done, run, settled } = loggedWorld({
@@ -119,6 +131,7 @@ describe("an order that died at ship", () => {
     const id = await run();
     if (order.steps.includes(approval)) await settled(queue.send(id, "approval"));
     await world.clock.advance(60_000);
+    if (order.isOfEarlierRelease) await asUndoneEarlier(world);
     if (order.isCancelled) await queue.cancel(id);
 
     const place = { id, queueName: "q" };
@@ -136,7 +149,8 @@ describe("an order that died at ship", () => {
 
     down.clear();
     done.length = 0;
-    const outcome = await settled(queue.retry(id).catch((error: { code: string }) => `refuse ${error.code}`));
+    const refusal = ({ code, details }: EchoMQError) => `refuse ${details["reason"] === "over" ? "over" : code}`;
+    const outcome = await settled(queue.retry(id).catch(refusal));
     expect({ outcome, work: done }).toEqual({ outcome: order.single.replace("continue", "ok"), work: order.work });
   });
 });

@@ -4,10 +4,12 @@ import { expect, it, vi } from "vitest";
 import type { JobFilter } from "../../../../src/index.ts";
 import { outageWorld } from "../steps/outage-world.ts";
 import { untilAborted } from "../steps/step-world.ts";
+import { asUndoneEarlier } from "../steps/undone-earlier.ts";
 
 it.each(["order", "plain"])("a dead %s job keeps its cancellation until a single retry", async (name) => {
-  const { queue, run, recover, down, finished } = outageWorld();
+  const { queue, world, run, recover, down, finished } = outageWorld();
   const id = await run(name);
+  await asUndoneEarlier(world);
   expect(await queue.cancel(id)).toBe("gone");
   expect((await queue.getJob(id))?.deathReason).toBe("failed");
   expect((await queue.explain(id)).text).toContain("has also been cancelled");
@@ -16,6 +18,7 @@ it.each(["order", "plain"])("a dead %s job keeps its cancellation until a single
   down.add("ship");
   await queue.retry(id, { messages: "redeliver" });
   await finished({ id }, "dead");
+  await asUndoneEarlier(world);
   expect(await recover()).toEqual([1]);
   expect(await queue.getState(id)).toBe("completed");
 });
@@ -39,8 +42,9 @@ it.each<[JobFilter, object, unknown[]]>([
   [{ tag: "ada", state: "scheduled" }, {}, [2]],
   [{ tag: "ada", retrying: true }, {}, [2]],
 ])("after cancelJobs(%o, %o) of a dead job, a bulk retry gives %j", async (filter, options, outcome) => {
-  const { queue, run, recover } = outageWorld();
+  const { queue, world, run, recover } = outageWorld();
   await run("order", { tags: ["ada"], lane: "ada" });
+  await asUndoneEarlier(world);
   await run("plain", { tags: ["bob"], lane: "bob" });
   expect(await queue.cancelJobs(filter, options)).toBe(0);
   expect(await recover()).toEqual(outcome);
@@ -106,6 +110,7 @@ it("skips the earlier jobs of a cancelled jobId", async () => {
   const { queue, world, recover } = outageWorld();
   for (const name of ["a", "b", "c", "d", "e", "f"]) await queue.send("cart", "sign", name, { add: { name: "order" } });
   await world.clock.advance(10);
+  await asUndoneEarlier(world);
   await queue.cancel("cart");
   expect(await recover()).toEqual([0, "cancelled", "cancelled", "cancelled"]);
 });
@@ -156,8 +161,9 @@ const callingOrder = () =>
   }));
 
 it.each(["fulfil", "plain"])("skips a workflow whose retry would replace its cancelled %s job", async (name) => {
-  const { queue, run, recover, done } = callingOrder();
+  const { queue, world, run, recover, done } = callingOrder();
   await run("parent");
+  await asUndoneEarlier(world);
   await queue.cancelJobs({ name });
   expect(await recover()).toEqual([0, "cancelled", "cancelled", "cancelled"]);
   expect(done).toEqual(["charge", "refund"]);
@@ -181,7 +187,7 @@ it("stops a failed descendant that was retried before its dead workflow was canc
   await queue.resume();
   await world.clock.advance("1m");
   expect(done).toEqual(["charge", "refund"]);
-  await queue.retry(id);
+  await queue.retry(id, { fromStep: "charge" });
   await finished({ id });
   expect(done).toEqual(["charge", "refund", "charge", "ship"]);
 });

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { JobOptions, RetrySkip } from "../../../../src/index.ts";
 import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
 import { failing } from "../steps/step-world.ts";
+import { asUndoneEarlier } from "../steps/undone-earlier.ts";
 
 const waits: Code = (step) => step.wait("go");
 const calls =
@@ -14,7 +15,7 @@ const refunded =
   (code: Code): Code =>
   (step, work, context) =>
     step.run("charge", work("charge"), { undo: work("refund") }).then(() => code(step, work, context));
-const stuck: Code = (step) => step.run("book", () => {}, { undo: failing("no") }).then(failing("no"));
+const stuck: Code = (step) => step.run("book", () => {}, { undo: failing("no"), undoAttempts: 1 }).then(failing("no"));
 
 describe("redoing a call", () => {
   it.each<[string, string, JobOptions, string | undefined]>([
@@ -94,7 +95,7 @@ describe("a bulk retry of a call's dead child", () => {
     ["is in a backoff, and may yet undo", refunded(catches(failing("no"))), true],
     ["is in a backoff, without undos", catches(failing("no")), false],
   ])("whose parent %s", async (_, flow, isSkipped) => {
-    const { queue, run, childOf } = loggedWorld({ flow });
+    const { queue, run, childOf } = loggedWorld({ flow }, { worker: { workflows: { flow: { ifExhausted: "dead" } } } });
     const id = await run("flow", { attempts: 2, backoff: "1h" });
     const skips: RetrySkip[] = [];
     expect(await queue.retryJobs({}, { onSkip: (skip) => skips.push(skip) })).toBe(isSkipped ? 0 : 1);
@@ -108,8 +109,9 @@ describe("a bulk retry of a call's dead child", () => {
     ["adds a new child", refunded(calls("ship")), 0],
     ["goes on without it", catches((step, work) => step.run("post", work("ship"))), 0],
   ])("whose parent's pending retry %s", async (_, flow, count) => {
-    const { queue, run } = loggedWorld({ flow });
+    const { queue, world, run } = loggedWorld({ flow });
     const id = await run();
+    await asUndoneEarlier(world);
     await queue.pause();
     await queue.retry(id);
     expect(await queue.retryJobs({})).toBe(count);
@@ -141,10 +143,11 @@ describe("a bulk retry of a call's dead child", () => {
   });
 
   it("leaves the parent dead if the job that its call joined was cancelled", async () => {
-    const { queue, run, settled } = loggedWorld({ waits, flow: refunded(calls("waits", { jobId: "one" })) });
+    const { queue, world, run, settled } = loggedWorld({ waits, flow: refunded(calls("waits", { jobId: "one" })) });
     const joined = await run("waits", { jobId: "one" });
     const id = await run();
     await settled(queue.cancel(joined));
+    await asUndoneEarlier(world);
     const skips: RetrySkip[] = [];
     await queue.retryJobs({ name: "flow" }, { onSkip: (skip) => skips.push(skip) });
     expect(skips).toEqual([{ id, reason: "cancelled", cause: { id: joined, queueName: "q" } }]);

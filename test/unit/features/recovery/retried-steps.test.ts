@@ -105,8 +105,8 @@ it.each([
 });
 
 const order: Code = async (step, work) => {
-  await step.run("reserve", work("reserve"), { undo: work("release") });
-  await step.run("charge", work("charge"), { undo: work("refund") });
+  await step.run("reserve", work("reserve"), { undo: work("release"), undoAttempts: 1 });
+  await step.run("charge", work("charge"), { undo: work("refund"), undoAttempts: 1 });
   await step.run("ship", work("ship"));
 };
 

@@ -3,6 +3,7 @@
 import { expect, it } from "vitest";
 import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
 import { failing } from "../steps/step-world.ts";
+import { asUndoneEarlier } from "../steps/undone-earlier.ts";
 
 const charge: Code = (step, work) => step.run("charge", work("charge"), { undo: work("refund") });
 const pay: Code = (step, work) => step.run("pay", work("pay"));
@@ -50,6 +51,7 @@ async function dead(flow: Code) {
   for (const job of (await site.queue.searchJobs({})).jobs)
     if (job.steps?.[0]?.name === "sign") await site.settled(site.queue.send(job.id, "sign"));
   await site.worker.close();
+  await asUndoneEarlier(site.world);
   return { ...site, id };
 }
 

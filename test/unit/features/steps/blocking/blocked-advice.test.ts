@@ -76,7 +76,7 @@ it.each(["reserve", "mail", "charge", "ship"])(
       await step.run("ship", () => ship());
     };
     const { queue, world, started, finished } = stepWorld(flow);
-    const { id } = await finished(await started(), "dead");
+    const { id } = await finished(await started({ attempts: 1 }), "dead");
     const named = await readRedoneSteps(world.connection, { id, queueName: "q" }, fromStep);
     [done.length, ship] = [0, effect("ship")];
     await queue.retry(id, { fromStep });

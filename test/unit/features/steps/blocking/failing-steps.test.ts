@@ -306,7 +306,7 @@ it("an exhausted loser of Promise.race is set aside, and no rollback waits for i
   expect((await read(id)).state).toBe("completed");
 });
 
-it("a blocked job keeps the setting when a deploy removes it, but not when it says dead", async () => {
+it("a job with an undo stays blocked when a deploy removes the setting, but not when it says dead", async () => {
   const { clock, place, deploy, done } = blockingWorld(chargeAndShip);
   await place();
   await deploy(chargeAndShip, { ifExhausted: null });
@@ -323,17 +323,6 @@ it("a worker's start tries no job that keeps failing", async () => {
   await deploy();
   await clock.advance("1m");
   expect(triesOf("ship")).toBe(2);
-});
-
-it("warns once of an undo in a workflow without the setting", async () => {
-  const { place, deploy, warnings } = blockingWorld(chargeAndShip, { ifExhausted: "dead" });
-  const count = () => warnings.filter((text) => text.includes("ifExhausted")).length;
-  await place();
-  expect(count()).toBe(0);
-  await deploy(chargeAndShip, { ifExhausted: null });
-  await place();
-  await place();
-  expect(count()).toBe(1);
 });
 
 it("rejects another value, and the setting on a plain job", () => {

@@ -69,9 +69,9 @@ it.each(["cancellation", "deadline"])(
   },
 );
 
-it("a restarted job follows a deploy that removes the setting like a new job", async () => {
+it("a restarted job follows a deploy that changes the setting like a new job", async () => {
   const { clock, queue, code, deploy, done } = await restarted();
-  await deploy(code, { ifExhausted: null });
+  await deploy(code, { ifExhausted: "dead" });
   await queue.resume();
   await clock.advance("6m");
   expect(done).toEqual(["charge", "refund"]);

@@ -13,7 +13,7 @@ it.each<[string, Code, number, number]>([
   ["had a wait open", (tools) => tools.charge().then(() => Promise.all([ship(tools), tools.step.wait("paid")])), 1, 0],
   [
     "has tried its undo three times",
-    (tools) => tools.step.run("charge", () => {}, { undo: failing("down"), attempts: 3 }).then(() => ship(tools)),
+    (tools) => tools.step.run("charge", () => {}, { undo: failing("down"), undoAttempts: 3 }).then(() => ship(tools)),
     1,
     0,
   ],

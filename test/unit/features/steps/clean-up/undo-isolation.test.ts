@@ -96,10 +96,10 @@ it("a worker that closes meanwhile leaves it to the next", async () => {
   expect(await order()).toMatchObject({ state: "dead", cleanUp: "done" });
 });
 
-it("it still fails after a third crash of its own", async () => {
+it("it waits for an operator after a third crash of its own", async () => {
   const { events, takeOver, order } = await afterTwoCrashes();
   await (await takeOver()).crash();
   await takeOver();
   expect(events).toEqual(["refund starts"]);
-  expect(await order()).toMatchObject({ state: "dead", cleanUp: "failed" });
+  expect(await order()).toMatchObject({ state: "scheduled", blocked: { expected: "charge", stopped: "crashed" } });
 });

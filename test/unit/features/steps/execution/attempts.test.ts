@@ -12,6 +12,7 @@ import {
   UnrecoverableError,
 } from "../../../../../src/index.ts";
 import { codeOf, throwing } from "../../../../support/errors.ts";
+import { setToDie } from "../set-to-die.ts";
 import { failing, untilAborted } from "../step-world.ts";
 import { child, type Flow, type Setup, type Tools, tracedFlow } from "../traced-flow.ts";
 
@@ -126,8 +127,8 @@ describe("retries", () => {
       ({ step }) => step.add("pay", { ...child("a"), opts: { attempts: -1 } }).catch(codeOf),
     ],
     ["a message that JSON rejects", ({ step }) => step.send("pay", "c", "cart", "item", 1n).catch(codeOf)],
-  ])("do not follow %s", async (_, flow) => {
-    const t = await tracedFlow(flow);
+  ])("do not follow %s in a workflow that is set to die", async (_, flow) => {
+    const t = await tracedFlow(flow, { worker: setToDie() });
     expect([await t.resultAfter(0), t.failures]).toEqual(["step_failed", [["pay", 1, false, false]]]);
   });
 });

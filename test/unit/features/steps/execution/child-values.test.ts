@@ -53,7 +53,7 @@ it.each([
       throw error;
     });
   const { started, finished } = stepWorld({ flow, child: () => value }, { worker: { sizeLimit: 10_000 } });
-  await finished(await started(), "dead");
+  await finished(await started({ attempts: 1 }), "dead");
   expect([thrown?.cause, done]).toMatchObject([{ code }, ["undo"]]);
   expect((await finished({ id: String(thrown?.details["childId"]) })).returnValue).toBeUndefined();
 });

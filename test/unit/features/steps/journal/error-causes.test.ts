@@ -9,6 +9,7 @@ import {
   type StepInfo,
   UnrecoverableError,
 } from "../../../../../src/index.ts";
+import { setToDie } from "../set-to-die.ts";
 import { stepWorld } from "../step-world.ts";
 
 /** Fails as `fetch` does when a host with two addresses refuses the connection. */
@@ -61,7 +62,7 @@ describe("a dead job has the innermost cause", () => {
       { ...SLOW_RETRIES, deadline: "5m" },
     ],
   ])("%s", async (_, flow, options) => {
-    const { queue, started, finished } = stepWorld({ ...CHILDREN, flow });
+    const { queue, started, finished } = stepWorld({ ...CHILDREN, flow }, { worker: setToDie("flow", "nested") });
     const { id, error } = await finished(await started(options), "dead");
     expect(innermost(error)?.errors).toMatchObject([
       { message: "connect to ::1", code: "ECONNREFUSED" },
@@ -87,8 +88,8 @@ describe("a dead job has the innermost cause", () => {
   it("of an undo, and of the step that it ran for", async () => {
     const undo = () => Promise.reject(new Error("query failed", { cause: new Error("deadlock detected") }));
     const { started, finished } = stepWorld(async (_, { step }) => {
-      await step.run("reserve", () => {}, { undo });
-      await step.run("charge", refused);
+      await step.run("reserve", () => {}, { undo, undoAttempts: 2 });
+      await step.run("charge", refused, { attempts: 2 });
     });
     const { lastError } = await finished(await started(), "dead");
     expect(lastError).toMatch(/^Clean-up failed: .*query failed \(deadlock detected\)\n.*ECONNREFUSED/s);

@@ -221,7 +221,8 @@ describe("replies", () => {
 
   it("need the object that the wait has returned", async () => {
     const { queue, answer } = setup(async (_, { step }) => step.reply("reply", { ...(await step.wait("go")) }, 1));
-    expect(await answer(queue.ask("ada", "go", 1, { add }))).toMatchObject(noReply("unanswered"));
+    const asked = queue.ask("ada", "go", 1, { add: { ...add, opts: { attempts: 1 } } });
+    expect(await answer(asked)).toMatchObject(noReply("unanswered"));
     expect((await queue.getJob("ada"))?.lastError).toContain("takes the message that step.wait has returned");
   });
 

@@ -13,8 +13,8 @@ async function deadTrial(flow: (fail: () => void) => Handler, options: JobOption
   const job = await setup.started({ jobId: "acme", attempts: 1, ...options });
   await setup.finished(job, "dead");
   isDown = false;
-  const retried = async () => {
-    await setup.queue.retry(job.id);
+  const retried = async (how: { fromStep?: string } = {}) => {
+    await setup.queue.retry(job.id, how);
     return await setup.result(job);
   };
   return { ...setup, job, retried };
@@ -63,7 +63,7 @@ it("keeps a message through a retry that repeats undone steps", async () => {
     return (await context.step.wait("paid", { timeout: "14d" }))?.data ?? `${job.name} expired`;
   });
   await queue.send("acme", "paid", 9, KEEP);
-  expect(await retried()).toBe(9);
+  expect(await retried({ fromStep: "reserve" })).toBe(9);
 });
 
 it.each([

@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import { stepWorld } from "../step-world.ts";
+import { asUndoneEarlier } from "../undone-earlier.ts";
 
 const add = { name: "flow", data: {}, opts: { lane: "a", deadline: "1d" } } as const;
 
@@ -49,7 +50,8 @@ it("a key that a retry has reopened starts no new job after a cancellation", asy
     await step.run("ship", () => Promise.reject(new Error("down")), { attempts: 1 });
   });
   const pay = (key: string) => queue.send("ada", "paid", 1, { add, key, keyTtl: "1d" });
-  for (const act of [() => pay("1"), () => queue.retry("ada", { messages: "discard" }), () => queue.cancel("ada")]) {
+  const retry = () => queue.retry("ada", { fromStep: "hold", messages: "discard" });
+  for (const act of [() => pay("1"), retry, () => queue.cancel("ada")]) {
     await act();
     await world.drain();
   }
@@ -64,8 +66,8 @@ it("rejects a keyTtl that could not work", async () => {
 });
 
 it.each([
-  ["an undo", "after", undefined],
-  ["an undo", "before", "1d"],
+  ["an undo of 0.12.0", "after", undefined],
+  ["an undo of 0.12.0", "before", "1d"],
   ["fromStep", "after", "1d"],
   ["fromStep", "before", undefined],
 ] as const)(
@@ -76,7 +78,7 @@ it.each([
     const { queue, world, started, result } = stepWorld(async (_, { step }) => {
       const next = async (name: string) => (await step.wait(name, { for: "go", timeout: "1m" }))?.data ?? "none";
       const kept = await next("kept");
-      await step.run("charge", () => 1, cause === "an undo" ? { undo() {} } : {});
+      await step.run("charge", () => 1, cause === "fromStep" ? {} : { undo() {} });
       const again = [await next("first"), await next("second")];
       await step.run("ship", () => (isDown ? Promise.reject(new Error("down")) : 1));
       return [kept, ...again, await next("extra")];
@@ -87,6 +89,7 @@ it.each([
     await sendAll();
     await world.waitForState(job.id, "dead");
     isDown = false;
+    await asUndoneEarlier(world);
     if (when === "before") await queue.pause();
     await queue.retry(job.id, cause === "fromStep" ? { fromStep: "charge" } : {});
     await world.clock.advance(10);

@@ -10,6 +10,7 @@ import {
   UnrecoverableError,
 } from "../../../../../src/index.ts";
 import { ACME, billing, mail } from "../../definition/defined-world.ts";
+import { setToDie } from "../set-to-die.ts";
 import { stepWorld } from "../step-world.ts";
 
 const hello = (opts: JobOptions = {}) => ({ queueName: "mail", name: "send", data: { to: "ada" }, opts });
@@ -74,8 +75,10 @@ describe("step.add", () => {
     expect(added).toMatchObject({ name: "count", lane: "acme", priority: 3 });
   });
 
-  it("fails at once for an invalid job, and adds nothing", async () => {
-    const { queue, started, mailed } = setup((_, { step }) => step.add("bad", mail.job("send", {} as never)));
+  it("fails at once for an invalid job if the workflow is set to die, and adds nothing", async () => {
+    const { queue, started, mailed } = setup((_, { step }) => step.add("bad", mail.job("send", {} as never)), {
+      worker: setToDie(),
+    });
     const { id } = await started({ attempts: 5 });
     expect(await queue.getState(id)).toBe("dead");
     expect((await queue.getJob(id))?.lastError).toContain("tenantId");
@@ -174,7 +177,7 @@ describe("step.send", () => {
       { worker: { queues: [billing] } },
     );
     await openInbox();
-    const { id } = await started();
+    const { id } = await started({ attempts: 1 });
     expect((await queue.getJob(id))?.returnValue).toEqual(["invalid_payload", "invalid_name"]);
     expect(received).toEqual([]);
   });

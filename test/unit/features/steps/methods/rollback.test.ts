@@ -53,7 +53,7 @@ describe.each([false, true])("with a version: %s", (hasVersion) => {
     const { done, effect } = effectLog();
     let isApproved = false;
     const { started, finished, queue } = setup(async (step) => {
-      const charge = () => step.run("charge", effect("charge"), { undo: failing("down") });
+      const charge = () => step.run("charge", effect("charge"), { undo: failing("down"), undoAttempts: 2 });
       const reserve = () => step.run("reserve", effect("reserve"), { undo: effect("release") });
       await (place === "first" ? charge().then(reserve) : reserve().then(charge));
       if (!(await step.run("review", () => isApproved))) await step.rollback("rejected");
@@ -69,7 +69,7 @@ describe.each([false, true])("with a version: %s", (hasVersion) => {
     const { done, effect } = effectLog();
     let refund: () => void = failing("down");
     const { started, finished, queue } = setup((step) =>
-      Promise.all([step.run("charge", effect("charge"), { undo: refund }), step.rollback("rejected")]),
+      Promise.all([step.run("charge", effect("charge"), { undo: refund, undoAttempts: 2 }), step.rollback("rejected")]),
     );
     const job = await finished(await started(), "dead");
     refund = effect("refund");
@@ -78,7 +78,7 @@ describe.each([false, true])("with a version: %s", (hasVersion) => {
     expect(done).toEqual(["charge", "charge", "refund"]);
   });
 
-  test.each(["the failure", "its own error"])("a retry charges again after a rollback and %s", async (thrown) => {
+  test.each(["the failure", "its own error"])("only fromStep charges again after a rollback and %s", async (thrown) => {
     const { done, effect } = effectLog();
     let ship: () => void = failing("down");
     const { started, finished, queue } = setup(async (step) => {
@@ -88,9 +88,10 @@ describe.each([false, true])("with a version: %s", (hasVersion) => {
         throw thrown === "the failure" ? error : new Error("not shipped");
       });
     });
-    const job = await finished(await started(), "dead");
+    const job = await finished(await started({ attempts: 1 }), "dead");
     ship = effect("ship");
-    await queue.retry(job.id);
+    await expect(queue.retry(job.id)).rejects.toMatchObject({ details: { reason: "over" } });
+    await queue.retry(job.id, { fromStep: "charge" });
     await finished(job);
     expect(done).toEqual(["charge", "refund", "charge", "ship"]);
   });

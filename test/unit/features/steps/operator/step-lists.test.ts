@@ -56,7 +56,9 @@ it.each<[string, Code, string[]]>([
   [
     "the failure of a dead job, not its failed undo",
     (step, work) =>
-      step.run("charge", work("charge"), { undo: work("ship") }).then(() => step.run("ship", work("ship"))),
+      step
+        .run("charge", work("charge"), { undo: work("ship"), undoAttempts: 1 })
+        .then(() => step.run("ship", work("ship"))),
     ["ship"],
   ],
   [

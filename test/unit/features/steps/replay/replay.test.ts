@@ -79,7 +79,8 @@ it("a message that only new code waits for resumes a job that waits for its chil
       return await Promise.race(isNew ? [shipped, step.wait("abort")] : [shipped]);
     };
   const { world, queue, worker, start, started, result } = timedWorld("1s", version(false));
-  const job = await started();
+  // Only a workflow that errors do not block waits in this state.
+  const job = await started({ attempts: 1 });
   await queue.send(job.id, "note");
   await world.clock.advance("2s");
   expect(await job.getState()).toBe("awaiting_children");
@@ -204,7 +205,7 @@ describe("with a codec", () => {
     expect([await result(await started({ timeout: "3s" })), charge.mock.calls.length]).toEqual(["receipt", 1]);
   });
 
-  it("a result or a message that cannot be read fails its step, and blocks no later one", async () => {
+  it("a result or a message that cannot be read fails its step if errors do not block, and no later one", async () => {
     const codec = codecWith({ decode: failsFor("bad", Number.POSITIVE_INFINITY) });
     const codeOf = ({ code }: { code: string }) => code;
     const { queue, started, result } = timedWorld(
@@ -216,7 +217,7 @@ describe("with a codec", () => {
       ],
       { worker: { codec }, queue: { codec } },
     );
-    const job = await started();
+    const job = await started({ attempts: 1 });
     for (const data of ["bad", "good"]) await queue.send(job.id, "item", data);
     expect(await result(job)).toEqual(["step_failed", "step_failed", "good"]);
   });

@@ -75,7 +75,7 @@ it("undoes a suspended workflow and its child, and starts again on a manual retr
   expect(await finished(job, "dead")).toMatchObject({ ...MISSED, cleanUp: "done" });
   expect(done).toEqual(["charge", "pack", "unpack", "refund"]);
   const retriedAt = world.clock.now();
-  await queue.retry(job.id);
+  await queue.retry(job.id, { fromStep: "charge" });
   expect((await finished(job, "dead")).finishedAt).toEqual(new Date(retriedAt + 3 * 86_400_000));
   expect(done).toHaveLength(8);
   // A missed deadline is a failure, which alerts must see.

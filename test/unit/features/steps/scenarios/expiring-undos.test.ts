@@ -14,7 +14,7 @@ async function cancelled(ofJob: Retention, ofWorker: Retention, undo: () => void
   const logger = { debug() {}, info() {}, error() {}, warn: (text: string) => void warnings.push(text) };
   const order: Handler = async (_, { step }) => {
     await step.version(1);
-    await step.run("charge", () => {}, { undo });
+    await step.run("charge", () => {}, { undo, undoAttempts: 1 });
     await step.wait("approve");
   };
   const { queue, world, worker, started } = stepWorld(order, { worker: { attempts: 1, logger, ...ofWorker } });

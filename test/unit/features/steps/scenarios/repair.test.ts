@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { checkReplay, type Handler, type Step, type StepContext } from "../../../../../src/index.ts";
 import { effectLog, failing, stepWorld, timedWorld } from "../step-world.ts";
+import { asUndoneEarlier } from "../undone-earlier.ts";
 
 type Code = (step: Step, version: number) => Promise<unknown>;
 
@@ -222,7 +223,7 @@ test.each<[string, (step: Step, charge: (step: Step) => Promise<void>) => Promis
   const { queue, started, finished } = stepWorld(
     versioned(1, async (step) => {
       try {
-        await undoing(step, (own) => own.run("charge", effect("charge"), { attempts: 1, undo: () => refund() }));
+        await undoing(step, (own) => own.run("charge", effect("charge"), { undoAttempts: 1, undo: () => refund() }));
       } catch (error) {
         await step.run("ticket", effect("ticket"));
         await step.run("page", effect("page"));
@@ -241,7 +242,7 @@ test.each<[string, (step: Step, charge: (step: Step) => Promise<void>) => Promis
 test("a retry reopens a caught failure once, although its step fails again in the same place", async () => {
   const { done, effect } = effectLog();
   let isCaught = true;
-  const { queue, started, finished } = stepWorld(
+  const { queue, world, started, finished } = stepWorld(
     versioned(1, async (step) => {
       await step.run("charge", effect("charge"), { undo: effect("refund") });
       try {
@@ -256,6 +257,7 @@ test("a retry reopens a caught failure once, although its step fails again in th
   const job = await started({ attempts: 1 });
   await finished(job, "dead");
   isCaught = false;
+  await asUndoneEarlier(world);
   await queue.retry(job.id);
   await finished(job, "dead");
   expect(done).toEqual(["charge", "refund", "charge", "refund"]);
