@@ -39,10 +39,7 @@ export interface StepRunOptions<Result = unknown> {
    * `timeout`.
    */
   readonly undo?: Undo<Result> | undefined;
-  /**
-   * How often the undo may fail, including its first run. Default: the step's `attempts`, or no limit under
-   * `ifExhausted: "block"`.
-   */
+  /** How often the undo may fail, including its first run. Without it, an undo that keeps failing blocks the job. */
   readonly undoAttempts?: number | undefined;
   /**
    * Marks the point of no return. Once the function has returned, neither this step nor one that had ended before it
@@ -51,8 +48,8 @@ export interface StepRunOptions<Result = unknown> {
    */
   readonly commit?: boolean | undefined;
   /**
-   * How many attempts the step gets before it throws `step_failed`. Under `ifExhausted: "block"`, a step without this
-   * option does not give up: when it has used the job's attempts, it blocks the job and is still retried.
+   * How many attempts the step gets before it throws `step_failed`. This holds even if the workflow then runs
+   * its undos. Without it, see {@link Step.run}.
    */
   readonly attempts?: number | undefined;
   /** The delay before each retry. */
@@ -65,10 +62,7 @@ export interface StepRunOptions<Result = unknown> {
 export interface StepCallOptions<Result = unknown> {
   /** Like the `undo` of {@link Step.run}, but without `commit` it runs only if the child completed. */
   readonly undo?: Undo<Result> | undefined;
-  /**
-   * How often the undo may fail, including its first run. Default: this job's `attempts`, or no limit under
-   * `ifExhausted: "block"`.
-   */
+  /** How often the undo may fail, including its first run. Without it, an undo that keeps failing blocks the job. */
   readonly undoAttempts?: number | undefined;
   /** Like the `commit` of {@link Step.run}, once the child has completed. */
   readonly commit?: boolean | undefined;
@@ -139,11 +133,12 @@ export interface Step {
   /**
    * Runs a function until it succeeds, stores its result and returns it as the codec decodes it.
    *
-   * Under `ifExhausted: "block"`, a function that keeps throwing blocks the job and is retried for about 22 hours. The
-   * handler does not see those errors.
+   * A function that keeps throwing blocks the job and is retried for about 22 hours. The handler does not see those
+   * errors. If the job has an undo to run, waits for a called job or was called itself, it then stays blocked. Any
+   * other gives up on the step, after the job's `attempts` if you have set them. `ifExhausted` overrides this.
    *
    * @throws EchoMQError `step_failed` if the function throws `UnrecoverableError` or uses up `attempts` that you set on
-   *   this step. Without `"block"`, also when it has used the job's attempts. `cause` is a copy of the last error.
+   *   this step, or if the job gives up on it. `cause` is a copy of the last error.
    */
   run<Result>(
     name: string,
@@ -166,9 +161,8 @@ export interface Step {
    * Replies to a message from `queue.ask`. Pass the object that {@link Step.wait} has returned. The first reply counts,
    * and one to a message from `send` does nothing. The value is encoded like a result, and can have 1 MiB.
    *
-   * Under `ifExhausted: "block"`, the job is blocked if no wait has returned `message`, or the value cannot be encoded.
-   *
-   * @throws EchoMQError `step_failed` in those cases without `"block"`.
+   * @throws EchoMQError `step_failed` like a {@link Step.run} that keeps failing, if no wait has returned `message` or
+   *   the value cannot be encoded.
    * @example
    * const message = await step.wait("item-1", { for: "add" });
    * await step.reply("total-1", message, total);
@@ -177,11 +171,11 @@ export interface Step {
   /**
    * Adds a child job, suspends this job until it finishes, and returns its result.
    *
-   * Under `ifExhausted: "block"`, a child that is invalid or keeps failing blocks this job. A plain child job dies of
+   * A child that is invalid or keeps failing blocks this job. A plain child job dies of
    * repeated errors only if it has its own `attempts`, which includes those from `defaultJobOptions`.
    *
-   * @throws EchoMQError `step_failed` if the child dies, is removed or misses its deadline. Without `"block"`, also if
-   *   it is invalid.
+   * @throws EchoMQError `step_failed` if the child dies, is removed or misses its deadline. Under
+   *   `ifExhausted: "dead"`, also if it is invalid or has used its worker's attempts.
    */
   call<Result = unknown>(
     name: string,
@@ -192,10 +186,8 @@ export interface Step {
    * Adds a job once, and returns its ID without waiting for it. The job is no child, so a cancellation does not reach
    * it. An undo can call this too.
    *
-   * Under `ifExhausted: "block"`, this job is blocked if the new one is invalid, or adding it keeps failing.
-   *
-   * @throws EchoMQError `step_failed` without `"block"`: at once if the job is invalid, and otherwise when the step has
-   *   used its attempts.
+   * @throws EchoMQError `step_failed` like a {@link Step.run} that keeps failing, if the job is invalid or cannot be
+   *   added.
    * @example
    * await step.add("welcome", mail.job("send", { to: "ada@example.com" }));
    */
@@ -204,10 +196,8 @@ export interface Step {
    * Sends a message once to the job with this ID or `jobId`. The outcomes are those of `queue.send`. An undo can call
    * this too.
    *
-   * Under `ifExhausted: "block"`, this job is blocked if the message is invalid, or sending it keeps failing.
-   *
-   * @throws EchoMQError `step_failed` without `"block"`: at once if the message is invalid, and otherwise when the step
-   *   has used its attempts.
+   * @throws EchoMQError `step_failed` like a {@link Step.run} that keeps failing, if the message is invalid or cannot
+   *   be sent.
    * @example
    * await step.send("tell", orders, "order-7", "paid", { cents: 900 });
    */
@@ -228,10 +218,10 @@ export interface Step {
    * Waits for the functions and calls in progress, runs the undos of the steps so far, latest first, and lets the
    * handler go on. Steps that a `commit` covers are not undone. A cancellation does not interrupt the undos.
    *
-   * Under `ifExhausted: "block"`, an undo that keeps throwing blocks the job and is retried.
+   * An undo that keeps throwing blocks the job and is retried.
    *
-   * @throws EchoMQError `step_failed` if an undo throws `UnrecoverableError` or uses up its `undoAttempts`. Without
-   *   `"block"`, also when it has used its step's attempts. The other undos have still run.
+   * @throws EchoMQError `step_failed` if an undo throws `UnrecoverableError` or uses up its `undoAttempts`.
+   *   The other undos have still run.
    */
   rollback(name: string): Promise<void>;
   /**

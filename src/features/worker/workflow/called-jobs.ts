@@ -1,5 +1,5 @@
 /**
- * The jobs that a workflow with `ifExhausted: "block"` waits for: finds those that keep failing, and wakes them.
+ * The jobs that a workflow waits for: finds those that keep failing, and wakes them.
  *
  * A called plain job has no journal, so it is never listed as blocked itself. It only goes on retrying. Its parent
  * looks at it from time to time, and is blocked in its place.
