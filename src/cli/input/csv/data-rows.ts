@@ -30,9 +30,11 @@ export async function* dataRows(
     doubts.set(kind, found);
   }
   const repeatsHeader = ({ cells }: CsvRow) => names.every((name, at) => cells[at]?.trim() === name);
+  const known = new Set(["", ...names.map((name) => name.toLowerCase())]);
+  const isHeader = ({ cells }: CsvRow) => cells.every((cell) => known.has(cell.toLowerCase()));
   const commonKind = (row: CsvRow) =>
     kindOf(row) ??
-    (row.cells.length < names.length ? "a row that lacks values" : repeatsHeader(row) ? "the header" : undefined);
+    (row.cells.length < names.length ? "a row that lacks values" : isHeader(row) ? "a header" : undefined);
 
   /** A row is held until the next one shows whether it has units, or is the last. */
   let held: CsvRow | undefined;

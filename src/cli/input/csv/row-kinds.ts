@@ -56,7 +56,8 @@ export function kindOf(row: CsvRow): string | undefined {
 /** Whether the last row has a label such as "Total due", or has only numbers although all other rows have a name. */
 export function isClosingTotal(row: CsvRow, hasNamesAbove: boolean): boolean {
   const isUnnamed = hasNamesAbove && row.cells[0] === "" && row.cells.filter(Boolean).every(isNumber);
-  return isUnnamed || (matches(TOTAL_PHRASE, labelOf(row)) && hasAmount(row));
+  const isLabelled = matches(TOTAL_PHRASE, labelOf(row)) || row.cells.some((cell) => matches(TOTAL, cell));
+  return isUnnamed || (isLabelled && hasAmount(row));
 }
 
 /** Whether the first row has no number, date or address, and has a word or only a dash above a number. */

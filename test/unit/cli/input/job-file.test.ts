@@ -72,7 +72,9 @@ describe("a CSV file", () => {
     ['row 3 ("(1 row)") looks like a count of rows', "phrase\nSave\n(1 row)\nCancel\n", 3],
     ['row 3 ("(7 rows)") looks like a count of rows', "item,n\nnut,1\n(7 rows),\n", 2],
     ['row 3 ("# Exported today") looks like a comment', "name\nAda\n# Exported today\n", 2],
-    ['row 3 ("word") looks like the header', "word\nverb\nword\nnoun\n", 3],
+    ['row 3 ("word") looks like a header', "word\nverb\nword\nnoun\n", 3],
+    ['row 3 ("N") looks like a header', "item,n\nnut,1\nN,Item\n2,bolt\n", 3],
+    ['row 4 ("3") looks like a total', "n,item\n1,nut\n2,bolt\n3,Total\n", 3],
   ])("is refused because %s, until it gets --every-row", async (cause, content, count) => {
     const refused = await add("list.csv", content);
     expect(refused).toEqual({ code: 2, data: [], err: expect.stringContaining(cause) });
@@ -98,6 +100,7 @@ describe("a CSV file", () => {
     ["row 1", "# Exported today\nAda\n", ["--from-line", "2"], 1, "--columns", "to"],
     ["row 1", "ada,,\nbob,25,EUR\n", ["--from-line", "1"], 2, "--columns", "payee,amount,currency"],
     ["row 1", "name,\nAda,London\nBob,Paris\n", ["--header-line", "2"], 1],
+    ["row 1", "name,\nAda,\n\nBob,Paris\nCy,Rome\n", ["--header-line", "4"], 1],
     ["row 1", "# of seats,city\nfew,London\nmany,Paris\n", ["--header-line", "1"], 2],
     ["row 1", "payee,amount\nada,1\n\na,b,c,d,e\n1,2,3,4,5\n", ["--header-line", "4"], 1],
     ["row 2", "email\nada@example.com\n\nto,n\nbob,2\n", ["--header-line", "4"], 1],
