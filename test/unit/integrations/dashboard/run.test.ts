@@ -42,7 +42,7 @@ async function largeRun(nameOf = (at: number) => `chunk-${at}`) {
     "w:large",
     "1 a",
     "w:index",
-    "1",
+    "2",
   ]);
   await site.get("queue", {});
   const spies = [vi.spyOn(site.connection, "command"), vi.spyOn(site.connection, "act")] as const;

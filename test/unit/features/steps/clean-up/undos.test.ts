@@ -159,7 +159,7 @@ describe("a rollback", () => {
       ({ charge }) => charge(),
       ({ pause, charge }) => pause(20_000).then(charge),
     );
-    expect([(await order.after("1m")).state, order.done]).toEqual(["completed", ["refund"]]);
+    expect([(await order.after("2m")).state, order.done]).toEqual(["completed", ["refund"]]);
   });
 });
 

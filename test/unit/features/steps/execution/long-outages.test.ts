@@ -28,6 +28,7 @@ async function attemptsOf(code: (context: Context) => Promise<unknown>, failingR
     async flow({ attempt, token }, context) {
       attempts.push(attempt);
       if (failingRuns.includes(token)) throw new Error("down");
+      await context.step.version(1);
       await code(context);
     },
   });

@@ -37,12 +37,14 @@ it.each<[string, Flow, string]>([
 
 it("a wait that has timed out does so in every replay", async () => {
   const outcome = await effectsOf(async ({ children, step, act }) => {
-    const how = await children.run({ pack: child("pack", 100) }, { timeout: 20 }).then(() => "in_time", codeOf);
-    await act(String(how));
+    await children.run({ pack: child("pack", 100) }, { timeout: 20 }).catch((error: unknown) => {
+      if (codeOf(error) !== "children_timeout") throw error;
+      return act("remind");
+    });
     await step.sleep("rest", 200);
     await act("ship");
   });
-  expect(outcome).toEqual({ state: "completed", effects: "children_timeout pack ship" });
+  expect(outcome).toEqual({ state: "completed", effects: "remind pack ship" });
 });
 
 it("a wait that a deploy has added before the first step blocks the job", async () => {

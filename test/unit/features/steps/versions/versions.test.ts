@@ -105,12 +105,14 @@ describe("a deploy", () => {
     expect(await checkReplay(t.queue, changed(t))).toMatchObject({ blocked: [{ id: t.job.id, ...blocked }] });
     await t.deploy(changed(t));
     await t.pack();
-    // An error first uses the job's attempts.
-    if ("reason" in blocked && blocked.reason === "error") await t.pass(43 * 60_000);
-    expect(await t.stored()).toMatchObject({ state: "scheduled", blocked });
+    // An error first uses the job's attempts, and then counts as an outage.
+    const isError = "reason" in blocked && blocked.reason === "error";
+    if (isError) await t.pass(43 * 60_000);
+    expect(await t.stored()).toMatchObject({ state: "scheduled", blocked: isError ? { reason: "failing" } : blocked });
     expect(t.done).toEqual(["charge"]);
     expect(t.warnings()).toContainEqual(expect.stringContaining("is blocked"));
     await t.deploy();
+    if (isError) await t.pass(10 * 60_000);
     expect(await t.stored()).toMatchObject({ state: "completed", blocked: undefined });
     expect(t.done).toEqual(["charge", "ship"]);
   });
