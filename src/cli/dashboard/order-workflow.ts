@@ -22,7 +22,6 @@ export async function startOrderWorkflow(connection: Engine, mail: MailService):
   const work = (ms: number) => sleep(clock, ms);
   const fulfil: Handler = async (job, { step }) => {
     const { order, fate } = job.data as Order;
-    await step.version(1);
     await step.run("reserve-stock", () => work(1200).then(() => ({ warehouse: "Rotterdam", items: 1 + (order % 4) })), {
       undo: () => work(800),
     });

@@ -110,10 +110,11 @@ export type StepMessage<Messages = Record<string, unknown>> = {
  */
 export interface Step {
   /**
-   * Declares the version of this handler, a whole number from 1, and returns the version on which the job started. That
-   * is 0 if it started without one. Call it once, before any other step.
+   * Declares the version of this handler, which is otherwise 1, and returns the version on which the job started. That
+   * is 0 if a release before 0.13 started it without one. Call it once, before any other step.
    *
-   * A job whose stored steps do not match the handler is then blocked until matching code is deployed.
+   * Put changed steps behind a check of the result. A job whose stored steps do not match the handler is blocked until
+   * matching code is deployed.
    *
    * @example
    * const version = await step.version(2);
@@ -233,7 +234,10 @@ export interface Step {
    * await step.onFailure("notice", ({ error, key }) => mailer.send({ key, text: error.message }));
    */
   onFailure(name: string, hook: (context: StepContext & { readonly error: Error }) => unknown): Promise<void>;
-  /** Runs steps that a cancellation must not interrupt. A cancellation waits until `work` has finished. */
+  /**
+   * Runs steps that a cancellation must not interrupt. It waits until `work` has finished. After a cancellation, a step
+   * outside a shield does not run, and fails the clean-up.
+   */
   shield<Result>(work: (step: Step) => Result): Promise<Awaited<Result>>;
   /**
    * Runs the handler again without its stored steps, and with `data` if given. Buffered messages stay, and undos are

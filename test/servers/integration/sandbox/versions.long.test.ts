@@ -1,4 +1,4 @@
-/** A versioned workflow in a sandbox is handed over, blocked and freed like one in the worker's thread. */
+/** A workflow in a sandbox is handed over, blocked and freed like one in the worker's thread. */
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -207,7 +207,7 @@ describe("versions", () => {
     expect(world.logger.messages("warn")).toEqual([]);
   });
 
-  it("a failure before the first step does not make the job an unversioned one", async () => {
+  it("a failure before the first step does not fix the job's version", async () => {
     const { job } = await deploy(
       () => Promise.reject(new Error("not yet")),
       (step) => step.version(2),

@@ -1,4 +1,4 @@
-/** The retries of a versioned workflow's steps keep to the rate limits of its queue and lane. */
+/** The retries of a workflow's steps keep to the rate limits of its queue and lane. */
 
 import { expect, it, vi } from "vitest";
 import { setup } from "../limiter/limited-world.ts";
@@ -27,7 +27,6 @@ it.each(["queue", "lane", "lane default"])(
     else await texts.setLimits(kind === "queue" ? { rate } : { lanes: { rate } });
     for (const name of "abc") await texts.add(name, {}, { lane: "acme" });
     work("texts", async ({ name }, { step }) => {
-      await step.version(1);
       await step.run("send", flaky(name), RETRY);
     });
     await world.advance(8500);

@@ -7,13 +7,12 @@ import { effectLog, timedWorld } from "../step-world.ts";
 const TIMEOUT_MS = 1000;
 
 /** A workflow with one attempt. The turn after its last stored outcome comes only after its timeout has passed. */
-function stallingWorkflow(end: () => unknown, isVersioned: boolean) {
+function stallingWorkflow(end: () => unknown) {
   const { done, effect } = effectLog();
   let hasEnded = false;
   const t = timedWorld(
     "1m",
     async (_, { step }) => {
-      if (isVersioned) await step.version(1);
       await step.run("charge", effect("charge"), { undo: effect("refund") });
       if (done.includes("end")) return "ok";
       done.push("end");
@@ -36,11 +35,10 @@ const snoozing = () => {
 };
 
 it.each([
-  ["a workflow that has returned", () => "ok", true],
-  ["an unversioned workflow that has returned", () => "ok", false],
-  ["a workflow that has snoozed", snoozing, true],
-])("%s does not time out afterwards", async (_, end, isVersioned) => {
-  const t = stallingWorkflow(end, isVersioned);
+  ["a workflow that has returned", () => "ok"],
+  ["a workflow that has snoozed", snoozing],
+])("%s does not time out afterwards", async (_, end) => {
+  const t = stallingWorkflow(end);
   expect(await t.finished(await t.started())).toMatchObject({ returnValue: "ok", failures: 0 });
   expect(t.done).toEqual(["charge", "end"]);
 });

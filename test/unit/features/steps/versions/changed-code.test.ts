@@ -164,7 +164,7 @@ describe.each([
   });
 });
 
-it("a handler without a version may return before its first step after a restart", async () => {
+it("a handler that declares no version may return before its first step after a restart", async () => {
   const t = await tracedFlow(
     ({ job, act, step }) => job.data === "done" || act("bill").then(() => step.restart("done")),
     { version: 0 },
