@@ -223,6 +223,8 @@ export const RECORD_FIELDS = [
   "reserved",
   "drained",
   "cancel",
+  "cancel_cause",
+  "death_cause",
   "lock",
   "result",
   "started_at",

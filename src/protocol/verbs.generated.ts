@@ -986,7 +986,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     optional: [
       { name: "parents", kind: "word", words: ["fail", "withdraw", "fail_withdraw"] },
-      { name: "force", kind: "word", words: ["force", "spare"] },
+      { name: "force", kind: "word", words: ["force", "spare", "requested"] },
     ],
     uses: [
       "meta",

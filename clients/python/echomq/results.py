@@ -9,10 +9,10 @@ from typing import Any
 from valkey.exceptions import ValkeyError
 
 from . import trouble
+from .causes import STOP_FIELDS, cause_in_text, stop_cause
 from .connection import Call, Connection
 from .errors import EchoMQError
 from .options import milliseconds
-from .outcomes import DEADLINE_REASON
 from .payload import decode
 
 POLL_SECONDS_MIN = 1 / 512
@@ -104,10 +104,10 @@ class ResultWait:
     def _was_cancelled(self, connection: Connection, error: bytes) -> bool:
         """Of a job that is deleted or cannot be read, only the error is known."""
         with suppress(ValkeyError):
-            state, reason = connection.send("HMGET", f"{connection.prefix}job:{self._target}", "state", "cancel")
+            state, *fields = connection.send("HMGET", f"{connection.prefix}job:{self._target}", "state", *STOP_FIELDS)
             if state == b"dead":
-                return reason not in (None, DEADLINE_REASON)
-        return error == b"no reason was given"
+                return stop_cause(*fields) not in (None, "deadline")
+        return cause_in_text(error) == "requested"
 
 
 def poll_together(connection: Connection, waits: list[ResultWait]) -> None:

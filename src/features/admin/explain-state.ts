@@ -13,6 +13,7 @@ import type { ExplainReply } from "../command/reply/read/explain.generated.ts";
 import { readFirstChildren } from "../flow/read/child-pages.ts";
 import { openChildren, placeOf } from "../flow/read/flow-children.ts";
 import type { ParentName } from "../flow/read/flow-parents.ts";
+import type { DeathReason } from "../job/death-cause.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
 import { laneHolderSearch } from "./lane-holder.ts";
 
@@ -25,6 +26,8 @@ export interface ExplainState {
   readonly state: StateAnswer;
   readonly score: number;
   readonly rank: number;
+  /** Not in the reply. It is read separately for a dead job. */
+  readonly deathReason?: DeathReason | undefined;
   readonly isPaused: boolean;
   readonly active: number;
   readonly attempts: number;

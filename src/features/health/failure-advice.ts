@@ -1,11 +1,11 @@
 /** What to do about blocked and dead jobs. test/unit/cli/scenarios/ runs each of these commands as it is printed. */
 
 import { quote } from "../../protocol/quote.ts";
-import { EXPIRED_ERROR } from "../../protocol/shared-values.ts";
-import { type JobPlace, readEach, readFields } from "../command/job-place.ts";
+import { type JobPlace, readEach } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readCaller } from "../flow/read/flow-parents.ts";
 import type { BlockedState } from "../job/blocked-state.ts";
+import { readDeathReason } from "../job/death-cause.ts";
 import type { JobSummary } from "../search/job-summary.ts";
 import { failingPartOf } from "../steps/blocking/exhausted-steps.ts";
 import { commandText, QUOTED_NAMES_MAX, type QueueCheck } from "./queue-check.ts";
@@ -66,10 +66,7 @@ async function retryNameText(check: QueueCheck, name: string, dead: JobSummary[]
   const caller = (await readEach(jobs, (job) => readCaller(engine, job))).find(Boolean);
   if (caller !== undefined)
     return `A workflow called ${quote(name)}, and may have undone or replaced that work. Start from each job's parent, as with ${explainText(check, caller)}.`;
-  const expired = await readEach(jobs, async (job) => {
-    return job.error === EXPIRED_ERROR && job.attempts <= Number((await readFields(engine, job, "deferred"))[0] ?? 0);
-  });
-  if (expired.includes(true))
+  if ((await readEach(jobs, (job) => readDeathReason(engine, job))).includes("expired"))
     return `Jobs named ${quote(name)} expired before they started, so a retry would run them late. Add workers, or raise their expireIn.`;
   const [job] = jobs;
   // A retry by name also reaches jobs that this check has not seen, which a workflow may have called.

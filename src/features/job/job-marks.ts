@@ -6,10 +6,12 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { ONLY_MESSAGES } from "../../protocol/shared-values.ts";
+import { stopCauseOf } from "../../transition/store/jobs/causes.ts";
 import { stepsKey, withdrawnIndexKey } from "../../transition/store/keys.ts";
 import { type JobPlace, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type CleanUpState, cleanUpOf } from "./clean-up-state.ts";
+import type { StopCause } from "./stop-cause.ts";
 
 /** A job's state as a user would describe it. */
 export type JobStatus =
@@ -41,6 +43,8 @@ export interface JobMarks {
   readonly hasSteps: boolean;
   /** Why it was told to stop while it was unfinished: by a user, a deadline or its parent. */
   readonly stopReason: Bytes | undefined;
+  /** Set together with `stopReason`. */
+  readonly stopCause: StopCause | undefined;
   /** The reason that a user gave for cancelling it, even if it was dead or ending by then. */
   readonly userReason: Bytes | undefined;
   /** Its parent has given up on it. */
@@ -51,15 +55,27 @@ export interface JobMarks {
 }
 
 /** The fields that {@link marksOf} needs. */
-export const MARK_FIELDS: readonly string[] = ["state", "steps", "cancel", "withdrawn", "abandoned", "clean_up"];
+export const MARK_FIELDS: readonly string[] = [
+  "state",
+  "steps",
+  "cancel",
+  "withdrawn",
+  "abandoned",
+  "clean_up",
+  "cancel_cause",
+];
 
 /** Decodes a job hash. */
 export function marksOf(row: ReadonlyMap<string, Bytes | undefined>): JobMarks {
-  const [state, steps, stopReason, userReason, abandoned, cleanUp] = MARK_FIELDS.map((field) => row.get(field));
+  const [state, steps, stopReason, userReason, abandoned, cleanUp, record] = MARK_FIELDS.map((field) => row.get(field));
   const marks = {
     state,
     hasSteps: steps !== undefined && steps !== ONLY_MESSAGES,
     stopReason,
+    stopCause:
+      stopReason === undefined
+        ? undefined
+        : (stopCauseOf(stopReason, record ?? false, userReason ?? false) as StopCause),
     userReason,
     isAbandoned: abandoned !== undefined,
     cleanUp: cleanUpOf(state, cleanUp),
@@ -79,6 +95,17 @@ export async function readMarks<Field extends string = never>(
   const row = new Map(fields.map((field, at) => [field, values[at]]));
   const others = Object.fromEntries(more.map((field) => [field, row.get(field)])) as Record<Field, Bytes | undefined>;
   return { ...others, ...marksOf(row) };
+}
+
+/** Returns the cause of a cancellation of which a reply has only the reason. Most reasons need no read. */
+export async function readStopCause(engine: Engine, job: JobPlace, reason: string): Promise<StopCause> {
+  const assumed = unrecordedCause(reason);
+  return assumed === "requested" ? assumed : ((await readMarks(engine, job)).stopCause ?? assumed);
+}
+
+/** The cause of a cancellation that has no record of one. A deadline always has this cause's fixed reason. */
+export function unrecordedCause(reason: string): StopCause {
+  return stopCauseOf(reason, false, false) as StopCause;
 }
 
 /** Whether a commit has discarded every undo so far. The job hash still says that they are declared. */

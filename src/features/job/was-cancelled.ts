@@ -2,7 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { beforeTimeout } from "../../core/support/timeout-after.ts";
-import { DEADLINE_REASON, NO_REASON } from "../../protocol/shared-values.ts";
+import { causeInText } from "../../transition/store/jobs/causes.ts";
 import type { JobPlace } from "../command/job-place.ts";
 import { readMarks } from "./job-marks.ts";
 
@@ -13,6 +13,6 @@ const READ_MS_MAX = 500;
 export async function wasCancelled(engine: Engine, job: JobPlace, error: string): Promise<boolean> {
   const reading = readMarks(engine, job).catch(() => undefined);
   const marks = (await beforeTimeout(engine.ports.clock, reading, READ_MS_MAX)) ? await reading : undefined;
-  if (marks?.state !== "dead") return error === NO_REASON;
-  return marks.stopReason !== undefined && marks.stopReason !== DEADLINE_REASON;
+  if (marks?.state !== "dead") return causeInText(error) === "requested";
+  return marks.stopCause !== undefined && marks.stopCause !== "deadline";
 }

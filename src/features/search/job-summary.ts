@@ -15,6 +15,7 @@ import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
 import { MARK_FIELDS, marksOf } from "../job/job-marks.ts";
 import { decodeTags } from "../job/job-tags.ts";
+import type { StopCause } from "../job/stop-cause.ts";
 import { isCalled } from "../job/stored-options.ts";
 import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
 
@@ -86,6 +87,7 @@ export interface JobSummary {
 export interface Candidate {
   readonly job: JobSummary;
   readonly lastError: string | undefined;
+  readonly stopCause: StopCause | undefined;
   /** Its latest run ended at a step, so only its steps show whether it waits for a retry. */
   readonly isAtStep: boolean;
   /** It is a called plain job whose tries have stopped. Its parent is listed as blocked in its place. */
@@ -135,7 +137,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     dueAt: undefined,
     ...lastRun(row),
   };
-  return { job, lastError, isAtStep, hasStopped };
+  return { job, lastError, stopCause: marksOf(row).stopCause, isAtStep, hasStopped };
 }
 
 /** Returns what a summary shows of an error's text. */

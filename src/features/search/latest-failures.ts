@@ -4,7 +4,6 @@ import { cancelledIndexKey } from "../../transition/store/keys.ts";
 import { readScoredPage } from "../command/id-page.ts";
 import { readEach } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { isDeadlineReason } from "../job/job-deadline.ts";
 import { readMarks } from "../job/job-marks.ts";
 import type { ScanSource } from "./job-scan.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
@@ -29,8 +28,8 @@ export async function readLatestFailures(
   const read = await readEach(others.slice(0, limit), async ({ id }) => {
     const job = (await readCandidate(engine, keys, id))?.job;
     // Earlier releases do not write the index.
-    const cancel = job?.isCancelled ? (await readMarks(engine, { id, queueName })).stopReason : undefined;
-    const isFailure = cancel === undefined || isDeadlineReason(cancel) || job?.cleanUp === "failed";
+    const cancel = job?.isCancelled ? (await readMarks(engine, { id, queueName })).stopCause : undefined;
+    const isFailure = cancel !== "requested" || job?.cleanUp === "failed";
     return job?.state === "dead" && isFailure ? [job] : [];
   });
   const jobs = read.flat();

@@ -6,7 +6,8 @@ import { decodePutReply } from "../../features/command/reply/job/put.generated.t
 import { outboxEntry } from "../../features/flow/relay/outbox-entry.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertQueueName, baseKey } from "../../protocol/key.ts";
-import { POLICY_IGNORE, REMOVED_ERROR } from "../../protocol/shared-values.ts";
+import { POLICY_IGNORE } from "../../protocol/shared-values.ts";
+import { causeInText } from "../../transition/store/jobs/causes.ts";
 import { metaKey, pendingKey, signalListKey } from "../../transition/store/keys.ts";
 import type { Session } from "./session.ts";
 
@@ -173,7 +174,8 @@ export class QueueStore {
         if (signal === undefined) return;
         const store = this.other(textOf(signal.queue));
         stores.add(store);
-        const isRemoval = signal.kind === "ended" && signal.policy === POLICY_IGNORE && signal.error === REMOVED_ERROR;
+        const isRemoval =
+          signal.kind === "ended" && signal.policy === POLICY_IGNORE && causeInText(signal.error) === "removed";
         const news =
           signal.kind === "done" ? ["done", signal.result] : [isRemoval ? "removed" : "failed", signal.error];
         await store.edit(signal.parent, "signal", signal.child, ...news);

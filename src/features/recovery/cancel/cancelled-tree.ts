@@ -13,13 +13,14 @@ import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-pl
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { childOf, placeOf } from "../../flow/read/flow-children.ts";
 import { isOwnChild } from "../../flow/read/own-child.ts";
+import { unrecordedCause } from "../../job/job-marks.ts";
+import type { Stop } from "../../job/stop-cause.ts";
 import type { Change } from "../../steps/journal/journal.ts";
 import { PREFIX } from "../../steps/journal/journal-fields.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
 
 /** What is recorded of one cancelled job. */
-export interface CancelledJob {
-  readonly reason: string;
+export interface CancelledJob extends Stop {
   readonly children: readonly JobPlace[];
   /** The last error of a job that a deadline has cancelled. That deletes a waiting job, and its error with it. */
   readonly lastError?: string | undefined;
@@ -42,7 +43,9 @@ export class CancelledTree {
 
   async read({ id }: JobPlace): Promise<CancelledJob | undefined> {
     const [stored] = await new StepCommands(this.engine, this.workflow).readFields([PREFIX.below + id]);
-    return stored === undefined ? undefined : (JSON.parse(textOf(stored)) as CancelledJob);
+    if (stored === undefined) return undefined;
+    const record = JSON.parse(textOf(stored)) as Omit<CancelledJob, "cause">;
+    return { cause: unrecordedCause(record.reason), ...record };
   }
 
   /** The IDs of the jobs that have a record. */
@@ -61,13 +64,17 @@ export class CancelledTree {
   }
 
   /** Adds to a job's record, and returns all its children. A running job may still add some, so it always gets one. */
-  async add(job: JobPlace, { reason, children, lastError }: CancelledJob, isRunning: boolean): Promise<JobPlace[]> {
+  async add(
+    job: JobPlace,
+    { cause, reason, children, lastError }: CancelledJob,
+    isRunning: boolean,
+  ): Promise<JobPlace[]> {
     const record = await this.read(job);
     const known = record?.children;
     const error = lastError ?? record?.lastError;
     const all = [...new Map([...(known ?? []), ...children].map((child) => [keyOf(child), child])).values()];
     if (all.length > (known?.length ?? 0) || (isRunning && known === undefined) || error !== record?.lastError) {
-      const value = bytesOf(JSON.stringify({ reason, children: all, lastError: error }));
+      const value = bytesOf(JSON.stringify({ cause, reason, children: all, lastError: error }));
       await this.#save([`${PREFIX.below}${job.id}`, value]).catch((error: unknown) => {
         // A full server must not keep a job without children from being cancelled.
         if (all.length > 0 || !isServerFull(error)) throw error;

@@ -8,6 +8,7 @@
 
 import { textOf } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { Stop, StopCause } from "../../job/stop-cause.ts";
 import { cancelMarksOf } from "../../recovery/journal/cancel-marks.ts";
 import type { StepJournal } from "../journal/journal.ts";
 import type { CancelPlace } from "../journal/step-commands.ts";
@@ -18,6 +19,7 @@ import { RefusedSteps } from "./refused-steps.ts";
 export class Cancellation {
   /** `undefined` while the job is not cancelled. */
   reason: string | undefined;
+  cause: StopCause = "requested";
   /** When it happened. `undefined` until that has been read. */
   place: CancelPlace | undefined;
   /** The `order` of the first step that throws it. */
@@ -31,7 +33,12 @@ export class Cancellation {
   }
 
   get error(): EchoMQError {
-    return cancelledError(this.reason ?? "the job is ending");
+    return cancelledError(this.stop);
+  }
+
+  /** What the job's children are cancelled with. */
+  get stop(): Stop {
+    return { cause: this.cause, reason: this.reason ?? "the job is ending" };
   }
 
   /** Notes a request to cancel. Only the first counts. */

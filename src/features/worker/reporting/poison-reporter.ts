@@ -10,7 +10,7 @@ import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import { KEEP_ALL } from "../../../protocol/shared-values.ts";
 import type { Jobs } from "../../command/job-commands.ts";
 import type { Keep } from "../../command/retention-policy.ts";
-import { isCrashError } from "../../job/clean-up-state.ts";
+import { reportsCrash } from "../../job/death-cause.ts";
 import { type JobReader, storedJob } from "../../job/job.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { PoisonHook, WorkerSettings } from "../settings/worker-settings.ts";
@@ -38,7 +38,7 @@ export interface PoisonReporterOptions {
 
 /** Whether an attempt ends the clean-up of a job that had reached the crash limit. */
 export function diesOfCrashes({ workflow }: Attempt): boolean {
-  return workflow?.death !== undefined && isCrashError(workflow.death.text);
+  return workflow?.death !== undefined && reportsCrash(workflow.death.text);
 }
 
 /** Retention for jobs at the crash limit, extended so that `onPoison` can read them. */

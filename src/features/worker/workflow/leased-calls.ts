@@ -1,6 +1,8 @@
 /** Sends the step commands that need the job's lease. They wait through outages, and throw `lease_lost` without it. */
 
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
+import { readStopCause } from "../../job/job-marks.ts";
+import { stopOf } from "../../job/stop-cause.ts";
 import type { Status } from "../../steps/journal/step-commands.ts";
 import { cancelledError } from "../../steps/journal/step-errors.ts";
 import type { Attempt } from "../attempt/attempt.ts";
@@ -21,7 +23,12 @@ export async function callWithLease<Reply extends Pick<Status, "cancel">>(
     return reply;
   };
   const reply = await source.calls.retryingUntimed(attempt, sendHeld);
-  if (reply.cancel !== undefined) source.onCancelled(attempt, cancelledError(reply.cancel));
+  const reason = reply.cancel;
+  if (reason === undefined) return reply;
+  const known = attempt.workflow?.cancelReason;
+  const readCause = () => readStopCause(source.engine, { id: attempt.id, queueName: source.queue }, reason);
+  const cause = known === undefined ? await source.calls.retryingUntimed(attempt, readCause) : stopOf(known).cause;
+  source.onCancelled(attempt, cancelledError({ reason, cause }));
   return reply;
 }
 

@@ -40,6 +40,8 @@ export type JobField =
   | "reserved"
   | "drained"
   | "cancel"
+  | "cancel_cause"
+  | "death_cause"
   | "lock"
   | "result"
   | "started_at"

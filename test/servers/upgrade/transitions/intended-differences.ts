@@ -67,4 +67,6 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
   // One entry per kind of data, below a comment that names it.
+  // Why a job was cancelled, and why it died.
+  { key: /^job:\w+$/, field: /^(?:cancel|death)_cause$/ },
 ];
