@@ -64,7 +64,7 @@ function(a,b,c,d,e)d=not e and d or math.max(d,e["until"])if d>0 then S("SET",a.
 function(a,b)return s[37](a,b)and not S("ZSCORE",a.."rest",b)end,
 function(a,b)if S("SISMEMBER",a.."paused",b)==1 then return false end local c=S("HGET",a.."glimit",b)if not c then return true end local d=S("HGET",a.."gactive",b)return(not d and 0 or tonumber(d))<tonumber(c)end,
 __index=function(s,k)local f if k<=68 then if k<=52 then if k<=44 then if k<=40 then if k<=38 then
-f=function(a)local b=S("HMGET",a,"death_cause","finished_at","last_error","failed_child")a=b[1]local c=b[2]local d=false local e for f,g in ipairs({"failed","crashed","expired"})do if a==g.." "..(c or"")then e=g d=true break end end if not d then e=""end if e~=""then return e=="expired"end a=b[3]a=s[48](a or"")=="expired"if a then b=b[4]a=(b or"")==""end return a end else if k<=39 then
+f=function(a)local b=S("HMGET",a,"death_cause","finished_at","last_error","failed_child")a=b[1]local c=b[2]c=c or""local d=false local e for f,g in ipairs({"failed","crashed","expired"})do if a==g.." "..c then e=g d=true break end end if not d then e=""end if e~=""then return e=="expired"end a=b[3]a=s[48](a or"")=="expired"if a then b=b[4]a=(b or"")==""end return a end else if k<=39 then
 f=function(a,b,c)local d={nil,nil,nil,nil}for e,f in ipairs(b)do local g=s[49](a.."job:"..f,c)if g[4]==0 then local h=S("HGET",a.."job:"..f,"clean_up")if h and h~="done"then g[4]=-1 end end d[#d+1]=g end return d end else
 f=function(a,b,c,d,e)e[#e+1]="alias"local f=#e+1 if d then local g=S("HGET",a.."job:"..c,"alias")e[f]=g or""else e[f]=""end;(
 function(a,b,c,d)local e="{\"event\":\""..b.."\",\"job\":"..s[73](c)for f=1,#d,2 do e=e..(

@@ -4,6 +4,7 @@
 
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { NOT_READ } from "./rejection.ts";
+import { isRejectedFor } from "./rejection-reason.ts";
 
 /** Whether the server is unreachable or busy, so that a later retry may succeed. */
 export function isOutage(error: unknown): boolean {
@@ -17,7 +18,7 @@ export function isSilence(error: unknown): error is EchoMQError {
 
 /** Whether a folder has rolled a call back because it could not read a value, also behind `echomq serve`. */
 export function isUnreadable(error: unknown): boolean {
-  return (isEchoMQError(error, "not_stored") || isOutage(error)) && (error as Error).message.includes(NOT_READ);
+  return isRejectedFor(error, "unreadable");
 }
 
 /** Whether the server has rejected a command that is forbidden or unknown, or whose key has the wrong type. */

@@ -1,5 +1,6 @@
 /** The error for an add that a backlog cap rejects. */
 
+import { rejectionDetail } from "../../core/engine/rejection-reason.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 
@@ -21,5 +22,5 @@ export function throwRejections(errors: ReadonlyMap<number, EchoMQError>): void 
 /** Rethrows an error. The server's `EMQBACKLOG` gets the message and details that a rejected add has. */
 export function rethrowForQueue(queue: string, error: unknown): never {
   if (!isEchoMQError(error, "backlog_full")) throw error;
-  throw backlogFull(queue, /^EMQBACKLOG no room in lane (.+)$/s.exec(error.message)?.[1]);
+  throw backlogFull(queue, rejectionDetail(error, "lane_full", "lane"));
 }

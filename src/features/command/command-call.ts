@@ -5,9 +5,9 @@
  */
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { JOB_GONE_ERROR } from "../../protocol/shared-values.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 
 /** Rejections that can be returned as values. */
@@ -33,7 +33,7 @@ function rejectionOf(error: unknown): Rejection | undefined {
   if (!isEchoMQError(error)) return undefined;
   switch (error.code) {
     case "stale":
-      return error.message.startsWith(JOB_GONE_ERROR) ? "gone" : "stale";
+      return isRejectedFor(error, "job_gone") ? "gone" : "stale";
     case "kind":
     case "state":
     case "locked":

@@ -4,8 +4,8 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import { activeKey, pendingKey } from "../../transition/store/keys.ts";
 import { decodeRepairReply } from "../command/reply/operator/repair.generated.ts";
 import { decodeShowReply, type ShowReply } from "../command/reply/repeat/show.generated.ts";
@@ -171,5 +171,5 @@ export class Inspector {
 
 /** Whether an operation failed because a key has the wrong type. */
 export function isForeignType(error: unknown): boolean {
-  return isEchoMQError(error) && error.message.startsWith("WRONGTYPE");
+  return isRejectedFor(error, "wrong_type");
 }

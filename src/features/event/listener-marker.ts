@@ -6,6 +6,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
@@ -69,5 +70,5 @@ export class ListenerMarker {
 
 /** Whether the server rejected the option `GT` of `PEXPIRE`, which Redis has only since 7.0. */
 function lacksExpiryOptions(error: unknown): boolean {
-  return isEchoMQError(error, "refused") && error.message.includes("wrong number of arguments");
+  return isRejectedFor(error, "wrong_arity");
 }

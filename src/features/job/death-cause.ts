@@ -2,7 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { causeInText, recordedDeath } from "../../transition/store/jobs/causes.ts";
+import { causeInText, recordedDeath } from "../../transition/store/facts.ts";
 import { type JobPlace, readFields } from "../command/job-place.ts";
 import { MARK_FIELDS, marksOf } from "./job-marks.ts";
 
@@ -20,7 +20,7 @@ export function deathReasonOf(row: ReadonlyMap<string, Bytes | undefined>): Deat
   if (stopCause !== undefined) return stopCause === "deadline" ? "deadline" : "cancelled";
   // A parent carries the error of the child that ended it.
   if ((row.get("failed_child") ?? "") !== "") return "failed";
-  const recorded = recordedDeath(row.get("death_cause") ?? false, row.get("finished_at") ?? false);
+  const recorded = recordedDeath(row.get("death_cause") ?? false, row.get("finished_at") ?? "");
   if (recorded !== "") return recorded as DeathReason;
   // A handler can throw the same words, so the counters must agree. A clean-up starts with a new crash count.
   const inText = causeInText(row.get("last_error") ?? "");

@@ -6,7 +6,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { ONLY_MESSAGES } from "../../protocol/shared-values.ts";
-import { stopCauseOf } from "../../transition/store/jobs/causes.ts";
+import { stopCauseOf } from "../../transition/store/facts.ts";
 import { stepsKey, withdrawnIndexKey } from "../../transition/store/keys.ts";
 import { type JobPlace, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";

@@ -2,7 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { beforeTimeout } from "../../core/support/timeout-after.ts";
-import { causeInText } from "../../transition/store/jobs/causes.ts";
+import { causeInText } from "../../transition/store/facts.ts";
 import type { JobPlace } from "../command/job-place.ts";
 import { readMarks } from "./job-marks.ts";
 

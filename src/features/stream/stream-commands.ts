@@ -6,6 +6,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
 import { assertKnownOptions, assertWhole, isName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
@@ -45,8 +46,6 @@ const TRIM_TABLE = {
   foreign: { maxlen: "it is called maxLength", minid: "pass a timestamp as from", before: "it is called from" },
   example: "{ maxLength: 1000 }",
 };
-
-const NOT_ABOVE_TOP = "The ID specified in XADD is equal or smaller than the target stream top item";
 
 /** Stream commands for one engine. */
 export class Streams {
@@ -196,7 +195,7 @@ export function streamKey(queue: string, stream: string): Bytes {
  * Whether `XADD` rejected an ID that is not above the stream's highest. Inside a script, the server adds to the text.
  */
 export function isNotAboveTop(error: unknown): boolean {
-  return isEchoMQError(error, "refused") && error.message.includes(NOT_ABOVE_TOP);
+  return isRejectedFor(error, "id_not_above_top");
 }
 
 function archivedKey(queue: string, stream: string): Bytes {

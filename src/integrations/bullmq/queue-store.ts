@@ -7,7 +7,7 @@ import { outboxEntry } from "../../features/flow/relay/outbox-entry.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertQueueName, baseKey } from "../../protocol/key.ts";
 import { POLICY_IGNORE } from "../../protocol/shared-values.ts";
-import { causeInText } from "../../transition/store/jobs/causes.ts";
+import { causeInText } from "../../transition/store/facts.ts";
 import { metaKey, pendingKey, signalListKey } from "../../transition/store/keys.ts";
 import type { Session } from "./session.ts";
 

@@ -8,6 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
 import type { Logger } from "../../core/engine/ports.ts";
+import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
 import { warnOfIgnoredOptions } from "../../core/engine/shared-mode-warnings.ts";
 import { ADMIT_BYTES_MAX, ADMIT_LANES_MAX, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
 import { admitArguments, countLane } from "../../features/command/admit-rows.ts";
@@ -35,9 +36,6 @@ const FINISHED_RECEIPT_MS = 600_000;
 
 /** A relay that was suspended for longer rereads the batch, whose receipts may have expired. */
 const BATCH_AGE_MS_MAX = FINISHED_RECEIPT_MS / 2;
-
-/** An invalid option, a key of the wrong type, or a payload above the request limit of the server or provider. */
-const ROW_REJECTED = /bad argument|WRONGTYPE|invalid bulk length|max request size/i;
 
 /** One relay's attempt at a batch. */
 export interface Attempt extends Batch {
@@ -220,6 +218,5 @@ function firstChunk(jobs: readonly OutboxJob[], rowsMax: number): OutboxJob[] {
 
 /** Whether the server rejected this job or its queue. Anything else, such as full memory, is retried as an outage. */
 function isRowError(error: unknown): boolean {
-  if (isEchoMQError(error, "permission")) return /emq:\{/.test(error.message);
-  return isEchoMQError(error, "full") || (isEchoMQError(error, "refused") && ROW_REJECTED.test(error.message));
+  return isEchoMQError(error, "full") || isRejectedFor(error, "key_denied", "bad_argument", "wrong_type", "too_large");
 }

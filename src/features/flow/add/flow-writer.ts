@@ -16,6 +16,7 @@
 
 import { isOutage, isUncertain, partlySent } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
+import { isRejectedFor, rejectionDetail } from "../../../core/engine/rejection-reason.ts";
 import { FLOW_CALL_BYTES_MAX, FLOW_CALLS_AT_ONCE } from "../../../core/support/defaults.ts";
 import { sleep } from "../../../core/support/sleep.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -642,19 +643,23 @@ function fitsOneCall({ items, root }: FlowPlan): boolean {
 
 /** Returns the ID of the child that made `FLOW` fail because it already exists; `undefined` for any other error. */
 function existingChildOf(error: unknown): string | undefined {
-  return isEchoMQError(error, "state") ? /^EMQSTATE child exists (.+)$/.exec(error.message)?.[1] : undefined;
+  return rejectionDetail(error, "child_exists", "id");
 }
 
 /** Whether `CHILD` failed because the job that holds the child's name is one of the child's parents. */
 function isOwnParent(error: unknown): boolean {
-  return isEchoMQError(error, "state") && error.message.includes("its own parent");
+  return isRejectedFor(error, "own_parent");
 }
 
 /** Whether an argument limit may have caused the error of a `FLOW` call. Servers word that error differently. */
 function isTooLarge(error: unknown, rows: readonly AdmitBytesRow[]): boolean {
   // The call itself and each job have five fixed arguments.
   const count = rows.reduce((sum, { values }) => sum + 5 + values.length, 5);
-  return count > PORTABLE_ARGUMENTS_MAX && isEchoMQError(error, "refused") && error.message.startsWith("ERR ");
+  return (
+    count > PORTABLE_ARGUMENTS_MAX &&
+    isEchoMQError(error, "refused") &&
+    isRejectedFor(error, "too_large", "bad_argument", "wrong_arity", "other_error")
+  );
 }
 
 /** Groups jobs by their longest path from a root. */

@@ -4,6 +4,7 @@
  */
 
 import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import { isRejectedFor } from "../../../core/engine/rejection-reason.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { type FlowAdd, Flows, sendAddAlone } from "./flow-commands.ts";
 import { type FlowStep, groupsOfSteps, sendSteps } from "./flow-steps.ts";
@@ -91,6 +92,6 @@ function stepOf({ add }: QueuedAdd): FlowStep {
  */
 function unlessOneIsToBlame(error: unknown): undefined {
   if (isEchoMQError(error, "lease_lost")) return undefined;
-  if (isEchoMQError(error, "refused") && error.message.startsWith("ERR EMQ.FADD")) return undefined;
+  if (isRejectedFor(error, "bad_argument")) return undefined;
   throw error;
 }

@@ -2,8 +2,9 @@
 
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
+import { isRejectedFor } from "../../../core/engine/rejection-reason.ts";
 import { timeoutAfter } from "../../../core/support/timeout-after.ts";
-import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
 import { runOnSession } from "../call/run-on-session.ts";
 import type { Client, Session } from "../client-types.ts";
 
@@ -41,7 +42,7 @@ export function querySlots(client: Client, ports: Ports, timeoutMs: number): Pro
 
 /** Whether this is the generic error that a standalone server returns for cluster commands. */
 export function isFromStandalone(error: unknown): boolean {
-  return isEchoMQError(error, "refused") && error.message.includes("cluster support disabled");
+  return isRejectedFor(error, "cluster_disabled");
 }
 
 function notCluster(error: unknown, name: string): Error {

@@ -10,6 +10,7 @@
  */
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
+import { isRejectedFor } from "../../../core/engine/rejection-reason.ts";
 import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
@@ -154,7 +155,7 @@ export class Confirmer {
     if (isEchoMQError(error, "disconnected")) {
       // The next socket repeats the round. If the server is gone, the command session ends and closes this confirmer.
       if (this.#socket === socket) this.#socket = undefined;
-    } else if (isNoLongerPrimary(reason)) {
+    } else if (isRejectedFor(error, "not_primary")) {
       this.#settle(this.#waiters, lostBeforeConfirmation(error));
     } else {
       this.#settle(round, notDurable(reason));
@@ -174,11 +175,6 @@ export class Confirmer {
     return (parts) =>
       runOnSession(session, parts, { clock: this.#options.ports.clock, timeoutMs: HEARTBEAT_TIMEOUT_MS });
   }
-}
-
-/** Whether a server's error says that it has been demoted, or no longer serves the marker's hash slot. */
-function isNoLongerPrimary(reason: string): boolean {
-  return /\b(?:UNBLOCKED|READONLY|MOVED|ASK|CLUSTERDOWN|cluster is down)\b/.test(reason);
 }
 
 /** The error for an add whose server was lost or demoted before it confirmed. `retryOnDisconnect` resends such adds. */

@@ -1,6 +1,7 @@
 /** What `durability` requires of a server, and the check that a server can provide it. */
 
 import type { Reply } from "../../../core/engine/engine.ts";
+import { isRejectedFor } from "../../../core/engine/rejection-reason.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { RunCommand } from "../fence.ts";
@@ -53,7 +54,7 @@ export async function assertCanConfirm(durability: Durability, runCommand: RunCo
   } catch (error) {
     if (!isEchoMQError(error, "refused")) throw error;
     // The address may lead to a replica for a moment during a failover.
-    if (isFromReplica(error)) return;
+    if (isRejectedFor(error, "replica")) return;
     const need = durability.fsync ? "fsync needs appendonly yes, on Valkey or Redis 7.2 or later" : "it needs WAIT";
     throw unsuitable(`${need} (${error.message})`);
   }
@@ -61,9 +62,4 @@ export async function assertCanConfirm(durability: Durability, runCommand: RunCo
 
 function unsuitable(reason: string): EchoMQError {
   return new EchoMQError("unsuitable_server", `The server cannot provide the requested durability: ${reason}.`);
-}
-
-/** Whether `WAIT` or `WAITAOF` failed because the server is a replica. */
-function isFromReplica(error: Error): boolean {
-  return error.message.includes("replica instances");
 }

@@ -5,7 +5,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { causeInText } from "../../store/jobs/causes.ts";
+import { causeInText } from "../../store/facts.ts";
 import { orEmpty, readField } from "../../store/jobs/job.ts";
 
 /** A parent gets only its child's error, so a cancellation's reason must not pass for a crash or a removal. @cold */

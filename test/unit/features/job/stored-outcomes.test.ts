@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
-import { isCrashError } from "../../../../src/features/job/clean-up-state.ts";
+import { reportsCrash } from "../../../../src/features/job/death-cause.ts";
 import { DeliveredResults } from "../../../../src/features/job/delivered-results.ts";
 import { DroppedAddWatch } from "../../../../src/features/job/dropped-add-watch.ts";
 import { EarlyResults } from "../../../../src/features/job/early-results.ts";
@@ -59,7 +59,7 @@ describe("an error's text", () => {
     ["Error: stalled", false],
     ["stalled twice", false],
   ])("%j says that the job crashed: %s", (text, isCrash) => {
-    expect(isCrashError(text)).toBe(isCrash);
+    expect(reportsCrash(text)).toBe(isCrash);
   });
 });
 

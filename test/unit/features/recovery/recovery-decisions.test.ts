@@ -241,7 +241,12 @@ describe("on a server", () => {
     await tree.add(child, { reason: "stop", children: [second, first] }, false);
     await tree.add(first, { reason: "stop", children: [] }, true);
     await tree.add(second, { reason: "stop", children: [] }, false);
-    expect(await tree.read(child)).toEqual({ reason: "stop", children: [first, second], lastError: "down" });
+    expect(await tree.read(child)).toEqual({
+      cause: "requested",
+      reason: "stop",
+      children: [first, second],
+      lastError: "down",
+    });
     expect([await tree.readFamily(child), await tree.readIds()]).toEqual([
       [child, first, second],
       new Set([child.id, first.id]),
