@@ -20,6 +20,7 @@ export type ErrorCode =
   | "never_occurs"
   | "invalid_deduplication"
   | "invalid_payload"
+  | "value_lost"
   | "payload_too_large"
   | "unknown_codec"
   | "unknown_key"
@@ -122,6 +123,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   never_occurs: { retryable: false },
   invalid_deduplication: { retryable: false },
   invalid_payload: { retryable: false },
+  value_lost: { retryable: false },
   payload_too_large: { retryable: false },
   unknown_codec: { retryable: false },
   unknown_key: { retryable: false },

@@ -3,6 +3,7 @@
 from .async_queue import AsyncQueue
 from .errors import EchoMQError, UnrecoverableError
 from .job import Job
+from .lost_parts import LostResult
 from .options import Deduplication, JobOptions
 from .queue import Queue
 from .waits import RateLimitError, Snooze
@@ -14,6 +15,7 @@ __all__ = [
     "EchoMQError",
     "Job",
     "JobOptions",
+    "LostResult",
     "Queue",
     "RateLimitError",
     "Snooze",

@@ -14,6 +14,7 @@ import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/read/flow-tree.ts";
 import { errorLine } from "../../features/job/error-line.ts";
+import { lossOf } from "../../features/payload/lost-parts.ts";
 import { PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -162,6 +163,6 @@ function lineOf({ id, queueName, key, state, activity, job, outcome, policy, res
   if (activity !== undefined) parts.push(printable(activity));
   if (policy !== undefined && policy !== "fail-parent") parts.push(`on failure ${policy}`);
   if (error !== undefined) parts.push(printable(`error: ${errorLine(error)}`));
-  else if (result !== undefined) parts.push(printable(`→ ${JSON.stringify(result)}`));
+  else if (result !== undefined) parts.push(printable(`→ ${lossOf(result)?.message ?? JSON.stringify(result)}`));
   return parts.join("  ");
 }

@@ -6,6 +6,7 @@ import type { Command } from "commander";
 import { RESULT_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import { lossOf } from "../../features/payload/lost-parts.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { CliError } from "../cli-error.ts";
@@ -32,7 +33,7 @@ const RESULT: ServerCommandSpec = {
 
 /** The reported outcome of a job. */
 export type ResultReport =
-  | { readonly outcome: "completed"; readonly result: unknown }
+  | { readonly outcome: "completed"; readonly result?: unknown; readonly resultError?: string }
   | { readonly outcome: "dead"; readonly error: string; readonly cancelled?: unknown }
   /** `why` is only for the text. */
   | { readonly outcome: "unfinished"; readonly why?: string | undefined }
@@ -66,8 +67,11 @@ export function resultCommand(context: CommandContext): Command {
 /** Waits for a job and converts failures to outcomes. */
 export async function resultReport(result: Promise<unknown>): Promise<ResultReport> {
   try {
+    const value = await result;
+    const loss = lossOf(value);
     // An undefined result becomes JSON null.
-    return { outcome: "completed", result: (await result) ?? null };
+    if (loss === undefined) return { outcome: "completed", result: value ?? null };
+    return { outcome: "completed", resultError: loss.message };
   } catch (error) {
     if (!isEchoMQError(error)) throw error;
     switch (error.code) {
@@ -110,7 +114,8 @@ export function printResult(
 /** Only the result goes to stdout, so it can be piped. */
 function writeReport(host: Host, id: string, report: ResultReport): void {
   if (report.outcome === "completed") {
-    host.out.write(`${printable(JSON.stringify(report.result ?? null))}\n`);
+    if (report.resultError === undefined) host.out.write(`${printable(JSON.stringify(report.result))}\n`);
+    else host.error.write(`${printable(id)} ${printable(report.resultError)}\n`);
     return;
   }
   const why = report.outcome === "unfinished" ? (report.why ?? "") : "";

@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { textOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
 import { readFields } from "../command/job-place.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
@@ -42,9 +43,20 @@ export function whenRunnable<Result>(
   use: (valid: ValidData) => Result,
 ): Result | Promise<Result> {
   const decoded = checksStoredForm(schema) ? codec.asDecoded(data, bytesMax) : data;
-  return whenStorable(schema, { data: decoded, copiedBy }, (valid) =>
-    use(Object.is(valid.data, decoded) ? { data, output: valid.output } : valid),
-  );
+  try {
+    const result = whenStorable(schema, { data: decoded, copiedBy }, (valid) =>
+      use(Object.is(valid.data, decoded) ? { data, output: valid.output } : valid),
+    );
+    return result instanceof Promise ? result.catch(throwAsInvalid) : result;
+  } catch (error) {
+    return throwAsInvalid(error);
+  }
+}
+
+/** A schema that reads a part which JSON loses has found invalid data. */
+function throwAsInvalid(cause: unknown): never {
+  if (!isEchoMQError(cause, "value_lost")) throw cause;
+  throw new EchoMQError("invalid_payload", `The payload does not match its schema: ${cause.message}`, { cause });
 }
 
 /**

@@ -5,15 +5,11 @@
  * request's `Authorization` header. And `{ amount: cart.total }`, with a forgotten call, would lose its amount.
  */
 
+import { isContainer } from "./hidden-parts.ts";
+
 /** Whether this is a class instance's `_property` with a function at any depth. `value` must have no cycle. */
 export function isInternalProperty(owner: object, key: string, value: unknown): boolean {
-  return key.startsWith("_") && isClassInstance(owner) && holdsFunction(value);
-}
-
-/** Counts prototypes, because a test runner's plain objects can have another realm's `Object.prototype`. */
-function isClassInstance(object: object): boolean {
-  const prototype = Reflect.getPrototypeOf(object);
-  return prototype !== null && Reflect.getPrototypeOf(prototype) !== null;
+  return key.startsWith("_") && !isContainer(owner) && holdsFunction(value);
 }
 
 function holdsFunction(value: unknown): boolean {

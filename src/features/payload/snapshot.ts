@@ -5,6 +5,9 @@
  * copy never throws, and the encoder treats it as it would have treated the original.
  */
 
+import { ORDINARY, withLosses } from "./lost-parts.ts";
+import { RULES, splitValue } from "./split-value.ts";
+
 /** How a value will be encoded. Only a custom codec knows what it reads of a class instance, so that is not copied. */
 export type Encoding = "json" | "custom";
 
@@ -13,8 +16,6 @@ interface Walk {
   readonly encoding: Encoding;
   readonly copies: Map<object, unknown>;
 }
-
-const ORDINARY = { enumerable: true, writable: true, configurable: true };
 
 /** Returns a deep copy. Parts that cannot be copied are shared with the original. */
 export function snapshot<Value>(value: Value, encoding: Encoding): Value {
@@ -47,8 +48,8 @@ function copyObject(part: object, walk: Walk): unknown {
   const keys = Reflect.ownKeys(part);
   const { toJSON } = part as { readonly toJSON?: unknown };
   if (walk.encoding === "json" && typeof toJSON === "function") {
-    const form: unknown = toJSON.call(part);
-    return form === part ? part : copyOf(form, walk);
+    const { kept, losses } = splitValue(part, { ...RULES.copy, convertBytes: (bytes) => copyOf(bytes, walk) });
+    return withLosses(kept, losses);
   }
   const isArray = Array.isArray(part);
   if (!isArray && Object.prototype.toString.call(part) !== "[object Object]") return part;

@@ -7,6 +7,7 @@ import { dedupText } from "../../features/deduplication/dedup-name.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { jobIdOf, stateNameOf } from "./names.ts";
 import type { QueueStore } from "./queue-store.ts";
+import { returnValueText } from "./return-value.ts";
 
 export const CHANGES = "stream:changes";
 
@@ -31,7 +32,7 @@ function detailsOf(event: string, from: Bytes, value: Bytes): string[] {
     case "scheduled":
       return ["delay", value];
     case "completed":
-      return ["returnvalue", textOf(value), ...prev];
+      return ["returnvalue", returnValueText(value), ...prev];
     case "dead":
       return ["failedReason", textOf(value), ...prev];
     case "exhausted":

@@ -5,6 +5,8 @@
  */
 
 import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
+import { lossOfJson } from "../../features/payload/loss-record.ts";
+import { type Loss, lossOf } from "../../features/payload/lost-parts.ts";
 import { json, type PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { HEADER_MARK, readHeader } from "../../features/payload/payload-header.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
@@ -26,10 +28,14 @@ export interface Preview {
   readonly kind: "json" | "text" | "large" | "truncated" | "redacted" | "unreadable";
 }
 
-/** Decodes a stored value to text. */
+/** Decodes a stored value to text. Throws `value_lost` if nothing of it was stored. */
 export async function decodeText(stored: Bytes, codec: PayloadCodec): Promise<string> {
-  if (!stored.startsWith(HEADER_MARK)) return textOf(stored);
-  const data = await codec.decode(stored, PAYLOAD_BYTES_MAX);
+  if (!stored.startsWith(HEADER_MARK)) {
+    assertKept(lossOfJson(stored));
+    return textOf(stored);
+  }
+  const data = await codec.decodeResult(stored, PAYLOAD_BYTES_MAX);
+  assertKept(lossOf(data));
   return JSON.stringify(data, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value)) ?? "";
 }
 
@@ -77,6 +83,10 @@ export function parseExactly(text: string): unknown {
   if (rounded !== undefined)
     throw new EchoMQError("invalid_payload", `This queue would round ${rounded}. Write it as a string.`);
   return JSON.parse(text);
+}
+
+function assertKept(loss: Loss | undefined): void {
+  if (loss !== undefined) throw new EchoMQError("value_lost", loss.message);
 }
 
 function syntaxErrorOf(text: string): string | undefined {

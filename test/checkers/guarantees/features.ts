@@ -401,6 +401,10 @@ const ADDS: Record<string, Feature> = {
     worker: () => ({ options: { workflows: { blocking: { ifExhausted: "block" } } } }),
     isSingleOnly: true,
   },
+  "lost parts": {
+    since: "0.13.0",
+    job: (t) => ({ workflow: { ...FEATURES["steps"]!.job!(t).workflow!, isLossy: true } }),
+  },
   "step cache": {
     since: "0.5.0",
     covers: "WorkerOptions.stepCacheBytes",

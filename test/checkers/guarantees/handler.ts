@@ -202,6 +202,7 @@ async function followSteps(current: Run, workflow: Workflow): Promise<void> {
     received("large", author);
   }
   if (paddingBytes !== undefined) await runNoted(current, "padding", "x".repeat(paddingBytes));
+  if (workflow.isLossy === true) await readLossyResult(current);
   if (workflow.isInterrupted === true) await interruptSteps(current);
   if (workflow.poll !== undefined) await hangWhilePolling(current, workflow.poll);
   const [result] = await Promise.all([step.run("work", work, workflow.run), step.sleep("rest", workflow.sleepMs)]);
@@ -223,6 +224,34 @@ function runNoted(
     noteEnd(current, name);
     return result;
   });
+}
+
+class Receipt {
+  readonly file = Uint8Array.of(1, 2);
+  readonly rows = Object.assign([7], { count: 1 });
+  get total(): number {
+    return 25;
+  }
+}
+
+/** Each part arrives as it was sent, or reading it throws. None may read as `undefined`. */
+async function readLossyResult(current: Run): Promise<void> {
+  const receipt = (await runNoted(current, "lossy", new Receipt())) as Receipt;
+  const reads = [
+    () => Buffer.isBuffer(receipt.file),
+    () => receipt.rows,
+    () => receipt.rows.count,
+    () => receipt.total,
+  ];
+  const seen = reads.map((read) => {
+    try {
+      return read();
+    } catch (error) {
+      return codeOf(error);
+    }
+  });
+  if (JSON.stringify([seen, receipt.file[1]]) !== '[[true,[7],"value_lost","value_lost"],2]')
+    current.host.report({ type: "wrong value", run: current.run, of: "step result" });
 }
 
 /** One function snoozes at its first call in the job's first run, and another loses a race. */

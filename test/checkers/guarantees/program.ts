@@ -70,6 +70,8 @@ export interface JobSpec {
     readonly hasHook?: boolean;
     /** One of its functions snoozes, and another loses a race. */
     readonly isInterrupted?: boolean;
+    /** One of its steps returns bytes, a getter and an array's property, and the handler reads them in each run. */
+    readonly isLossy?: boolean;
     /** The `runs` that follow its first one wait for `ms` before their steps. */
     readonly slowReplay?: { readonly runs: number; readonly ms: number };
     /** Its first run hangs after a step for `ms`, or until it is aborted, while a timer reads its children. */

@@ -214,14 +214,19 @@ test("a step cannot return what JSON changes", async () => {
   await step.run("a", value<() => Promise<{ isPaid: false } | { isPaid: true; at: Date }>>());
   // @ts-expect-error a Map
   await step.run("a", () => new Map<string, number>());
-  // @ts-expect-error bytes
-  await step.run("a", () => new Uint8Array());
+  // @ts-expect-error a typed array other than bytes
+  await step.run("a", () => new Float32Array());
   // @ts-expect-error a function
   await step.run("a", () => ({ next: () => 1 }));
   // @ts-expect-error a promise that is not awaited
   await step.run("a", () => ({ id: Promise.resolve(1) }));
   // @ts-expect-error `undefined` in an array becomes `null`
   await step.run("a", value<() => (string | undefined)[]>());
+});
+
+test("a step returns bytes at any depth", async () => {
+  expectTypeOf(await step.run("a", () => new Uint8Array())).toExtend<Uint8Array>();
+  expectTypeOf(await step.run("a", value<() => { files: Buffer[] }>())).toEqualTypeOf<{ files: Buffer[] }>();
 });
 
 test("a step returns ordinary data with its type", async () => {

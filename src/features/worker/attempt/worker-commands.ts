@@ -23,6 +23,7 @@ import {
   removesChildren,
 } from "../../job/job-arguments.ts";
 import { validUpdate } from "../../job/job-schema.ts";
+import { encodeProgress } from "../../payload/json-codec.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
 import { retrySingle } from "../../recovery/retry/single-retry.ts";
@@ -107,7 +108,7 @@ export class WorkerCommands implements JobActions {
   }
 
   async updateProgress(id: string, progress: unknown, token?: number): Promise<"ok" | "gone"> {
-    const bytes = arrayOf(this.#codec.encodeProgress(progress, this.#payloadBytesMax));
+    const bytes = arrayOf(encodeProgress(progress, this.#payloadBytesMax));
     return unlessStale(await this.#jobs.updateProgress(this.#queue, id, bytes, token));
   }
 

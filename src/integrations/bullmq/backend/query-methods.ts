@@ -12,6 +12,7 @@ import { isShortened } from "../long-ids.ts";
 import { jobIdOf, refOf, stateNameOf } from "../names.ts";
 import type { QueueStore } from "../queue-store.ts";
 import { RefReader } from "../ref-reader.ts";
+import { returnValueText } from "../return-value.ts";
 import { countState, listStateRefs } from "../state-ranges.ts";
 import type { BackendConnection } from "./backend-connection.ts";
 
@@ -202,7 +203,7 @@ export class QueryMethods {
         ? []
         : await this.#store.command<(Bytes | null)[]>("HMGET", `job:${job.id}`, "state", "result", "last_error");
     if (!state) return [-1, jobError("gone", { jobId: this.#connection.toKey(jobId), command: "isFinished" }).message];
-    if (state === "completed") return [1, textOf(result ?? "null")];
+    if (state === "completed") return [1, returnValueText(result ?? "null")];
     return state === "dead" ? [2, textOf(error ?? "")] : [0, ""];
   }
 }

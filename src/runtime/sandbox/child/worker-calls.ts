@@ -9,6 +9,7 @@ import type { Clock } from "../../../core/engine/ports.ts";
 import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Call, Outcome } from "../messages.ts";
 import { unpackError } from "../packed-error.ts";
+import { received } from "../sent-value.ts";
 
 type Request = Omit<Call, "emq" | "call">;
 
@@ -52,10 +53,10 @@ export class WorkerCalls {
     return Promise.resolve(isLog ? 0 : "ok");
   };
 
-  onReply(call: number, { value, error }: Outcome): void {
+  onReply(call: number, { error, ...reply }: Outcome): void {
     const waiter = this.#inFlight.get(call);
     this.#inFlight.delete(call);
-    if (error === undefined) waiter?.resolve(value);
+    if (error === undefined) waiter?.resolve(received(reply));
     else waiter?.reject(unpackError(error));
     this.release(1);
   }

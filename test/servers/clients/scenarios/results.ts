@@ -1,12 +1,15 @@
 /** Finished work is never repeated because of its result (E8 in docs/reference/workflows/blocking-rules.md). */
 
 import { defineQueue, FlowProducer, type Handler, Queue, Worker } from "../../../../src/index.ts";
+import { isLost } from "../../../unit/features/payload/lossy-values.ts";
 import { HOUR, KEPT } from "../client-world.ts";
 import { startOrder } from "../order.ts";
 import type { Scenario } from "../scenario.ts";
 
 const ONCE = { state: "completed", runs: 1 };
-const NO_RESULT = { ...ONCE, result: undefined };
+const NO_RESULT = { ...ONCE, result: "lost" };
+
+const shown = (result: unknown) => (isLost(() => (result as { id: unknown }).id) ? "lost" : result);
 
 const RETENTIONS = [
   [{}, "deleted"],
@@ -58,19 +61,18 @@ export const RESULTS: readonly Scenario[] = [
       world.work();
       const returning = async (value: string) => {
         const job = await world.queue.add("value", value, { ...KEPT, backoff: 1 });
-        return { ...(await world.outcome(job.id)), result: await job.result().catch(String) };
+        return { ...(await world.outcome(job.id)), result: await job.result().then(shown, String) };
       };
       return { cycle: await returning("cycle"), nan: await returning("nan"), large: await returning("large") };
     },
   },
   {
-    title: "a job that no step has called stores no marker for such a result, because older clients cannot read it",
-    expected: { ...ONCE, stored: "" },
+    title: "bytes stay bytes, at any depth",
+    expected: { files: [Buffer.from("%PDF")] },
     async run(world) {
-      const { id } = await world.queue.add("value", "cycle", KEPT);
+      const job = await world.queue.add("echo", { files: [Buffer.from("%PDF")] }, KEPT);
       world.work();
-      const outcome = await world.outcome(id);
-      return { ...outcome, stored: (await world.server.command("HGET", world.key(`job:${id}`), "result")) ?? "" };
+      return await job.result();
     },
   },
   {
@@ -93,7 +95,7 @@ export const RESULTS: readonly Scenario[] = [
   },
   {
     title: "a flow's parent runs although its child's result cannot be stored",
-    expected: ["no result"],
+    expected: ["lost"],
     async run(world) {
       const { job } = await world.closing(new FlowProducer(world.options)).add({
         name: "total",
@@ -102,21 +104,21 @@ export const RESULTS: readonly Scenario[] = [
         children: [{ name: "value", data: "cycle", queueName: world.queue.name, opts: { backoff: 1 } }],
       });
       const total: Handler = async (_job, { children }) =>
-        (await children.results()).map(({ result }) => result ?? "no result");
+        (await children.results()).map(({ result }) => shown(result));
       world.closing(new Worker("reports", { total }, world.options));
       world.work();
       return await job.result();
     },
   },
   {
-    title: "children.run in a blocking workflow returns nothing for a result that cannot be stored",
-    expected: "continued",
+    title: "children.run in a blocking workflow goes on after a result that cannot be stored",
+    expected: "lost",
     async run(world) {
       const shop = defineQueue("shop", { workflows: { order: { ifExhausted: "block", opts: { attempts: 1 } } } });
       const models = defineQueue(world.queue.name, { jobs: { value: {} } });
       const handlers = shop.handlers({
         async order(_job, { children }) {
-          return (await children.run({ only: models.job("value", "cycle") })).only ?? "continued";
+          return shown((await children.run({ only: models.job("value", "cycle") })).only);
         },
       });
       world.closing(new Worker(shop, handlers, world.options));

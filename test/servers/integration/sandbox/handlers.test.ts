@@ -1,5 +1,6 @@
 /** A sandboxed handler behaves like one in the worker's thread. */
 
+import { inspect } from "node:util";
 import { expect, it } from "vitest";
 import { echomq, MODES, sandboxed, writeModule } from "./sandboxed.ts";
 
@@ -45,7 +46,7 @@ it.each(MODES)("a %s passes on the job, context, results and errors", { tags: "s
   expect(await fail("throws")).toMatchObject({ name: "TypeError", code: 7, stack, cause: { message: "root" } });
   expect(await fail("http")).toMatchObject({ response: { status: 429, headers: { wait: 5 } } });
   expect(await run("model")).toBe("public");
-  expect(await run("unsendable")).toBeUndefined();
+  expect(inspect(await run("unsendable"))).toContain("its result could not be stored");
   expect(logs.join()).toContain("completes without a result");
   await fail("aborts", { timeout: 10 });
   expect(await run("why")).toBe("job_timeout");

@@ -1,8 +1,7 @@
-/** What codecs do with results: empty values, layers, brief failures and class instances. */
+/** What codecs do with results: empty values, layers and brief failures. */
 
 import { expect, it } from "vitest";
 import { withCodecRetries } from "../../../../src/features/payload/codec-retries.ts";
-import { emptiedClasses } from "../../../../src/features/payload/emptied-classes.ts";
 import { bytes, json, type Layer, meansNothing, PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { VirtualWorld } from "../worker/virtual-world.ts";
@@ -68,35 +67,4 @@ it.each([
   }).catch((thrown: unknown) => thrown);
   await world.advance(9000);
   expect([await ended, calls]).toEqual([error, times]);
-});
-
-class Point {
-  x = 1;
-}
-class Total extends Point {
-  get sum() {
-    return 2;
-  }
-}
-class Secret extends Point {
-  readonly #pin = 3;
-  read() {
-    return this.#pin;
-  }
-}
-class Heir extends Secret {}
-
-it.each<[string, unknown, string[]]>([
-  ["public fields", [new Point(), {}, []], []],
-  ["a class's getter", { rows: [new Total()] }, ["Total"]],
-  ["an inherited private field", new Heir(), ["Heir"]],
-  ["internal slots", Promise.resolve(), ["Promise"]],
-  ["an error with a code", Object.assign(new TypeError("No"), { code: 5 }), ["TypeError"]],
-  ["toJSON", Object.assign(new Secret(), { toJSON: () => ({}) }), []],
-  ["an own getter without a value", Object.defineProperty({}, "a", { enumerable: true, get: () => undefined }), []],
-  ["a count on a plain array", Object.assign([], { count: 0 }), ["Array"]],
-  ["a hidden getter", Object.defineProperty({}, "a", { get: () => 1 }), ["Object"]],
-])("finds what JSON empties in a value with %s, unless a codec revives it", (_, value, names) => {
-  expect([...emptiedClasses(value, JSON.parse(JSON.stringify(value)))]).toEqual(names);
-  expect([...emptiedClasses(value, new Point())]).toEqual([]);
 });

@@ -3,7 +3,7 @@
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { bytes, json, PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
-import { applyToJson } from "../../../../src/runtime/sandbox/child/apply-to-json.ts";
+import { received, sentAsJson } from "../../../../src/runtime/sandbox/sent-value.ts";
 
 class Result {
   rows = [1];
@@ -21,7 +21,10 @@ describe.each([
   ["JSON", through(new PayloadCodec())],
   ["JSON with a layer", through(new PayloadCodec({ ...json, layers: [layer] }))],
   ["the bytes codec", through(new PayloadCodec(bytes))],
-  ["a sandbox", async (value) => await through(new PayloadCodec())(structuredClone(applyToJson(value, true)))],
+  [
+    "a sandbox",
+    async (value) => await through(new PayloadCodec())(received(structuredClone(sentAsJson(value, "result")))),
+  ],
 ])("a result in %s", (_, stored) => {
   it("loses the whole of each such property, at any depth", async () => {
     const result = instance({ _parse: parse, _client: { cache: new Map(), key: "secret", parsers: [parse] } });
@@ -48,5 +51,5 @@ it("job data with such a property is still refused", () => {
   const data = instance({ _parse: parse });
   expect(() => new PayloadCodec().encode(data, 999)).toThrow("data._parse is");
   expect(() => new PayloadCodec().asDecoded(data)).toThrow("data._parse is");
-  expect(() => structuredClone(applyToJson(data, false))).toThrow("could not be cloned");
+  expect(() => structuredClone(sentAsJson(data, "data"))).toThrow("could not be cloned");
 });

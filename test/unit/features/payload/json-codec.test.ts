@@ -21,13 +21,10 @@ describe("encodePayload", () => {
     expect(encodePayload({ a: undefined, when: new Date(0) }, 1000)).toBe('{"when":"1970-01-01T00:00:00.000Z"}');
   });
 
-  it("reports a throwing getter with its own code, even on the second read", async () => {
-    let reads = 0;
-    const twice = {
+  it("reports a throwing getter with its own code", async () => {
+    const throwing = {
       get member() {
-        reads += 1;
-        if (reads > 1) throw new Error("second reading");
-        return 1;
+        throw new Error("no member");
       },
     };
     const bare = {
@@ -35,7 +32,7 @@ describe("encodePayload", () => {
         throw Object.create(null);
       },
     };
-    for (const data of [twice, bare]) {
+    for (const data of [throwing, bare]) {
       expect(await errorOf(() => encodePayload(data, 1000))).toMatchObject({ code: "invalid_payload" });
     }
   });
@@ -55,11 +52,10 @@ describe("encodePayload", () => {
     ["a Set, which would come back empty", new Set([1])],
     ["NaN, which would come back as null", { a: [Number.NaN] }],
     ["Infinity, which would come back as null", Number.POSITIVE_INFINITY],
-    ["bytes, which would come back as an object of numbers", { a: new Uint8Array(2) }],
+    ["a typed array, which would come back as an object of numbers", { a: new Float32Array(2) }],
     ["an ArrayBuffer, which would come back empty", { a: new ArrayBuffer(2) }],
-    ["an error", { cause: new TypeError("no such card") }],
-    ["a promise that nobody awaited", Promise.resolve(1)],
-    ["a pattern", [/x/]],
+    ["a promise that nobody awaited", { id: 1, user: Promise.resolve(1) }],
+    ["a pattern", [1, /x/]],
     [
       "a method",
       new (class {
@@ -70,9 +66,9 @@ describe("encodePayload", () => {
     expect((await errorOf(() => encodePayload(data, 1000))).code).toBe("invalid_payload");
   });
 
-  it("lets a result contain errors in their JSON form, but no other unsupported value", async () => {
-    const settled = [{ status: "rejected", reason: new Error("no such card") }, { pattern: /x/ }];
-    expect(encodePayload(settled, 1000, "result")).toBe('[{"status":"rejected","reason":{}},{"pattern":{}}]');
+  it("lets a result lose a promise or a pattern, but no other unsupported value", async () => {
+    const result = { id: 1, user: Promise.resolve(1), pattern: /x/ };
+    expect(decodePayload(encodePayload(result, 1000, "result"))).toEqual({ id: 1 });
     expect((await errorOf(() => encodePayload(new Map(), 1000, "result"))).code).toBe("invalid_payload");
   });
 

@@ -5,11 +5,11 @@ import { controlOf, RateLimitError, snooze, UnrecoverableError } from "../../../
 import type { HostedRun } from "../../../../src/features/worker/handler/handler-host.ts";
 import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
 import { EchoMQError, isEchoMQError } from "../../../../src/protocol/errors.ts";
-import { applyToJson } from "../../../../src/runtime/sandbox/child/apply-to-json.ts";
 import { WorkerCalls } from "../../../../src/runtime/sandbox/child/worker-calls.ts";
 import type { Call } from "../../../../src/runtime/sandbox/messages.ts";
 import { packError, unpackError } from "../../../../src/runtime/sandbox/packed-error.ts";
 import { SandboxSteps } from "../../../../src/runtime/sandbox/sandbox-steps.ts";
+import { sentAsJson } from "../../../../src/runtime/sandbox/sent-value.ts";
 import { throwing } from "../../../support/errors.ts";
 
 const copied = <Thrown>(thrown: Thrown) => unpackError(structuredClone(packError(thrown))) as Thrown;
@@ -87,7 +87,7 @@ it.each([
   ["a model without JSON", { toJSON: () => undefined }, undefined],
   ["data called toJSON", { toJSON: 1, at: new Date(5) }, { toJSON: 1, at: new Date(5) }],
 ])("toJSON is applied as the JSON codec would to %s", (_, value, expected) => {
-  expect(applyToJson(value, true)).toEqual(expected);
+  expect(sentAsJson(value, "result").value).toEqual(expected);
 });
 
 describe("a handler's calls", () => {

@@ -412,5 +412,5 @@ it.each([
 it("a job's data is sent only in its decoded form", async () => {
   const { add, first } = await setup();
   await add("quick", "large");
-  expect(first.received.at(-1)).toMatchObject({ data: "large", claimed: { bytes: "" } });
+  expect(first.received.at(-1)).toMatchObject({ data: { value: "large" }, claimed: { bytes: "" } });
 });

@@ -1,10 +1,11 @@
 /** A handler in a sandbox can do what one in the worker's thread can, with the same effects. */
 
+import { inspect } from "node:util";
 import { context, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import { CALLER_RUN } from "../../../../src/features/permits/limiter-host.ts";
@@ -136,8 +137,8 @@ describe("a handler's ending", () => {
   it("completes the job even if its result cannot be cloned, with one warning", async () => {
     const { add, id, results, warnings } = await started(() => ({ method() {} }));
     await add("main");
-    expect(results).toEqual([undefined, undefined]);
-    expect(warnings()).toEqual([expect.stringContaining(`job ${id} completes without a result. Only plain data`)]);
+    expect(results.map((result) => inspect(result))).toEqual(Array(2).fill(expect.stringContaining("Only plain data")));
+    expect(warnings()).toEqual([expect.stringContaining(`job ${id} completes without a result`)]);
   });
 
   it("fails the job with its error", async () => {
@@ -445,44 +446,4 @@ describe("tracing", () => {
     const { results } = await started(main);
     expect([results, exporter.getFinishedSpans()]).toEqual([[undefined], []]);
   });
-});
-
-it.each<[string, (value: object) => Handler]>([
-  ["result", (value) => () => value],
-  ["new data", (value) => (job) => job.updateData(value)],
-  [
-    "added job",
-    (value) =>
-      (_, { step }) =>
-        step.add("a", child("double", value)),
-  ],
-])("a class that loses its contents in the %s is reported", async (_, handlerOf) => {
-  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
-  class Order {
-    id = 7;
-    get total() {
-      return 2;
-    }
-  }
-  await started(handlerOf({ order: new Order(), model }), {}, { keepResult: "1m" });
-  expect(warn.mock.calls.map(([, fields]) => fields)).toEqual([{ className: "Order" }]);
-});
-
-it("a result that is not kept is not reported", async () => {
-  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
-  const { events } = await started(
-    () =>
-      new (class {
-        get total() {
-          return 2;
-        }
-      })(),
-  );
-  expect([events, warn.mock.calls]).toEqual([["completed"], []]);
-});
-
-it("a Buffer in a kept result is reported, although it leaves the sandbox as a plain object", async () => {
-  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
-  await started(() => ({ file: Buffer.of(1) }), {}, { keepResult: "1m" });
-  expect(warn.mock.calls.map(([, fields]) => fields)).toEqual([{ className: "Buffer" }]);
 });

@@ -1,5 +1,6 @@
 /** Child results, child errors and messages arrive whole, or as an error that the handler can catch. */
 
+import { inspect } from "node:util";
 import { describe, expect, it } from "vitest";
 import { bytes, type Codec } from "../../../../../src/features/payload/payload-codec.ts";
 import type { EchoMQError, Handler } from "../../../../../src/index.ts";
@@ -55,7 +56,8 @@ it.each([
   const { started, finished } = stepWorld({ flow, child: () => value }, { worker: { sizeLimit: 10_000 } });
   await finished(await started({ attempts: 1 }), "dead");
   expect([thrown?.cause, done]).toMatchObject([{ code }, ["undo"]]);
-  expect((await finished({ id: String(thrown?.details["childId"]) })).returnValue).toBeUndefined();
+  const child = await finished({ id: String(thrown?.details["childId"]) });
+  expect(inspect(child.returnValue)).toContain("its result could not be stored");
 });
 
 it.each(["", "JOB0123456789a", "\0\u007f"])(
@@ -114,7 +116,8 @@ describe("outside steps", () => {
   it("a stalled encode ends at the timeout, and the job does not run again", async () => {
     const options = { codec: slowCodec((value) => value === "done" && never()) };
     const { started, finished } = timedWorld("2s", () => "done", { worker: options, queue: options });
-    expect(await finished(await started({ timeout: "1s" }))).toMatchObject({ returnValue: undefined });
+    const { returnValue } = await finished(await started({ timeout: "1s" }));
+    expect(inspect(returnValue)).toContain("Encoding the result took longer");
   });
 
   it.each([

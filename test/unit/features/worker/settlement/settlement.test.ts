@@ -90,7 +90,8 @@ describe("a handler's return value", () => {
     await world.advance(5000);
     expect(results.map((result) => result === value)).toEqual([true]);
     const stored = await row();
-    expect(["state", "attempts", "result"].map((field) => stored?.get(field))).toEqual(["completed", "1", undefined]);
+    const marker = expect.stringContaining("echomq.dropped");
+    expect(["state", "attempts", "result"].map((field) => stored?.get(field))).toEqual(["completed", "1", marker]);
     expect(world.ports.logger.lines).toMatchObject([{ level: "warn", fields: { error: { code: "invalid_payload" } } }]);
     await world.closeAll();
   });

@@ -43,7 +43,7 @@ it("stores a getter's first value", () => {
       return numbers.shift();
     },
   };
-  expect([new PayloadCodec().encode(data, 100), numbers]).toEqual(['{"next":1}', [3]]);
+  expect([new PayloadCodec().encode(data, 100), numbers]).toEqual(['{"next":1}', [2, 3]]);
 });
 
 it("measures bytes with a toJSON of their own by its output", () => {
