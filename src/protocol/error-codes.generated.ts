@@ -47,6 +47,7 @@ export type ErrorCode =
   | "step_limit"
   | "step_deadline"
   | "clean_up_failed"
+  | "would_lose_work"
   | "invalid_step"
   | "unknown_state"
   | "invalid_connection"
@@ -150,6 +151,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   step_limit: { retryable: false },
   step_deadline: { retryable: false },
   clean_up_failed: { retryable: false },
+  would_lose_work: { retryable: false },
   invalid_step: { retryable: false },
   unknown_state: { retryable: false },
   invalid_connection: { retryable: false },

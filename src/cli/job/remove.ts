@@ -4,9 +4,9 @@
 
 import type { Command } from "commander";
 import { findId } from "../../features/command/id-lookup.ts";
-import { Consequences } from "../../features/job/consequences.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
+import { withLossFlags } from "../terminal/lost-work.ts";
 import { GONE, reportOutcome } from "./outcome.ts";
 
 const REMOVE: ServerCommandSpec = {
@@ -14,7 +14,7 @@ const REMOVE: ServerCommandSpec = {
   summary: "remove a job",
   description:
     "Remove a job in any state, with its logs. If the job is running, its handler's signal is aborted. " +
-    "A workflow's undos will not run: use echomq cancel to let it clean up.",
+    "A workflow with a failed clean-up or pending undos is refused: use echomq cancel to let it clean up.",
   example: "remove mail JOB0Nb1VTbfnu4",
   memory: "blind",
   isReadonly: false,
@@ -25,18 +25,16 @@ export function removeCommand(context: CommandContext): Command {
   return serverCommand(REMOVE)
     .argument("<queue>", "queue name")
     .argument("<id>", "job ID or custom jobId")
-    .option("--force", "remove a locked job as well")
+    .option("--force", "also remove a locked job, or a workflow whose undos then never run")
     .action(async (queue: string, id: string, options: ServerOptions & { force?: boolean }) => {
       await reportOutcome(
         { context, spec: REMOVE, options, queue },
         {
           id,
-          change: async (core, engine) => {
-            const outcome = await core.remove(id);
+          change: async (core) => {
+            const outcome = await core.remove(id, { force: options.force }).catch(withLossFlags);
             if (outcome !== "locked" || options.force !== true) return outcome;
-            const job = { id: await findId(core.jobs, queue, id), queueName: queue };
-            const remove = () => core.jobs.removeJob(queue, job.id, "", { force: true });
-            return await Consequences.logged(engine.ports.logger, (noted) => noted.ofRemoval(engine, [job], remove));
+            return await core.jobs.removeJob(queue, await findId(core.jobs, queue, id), "", { force: true });
           },
           meanings: {
             ok: { isGood: true, text: "was removed" },

@@ -4,10 +4,13 @@
 
 import type { Command } from "commander";
 import type { QueueCore } from "../../features/queue/queue.ts";
+import { CONTEXT } from "../../features/queue/queue-context.ts";
+import { assertQueueOwesNoUndo } from "../../features/search/obliterated-undos.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type QueueCall, type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
+import { withLossFlags } from "../terminal/lost-work.ts";
 import { jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { type Removal, type RemovalOptions, type RemovalPreview, runRemoval } from "./removal.ts";
 
@@ -16,31 +19,27 @@ const OBLITERATE: ServerCommandSpec = {
   summary: "delete a queue and all its data",
   description:
     "Delete a queue with all its jobs, lanes, settings and counters, after confirmation. Without --force, it " +
-    "must be paused and have no active jobs. Stop producers first: jobs added during deletion may survive. " +
+    "must be paused, and have no active jobs or pending undos. Stop producers first: jobs added during deletion may survive. " +
     "Ctrl-C stops after the current batch and leaves the queue paused. Rerun the command to continue.",
   example: "obliterate mail --force",
   memory: "blind",
   isReadonly: false,
 };
 
-interface ObliterateCommandOptions extends RemovalOptions {
-  readonly force?: boolean;
-}
-
 /** Creates the `echomq obliterate` command. */
 export function obliterateCommand(context: CommandContext): Command {
   return serverCommand(OBLITERATE)
     .argument("<queue>", "queue name")
-    .option("--force", "pause the queue and delete active jobs too; their handlers lose their leases")
+    .option("--force", "pause the queue and also delete active jobs, and workflows whose undos then never run")
     .option(...DRY_RUN_OPTION)
     .option(...YES_OPTION)
-    .action(async (queue: string, options: ObliterateCommandOptions) => {
+    .action(async (queue: string, options: RemovalOptions) => {
       const call = { context, spec: OBLITERATE, options, queue };
       await runRemoval(call, removalOf(call, options));
     });
 }
 
-function removalOf({ queue }: QueueCall, options: ObliterateCommandOptions): Removal {
+function removalOf({ queue }: QueueCall, options: RemovalOptions): Removal {
   const force = options.force === true;
   return {
     options,
@@ -48,8 +47,8 @@ function removalOf({ queue }: QueueCall, options: ObliterateCommandOptions): Rem
     // An empty queue can still have settings, counters and a pause flag.
     isAlwaysDue: true,
     preview: async (core) => await inspect(core, queue, { isChecked: !force }),
-    remove: async (core, { total }, onProgress) => {
-      await core.obliterate({ force, onProgress });
+    remove: async (core, { total }, { onProgress }) => {
+      await core.obliterate({ force, onProgress }).catch(withLossFlags);
       return total;
     },
     successText: () => `the queue ${printable(queue)} was deleted`,
@@ -76,6 +75,7 @@ async function inspect(
     const what = `${jobCount(counts.active)} ${counts.active === 1 ? "is" : "are"} active`;
     throw new CliError("failed", `${what}: wait for them, or use --force`, { code: "jobs_active" });
   }
+  if (isChecked) await assertQueueOwesNoUndo(core[CONTEXT]).catch(withLossFlags);
   const { pending, active, schedule, awaiting, dead } = counts;
   const jobs = { pending, active, schedule, awaiting, dead, completed: sizes.completed };
   const total = Object.values(jobs).reduce((sum, count) => sum + count, 0);

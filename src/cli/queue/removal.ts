@@ -4,20 +4,29 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
+import type { BulkRemovalOptions } from "../../features/search/undo-guard.ts";
 import { type QueueCall, type ServerOptions, withQueue, writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
 import { assertCanConfirm, isConfirmed } from "../terminal/confirm.ts";
+import { SkipReport } from "../terminal/skip-report.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
 
 /** The option that lets a bulk action on scheduled jobs include workflows in progress. */
 export const SUSPENDED_OPTION = ["--suspended", "include workflows in progress, which have started a step"] as const;
+
+/** The option that lets a bulk removal include workflows that owe an undo. */
+export const FORCE_OPTION = [
+  "--force",
+  "include workflows whose undos have failed or not run, and never will",
+] as const;
 
 /** Options shared by removal commands. */
 export interface RemovalOptions extends ServerOptions {
   readonly yes?: boolean;
   readonly dryRun?: boolean;
   readonly suspended?: boolean;
+  readonly force?: boolean;
 }
 
 /** A preview of a removal. */
@@ -31,13 +40,16 @@ export interface RemovalPreview {
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
+/** The options that every removal passes on to the library. */
+type RemovalHooks = BulkRemovalOptions & { readonly onProgress: (done: number) => void };
+
 /** One removal. */
 export interface Removal {
   readonly options: RemovalOptions;
   /** Counts matching jobs. Throws if removal is not allowed. */
-  readonly preview: (queue: QueueCore, engine: Engine) => Promise<RemovalPreview>;
+  readonly preview: (queue: QueueCore, engine: Engine, guard: BulkRemovalOptions) => Promise<RemovalPreview>;
   /** Removes the jobs and returns the count. */
-  readonly remove: (queue: QueueCore, found: RemovalPreview, onProgress: (done: number) => void) => Promise<number>;
+  readonly remove: (queue: QueueCore, found: RemovalPreview, hooks: RemovalHooks) => Promise<number>;
   /** Request fields echoed in JSON: `{ state: "dead" }`. */
   readonly wish: Readonly<Record<string, unknown>>;
   /** Whether to run even if no jobs match. Default false. */
@@ -53,20 +65,22 @@ type Outcome = "removed" | "nothing" | "declined" | "would-remove" | "interrupte
 
 /** Runs a removal and sets the exit code. Throws CliError `needs_yes` if it cannot prompt. */
 export async function runRemoval(call: QueueCall, removal: Removal): Promise<void> {
-  const { yes = false, dryRun = false } = removal.options;
+  const { yes = false, dryRun = false, force = false } = removal.options;
   if (!dryRun) assertCanConfirm(call, { isSure: yes, advice: "preview with --dry-run" });
   const spec = dryRun ? { ...call.spec, isReadonly: true } : call.spec;
   await withQueue({ ...call, spec }, async (core, engine) => {
-    const found = await removal.preview(core, engine);
+    const skips = new SkipReport();
+    const guard = { force, onSkip: skips.onSkip };
+    const found = await removal.preview(core, engine, guard);
     const isDue = found.total > 0 || removal.isAlwaysDue === true;
-    if (dryRun) return printOutcome(call, removal, { outcome: "would-remove", removed: 0, found });
-    if (!isDue) return printOutcome(call, removal, { outcome: "nothing", removed: 0, found });
+    if (dryRun) return printOutcome(call, removal, { outcome: "would-remove", removed: 0, found, skips });
+    if (!isDue) return printOutcome(call, removal, { outcome: "nothing", removed: 0, found, skips });
     if (!yes && !(await isConfirmed(call.context.host, `Permanently remove ${found.text}?`))) {
-      return printOutcome(call, removal, { outcome: "declined", removed: 0, found });
+      return printOutcome(call, removal, { outcome: "declined", removed: 0, found, skips });
     }
-    const work = (onProgress: (done: number) => void) => removal.remove(core, found, onProgress);
+    const work = (onProgress: (done: number) => void) => removal.remove(core, found, { ...guard, onProgress });
     const { done, isInterrupted } = await inSlices(call, { total: found.total, work });
-    printOutcome(call, removal, { outcome: isInterrupted ? "interrupted" : "removed", removed: done, found });
+    printOutcome(call, removal, { outcome: isInterrupted ? "interrupted" : "removed", removed: done, found, skips });
   });
 }
 
@@ -75,6 +89,7 @@ interface RemovalEnd {
   readonly outcome: Outcome;
   readonly removed: number;
   readonly found: RemovalPreview;
+  readonly skips: SkipReport;
 }
 
 const EXIT_OF: Readonly<Record<Outcome, number>> = {
@@ -87,11 +102,19 @@ const EXIT_OF: Readonly<Record<Outcome, number>> = {
 
 function printOutcome({ context, options, queue }: QueueCall, removal: Removal, end: RemovalEnd): void {
   const { host } = context;
-  const { outcome, removed, found } = end;
+  const { outcome, removed, found, skips } = end;
   if (options.json === true) {
-    writeJson(host, { queue, ...removal.wish, outcome, found: found.total, removed, ...found.details });
+    writeJson(host, {
+      queue,
+      ...removal.wish,
+      outcome,
+      found: found.total,
+      removed,
+      ...found.details,
+      ...skips.json(),
+    });
   } else {
-    host.out.write(`${endText(removal, end, (text) => paint(host.out, "good", text))}\n`);
+    host.out.write(`${endText(removal, end, (text) => paint(host.out, "good", text))}\n${skips.text(queue)}`);
   }
   context.setExitCode(EXIT_OF[outcome]);
 }

@@ -20,10 +20,18 @@ export interface LineDrain {
   readonly spares: boolean;
 }
 
+interface RunningDrain extends LineDrain {
+  /** Chooses further jobs to keep. */
+  readonly kept?: (ids: readonly Bytes[]) => Promise<ReadonlySet<Bytes>>;
+  readonly onProgress: (done: number) => void;
+}
+
 /** Returns the number of jobs removed. Their entries stay until a worker reaches them. */
-export async function drainLines(drain: LineDrain & { readonly onProgress: (done: number) => void }): Promise<number> {
+export async function drainLines(drain: RunningDrain): Promise<number> {
   let drained = 0;
-  for await (const ids of unstartedPages(drain)) {
+  for await (const page of unstartedPages(drain)) {
+    const kept = await drain.kept?.(page);
+    const ids = page.filter((id) => kept?.has(id) !== true);
     drained += await discardJobs(drain.engine, drain.queue, "scheduled", ids, drain.spares);
     drain.onProgress(drained);
   }

@@ -215,8 +215,10 @@ class Run {
   async #leftovers(): Promise<string[]> {
     const { program, observers, stage, target } = this.#session;
     for (const step of program.setup) await undoSetting(step, this.#session);
+    const force = isAtLeast(target, "0.13.0") && { force: true };
     for (const queue of this.#queues) {
-      for (const state of ["dead", "completed"] as const) await observers[queue].clean({ state, olderThan: 0 });
+      for (const state of ["dead", "completed"] as const)
+        await observers[queue].clean({ state, olderThan: 0, ...force });
     }
     let names: string[] = [];
     // Workers deliver the last outcomes, and delete what has expired, within a few heartbeats. A lane that had only

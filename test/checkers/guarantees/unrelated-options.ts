@@ -5,6 +5,8 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
     JobOptions.keepLogs *.silenceWarnings WorkerOptions.laneOf`,
   "belongs to workflows, and test/checkers/workflows/generator.ts sets it":
     "StepCallOptions.* AskOptions.* CancelOptions.force RetryOptions.cleanUp *.ifDead WorkerOptions.workflowHistory",
+  "gives up a workflow's undos or results, and lost-work/ sets it": `RemoveOptions.force RemoveJobsOptions.force CleanOptions.force
+    DrainOptions.force RetryOptions.force RetryFlowOptions.force`,
   "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.* WatchOptions.*
     FlowTreeOptions.* ListQueuesOptions.* ProblemOptions.* ExportOptions.* CheckReplayOptions.* *.dryRun`,
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*

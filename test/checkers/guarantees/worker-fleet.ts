@@ -77,7 +77,10 @@ export class WorkerFleet {
     const otherLane = program.movesJobs ? "moved" : undefined;
     const queue = (isDefined ? this.#session.definitionOf(step.queue, limits, otherLane) : name) as string;
     // The rules expect no history.
-    const all = isDefined ? { workflowHistory: false as const, ...options } : options;
+    const all =
+      isDefined || (!step.isBatch && isAtLeast(this.#session.target, "0.13.0"))
+        ? { workflowHistory: false as const, ...options }
+        : options;
     const worker = (
       step.isBatch ? new api.BatchWorker(queue, handler, all) : new api.Worker(queue, handler, all)
     ) as Api.Worker;

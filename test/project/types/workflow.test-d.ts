@@ -136,14 +136,13 @@ test("options and arguments that are declared without a job map fit every queue"
   await forward<Review>("reject");
 });
 
-test("only a send that may pass ifDead can return kept", async () => {
+test("every send can return kept", async () => {
   expectTypeOf(await orders.send("id", "stop", 1, { key: "a" })).toEqualTypeOf<SendOutcome>();
   expectTypeOf<Awaited<ReturnType<Queue["send"]>>>().toEqualTypeOf<SendOutcome>();
-  expectTypeOf(await orders.send("id", "stop", 1, { ifDead: "keep" })).toEqualTypeOf<SendOutcome | "kept">();
+  expectTypeOf<"kept">().toExtend<SendOutcome>();
+  expectTypeOf(await orders.send("id", "stop", 1, { ifDead: "discard" })).toEqualTypeOf<SendOutcome>();
   const perhaps = value<{ key: string; ifDead?: "keep" }>();
-  expectTypeOf(await value<Queue>().send<Review>("id", "reject", undefined, perhaps)).toEqualTypeOf<
-    SendOutcome | "kept"
-  >();
+  expectTypeOf(await value<Queue>().send<Review>("id", "reject", undefined, perhaps)).toEqualTypeOf<SendOutcome>();
   // @ts-expect-error the value is misspelled
   await orders.send("id", "stop", 1, { ifDead: "kept" });
   // @ts-expect-error the name is misspelled

@@ -271,6 +271,19 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         ]);
       });
 
+      it("leaves a message for the retry of a dead workflow", async (context) => {
+        const { name, queue, call, closing } = setUp(connection, context);
+        let isDown = true;
+        const waits: Handler = (_, { step }) => (isDown ? Promise.reject(new Error("Down")) : step.wait("paid"));
+        closing(new Worker(name, waits, { connection, attempts: 1, removeOnComplete: false }).on("failed", () => {}));
+        const job = await queue.add("flow", 0);
+        await vi.waitUntil(async () => (await job.getState()) === "dead", PATIENT);
+        expect(await call(["send", [job.id, "paid", 5], {}])).toEqual(["kept"]);
+        isDown = false;
+        await queue.retry(job.id);
+        expect(await call(["result", [job.id], {}])).toEqual([{ name: "paid", data: 5 }]);
+      });
+
       it("runs flows across queues and skips the batch callback that does not apply", async (context) => {
         const [parents, children] = [setUp(connection, context), setUp(connection, context)];
         const flows = parents.closing(new FlowProducer({ connection }));

@@ -36,7 +36,8 @@ export interface FlowRetry {
  */
 export type RetryMode = "leaf" | "wait" | "run" | "completed" | "bulk" | "bulk_wait" | "bulk_run";
 
-export type StepOutcome = FeditRetry[number];
+/** `skipped`: a bulk retry has not sent the step. */
+export type StepOutcome = FeditRetry[number] | "skipped";
 
 /** Retries jobs together with the relatives that they need. A worker uses it as it is, and users `OperatorRetry`. */
 export class FlowRetrier {

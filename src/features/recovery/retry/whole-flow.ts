@@ -18,13 +18,13 @@ import { refusalError } from "./single-retry.ts";
 /**
  * Retries a job's dead ancestors, the job itself, and all their dead required descendants.
  *
- * @throws EchoMQError `invalid_option` as {@link flowRoots} does, or if a descendant was undone. Nothing is changed
- *   then.
+ * @throws EchoMQError `invalid_option` as {@link flowRoots} does, or if a descendant was undone, and
+ *   `would_lose_work`. Nothing is changed then.
  */
 export async function retryWholeFlow(
   { engine, queue, logger }: RetriedQueue,
   id: string,
-  { skipFailedChildren, messages }: Omit<RetryRequest, "state">,
+  { skipFailedChildren, ...choices }: Omit<RetryRequest, "state">,
 ): Promise<FlowRetry> {
   // A failure that is still climbing would kill an ancestor after the retry.
   await flushSignals(engine, queue);
@@ -36,7 +36,7 @@ export async function retryWholeFlow(
     const decision = await decide(engine, { job: retry, marks: retry.marks, isGivenUp: false });
     if (decision.action === "refuse") throw refusalError(retry.id, decision);
   });
-  return await Consequences.logged(logger, (noted) => new OperatorRetry(engine, noted, messages).apply(plan));
+  return await Consequences.logged(logger, (noted) => new OperatorRetry(engine, noted, choices).apply(plan));
 }
 
 /**

@@ -72,8 +72,8 @@ export interface StepCallOptions<Result = unknown> {
 
 /** Options of {@link Step.send}. */
 export interface StepSendOptions {
-  /** With `"keep"`, a dead job keeps the message for its retry. That is the default if the queue is a definition. */
-  readonly ifDead?: "keep" | undefined;
+  /** Whether a dead job keeps the message for its retry. Default `"keep"`. */
+  readonly ifDead?: "keep" | "discard" | undefined;
 }
 
 /** The messages that a definition declares. A queue by name accepts any. */

@@ -174,8 +174,8 @@ export function invalidStep(step: string, problem: string): EchoMQError {
 /** Finds, in a thrown value or its causes, a step error that every replay would throw again. Never throws. */
 export function finalStepError(thrown: unknown): EchoMQError | undefined {
   const error = findError(thrown, ["step_failed", "step_limit", "invalid_step", "folder_damaged", "returned_failure"]);
-  // A step's error that the handler has caught and returned has not escaped.
-  return error?.code === "returned_failure" ? undefined : error;
+  // A step's error that the handler has caught and returned has not escaped. One that awaits a deploy ends nothing.
+  return error?.code === "returned_failure" || error?.details["needsDeploy"] === true ? undefined : error;
 }
 
 /**

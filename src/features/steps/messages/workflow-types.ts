@@ -89,15 +89,6 @@ export type RepliesOf<Data> = Merged<MapsOf<Data, "replies">>;
 /** The queues that the workflows among the data types may call, as one map. */
 export type QueuesOf<Data> = Intersected<MapsOf<Data, "queues">>;
 
-/** `Yes` if the workflows come from a definition, which sends with `ifDead: "keep"`. Generic code gets `never`. */
-export type IfKeepsMessages<Data, Yes> = { keeps: Yes; none: never }[Keeps<Data & Untagged>];
-
-type Keeps<Data> = Data extends unknown
-  ? [Member<TypesOf<Data>, "ifDead">] extends [never]
-    ? "none"
-    : "keeps"
-  : never;
-
 /** What the workflows' codec preserves beyond JSON. */
 export type KeptBy<Data> = Member<TypesOf<Data>, "codecKeeps">;
 

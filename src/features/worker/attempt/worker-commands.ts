@@ -15,12 +15,12 @@ import type { PriorityOptions } from "../../command/queue-order.ts";
 import { removeJob } from "../../flow/actions/flow-removal.ts";
 import type { JobActions } from "../../job/job.ts";
 import {
+  checkedRemove,
   checkedRetry,
   type RemoveOptions,
   type RetryOptions,
   type RetryOutcome,
   type RetryState,
-  removesChildren,
 } from "../../job/job-arguments.ts";
 import { validUpdate } from "../../job/job-schema.ts";
 import { encodeProgress } from "../../payload/json-codec.ts";
@@ -67,7 +67,7 @@ export class WorkerCommands implements JobActions {
   }
 
   async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
-    return await removeJob(this.#engine, { id, queueName: this.#queue }, removesChildren(options), this.#logger);
+    return await removeJob(this.#engine, { id, queueName: this.#queue }, checkedRemove(options));
   }
 
   async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {

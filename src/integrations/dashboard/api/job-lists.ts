@@ -12,7 +12,7 @@ import { Consequences } from "../../../features/job/consequences.ts";
 import { cancelWarnings } from "../../../features/queue/change-warnings.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../../../features/queue/queue-context.ts";
-import type { RetrySkip, RetrySkipReason } from "../../../features/recovery/retry/retry-skips.ts";
+import type { RetrySkip } from "../../../features/recovery/retry/retry-skips.ts";
 import { applyToJobs } from "../../../features/search/bulk-actions.ts";
 import { cancelJobs as cancelMatches } from "../../../features/search/cancel-jobs.ts";
 import { CLEAN_UP_STATES, WAIT_KINDS } from "../../../features/search/job-filter.ts";
@@ -20,6 +20,7 @@ import { type JobSummary, readCandidate } from "../../../features/search/job-sum
 import { backToFront } from "../../../features/search/lane-order.ts";
 import { assertValues } from "../../../features/search/missing-values.ts";
 import { countByStep } from "../../../features/search/step-counts.ts";
+import type { RemovalSkip } from "../../../features/search/undo-guard.ts";
 import { countWaits } from "../../../features/search/wait-counts.ts";
 import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -29,6 +30,7 @@ import { WorkTimeReader } from "../work-time.ts";
 import {
   assertTagSearchable,
   assertUnredacted,
+  FORCE,
   type InputOf,
   MESSAGES,
   OPTIONAL_TEXT,
@@ -38,6 +40,8 @@ import {
   WHOLE,
   warned,
 } from "./endpoint.ts";
+
+type Skip = RetrySkip | RemovalSkip;
 
 const PAGE_JOBS = 50;
 const BATCH_JOBS = 200;
@@ -134,7 +138,7 @@ export const count = {
 
 /**
  * Changes the given jobs, or the next batch of matches. Never changes more than `limit`, and skips workflows
- * in progress unless `suspended` is set. `skipped` counts by reason the jobs that a retry has left alone.
+ * in progress unless `suspended` is set. `skipped` counts by reason the jobs that a retry or removal has left alone.
  *
  * Retrying jobs can only be promoted. One that fails or is blocked again may come up in a later batch, and would lose a
  * second attempt. So the first batch returns `beganAt`, and later ones skip the jobs that have run since.
@@ -147,10 +151,11 @@ export const bulk = queueEndpoint(
     change: v.picklist(["retry", "promote", "remove"]),
     limit: WHOLE,
     messages: MESSAGES,
+    force: FORCE,
     suspended: v.exactOptional(v.boolean()),
     ids: IDS,
   },
-  async (queue, { change, limit, ids, suspended = false, messages, beganAt, ...input }, services) => {
+  async (queue, { change, limit, ids, suspended = false, messages, force, beganAt, ...input }, services) => {
     const { cause: _, cursor: __, ...shown } = input;
     const isRetrying = shown.state === "retrying";
     if (isRetrying && change !== "promote")
@@ -165,11 +170,12 @@ export const bulk = queueEndpoint(
     const found = (page?.jobs ?? (await readSelected(queue, ids ?? []))).filter(
       ({ state, startedAt = 0 }) => state === filter.state && (beganAt === undefined || startedAt < beganAt),
     );
-    const skipped: Partial<Record<RetrySkipReason, number>> = {};
-    const onSkip = ({ reason }: RetrySkip): void => {
+    const skipped: Partial<Record<Skip["reason"], number>> = {};
+    const onSkip = ({ reason }: Skip): void => {
       skipped[reason] = (skipped[reason] ?? 0) + 1;
     };
-    const request = { filter, found, options: { limit, suspended, ...(change === "retry" && { onSkip, messages }) } };
+    const own = { retry: { onSkip, messages }, remove: { onSkip, force }, promote: {} }[change];
+    const request = { filter, found, options: { limit, suspended, ...own } };
     const changed = limit === 0 ? 0 : await applyToJobs(contextOf(queue), `${change}Jobs`, request);
     return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), ...began, cursor: page?.cursor };
   },
@@ -177,15 +183,21 @@ export const bulk = queueEndpoint(
 
 /** What retrying or removing the given jobs, or the next batch of matches, would repeat, lose or skip. */
 export const bulkPreview = queueEndpoint(
-  { ...FILTER, state: v.picklist(CLEANED_STATES), change: v.picklist(["retry", "remove"]), ids: IDS },
-  async (queue, { change, ids, ...input }, services) => {
+  {
+    ...FILTER,
+    state: v.picklist(CLEANED_STATES),
+    change: v.picklist(["retry", "remove"]),
+    messages: MESSAGES,
+    ids: IDS,
+  },
+  async (queue, { change, ids, messages, ...input }, services) => {
     const page =
       ids === undefined ? await search(queue, { ...input, end: "first", limit: BATCH_JOBS }, services) : undefined;
     const found = (page?.jobs ?? (await readSelected(queue, ids ?? []))).filter(({ state }) => state === input.state);
     const consequences = new Consequences();
-    const skips: RetrySkipReason[] = [];
-    const onSkip = ({ reason }: RetrySkip) => skips.push(reason);
-    const options = { dryRun: true, suspended: true, ...(change === "retry" && { onSkip }) };
+    const skips: Skip["reason"][] = [];
+    const onSkip = ({ reason }: Skip) => skips.push(reason);
+    const options = { dryRun: true, suspended: true, onSkip, ...(change === "retry" && { messages }) };
     await applyToJobs(contextOf(queue), `${change}Jobs`, {
       filter: { state: input.state },
       found,

@@ -145,7 +145,7 @@ async function retry(program: Program, queue: Api.Queue, id: string, state: Api.
   const steps = ((await queue.getSteps(id)) as Api.StepInfo[]).filter(({ kind }) => kind === "run" || kind === "call");
   const fromStep = program.fromStep === undefined ? undefined : steps[program.fromStep % steps.length]!.name;
   const outcome = await queue.retry(id, { state, fromStep }).catch((error: Api.EchoMQError) => {
-    if (error.details["reason"] !== "over" && error.code !== "clean_up_failed") throw error;
+    if (error.details["reason"] !== "over" && !["clean_up_failed", "would_lose_work"].includes(error.code)) throw error;
   });
   return outcome === "ok";
 }

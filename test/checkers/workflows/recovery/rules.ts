@@ -33,7 +33,7 @@ const RULES = {
 
   /** Refunding everyone would keep all the other rules. A retry discards only the waits after an undone step. */
   approvalsCount({ program, order, count }) {
-    const isKept = program.messages === "redeliver" || order.approval === "before the charge";
+    const isKept = program.messages !== "discard" || order.approval === "before the charge";
     return (
       !isKept ||
       count("approved") === 0 ||
@@ -41,8 +41,11 @@ const RULES = {
     );
   },
 
-  /** So would listing everyone. */
-  theRecipeLeavesNothing: ({ program, count }) => !program.repeatsCleanUps || count("listed") === 0,
+  /** So would listing everyone. An operator who has not chosen what becomes of approvals gets those orders listed. */
+  theRecipeLeavesNothing: ({ program, order, count }) =>
+    !program.repeatsCleanUps ||
+    count("listed") === 0 ||
+    (program.messages === undefined && count("approved") > 0 && order.approval !== "before the charge"),
 } satisfies Record<string, (account: Account) => boolean>;
 
 export interface Violation {

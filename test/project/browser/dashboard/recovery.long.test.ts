@@ -83,7 +83,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await submit("Cancel job");
     await page.getByText("Cancelled", { exact: true }).waitFor();
     await press("Retry");
-    await stage("cancelled", "This job was cancelled", "Waits run again");
+    await stage("cancelled", "This job was cancelled", "Waits can run again");
     await press("Close");
     outage.isOver = true;
 
@@ -91,7 +91,10 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await stage("failures", "5 jobs");
     expect(await page.getByText("Changed her mind").count()).toBe(0);
     await page.locator(".entry", { hasText: "Clean-up failed" }).getByRole("button", { name: "Remove" }).click();
-    await stage("remove", "Undos will never run for 1 job");
+    await stage("remove", "This skips 1 job", "may still be owed");
+    expect(await page.getByRole("button", { name: "Remove 0 of 1 job" }).isDisabled()).toBe(true);
+    await page.getByLabel("Also remove 1 workflow").check();
+    expect(await page.getByRole("button", { name: "Remove 1 job" }).isDisabled()).toBe(false);
     await press("Close");
 
     await openJob("ada");
@@ -104,12 +107,12 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
 
     await page.goto(`${url}/#/failures`);
     await press("Retry group");
-    await stage("group", "This skips 1 job", "Messages stay unread in 1 job", "Undone steps run again in 2 jobs");
-    expect(await page.getByRole("button", { name: "Retry 2 of 3 jobs" }).isDisabled()).toBe(true);
+    await stage("group", "This skips 3 jobs", "Messages stay unread in 1 job");
+    expect(await page.getByRole("button", { name: "Retry 0 of 3 jobs" }).isDisabled()).toBe(true);
     await expectAccessible(page);
     await page.getByLabel("Redeliver the messages").check();
     await page.getByRole("button", { name: "Close" }).focus();
-    await stage("chosen");
+    await stage("chosen", "This skips 1 job", "Undone steps run again in 2 jobs");
     await press("Retry 2 of 3 jobs");
     await stage("retried", "Skipped 1 job");
     await press("Close");
@@ -124,6 +127,37 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     const refunded = ["charge", "refund"];
     const shipped = [...refunded, "charge", "ship"];
     expect(ledger).toEqual({ ada: shipped, bob: shipped, cy: shipped, di: refunded, eve: refunded, fay: refunded });
+  });
+
+  it("asks before it retries past a refund in a catch block, or removes an order that owes one", async () => {
+    const { queue, dashboard } = openShop(async ({ data }, { step }) => {
+      await step.run("charge", () => {}, data === "waits" ? { undo() {} } : {});
+      if (data === "waits") await step.wait("approve");
+      await step
+        .run("ship", () => Promise.reject(new Error("HTTP 400")))
+        .catch((error: Error) => step.run("refund", () => {}).then(() => Promise.reject(error)));
+    });
+    const [refunded, waiting] = [await queue.add("order", "refunds"), await queue.add("order", "waits")];
+    await expect.poll(() => queue.getJobCounts(), { timeout: 30_000 }).toMatchObject({ dead: 1, scheduled: 1 });
+    const url = await serve(dashboard.node);
+    const page = await newPage();
+    const { press, submit } = controls(page);
+    const stage = stagesOf(page);
+    await page.goto(`${url}/#/job?queue=orders&id=${refunded.id}`);
+    await press("Retry");
+    await stage("force-retry", "Earlier results are kept in 1 job");
+    await page.getByLabel("Nothing was reversed").check();
+    await submit("Retry job");
+
+    await page.goto(`${url}/#/job?queue=orders&id=${waiting.id}`);
+    await page.getByText("approve").first().waitFor();
+    await press("Remove");
+    await stage("force-remove", "Undos will never run for 1 job");
+    await press("Remove job");
+    expect(await waiting.getState()).toBe("scheduled");
+    await page.getByLabel("Give up these undos").check();
+    await submit("Remove job");
+    expect(await waiting.getState()).toBe("absent");
   });
 
   it("resumes the blocked orders of one error, and cancels those of another", async () => {

@@ -45,6 +45,7 @@ describe("completion bash", () => {
       "--clean-up",
       "--skip-failed-children",
       "--messages",
+      "--force",
       "--help",
     ]);
     expect(complete("--v")).toEqual(["--version"]);

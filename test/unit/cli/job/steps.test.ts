@@ -166,9 +166,13 @@ it("retry reruns a completed job only with --completed, from a step or from the 
   for (const flag of ["--flow", "--clean-up"]) expect((await retry("--completed", flag)).code).toBe(2);
   expect((await run(["retry", "mail", "--all", "--completed"])).code).toBe(2);
   expect(await retry("--completed", "--dry-run")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("--messages"),
+  });
+  expect(await retry("--completed", "--dry-run", "--messages", "redeliver")).toMatchObject({
     code: 0,
     out: expect.stringMatching(/would run again.*\n {2}go\n {2}load\n {2}answer\n$/),
-    err: expect.stringMatching(/^The retry discards completed work .*\nThe retry discards messages .*--messages.*\n$/),
+    err: expect.stringMatching(/^The retry discards completed work .*\n$/),
   });
   const chosen = await runJson(["retry", "mail", id, "--completed", "--dry-run", "--messages", "discard"]);
   expect(chosen.json).toEqual({ queue: "mail", id, steps: ["go", "load", "answer"] });
@@ -284,9 +288,9 @@ it("shows the cause of a dead workflow, which keeps a message through an export 
   expect((await run(["job", "mail", id])).out).toMatch(/fetch failed\n +caused by Error: connect\n/);
   expect((await run(["steps", "mail", id, "--full"])).out).toContain("caused by Error: connect (ECONNREFUSED)");
 
-  expect((await run(["send", "mail", id, "paid"])).code).toBe(1);
+  expect((await run(["send", "mail", id, "paid", "--if-dead", "discard"])).code).toBe(1);
   expect((await run(["send", "mail", id, "paid", "--if-dead", "drop"])).code).toBe(2);
-  expect(await run(["send", "mail", id, "paid", "--if-dead", "keep"])).toMatchObject({
+  expect(await run(["send", "mail", id, "paid"])).toMatchObject({
     code: 0,
     out: `kept  ${id} is dead, and keeps the message for its retry\n`,
   });

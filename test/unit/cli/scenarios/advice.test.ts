@@ -9,11 +9,12 @@ import { expect, it } from "vitest";
 import { BLOCKED } from "./blocked-scenarios.ts";
 import { DEAD } from "./dead-scenarios.ts";
 import { commandsIn, openDesk } from "./desk.ts";
+import { LOSSES } from "./loss-scenarios.ts";
 import { findSentences, HOLE } from "./sentences.ts";
 import { TOOLS } from "./tool-scenarios.ts";
 import { WAITS } from "./wait-scenarios.ts";
 
-const SCENARIOS = [...DEAD, ...BLOCKED, ...WAITS, ...TOOLS];
+const SCENARIOS = [...DEAD, ...BLOCKED, ...LOSSES, ...WAITS, ...TOOLS];
 let found: string[] | undefined;
 const sentences = () => (found ??= findSentences());
 

@@ -72,7 +72,7 @@ export const BLOCKED: Scenario[] = [
       await follow(alert, "complete-step");
       await follow(alert, "resume");
       expect(ledger).toEqual(["charge", "by-hand"]);
-      expect(await queue.getState(id)).toBe("absent");
+      expect(await queue.getState(id)).toBe("completed");
     },
   },
   {

@@ -390,7 +390,7 @@ export const DEAD: Scenario[] = [
   },
   {
     name: "a workflow whose messages do not fit is retried without them",
-    covers: ["--messages discard"],
+    covers: ["echomq retry … --messages discard"],
     async run({ queue, ledger, down, work, charge, start, add, cli, follow }) {
       down.add("ship");
       start({

@@ -238,8 +238,8 @@ export const WAITS: Scenario[] = [
       down.add("reply");
       await cli("send", id, "go");
       down.clear();
+      await cli("send", id, "go", "--if-dead", "discard");
       await cli("send", id, "go");
-      await cli("send", id, "go", "--if-dead", "keep");
       expect(ledger).toEqual(["reply"]);
       await cli("retry", id);
       expect(ledger).toEqual(["reply", "reply", "reply"]);

@@ -170,10 +170,11 @@ describe("send", () => {
       await world.drain();
       return outcome;
     };
-    const [byDefault, without] = [world.queue(billing), world.queue(billing, { defaultSendOptions: {} })];
+    const [byDefault, brief] = [world.queue(billing), world.queue(billing, { defaultSendOptions: { keyTtl: "1ms" } })];
     expect([await send(byDefault, "a"), await send(byDefault, "a")]).toEqual(["sent", "duplicate"]);
-    expect([await send(without, "b"), await send(without, "b")]).toEqual(["sent", "sent"]);
+    expect(await send(brief, "b")).toBe("sent");
     world.clock.shift(3 * 24 * 60 * MINUTE - MINUTE);
+    expect(await send(brief, "b")).toBe("sent");
     expect(await send(byDefault, "a")).toBe("duplicate");
     world.clock.shift(MINUTE + 1);
     expect(await send(byDefault, "a")).toBe("sent");

@@ -1,4 +1,4 @@
-/** A queue's own `defaultSendOptions` beside those of its definition (DF19). */
+/** Setting one of a queue's `defaultSendOptions` keeps the other. */
 
 import { expect, it } from "vitest";
 import { defineQueue, type QueueOptions, typed } from "../../../../src/index.ts";
@@ -8,8 +8,9 @@ const orders = defineQueue("orders", { workflows: { order: { messages: { paid: t
 
 it.each<[NonNullable<QueueOptions["defaultSendOptions"]>, string]>([
   [{ keyTtl: "7d", ifDead: "keep" }, "kept"],
-  [{ keyTtl: "7d" }, "finished"],
-  [{}, "finished"],
+  [{ keyTtl: "7d" }, "kept"],
+  [{}, "kept"],
+  [{ ifDead: "discard" }, "finished"],
 ])("with %o, a send to a dead workflow returns %s", async (defaultSendOptions, outcome) => {
   const world = openWorld();
   world.worker(orders, { order: (_job, { step }) => step.run("charge", () => Promise.reject(new Error("down"))) });

@@ -85,7 +85,7 @@ describe("an ordinary mistake that compiles", () => {
     expect(await world.queue(mail).addAndWait("send", MAIL)).toBe("EN");
   });
 
-  it("21: warns of a step that nothing awaits", async () => {
+  it("21: blocks at a step that nothing awaits", async () => {
     const { world, queues } = openApplication();
     world.worker(billing, {
       async trial(_job, { step }) {
@@ -93,9 +93,9 @@ describe("an ordinary mistake that compiles", () => {
         return "paid" as const;
       },
     });
-    await queues.billing.add("trial", { tenantId: "acme" });
+    const { id } = await queues.billing.add("trial", { tenantId: "acme" });
     await world.drain();
-    expect(world.logger.messages("warn")).toEqual([expect.stringContaining('without awaiting step "a"')]);
+    expect((await queues.billing.explain(id)).text).toContain('returned before step "a"');
   });
 
   it("25: returns the fields of a job that a step has added, also in a replay", async () => {

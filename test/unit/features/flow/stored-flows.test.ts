@@ -224,7 +224,7 @@ describe("removing a flow", () => {
   it("leaves the children of a locked root, and says that a missing root is gone", async () => {
     const { world, engine, send, family } = setup();
     const { parent, ids } = await family("ignore");
-    const remove = () => removeJob(engine, parent, true, world.ports.logger);
+    const remove = () => removeJob(engine, parent, { removeChildren: true, force: false });
     await send("HSET", `emq:{p}:job:${parent.id}`, "lock", "1");
     expect([await remove(), await world.jobs.getState("c", ids[0])]).toEqual(["locked", "pending"]);
     await send("HDEL", `emq:{p}:job:${parent.id}`, "lock");
@@ -232,9 +232,9 @@ describe("removing a flow", () => {
   });
 
   it.each([true, false])("from a child releases its parent at once (removeChildren: %s)", async (removeChildren) => {
-    const { world, engine, family } = setup();
+    const { engine, family } = setup();
     const { ids, state } = await family("fail-parent");
-    await removeJob(engine, { id: ids[0], queueName: "c" }, removeChildren, world.ports.logger);
+    await removeJob(engine, { id: ids[0], queueName: "c" }, { removeChildren, force: false });
     expect(await state()).toBe("pending");
   });
 
@@ -249,7 +249,7 @@ describe("removing a flow", () => {
   });
 
   it.each([
-    [{ id: EARLY, queueName: "p", force: true }, "unknown_option"],
+    [{ id: EARLY, queueName: "p", cascade: true }, "unknown_option"],
     [{ id: EARLY, queueName: "a{b" }, "invalid_queue"],
   ])("rejects %j", async (place, code) => {
     await expect(setup().flows.removeFlow(place)).rejects.toMatchObject({ code });

@@ -15,9 +15,9 @@ it.each([true, false])(
     await run("plain");
     await queue.send(ids[7]!, "paid", 1, { ifDead: "keep" });
     for (const id of ids.slice(6)) await queue.cancel(id);
-    expect(await queue.retryJobs({}, { dryRun })).toBe(7);
+    expect(await queue.retryJobs({}, { dryRun, messages: "redeliver" })).toBe(7);
     const six = `6 jobs (${ids.slice(0, 5).join(", ")}, ...)`;
-    expect(warnings).toEqual(lines(`skips 1 job (${ids[7]}) with unread`, `undone in ${six}`, `messages that ${six}`));
+    expect(warnings).toEqual(lines(`skips 1 job (${ids[7]}) with unread`, `undone in ${six}`));
   },
 );
 
@@ -39,21 +39,21 @@ it.each([true, false])("says that a child loses its messages (its call is redone
   const id = await run("parent");
   for (const name of ["ada", "bob"]) await queue.send("child", "sign", name);
   await world.clock.advance(10);
-  await queue.retry(id, { messages: "redeliver" });
-  expect(warnings).toEqual(lines("undone in 1 job", `children of 1 job (${id})`));
+  const retry = queue.retry(id, { messages: "redeliver" });
+  if (!isRedone) await expect(retry).rejects.toMatchObject({ details: { reason: "has_messages", isCalled: true } });
+  await retry.catch(() => {});
+  expect(warnings).toEqual(isRedone ? lines("undone in 1 job", `calls of 1 job (${id})`) : []);
 });
 
-it.each(["remove", "removeChildren", "removeJobs", "clean"])(
-  "%s names only the job with a failed refund",
+it.each(["removeJobs", "clean"] as const)(
+  "%s keeps only the job with a failed refund",
   { tags: "slow" },
   async (by) => {
     const { queue, run, down, warnings, finished } = outageWorld();
-    const refunded = await run();
+    await run();
     down.add("refund");
     const { id } = await finished({ id: await run() }, "dead");
-    if (by === "removeJobs" || by === "clean") await queue[by]({ state: "dead" });
-    else for (const each of [refunded, id]) await queue.remove(each, { removeChildren: by === "removeChildren" });
-    expect(warnings).toEqual(lines(`deletes 1 job (${id})`));
+    expect([await queue[by]({ state: "dead" }), warnings]).toEqual([1, lines(`keeps 1 job (${id})`)]);
   },
 );
 
@@ -67,7 +67,7 @@ it.each(["removeJobs", "drain"])("%s names a job with pending undos, but not a s
   expect([await queue.drain({ suspended: true }), warnings]).toEqual([0, []]);
   if (by === "drain") await queue.drain({ scheduled: true, suspended: true });
   else await queue.removeJobs({ state: "scheduled" }, { suspended: true });
-  expect(warnings).toEqual(lines(`deletes 1 job (${id})`));
+  expect([await queue.getState(id), warnings]).toEqual(["scheduled", lines(`keeps 1 job (${id})`)]);
 });
 
 it.each([
@@ -91,14 +91,14 @@ it.each([
   expect([await queue.getState(id), warnings]).toEqual(["completed", []]);
 });
 
-it("obliterate names the jobs with pending undos or a failed refund", async () => {
-  const { queue, run, down, warnings, finished } = outageWorld();
-  await run();
+it("obliterate needs force while a refund has failed", async () => {
+  const { queue, run, down, finished } = outageWorld();
   down.add("refund");
-  const waiting = await queue.add("order", {});
-  const dead = await finished({ id: await run() }, "dead");
+  const { id } = await finished({ id: await run() }, "dead");
+  await queue.pause();
+  await expect(queue.obliterate()).rejects.toMatchObject({ code: "would_lose_work", details: { id } });
   await queue.obliterate({ force: true });
-  expect(warnings).toEqual(lines(`deletes 2 jobs (${waiting.id}, ${dead.id})`));
+  expect(await queue.getState(id)).toBe("absent");
 });
 
 it.each([
@@ -115,10 +115,7 @@ it.each([
   expect([await recover(), warnings.length]).toEqual([[0, "cancelled"], count]);
 });
 
-it.each([
-  [undefined, "pass fromStep"],
-  ["charge", "can pay twice"],
-])("after a refund in a catch block, a retry from %s warns only with %j", async (fromStep, text) => {
+it("after a refund in a catch block, a retry needs fromStep, and then warns of paying twice", async () => {
   const { queue, run, warnings } = outageWorld((call) => ({
     async manual(_, { step }) {
       await step.run("charge", call("charge"));
@@ -128,6 +125,8 @@ it.each([
       });
     },
   }));
-  await queue.retry(await run("manual"), { fromStep });
-  expect(warnings).toEqual([expect.stringContaining(text)]);
+  const id = await run("manual");
+  await expect(queue.retry(id)).rejects.toThrow("as fromStep");
+  await queue.retry(id, { fromStep: "charge" });
+  expect(warnings).toEqual(lines("can pay twice"));
 });

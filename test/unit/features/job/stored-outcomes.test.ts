@@ -7,7 +7,7 @@ import { DeliveredResults } from "../../../../src/features/job/delivered-results
 import { DroppedAddWatch } from "../../../../src/features/job/dropped-add-watch.ts";
 import { EarlyResults } from "../../../../src/features/job/early-results.ts";
 import { errorLine } from "../../../../src/features/job/error-line.ts";
-import { checkedRetry, isForced, removesChildren } from "../../../../src/features/job/job-arguments.ts";
+import { checkedRemove, checkedRetry, isForced } from "../../../../src/features/job/job-arguments.ts";
 import { parseJobError } from "../../../../src/features/job/job-error.ts";
 import { readHistory, readLastError } from "../../../../src/features/job/job-history.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
@@ -207,6 +207,6 @@ describe("optional arguments", () => {
       false,
       true,
     ]);
-    expect([checkedRetry(1 as never).state, removesChildren(1)]).toEqual(["dead", false]);
+    expect([checkedRetry(1 as never).state, checkedRemove(1).removeChildren]).toEqual(["dead", false]);
   });
 });

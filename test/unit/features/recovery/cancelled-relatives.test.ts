@@ -120,7 +120,10 @@ it.each(["at once", "after its clean-up", "after force"])("a cancelled parent ca
   if (when === "at once") await queue.pause();
   await queue.cancel(id, "customer", { force: when === "after force" });
   if (when !== "at once") await finished({ id }, "dead");
-  expect([await queue.remove(id), await recover()]).toEqual(["ok", [0, "cancelled"]]);
+  expect([await queue.remove(id, { force: when !== "after its clean-up" }), await recover()]).toEqual([
+    "ok",
+    [0, "cancelled"],
+  ]);
 });
 
 it.each([false, true])("its child stays dead after 10,000 later cancellations (force: %s)", async (force) => {
@@ -129,7 +132,7 @@ it.each([false, true])("its child stays dead after 10,000 later cancellations (f
   await world.connection.command(["ZADD", "emq:{q}:gindex:withdrawn", ...later.flat()]);
   await queue.cancel(id, "customer", { force });
   await finished({ id }, "dead");
-  await queue.remove(id);
+  await queue.remove(id, { force });
   expect(await recover()).toEqual([0, "rolled_back"]);
 });
 

@@ -70,6 +70,8 @@ describe("an order that died at ship", () => {
     readonly status: JobStatus;
     readonly bulk: string;
     readonly single: string;
+    /** The choice without which a retry that would go ahead is refused. */
+    readonly needs?: { readonly messages?: "discard"; readonly force?: true };
     /** The work that a single retry does once every provider is back. */
     readonly work: readonly string[];
   }
@@ -88,7 +90,13 @@ describe("an order that died at ship", () => {
       work: [],
     },
     { when: "0.12.0 has undone charge", steps: [chargeWithUndo, ship], ...undone, work: ["charge", "ship"] },
-    { when: "an approval lies between", steps: [chargeWithUndo, approval, ship], ...undone, work: ["charge"] },
+    {
+      when: "an approval lies between",
+      steps: [chargeWithUndo, approval, ship],
+      ...undone,
+      needs: { messages: "discard" },
+      work: ["charge"],
+    },
     {
       when: "a voucher without an undo lies between",
       steps: [chargeWithUndo, voucher, ship],
@@ -101,6 +109,7 @@ describe("an order that died at ship", () => {
       status: "failed",
       bulk: "skip rolled_back",
       single: "continue",
+      needs: { force: true },
       work: ["ship"],
     },
     {
@@ -145,12 +154,15 @@ describe("an order that died at ship", () => {
       bulk: wordsOf(decideRetry(job, BULK)),
       single: wordsOf(decideRetry(job, SINGLE)),
     }).toEqual({ status: order.status, bulk: order.bulk, single: order.single });
-    expect(await queue.retryJobs({ id, state: "dead" }, { dryRun: true })).toBe(order.bulk === "continue" ? 1 : 0);
+    expect(await queue.retryJobs({ id, state: "dead" }, { dryRun: true, messages: order.needs?.messages })).toBe(
+      order.bulk === "continue" ? 1 : 0,
+    );
 
     down.clear();
     done.length = 0;
     const refusal = ({ code, details }: EchoMQError) => `refuse ${details["reason"] === "over" ? "over" : code}`;
-    const outcome = await settled(queue.retry(id).catch(refusal));
+    if (order.needs) expect(await queue.retry(id).catch(refusal)).toBe("refuse would_lose_work");
+    const outcome = await settled(queue.retry(id, order.needs).catch(refusal));
     expect({ outcome, work: done }).toEqual({ outcome: order.single.replace("continue", "ok"), work: order.work });
   });
 });

@@ -81,7 +81,7 @@ it.each([
   const id = await run();
   await settled(queue.send(id, "stop"));
   expect(done.splice(0)).toEqual(["search", "book", "tell", "remind", "unbook"]);
-  await settled(queue.retry(id, { state: "completed", fromStep: "stop" }));
+  await settled(queue.retry(id, { state: "completed", fromStep: "stop", messages: "discard" }));
   await settled(queue.send(id, "confirm"));
   expect([done, await queue.getState(id)]).toEqual([["book", "tell"], "completed"]);
 });
@@ -140,7 +140,7 @@ it.each([{}, { fromStep: "charge" }, { cleanUp: true }])(
     });
     const id = await run();
     expect(await queue.retry(id, options)).toBe("not_dead");
-    await queue.remove(id);
+    await queue.remove(id, { force: true });
     expect(await queue.retry(id, options)).toBe("gone");
   },
 );

@@ -1,6 +1,7 @@
-/** A retry, and its dry run, warn of exactly what it repeats or loses. */
+/** A retry, and its dry run, warn of exactly what it repeats. One that could lose work is refused. */
 
 import { expect, it } from "vitest";
+import type { RetryOptions, RetrySkip } from "../../../../src/index.ts";
 import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
 import { failing } from "../steps/step-world.ts";
 import { asUndoneEarlier } from "../steps/undone-earlier.ts";
@@ -58,31 +59,53 @@ async function dead(flow: Code) {
 it.each<[string, Code, { messages?: "discard" | "redeliver"; fromStep?: string }, string[]]>([
   ["a plain failure", inTurn(pay, sign, ship), {}, []],
   ["a message before the undone step", inTurn(sign, charge, ship), {}, ["repeats_undone"]],
-  ["a message after the undone step", inTurn(charge, sign, ship), {}, ["repeats_undone", "discards_messages"]],
   ["a message after the undone step", inTurn(charge, sign, ship), { messages: "discard" }, ["repeats_undone"]],
   ["a rollback that stays", inTurn(charge, (step) => step.rollback("back"), ship), {}, []],
-  ["a repaid function", inTurn(pay, shipOr(repay)), {}, ["keeps_reversed"]],
-  ["a repaid function", inTurn(pay, shipOr(repay)), { fromStep: "ship" }, ["repeats_completed"]],
-  ["a repaid call", inTurn(calls("pay"), shipOr(repay)), {}, ["keeps_reversed"]],
-  ["a repayment by children", inTurn(pay, shipOr(requires("repay"))), {}, ["keeps_reversed"]],
+  ["a repaid function", inTurn(pay, shipOr(repay)), { fromStep: "pay" }, ["repeats_completed"]],
   ["a reaction without earlier work", inTurn(nap, shipOr(repay)), {}, []],
   ["a reaction that does no work", inTurn(pay, shipOr(nap)), {}, []],
   ["a reaction after work that was undone", inTurn(charge, shipOr(repay)), {}, ["repeats_undone", "repeats_completed"]],
-  ["a message before a rethrow", shipOr(sign), {}, ["risks_messages"]],
   ["a message before a rethrow", shipOr(sign), { messages: "redeliver" }, []],
   ["a message before a rethrow", shipOr(sign), { messages: "discard" }, []],
-  ["a message before the handler's own error", givesUp, {}, ["risks_messages"]],
   ["a call that keeps its child", calls("ship"), {}, []],
   ["a redone call", calls("ship"), { fromStep: "ship", messages: "redeliver" }, ["restarts_children"]],
   ["a redone call", calls("ship"), { fromStep: "ship", messages: "discard" }, []],
   ["an undone grandchild", calls("middle"), {}, ["repeats_undone"]],
-  ["a repaid child", calls("repaid"), {}, ["keeps_reversed"]],
-  ["a child that loses a message", calls("signed"), {}, ["repeats_undone", "restarts_children"]],
-  ["a child that may lose a message", calls("signedLate"), {}, ["restarts_children"]],
   ["a child that redoes a call", calls("recalls"), {}, ["repeats_undone", "restarts_children"]],
 ])("the warnings for %s (%#)", async (_, flow, options, kinds) => {
   const { queue, id, consequences } = await dead(flow);
   expect([await queue.retry(id, options), consequences()]).toEqual(["ok", kinds]);
+});
+
+it.each<[string, Code, RetryOptions, "rolled_back" | "has_messages"]>([
+  ["a message after the undone step", inTurn(charge, sign, ship), {}, "has_messages"],
+  ["a message before a rethrow", shipOr(sign), {}, "has_messages"],
+  ["a message before the handler's own error", givesUp, {}, "has_messages"],
+  ["a child that loses a message", calls("signed"), {}, "has_messages"],
+  ["a child whose message cannot be redelivered", calls("signed"), { messages: "redeliver" }, "has_messages"],
+  ["a child that may lose a message", calls("signedLate"), {}, "has_messages"],
+  ["a required child that loses a message", requires("signed"), {}, "has_messages"],
+  ["a repaid function", inTurn(pay, shipOr(repay)), {}, "rolled_back"],
+  ["a repaid function, from the failed step", inTurn(pay, shipOr(repay)), { fromStep: "ship" }, "rolled_back"],
+  ["a repaid call", inTurn(calls("pay"), shipOr(repay)), {}, "rolled_back"],
+  ["a repayment by children", inTurn(pay, shipOr(requires("repay"))), {}, "rolled_back"],
+  ["a repaid child", calls("repaid"), {}, "rolled_back"],
+])("a retry needs a choice for %s", async (_, flow, options, reason) => {
+  const { queue, id, consequences } = await dead(flow);
+  const counts = await queue.getJobCounts();
+  await expect(queue.retry(id, options)).rejects.toMatchObject({ code: "would_lose_work", details: { reason } });
+  expect([await queue.getJobCounts(), consequences()]).toEqual([counts, []]);
+  const choice = reason === "rolled_back" ? { force: true } : ({ messages: "discard" } as const);
+  expect(await queue.retry(id, { ...options, ...choice })).toBe("ok");
+});
+
+it("a bulk retry skips a job with messages until it is told what to do with them", async () => {
+  const { queue, id, consequences } = await dead(inTurn(charge, sign, ship));
+  const skips: RetrySkip[] = [];
+  expect(await queue.retryDead({ onSkip: (skip) => skips.push(skip) })).toBe(0);
+  expect(skips).toMatchObject([{ id, reason: "has_messages" }]);
+  expect([await queue.retryJobs({}, { dryRun: true }), consequences()]).toEqual([0, ["skips_messages"]]);
+  expect(await queue.retryDead({ messages: "redeliver" })).toBe(1);
 });
 
 it.each([
@@ -107,9 +130,10 @@ it("a retry that is refused warns of nothing", async () => {
   expect([await queue.retry(id, "completed"), consequences()]).toEqual(["not_completed", []]);
 });
 
-it("rerunning a completed job warns of its messages", async () => {
+it("rerunning a completed job needs a choice for its messages", async () => {
   const { queue, id, consequences } = await dead(sign);
-  expect([await queue.retry(id, "completed"), consequences()]).toEqual(["ok", ["discards_messages"]]);
+  await expect(queue.retry(id, "completed")).rejects.toMatchObject({ details: { reason: "has_messages" } });
+  expect([await queue.retry(id, { state: "completed", messages: "discard" }), consequences()]).toEqual(["ok", []]);
 });
 
 it("retryFlow redelivers a child's message", async () => {

@@ -41,7 +41,13 @@ describe.each(PENDING)("%s", (_, options, remove) => {
 
   it("removes the workflow too if asked", { tags: "slow" }, async () => {
     const { queue, job } = await pendingCleanUp(options);
-    expect([await remove(queue, { suspended: true }), await queue.getState(job.id)]).toEqual([124, "absent"]);
+    const forced = { suspended: true, force: true };
+    expect([await remove(queue, forced), await queue.getState(job.id)]).toEqual([124, "absent"]);
+  });
+
+  it("keeps it without force, because it owes a refund", { tags: "slow" }, async () => {
+    const { queue, job } = await pendingCleanUp(options);
+    expect([await remove(queue, { suspended: true }), await queue.getState(job.id)]).toEqual([123, "pending"]);
   });
 });
 

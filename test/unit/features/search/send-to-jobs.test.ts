@@ -30,7 +30,7 @@ it("rejects a bad call even if no job matches", async () => {
     queue.sendToJobs({ tag: "a" }, "paid", 1, undefined as never),
     queue.sendToJobs({ tag: undefined }, "paid", 1, { key: "k" }),
     queue.sendToJobs({}, "paid", 1, { key: "k" }),
-    queue.sendToJobs({ tag: "a", state: "dead" }, "paid", 1, { key: "k" }),
+    queue.sendToJobs({ tag: "a", state: "dead" }, "paid", 1, { key: "k", ifDead: "discard" }),
     queue.sendToJobs({ tag: "a" }, "payed", 1, { key: "k" }),
   ];
   const codes = await Promise.all(calls.map((call) => call.catch(({ code }: { code: string }) => code)));
@@ -70,14 +70,14 @@ it.each([{ lane: "acme" }, { lane: "acme", state: "dead" }] as const)("reaches a
   expect(await queue.sendToJobs(filter, "paid", 1, { key: "k", ifDead: "keep" })).toEqual({ ...NONE, kept: 1 });
 });
 
-it("a dead job keeps the message for its retry only with ifDead", async () => {
+it("a dead job keeps the message for its retry, unless ifDead discards it", async () => {
   let isBroken = true;
   const { queue, started, result } = stepWorld(async (_, { step }) => {
     if (isBroken) throw new UnrecoverableError("no");
     return (await step.wait("paid")).data;
   });
   const job = await started({ tags });
-  expect([await pay(queue, "lost"), await pay(queue, "kept", { ifDead: "keep" })]).toEqual([
+  expect([await pay(queue, "lost", { ifDead: "discard" }), await pay(queue, "kept")]).toEqual([
     NONE,
     { ...NONE, kept: 1 },
   ]);

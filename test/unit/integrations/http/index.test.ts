@@ -66,8 +66,8 @@ it("adds, reads, sends, watches and cancels", async () => {
     { status: 404 },
   ]);
   expect(await call("jobs/bad")).toMatchObject({ state: "dead", error: "Error: no" });
-  expect(await call("jobs/bad/messages", { name: "go" })).toMatchObject({ status: 409 });
-  expect(await call("jobs/bad/messages", { name: "go", ifDead: "keep" })).toMatchObject({ outcome: "kept" });
+  expect(await call("jobs/bad/messages", { name: "go", ifDead: "discard" })).toMatchObject({ status: 409 });
+  expect(await call("jobs/bad/messages", { name: "go" })).toMatchObject({ outcome: "kept" });
 });
 
 describe("an ask", () => {

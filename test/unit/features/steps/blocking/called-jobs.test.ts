@@ -104,7 +104,7 @@ it("a called job's day begins with its first failure, and its later ones do not 
 it("a called job that no parent waits for dies instead of being tried after its day", async () => {
   const { skip, queue, place, after, down, done } = callingWorld(CALLS["a plain job"]!);
   const id = await place();
-  await after(queue.remove(id));
+  await after(queue.remove(id, { force: true }));
   down.clear();
   await skip(23);
   expect([done, await queue.getJobCounts("scheduled")]).toEqual([["charge"], { scheduled: 0 }]);

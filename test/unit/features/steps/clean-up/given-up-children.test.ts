@@ -23,6 +23,6 @@ it.each<[string, Code, number, number]>([
   world.worker("parcels", () => Promise.reject(new UnrecoverableError("no carrier")));
   expect((await after("10s")).state).toBe("dead");
   expect(act.mock.calls.filter(([, , args]) => args.includes("abandon"))).toHaveLength(marks);
-  await queue.remove(id);
+  await queue.remove(id, { force: true });
   expect(await world.queue("parcels").retryJobs({}, { dryRun: true })).toBe(retried);
 });

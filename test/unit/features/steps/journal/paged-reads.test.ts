@@ -40,7 +40,7 @@ it("an outline has the size of each long result, and follows a step that is redo
   };
   expect(await outline()).toEqual([202, 33_002, 302]);
   await settled(queue.cancel(id));
-  await settled(queue.retry(id, { fromStep: "go-1" }));
+  await settled(queue.retry(id, { fromStep: "go-1", messages: "discard" }));
   await go(2);
   expect(await outline()).toEqual([202, 33_002, '"xx"']);
 });
@@ -57,7 +57,8 @@ it.each<[string, (site: Site, copy: Map<string, string>) => Promise<unknown>, bo
   ["new steps and messages", ({ go, queue, id }) => go(400).then(() => queue.send(id, "other", 2)), true],
   [
     "discarded steps",
-    ({ queue, id, settled }) => settled(queue.cancel(id)).then(() => settled(queue.retry(id, { fromStep: "go-1" }))),
+    ({ queue, id, settled }) =>
+      settled(queue.cancel(id)).then(() => settled(queue.retry(id, { fromStep: "go-1", messages: "discard" }))),
     true,
   ],
   [

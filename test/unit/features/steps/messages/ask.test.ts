@@ -240,7 +240,7 @@ describe("replies", () => {
     await queue.retry(job.id);
     await finished(job, "dead");
     expect(await ask()).toBe(1);
-    await queue.retry(job.id, { fromStep: "start" });
+    await queue.retry(job.id, { fromStep: "start", messages: "discard" });
     await finished(job, "scheduled");
     expect(await ask()).toBe(3);
   });
@@ -260,7 +260,7 @@ describe("replies", () => {
     expect(await ask()).toBe(1);
     await finished(job, "dead");
     await queue.pause();
-    await queue.retry(job.id, how);
+    await queue.retry(job.id, { messages: "discard", ...how });
     const asking = Promise.all([ask(), ask()]);
     await answer(Promise.resolve());
     await queue.resume();

@@ -31,7 +31,7 @@ const TRIAL =
 it("gives the retry a kept message, once", async () => {
   const { queue, world, job, retried } = await deadTrial(TRIAL);
   const options = { ...KEEP, key: "invoice", keyTtl: "30d" } as const;
-  expect(await queue.send("acme", "paid", "lost")).toBe("finished");
+  expect(await queue.send("acme", "paid", "lost", { ifDead: "discard" })).toBe("finished");
   expect(await queue.send("acme", "paid", 9, options)).toBe("kept");
   expect(await queue.send("acme", "paid", 10, options)).toBe("duplicate");
   await world.clock.advance("1h");

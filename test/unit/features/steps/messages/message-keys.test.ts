@@ -91,7 +91,7 @@ it.each([
     isDown = false;
     await asUndoneEarlier(world);
     if (when === "before") await queue.pause();
-    await queue.retry(job.id, cause === "fromStep" ? { fromStep: "charge" } : {});
+    await queue.retry(job.id, { messages: "discard", ...(cause === "fromStep" && { fromStep: "charge" }) });
     await world.clock.advance(10);
     const outcomes = await sendAll();
     await queue.resume();

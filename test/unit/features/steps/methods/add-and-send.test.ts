@@ -155,16 +155,16 @@ describe("step.send", () => {
     expect(received).toEqual([{ cents: 900 }]);
   });
 
-  it("says what became of the message, and keeps it for a defined queue's dead job", async () => {
+  it("says what became of the message, and keeps it for a dead job", async () => {
     const { world, started, result } = stepWorld(async (_, { step }) => [
       await step.send("missing", "billing", "nobody", "paid"),
       await step.send("by name", "billing", "dead", "paid", { cents: 1 }),
-      await step.send("asked to keep", "billing", "dead", "paid", { cents: 1 }, { ifDead: "keep" }),
+      await step.send("asked not to", "billing", "dead", "paid", { cents: 1 }, { ifDead: "discard" }),
       await step.send("defined", billing, "dead", "paid", { cents: 1 }),
     ]);
     world.worker("billing", () => Promise.reject(new UnrecoverableError("No card")));
     await world.waitForState((await world.queue("billing").add("trial", {}, { jobId: "dead" })).id, "dead");
-    expect(await result(await started())).toEqual(["gone", "finished", "kept", "kept"]);
+    expect(await result(await started())).toEqual(["gone", "kept", "finished", "kept"]);
   });
 
   it("applies a definition that it is given, or that the worker lists", async () => {

@@ -49,7 +49,7 @@ it("a branch that has lost adds and sends nothing", async () => {
   expect(await t.states()).toEqual(expect.arrayContaining(["add cancelled", "send cancelled"]));
 });
 
-it("a sandbox applies a definition's schemas and defaults before they are lost", async () => {
+it("a sandbox applies a definition's schemas before they are lost", async () => {
   const sent = async (...call: Parameters<typeof outgoingMessage>) =>
     structuredClone(await portableOutgoing(outgoingMessage(...call)));
   expect(await sent(billing, "t1", ["paid", { cents: 9 }])).toMatchObject({
@@ -57,7 +57,6 @@ it("a sandbox applies a definition's schemas and defaults before they are lost",
     id: "t1",
     name: "paid",
     data: { cents: 9 },
-    ifDead: "keep",
   });
   expect(await sent("billing", "t1", ["paid", "any"])).toMatchObject({ data: "any", ifDead: undefined });
   expect(await sent("billing", "t1", ["paid", 1, { ifDead: "keep" }])).toMatchObject({ ifDead: "keep" });

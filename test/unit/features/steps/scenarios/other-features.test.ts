@@ -303,7 +303,7 @@ it("a message that cannot be decoded fails the job, and fromStep discards it", a
   const codec = { name: "foreign", encode: String, decode: String };
   await world.queue("q", { codec }).send(job.id, "go", 1);
   expect((await finished(job, "dead")).lastError).toContain("foreign");
-  await queue.retry(job.id, { fromStep: "go" });
+  await queue.retry(job.id, { fromStep: "go", messages: "discard" });
   await queue.send(job.id, "go", 2);
   expect(await result(job)).toBe(2);
 });

@@ -85,7 +85,7 @@ it("is undone by a cancellation once its handler matches again", async () => {
 
 it("also runs once if its version is too low", { tags: "slow" }, async () => {
   const { world, outside, start, worker, queue, id, pass } = await setup();
-  await Promise.all([worker.close(), queue.remove(id)]);
+  await Promise.all([worker.close(), queue.remove(id, { force: true })]);
   const newer = start((step) => step.version(2).then(() => step.sleep("pause", "1s")));
   const job = await queue.add("receipt", {});
   await world.drain();

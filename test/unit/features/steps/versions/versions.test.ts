@@ -321,7 +321,7 @@ describe("a blocked job", () => {
     const metrics = prometheusMetrics({ queues: [queue] });
     const text = await metrics.registry.metrics().finally(() => metrics.stop());
     expect(text).toContain('echomq_queue_blocked_jobs{queue="q"} 1');
-    await queue.remove(job.id);
+    await queue.remove(job.id, { force: true });
     expect(await queue.getBlockedCount()).toBe(0);
   });
 

@@ -1,0 +1,61 @@
+/** The advice in the refusals of a retry or a removal that would lose work. */
+
+import { expect } from "vitest";
+import type { Handler } from "../../../../src/index.ts";
+import { type Desk, QUEUE, type Scenario, SHIP } from "./desk.ts";
+
+/** Asks for a decision when it cannot ship, and then fails. */
+const escalating =
+  (work: Desk["work"]): Handler =>
+  (_, { step }) =>
+    step.run(SHIP, work("ship")).catch(async (error: unknown) => {
+      await step.wait("go");
+      throw error;
+    });
+
+export const LOSSES: Scenario[] = [
+  {
+    name: "a retry that could drop a message goes ahead with --messages",
+    covers: ["use --messages redeliver or"],
+    async run({ ledger, down, work, start, add, cli }) {
+      down.add("ship");
+      start({ sale: escalating(work) });
+      const id = await add("sale");
+      await cli("send", id, "go");
+      down.clear();
+      await cli("retry", id);
+      expect(ledger).toEqual([]);
+      await cli("retry", id, "--messages", "redeliver");
+      expect(ledger).toEqual(["ship"]);
+    },
+  },
+  {
+    name: "a called workflow gets its messages again in a retry of its own",
+    covers: ["or first run echomq retry"],
+    async run({ queue, ledger, down, work, start, add, cli, follow }) {
+      down.add("ship");
+      const parcel = { queueName: QUEUE, name: "parcel", opts: { jobId: "parcel" } };
+      start({ sale: (_, { step }) => step.call("parcel", parcel), parcel: escalating(work) });
+      const id = await add("sale");
+      await cli("send", "parcel", "go");
+      down.clear();
+      await follow(await cli("retry", id), "redeliver");
+      await cli("retry", id);
+      expect([ledger, await queue.getState(id)]).toEqual([["ship"], "completed"]);
+    },
+  },
+  {
+    name: "a failed rerun is removed with --force, without a refund",
+    covers: ["is the failed rerun"],
+    async run({ queue, ledger, down, start, add, advance, cli }) {
+      start();
+      const id = await add("sale", { removeOnComplete: false });
+      down.add("ship");
+      await cli("retry", id, "--completed", "--from-step", SHIP);
+      await advance("6h");
+      expect(await cli("remove", id)).not.toContain("--clean-up");
+      await cli("remove", id, "--force");
+      expect([ledger, await queue.getState(id)]).toEqual([["charge", "ship"], "absent"]);
+    },
+  },
+];
