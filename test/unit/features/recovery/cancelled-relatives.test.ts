@@ -49,6 +49,7 @@ describe.each(["call", "nested", "children"] as const)("a shipment by %s", (part
     await queue.resume();
     expect((await finished({ id }, "dead")).cleanUp).toBe(isCharged ? "done" : undefined);
     expect([(await recover())[0], done]).toEqual([0, isCharged ? ["charge", "refund"] : []]);
+    if (isCharged && retried === "one job") await expect(queue.retry(id)).rejects.toThrow("has run an undo");
   });
 
   it.each([false, true])(
