@@ -25,6 +25,8 @@ export interface Host {
   readonly childOptions: Api.JobOptions;
   /** The queue that gets the jobs of `step.add`. Its job `inbox` gets the messages of `step.send`. */
   readonly sinkQueue: string;
+  /** An undo without attempts of its own gets those of its step, so that it fails instead of blocking the job. */
+  readonly limitsUndos: boolean;
   readonly limiter?: Api.Limiter;
   readonly report: (report: Report) => void;
   /** Adds one to a counter that all workers share, and returns it. */
@@ -301,15 +303,18 @@ class Run {
     return { attempts, backoff: unitMs, timeout: how === "hang" ? STEP_TIMEOUT_UNITS * unitMs : 0 };
   }
 
-  #undoOf({ name, undo }: NodeOf<"run" | "call">): { undo?: Api.Undo; undoAttempts?: number } {
+  #undoOf(node: NodeOf<"run" | "call">): { undo?: Api.Undo; undoAttempts?: number } {
+    const { name, undo } = node;
     if (undo === undefined || !this.#has(undo)) return {};
+    const ofStep = node.kind === "run" ? (node.attempts ?? 1) : this.#host.childOptions.attempts;
+    const undoAttempts = undo.attempts ?? (this.#host.limitsUndos ? ofStep : undefined);
     return {
       undo: (context: Api.UndoContext) => {
         const execute = () => this.#execute(name, undo, context);
         if (undo.emits === undefined) return execute();
         return this.#emit(`undo-${name}`, undo, this.#context.step).then(execute);
       },
-      ...(undo.attempts && { undoAttempts: undo.attempts }),
+      ...(undoAttempts && { undoAttempts }),
     };
   }
 

@@ -179,6 +179,19 @@ export interface Program {
 export const JOB_ATTEMPTS = 3;
 export const CRASH_LIMIT = 3;
 
+/**
+ * Whether the rules hold only with `ifExhausted: "dead"`. Without it, an undo or a child could keep a failing job
+ * blocked, and a message that cannot be decoded would not fail its step.
+ */
+export function needsSetting(program: Program): boolean {
+  const text = JSON.stringify(program);
+  const hasChild = /"kind":"(?:call|children)"/.test(text);
+  return (
+    /"undo":|"unreadable"/.test(text) ||
+    (hasChild && /"(?:throw|stall|crash|blip|returns|timeout|versioning)"/.test(text))
+  );
+}
+
 /** Whether a fault of the program needs a codec other than the built-in one. */
 export function hasOwnCodec({ rounds }: Program): boolean {
   return rounds

@@ -5,7 +5,7 @@ import { withoutBlockedRuns } from "./blocked-runs.ts";
 import { Facts, type Step } from "./facts.ts";
 import type { History } from "./history.ts";
 import { Operator } from "./operator.ts";
-import type { Action, Program, Round } from "./program.ts";
+import type { Action, Program, Retry, Round } from "./program.ts";
 import { failOver, replicate } from "./replica.ts";
 import { Session } from "./session.ts";
 import { Sink } from "./sink.ts";
@@ -62,8 +62,9 @@ class Runner {
   }
 
   /** Returns whether the workflow is dead, so that another round can retry it. */
-  async play({ retry, whileDead, actions }: Round): Promise<boolean> {
+  async play({ retry: planned, whileDead, actions }: Round): Promise<boolean> {
     const { stage, report, blips } = this.#session;
+    const retry = planned?.by === "retry" ? await this.#asAdvised(planned) : planned;
     const fromStep = retry?.by === "fromStep" ? this.#pickStep(retry.pick) : undefined;
     report({ type: "round", job: this.#operator.id, retry, fromStep });
     if (whileDead !== undefined) await this.#operator.send(whileDead);
@@ -152,9 +153,20 @@ class Runner {
     return new Facts(this.#session.program, this.#session.history());
   }
 
-  #pickStep(pick: number): string | undefined {
+  /** Replaces a plain retry that would be refused by one from the first step that was undone. */
+  async #asAdvised(retry: Retry): Promise<Retry> {
+    const pick = this.#storedSteps().findIndex(({ undos }) => undos.length > 0);
+    const isOver = pick >= 0 && this.#session.blocksByDefault && (await this.#operator.isOver());
+    return isOver ? { by: "fromStep", pick } : retry;
+  }
+
+  #storedSteps(): Step[] {
     const isStored = ({ node, gots }: Step) => ["run", "call", "sleep"].includes(node.kind) && gots.length > 0;
-    const steps = this.#facts().root.steps.filter(isStored);
+    return this.#facts().root.steps.filter(isStored);
+  }
+
+  #pickStep(pick: number): string | undefined {
+    const steps = this.#storedSteps();
     return steps[pick % steps.length]?.node.name;
   }
 

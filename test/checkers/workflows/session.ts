@@ -21,6 +21,8 @@ export class Session {
   /** The blips that have not struck yet. */
   readonly blips = new Set<Blip>();
   readonly loops: EventLoops | undefined;
+  /** The rules expect errors to end a job or an undo after its attempts. This build needs settings for that. */
+  readonly blocksByDefault: boolean;
   readonly #witness: StoreWitness | undefined;
   readonly #events: Event[] = [];
   readonly #counts = new Map<string, number>();
@@ -30,6 +32,7 @@ export class Session {
     this.target = target;
     this.stage = target.open(program.seed);
     this.api = target.build.api;
+    this.blocksByDefault = !/^0\.\d\./.test((target.build.load("echomq/package.json") as { version: string }).version);
     const { unitMs, timeout = 0 } = program;
     // A definition keeps completed workflows by default.
     const kept = program.versioning?.isDefined ? {} : { removeOnComplete: false };

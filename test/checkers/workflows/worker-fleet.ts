@@ -6,7 +6,7 @@ import type { SimulatedProcess } from "../guarantees/simulated-process.ts";
 import { SILENT } from "../guarantees/target.ts";
 import { createHandler, type Host } from "./handler.ts";
 import type { Report } from "./history.ts";
-import { type Action, CRASH_LIMIT, nodesOf, type QueueName, type Version } from "./program.ts";
+import { type Action, CRASH_LIMIT, needsSetting, nodesOf, type QueueName, type Version } from "./program.ts";
 import type { Session } from "./session.ts";
 
 /** What a worker that crashes has in common with its replacement. */
@@ -148,6 +148,7 @@ export class WorkerFleet {
       childQueue,
       childOptions: session.jobOptions,
       sinkQueue: session.sinkQueue,
+      limitsUndos: session.blocksByDefault,
     };
     const limiter = JSON.stringify(nodesOf(program.code)).includes("usesLimiter")
       ? new api.Limiter(`${stage.prefix}provider`, { concurrency: 1000, connection, logger: SILENT })
@@ -177,8 +178,12 @@ export class WorkerFleet {
       });
     };
     const codec = session.codecOption("worker");
+    const setting = session.blocksByDefault && needsSetting(program) && ({ ifExhausted: "dead" } as const);
     const definition = versioning?.isDefined
-      ? api.defineQueue(stage.prefix + queue, { workflows: { workflow: {}, child: {} }, ...codec })
+      ? api.defineQueue(stage.prefix + queue, {
+          workflows: { workflow: { ...setting }, child: { ...setting } },
+          ...codec,
+        })
       : undefined;
     const handlers = definition?.handlers(handler as never, { use: [passThrough] }) ?? handler;
     const worker = new api.Worker(definition ?? stage.prefix + queue, handlers as never, {
@@ -187,6 +192,7 @@ export class WorkerFleet {
       ...(definition === undefined ? codec : { queues: { [childQueue]: codec } }),
       // Its messages are not declared, and that warning must not pass for the one about unread messages.
       ...(definition !== undefined && { silenceWarnings: ["undeclared_message" as const] }),
+      ...(definition === undefined && setting && { workflows: { workflow: setting, child: setting } }),
       ...(sandbox && { sandbox }),
       ...(stepCacheBytes !== undefined && { stepCacheBytes }),
       concurrency: sandbox ? 2 : 20,

@@ -59,8 +59,10 @@ export const retriesRun: Rule = function* (facts) {
     before.root.steps.every(
       ({ asks, gots }) => (asks[0]?.n ?? 0) < failedAt && gots.every((got) => isValue(got) || got.n >= failedAt),
     );
+  // E5.
+  const hasUndone = before.root.steps.some(({ undos }) => undos.length > 0);
   const mustRun = {
-    retry: cleanUp !== "failed",
+    retry: cleanUp !== "failed" && !(hasUndone && facts.callsOn(root, "retry")[0]!.reply!.reply === "invalid_option"),
     fromStep: round.fromStep !== undefined,
     cleanUp: cleanUp === "failed" && hasFailedUndo(before),
   };
@@ -74,7 +76,7 @@ export const retriesRun: Rule = function* (facts) {
     before.hasCancelMark() || before.root.steps.some(({ children }) => children.slice(-1).some(isCancelled));
   const isOwnQueue = round.retry!.by !== "retryDead of the parent";
   const isDue = isBulk(facts)
-    ? isPlain && isOwnQueue && !hasCancelled && cleanUp !== "failed" && !source.place.isParallel
+    ? isPlain && isOwnQueue && !hasCancelled && !hasUndone && cleanUp !== "failed" && !source.place.isParallel
     : mustRun[round.retry!.by as keyof typeof mustRun];
   if (isDue) yield `${round.retry!.by} did not run the workflow`;
 };

@@ -41,6 +41,18 @@ for (const sample of [...PAGE_CHECKS, ...RECIPE_CHECKS, ...EXAMPLE_CHECKS]) {
   });
 }
 
+it("README.md: the order needs no setting to outlast an outage, and is refunded if it is set to die", async () => {
+  const sample = PAGE_CHECKS.find(({ path }) => path === "README.md")!;
+  const checkWith = (setting: string) => {
+    const change = (code: string) => code.replace(/order: \{ (ifExhausted: "\w+", )?/, `order: { ${setting}`);
+    const scenario: SampleCheck["scenario"] = (tools) =>
+      sample.scenario({ ...tools, run: (code, fakes) => tools.run(change(code), fakes) });
+    return check({ ...sample, scenario }, { honoursKeys: true });
+  };
+  await checkWith("");
+  await expect(checkWith('ifExhausted: "dead", ')).rejects.toThrow("outage");
+});
+
 it("docs/guide/undo.md: without the shield, a cancellation leaves a parcel unbooked", async () => {
   const sample = PAGE_CHECKS.find(({ path }) => path === "docs/guide/undo.md")!;
   const unshielded = (code: string) => code.replace("step.shield(", "((steps) => steps(step))(");
