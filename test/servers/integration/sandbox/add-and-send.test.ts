@@ -1,6 +1,7 @@
 /** A sandbox applies the definitions of `step.add` and `step.send`, and its worker stores the result. */
 
 import { expect, it, onTestFinished } from "vitest";
+import { setToDie } from "../../../unit/features/steps/set-to-die.ts";
 import { echomq, sandboxed, writeModule } from "./sandboxed.ts";
 
 const HANDLER = `
@@ -24,7 +25,12 @@ export default async (job, { step }) => {
 it("a thread adds a defined job and sends it a message, and fails invalid ones without a retry", {
   tags: "slow",
 }, async () => {
-  const { queue, run } = sandboxed(writeModule(HANDLER), { sandbox: "thread", attempts: 2, backoff: "1h" });
+  const { queue, run } = sandboxed(writeModule(HANDLER), {
+    sandbox: "thread",
+    attempts: 2,
+    backoff: "1h",
+    ...setToDie(),
+  });
   const other = new echomq.Queue(`${queue.name}-other`, { connection: "memory:" });
   onTestFinished(() => other.close());
   const [id, ...rest] = (await run("flow", other.name)) as string[];

@@ -198,7 +198,7 @@ it("retry --from-step --dry-run gives the same warnings as the retry", async () 
   await queue.result(id);
   const retry = ["retry", "mail", id, "--completed", "--from-step", "mail"];
   const { err } = await run([...retry, "--dry-run"]);
-  expect(err).toMatch(/^The retry discards completed work .*\nThe retry reopens .* runs earlier undos.*\n$/);
+  expect(err).toMatch(/^The retry discards completed work .*\n$/);
   expect(await run(retry)).toMatchObject({ code: 0, err });
 });
 

@@ -3,6 +3,7 @@
 import { expect } from "vitest";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
 import { FlowProducer, UnrecoverableError } from "../../../../src/index.ts";
+import { asUndoneEarlier } from "../../features/steps/undone-earlier.ts";
 import { MAIL, QUEUE, type Scenario, SHIP } from "./desk.ts";
 
 export const DEAD: Scenario[] = [
@@ -183,12 +184,14 @@ export const DEAD: Scenario[] = [
     },
   },
   {
-    name: "an undone workflow without blocking is charged again",
+    name: "a workflow that 0.12.0 has undone is charged again",
     covers: ["A retry repeats any steps", "dead --id … --retry"],
-    async run({ ledger, down, start, add, cli, status, follow }) {
+    async run({ world, ledger, down, start, add, cli, status, follow }) {
       down.add("ship");
       start();
-      await cli("explain", await add("sale"));
+      const id = await add("sale");
+      await asUndoneEarlier(world);
+      await cli("explain", id);
       down.clear();
       await follow(await status(), "--retry");
       expect(ledger).toEqual(["charge", "refund", "charge", "ship"]);
@@ -261,16 +264,22 @@ export const DEAD: Scenario[] = [
     name: "a failed clean-up is repeated without the job's work",
     covers: [
       "The clean-up of job",
-      "echomq steps … …` shows",
+      "and run `echomq retry … … --clean-up",
+      "`echomq steps … …`",
       "List such jobs",
       "Retry the clean-up to",
       "was requeued to repeat",
       "the job's clean-up failed",
       "echomq retry … --clean-up",
     ],
-    async run({ ledger, down, start, add, advance, cli, status, follow }) {
+    async run({ ledger, down, work, start, add, advance, cli, status, follow }) {
       down.add("ship").add("refund");
-      start();
+      start({
+        async sale(_, { step }) {
+          await step.run("charge", work("charge"), { undo: work("refund"), undoAttempts: 1 });
+          await step.run(SHIP, work("ship"));
+        },
+      });
       const id = await add("sale");
       await add("sale");
       await advance("6h");
@@ -288,7 +297,11 @@ export const DEAD: Scenario[] = [
   },
   {
     name: "a failed rerun is finished from its step, and no advice refunds it",
-    covers: ["its rerun has failed"],
+    covers: [
+      "had completed, and its rerun has failed. Fix",
+      "The steps that the rerun kept",
+      "its rerun has failed: finish",
+    ],
     async run({ queue, ledger, down, start, add, advance, cli, status, follow }) {
       start();
       const id = await add("sale", { removeOnComplete: false });
@@ -391,7 +404,7 @@ export const DEAD: Scenario[] = [
   {
     name: "a workflow whose messages do not fit is retried without them",
     covers: ["echomq retry … --messages discard"],
-    async run({ queue, ledger, down, work, charge, start, add, cli, follow }) {
+    async run({ queue, world, ledger, down, work, charge, start, add, cli, follow }) {
       down.add("ship");
       start({
         async sale(_, { step }) {
@@ -402,6 +415,7 @@ export const DEAD: Scenario[] = [
       });
       const id = await add("sale");
       await cli("send", id, "go");
+      await asUndoneEarlier(world);
       down.clear();
       for (let at = 0; at < 1000; at++) await queue.send(id, "other", at, { ifDead: "keep" });
       await follow(await cli("retry", "--all", "--messages", "redeliver"), "discard");

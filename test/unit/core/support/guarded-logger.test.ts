@@ -190,7 +190,7 @@ it("leaves out the object that caused the error of an undo", async () => {
     throw new Error("refused", { cause: { token: SECRET } });
   };
   await work({ options: { connection: world.connection }, fail }, async (_, { step }) => {
-    await step.run("a", () => {}, { ...once, undo: fail });
+    await step.run("a", () => {}, { undoAttempts: 1, undo: fail });
     throw new UnrecoverableError("no stock");
   });
   await until(() => world.logger.lines.some(({ message }) => message.includes("Clean-up failed")));

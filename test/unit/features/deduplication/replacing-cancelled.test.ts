@@ -9,7 +9,7 @@ const DEDUPLICATED = { deduplication: { id: "ada" } } as const;
 const DROPPED = "a job was not added";
 
 /** A booking reserves a seat and waits. A `rental` releases it only after the message `returned`. */
-function openSeats({ failsUndo = false, undoMs = 10_000 } = {}) {
+function openSeats({ failsUndo = false, undoMs = 10_000, undoAttempts = undefined as number | undefined } = {}) {
   const world = openWorld();
   const effects: string[] = [];
   const handler: Handler = async ({ name, data }, { step }) => {
@@ -19,7 +19,7 @@ function openSeats({ failsUndo = false, undoMs = 10_000 } = {}) {
       effects.push(`release ${String(data)}`);
     };
     await step.version(1);
-    await step.run("reserve", () => effects.push(`reserve ${String(data)}`), { undo });
+    await step.run("reserve", () => effects.push(`reserve ${String(data)}`), { undo, undoAttempts });
     try {
       await step.wait("show");
     } finally {
@@ -144,7 +144,7 @@ it("explain says that a failing undo holds the replacement back", async () => {
 });
 
 it.for([true, false])("a retry of a failed clean-up warns if the job was replaced: %s", async (isReplaced) => {
-  const { world, queue, bookAndCancel } = openSeats({ failsUndo: true });
+  const { world, queue, bookAndCancel } = openSeats({ failsUndo: true, undoAttempts: 2 });
   const old = await bookAndCancel({ ...ALIAS, backoff: "1s" });
   if (isReplaced) await queue.add("book", "B", ALIAS);
   await world.clock.advance("1m");

@@ -51,7 +51,10 @@ it("its schema applies, also in step.send, and other names are refused", async (
     ],
   });
   world.worker(billing, handlers);
-  expect(await world.queue(billing).addAndWait("trial", {})).toEqual(["sent", expect.stringContaining("schema")]);
+  expect(await world.queue(billing).addAndWait("trial", {}, { opts: { attempts: 1 } })).toEqual([
+    "sent",
+    expect.stringContaining("schema"),
+  ]);
 });
 
 it.each([

@@ -92,7 +92,7 @@ it("a late cancellation spares the child of a workflow that has been retried sin
   await world.advance(100);
   world.worker("p", parent, WORKER);
   await world.advance(15_000);
-  expect(await queue.retry(id)).toBe("ok");
+  expect(await queue.retry(id, { fromStep: "charge" })).toBe("ok");
   await world.advance(5000);
   await deliver();
   const { jobs } = await world.queue("c").searchJobs({ state: "scheduled" });

@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import { outageWorld } from "../steps/outage-world.ts";
+import { asUndoneEarlier } from "../steps/undone-earlier.ts";
 
 const lines = (...texts: string[]) => texts.map((text): unknown => expect.stringContaining(text));
 
@@ -9,10 +10,11 @@ it.each([true, false])(
   "a bulk retry with dryRun %s counts the jobs and names the first five",
   { tags: "slow" },
   async (dryRun) => {
-    const { queue, run, warnings } = outageWorld();
+    const { queue, world, run, warnings } = outageWorld();
     const ids: string[] = [];
     for (let count = 0; count < 8; count++) ids.push(await run());
     await run("plain");
+    await asUndoneEarlier(world);
     await queue.send(ids[7]!, "paid", 1, { ifDead: "keep" });
     for (const id of ids.slice(6)) await queue.cancel(id);
     expect(await queue.retryJobs({}, { dryRun, messages: "redeliver" })).toBe(7);
@@ -39,6 +41,7 @@ it.each([true, false])("says that a child loses its messages (its call is redone
   const id = await run("parent");
   for (const name of ["ada", "bob"]) await queue.send("child", "sign", name);
   await world.clock.advance(10);
+  await asUndoneEarlier(world);
   const retry = queue.retry(id, { messages: "redeliver" });
   if (!isRedone) await expect(retry).rejects.toMatchObject({ details: { reason: "has_messages", isCalled: true } });
   await retry.catch(() => {});

@@ -29,8 +29,10 @@ it.each(["job", "step"])("a failing %s gets the default retries", async (kind) =
   };
   world.worker("mail", (_job, { step }) => (kind === "job" ? fail() : step.run("send", fail)));
   const { id } = await world.queue("mail").add("send", {});
+  await world.clock.advance("43m");
+  expect((await world.queue("mail").getJob(id))?.blocked?.reason).toBe(kind === "step" ? "failing" : undefined);
+  expectDefaultRetries(kind === "step" ? times.slice(0, 10) : times);
   await world.waitForState(id, "dead");
-  expectDefaultRetries(times);
 });
 
 it("a stream's record gets the default retries", async () => {

@@ -138,7 +138,7 @@ it("continues after a cut line, a 502 and silence, and gives up on a 401", async
 /** Runs `write` as the only step of a job, and returns the job with the chunks that a page gets. */
 async function answered(write: (output: (chunk: unknown) => Promise<void>) => Promise<void>, state = "completed") {
   const { queue, started, finished } = stepWorld((_, { step, output }) => step.run("model", () => write(output)));
-  const job = await finished(await started(), state as "completed" | "dead");
+  const job = await finished(await started({ attempts: 10 }), state as "completed" | "dead");
   const text = await watchResponse(queue, job.id, new Request("http://localhost/")).text();
   const events = [...text.matchAll(/^data: (.*)$/gm)].map(([, json]) => JSON.parse(json!) as WatchEvent<AnswerChunk>);
   const answer = new AnswerChunks();

@@ -158,7 +158,7 @@ it("folds days of waiting, so that a second of work keeps most of the axis", asy
 it("counts a group's errors, also those of undos, and joins the ones that differ only in a number", async () => {
   const { after, view } = runWorld(() => async (_, { step }) => {
     const errors = ["No row 17", "No row 4", "No row 4", "HTTP 503", "HTTP 404", "HTTP 404", "HTTP 404", "HTTP 404"];
-    await step.run("row-8", () => {}, { undo: failing("No row 9"), attempts: 1 });
+    await step.run("row-8", () => {}, { undo: failing("No row 9"), undoAttempts: 1 });
     await Promise.allSettled(errors.map((error, at) => step.run(`row-${at}`, failing(error), { attempts: 1 })));
     throw new UnrecoverableError("Stop");
   });

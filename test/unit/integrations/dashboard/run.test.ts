@@ -271,7 +271,7 @@ it.each([
     () =>
       async (_job, { step }) => {
         await step.call("quote", { queueName: "hidden", name: "quote" });
-        await step.call("ship", { queueName: "hidden", name: "ship" }).catch(() => {});
+        await step.call("ship", { queueName: "hidden", name: "ship", opts: { attempts: 1 } }).catch(() => {});
       },
     { dashboard: { queues } },
   );

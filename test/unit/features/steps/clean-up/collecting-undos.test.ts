@@ -3,6 +3,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { EchoMQError, type Handler, snooze, UnrecoverableError } from "../../../../../src/index.ts";
 import { WorkerWorld } from "../../worker/worker-world.ts";
+import { setToDie } from "../set-to-die.ts";
 import { failing, untilAborted } from "../step-world.ts";
 import { awaitPayment, type Code, startOrder, versioned } from "./order-world.ts";
 
@@ -187,7 +188,7 @@ describe("after its workers have crashed", () => {
         start();
         await new Promise(() => {});
       };
-      world.workerOn(engine, { order }, { lease: 500, crashLimit: 2 });
+      world.workerOn(engine, { order }, { lease: 500, crashLimit: 2, ...setToDie("order") });
     }
     start();
     await world.add({ name: "order" });

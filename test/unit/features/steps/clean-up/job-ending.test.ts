@@ -3,6 +3,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { EchoMQError, Limiter, UnrecoverableError } from "../../../../../src/index.ts";
 import { always, failing } from "../step-world.ts";
+import { asUndoneEarlier } from "../undone-earlier.ts";
 import { awaitPayment, type Code, startOrder, type Tools, versioned } from "./order-world.ts";
 
 const ONCE = { attempts: 1 };
@@ -120,6 +121,7 @@ describe("a retry of a job that threw its own error after a fallback (rule C14)"
       ONCE,
     );
     for (const state of ["dead", "completed"]) {
+      await asUndoneEarlier(order.world);
       await order.queue.retry(order.id);
       expect((await order.after("1s")).state).toBe(state);
     }

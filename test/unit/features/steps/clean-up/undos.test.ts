@@ -78,7 +78,8 @@ describe("a completed call", () => {
       "c",
       {
         book: (_job, { step }) => step.call("seat", { queueName: "c", name: "seat" }).catch(() => "no seat"),
-        seat: (_job, { step }) => step.run("hold", failing("full"), { undo: failing("down"), attempts: 1 }),
+        seat: (_job, { step }) =>
+          step.run("hold", failing("full"), { undo: failing("down"), attempts: 1, undoAttempts: 1 }),
       },
       { removeOnComplete: false },
     );
@@ -88,10 +89,10 @@ describe("a completed call", () => {
   });
 });
 
-it("an undo has the attempts and the backoff of its step", async () => {
+it("an undo has its undoAttempts, and the backoff of its step", async () => {
   const undo = vi.fn(failing("down"));
   const order = await startOrder(async ({ step }) => {
-    await step.run("charge", () => {}, { undo, attempts: 2, backoff: "1m" });
+    await step.run("charge", () => {}, { undo, attempts: 1, undoAttempts: 2, backoff: "1m" });
     throw new UnrecoverableError();
   });
   expect([(await order.after("50s")).cleanUp, undo.mock.calls.length]).toEqual(["running", 1]);

@@ -21,14 +21,14 @@ it("a definition's default backoff grows to a day, and no further", async () => 
 });
 
 /** Returns the attempt of each run. Those with the given tokens throw before they call `code`. */
-async function attemptsOf(code: (context: Context) => Promise<unknown>, failingRuns: number[]) {
+async function attemptsOf(code: (context: Context) => Promise<unknown>, failingRuns: number[], declaresFirst = true) {
   const attempts: number[] = [];
   const { world, started } = stepWorld({
     child: (_, { step }) => step.sleep("work", "1s"),
     async flow({ attempt, token }, context) {
       attempts.push(attempt);
       if (failingRuns.includes(token)) throw new Error("down");
-      await context.step.version(1);
+      if (declaresFirst) await context.step.version(1);
       await code(context);
     },
   });

@@ -6,12 +6,13 @@ import { CONTEXT } from "../../../../../src/features/queue/queue-context.ts";
 import { activityText } from "../../../../../src/features/search/activity-text.ts";
 import { countWaits } from "../../../../../src/features/search/wait-counts.ts";
 import { type Handler, type JobFilter, Limiter, QueueEvents } from "../../../../../src/index.ts";
+import { setToDie } from "../set-to-die.ts";
 import { failing, stepWorld } from "../step-world.ts";
 
 const order =
   (undo: () => unknown): Handler =>
   async (_, { step }) => {
-    await step.run("charge", () => 1, { undo });
+    await step.run("charge", () => 1, { undo, undoAttempts: 2 });
     await step.wait("review", { for: ["yes", "no"] });
     await step.sleep("nap", "1h");
   };
@@ -37,7 +38,7 @@ it.each([
   const { reasons, text } = await queue.explain(id);
   expect(reasons).toMatchObject([{ kind: "dead", cause: "cancelled", cleanUp }]);
   expect(text).toContain(words);
-  expect(text).not.toContain("cannot continue");
+  expect(text.includes("cannot continue")).toBe(cleanUp === "done");
   expect((await queue.searchJobs({ cleanUp })).jobs).toMatchObject([{ id, cleanUp, isCancelled: true }]);
   expect((await queue.searchJobs({ cleanUp: "running" })).jobs).toEqual([]);
 });
@@ -79,7 +80,7 @@ it("separates scheduled jobs by what they wait for, and reads no result or messa
   for (const { name, waitKind } of (await queue.searchJobs()).jobs) expect(waitKind).toBe(name);
   const counts = { delay: 2, message: 1, permit: 0, job: 1, blocked: 0, isPartial: false };
   expect(await countWaits(queue[CONTEXT], 10)).toEqual(counts);
-  expect(await countWaits(queue[CONTEXT], 2)).toMatchObject({ delay: 2, message: 0, isPartial: true });
+  expect(await countWaits(queue[CONTEXT], 3)).toMatchObject({ delay: 2, job: 1, message: 0, isPartial: true });
   expect((await queue.explain(id)).text).toContain('It was sent the message "aprove", which no step has read.');
   expect(JSON.stringify(spies.map(({ mock }) => mock.settledResults))).not.toContain("CONTENT");
   expect(await queue.cancelJobs({ waitKind: "message" })).toBe(1);
@@ -191,7 +192,7 @@ it.each([
   ["failed", failing("bank down"), false],
 ])("calls onPoison once after a clean-up that is %s (%#)", async (cleanUp, undo, removeOnFail) => {
   const onPoison = vi.fn();
-  const options = { crashLimit: 1, onPoison, removeOnFail, backoff: "1s" } as const;
+  const options = { crashLimit: 1, onPoison, removeOnFail, backoff: "1s", ...setToDie() } as const;
   const { world, queue, worker, start, started } = stepWorld(order(undo), { worker: options });
   const { id } = await started();
   await worker.close();

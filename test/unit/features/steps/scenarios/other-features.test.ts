@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { FlowProducer, type Handler, type Queue, type StepInfo, UnrecoverableError } from "../../../../../src/index.ts";
+import { setToDie } from "../set-to-die.ts";
 import { failing, stepWorld } from "../step-world.ts";
 
 const waits: Handler = async (_, { step }) => (await step.wait("go")).data;
@@ -297,8 +298,8 @@ it("a keyless message whose reply is lost arrives once", async () => {
   expect(await world.connection.command(["HGET", `emq:{q}:job:${job.id}:steps`, "buffered"])).toBe("1");
 });
 
-it("a message that cannot be decoded fails the job, and fromStep discards it", async () => {
-  const { world, queue, started, finished, result } = stepWorld(waits);
+it("a message that cannot be decoded fails a job that is set to die, and fromStep discards it", async () => {
+  const { world, queue, started, finished, result } = stepWorld(waits, { worker: setToDie() });
   const job = await started();
   const codec = { name: "foreign", encode: String, decode: String };
   await world.queue("q", { codec }).send(job.id, "go", 1);

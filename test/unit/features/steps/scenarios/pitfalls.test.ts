@@ -3,6 +3,7 @@
 import { expect, it, vi } from "vitest";
 import { entryChange } from "../../../../../src/features/steps/journal/journal.ts";
 import type { EchoMQError, Handler, StepInfo } from "../../../../../src/index.ts";
+import { setToDie } from "../set-to-die.ts";
 import { failing, stepWorld, untilAborted } from "../step-world.ts";
 
 it("a message that arrives before the job starts is not missed", async () => {
@@ -99,12 +100,14 @@ it("a message with null data is not mistaken for a timeout", async () => {
   expect(await result(job)).toEqual({ name: "go", data: null });
 });
 
-it("a sleep inside a step is a clear error and is not retried", async () => {
-  const { started, finished } = stepWorld((_, { step }) =>
-    step.run("outer", async () => {
-      await Promise.resolve();
-      await step.sleep("inner", "1s");
-    }),
+it("a sleep inside a step is a clear error, which a workflow that is set to die does not retry", async () => {
+  const { started, finished } = stepWorld(
+    (_, { step }) =>
+      step.run("outer", async () => {
+        await Promise.resolve();
+        await step.sleep("inner", "1s");
+      }),
+    { worker: setToDie() },
   );
   const { lastError } = await finished(await started(), "dead");
   expect(lastError).toContain('Step "outer" failed: Step "inner" was called inside step "outer"');

@@ -135,10 +135,10 @@ describe.each([
     const effects = [...t.trace];
     await t.deploy(inTurn(after, paid, run("ship")));
     await t.send("paid");
-    await t.pass(5000);
+    await t.pass(60_000);
     expect([(await t.stored()).blocked?.reason, t.trace]).toEqual(["step", effects]);
     await t.deploy();
-    expect([(await t.stored()).state, t.trace]).toEqual(["completed", [...effects, "ship@5000"]]);
+    expect([(await t.stored()).state, t.trace]).toEqual(["completed", [...effects, "ship@60000"]]);
   });
 
   it("a cancellation runs no code on a result that it does not have", async () => {

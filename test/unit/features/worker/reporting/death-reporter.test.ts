@@ -103,7 +103,7 @@ it.each([
   const { world, queue, listen, deaths } = setup();
   const [id] = await world.add();
   listen({}, async (_, { step }) => {
-    await step.run("charge", () => 1, { attempts: 1, undo });
+    await step.run("charge", () => 1, { undoAttempts: 1, undo });
     await step.wait("paid");
   });
   await world.advance(10);

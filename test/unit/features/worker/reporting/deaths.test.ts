@@ -94,7 +94,7 @@ it("logs a cancelled job whose clean-up fails", async () => {
   const tools = setup();
   await cancelled("order", false)(tools);
   const order: Handlers[string] = async (_, { step }) => {
-    await step.run("charge", () => 1, { attempts: 1, undo: failing("no refund") });
+    await step.run("charge", () => 1, { undoAttempts: 1, undo: failing("no refund") });
     await step.wait("paid");
   };
   tools.start({}, { order });

@@ -3,6 +3,7 @@
 import { expect, test, vi } from "vitest";
 import type { Handler } from "../../../../../src/features/worker/handler/handler-types.ts";
 import type { PoisonHook } from "../../../../../src/features/worker/settings/worker-settings.ts";
+import { setToDie } from "../../steps/set-to-die.ts";
 import { hang, watchedWorker } from "../watched-worker.ts";
 import { QUEUE } from "../worker-world.ts";
 
@@ -71,7 +72,7 @@ test("the hook gets all the crashes of a workflow, although its clean-up counts 
     await step.run("charge", () => {}, { undo: () => {} });
     await step.wait("approve");
   };
-  const worker = start(order, { onPoison });
+  const worker = start(order, { onPoison, ...setToDie("order") });
   const { id } = await queue.add("order", {});
   await world.advance(10);
   await worker.pause();

@@ -76,7 +76,7 @@ it.each([
   ["refund", "absent"],
 ])("with its own removeOnFail, a job whose undo does %s is %s", async (undo, state) => {
   const { queue, run } = loggedWorld({
-    flow: (step, work) => step.run("charge", () => {}, { undo: work(undo) }).then(failing("no")),
+    flow: (step, work) => step.run("charge", () => {}, { undo: work(undo), undoAttempts: 1 }).then(failing("no")),
   });
   expect(await queue.getState(await run("flow", { removeOnFail: true }))).toBe(state);
 });
@@ -236,7 +236,8 @@ describe("context.children beside steps", () => {
   });
 
   it("adds nothing in a replay that only collects undos", async () => {
-    const charge: Code = (step, work) => step.run("charge", () => {}, { undo: work("ship") }).then(failing("no"));
+    const charge: Code = (step, work) =>
+      step.run("charge", () => {}, { undo: work("ship"), undoAttempts: 1 }).then(failing("no"));
     const { queue, run, done, down, code, settled } = loggedWorld({ flow: charge });
     const id = await run();
     code["flow"] = (step, work, context) =>

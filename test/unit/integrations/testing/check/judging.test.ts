@@ -41,7 +41,7 @@ describe("an outage that leaves a job dead", () => {
       ({ pay }, step) => step.run("pay", ({ key }) => pay.charge(30, key), { attempts: 1, undo: () => {} }),
       () => {},
     );
-    expect(await hintOf(scenario, only)).toMatch(/"block"\.$/);
+    expect(await hintOf(scenario, only)).toMatch(/Remove attempts from the step or job, and ifExhausted: "dead"\.$/);
   });
 
   it("fails if its parent completes without it", { tags: "slow" }, async () => {
