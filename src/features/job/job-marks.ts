@@ -113,6 +113,12 @@ export async function hasCommittedAll(engine: Engine, { id, queueName }: JobPlac
   return (await engine.command(["HGET", stepsKey(new QueueKeys(queueName).row(id)), "w:committed"])) !== null;
 }
 
+/** Whether a job had completed, and has died in a rerun that kept some of its steps. */
+export async function isFailedRerun(engine: Engine, job: JobPlace): Promise<boolean> {
+  if ((await readMarks(engine, job)).status !== "clean_up_failed") return false;
+  return (await engine.command(["HGET", stepsKey(new QueueKeys(job.queueName).row(job.id)), "w:kept"])) !== null;
+}
+
 /** When a user cancelled a parent or a child, or 0 if its queue does not remember that. This outlasts the job. */
 export async function readUserCancelledAt(engine: Engine, { id, queueName }: JobPlace): Promise<number> {
   return Number(await engine.command(["ZSCORE", withdrawnIndexKey(new QueueKeys(queueName).base), id]));

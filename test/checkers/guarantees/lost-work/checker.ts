@@ -28,7 +28,10 @@ interface Scene {
 export async function violationsOf(program: Program, { api, testing }: Build): Promise<string[]> {
   await using world = testing.createTestWorld();
   const ledger: Ledger = { effects: new Map(program.orders.map(({ id }) => [id, []])), isCarrierDown: true };
-  const source = (program.isDefined ? api.defineQueue("orders", { workflows: { order: {} } }) : "orders") as string;
+  const messages = { place: api.typed(), approve: api.typed(), review: api.typed() };
+  const source = (
+    program.isDefined ? api.defineQueue("orders", { workflows: { order: { messages } } }) : "orders"
+  ) as string;
   world.worker(source, { order: handlerOf(api, ledger) }, { logger: SILENT });
   const queue = world.queue(source, { logger: SILENT, defaultSendOptions: program.sendOptions });
   const violations = new Set<string>();

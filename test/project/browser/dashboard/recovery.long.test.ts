@@ -4,6 +4,7 @@ import { connect, type Handler, Queue, Worker, type WorkerOptions } from "echomq
 import { createDashboard } from "echomq/dashboard";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { withReason } from "../../../support/skip-reason.ts";
+import { asUndoneEarlier } from "../../../unit/features/steps/undone-earlier.ts";
 import { whyNoChromium } from "../find-chromium.ts";
 import { controls, expectAccessible, serve, useBrowser } from "./site.ts";
 
@@ -37,7 +38,7 @@ function openShop(handler?: Handler, options: WorkerOptions = {}) {
     await Promise.all([dashboard.close(), worker.close(), queue.close()]);
     await lease.release();
   });
-  return { queue, dashboard, ledger, outage };
+  return { queue, dashboard, ledger, outage, connection };
 }
 
 /** Returns a function that waits for some texts, checks accessibility and takes a picture. */
@@ -54,7 +55,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
   const newPage = useBrowser();
 
   it("ships the approved orders, refunds the others, and charges nobody who has cancelled", async () => {
-    const { queue, dashboard, ledger, outage } = openShop();
+    const { queue, dashboard, ledger, outage, connection } = openShop();
     const reach = (customer: string, state: string) =>
       expect.poll(() => queue.getState(customer), { timeout: 30_000 }).toBe(state);
     const ids: Record<string, string> = {};
@@ -64,7 +65,8 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
       await (customer === "fay" ? queue.cancel(customer, "Changed her mind") : queue.send(customer, "approve"));
       await reach(customer, "dead");
     }
-    await queue.send("di", "paid", 5, { ifDead: "keep" });
+    await asUndoneEarlier({ connection: connection as never });
+    await queue.send("di", "paid", 5);
     const url = await serve(dashboard.node);
     const page = await newPage();
     const { see, press, submit } = controls(page);
