@@ -95,7 +95,9 @@ it("other properties are undefined, and a lost one can be set", () => {
 
 it("a lost then, toJSON or toString does not break a promise, JSON or a template", async () => {
   const hidden = { get: () => 1 };
-  const copy = await copyOf(Object.defineProperties({ a: 1 }, { ["then"]: hidden, toJSON: hidden, toString: hidden }));
+  const value = { a: 1 };
+  for (const name of ["then", "toJSON", "toString"]) Object.defineProperty(value, name, hidden);
+  const copy = await copyOf(value);
   expect([JSON.stringify(copy), String(copy)]).toEqual(['{"a":1}', "[object Object]"]);
 });
 
