@@ -11,7 +11,7 @@ FAILING_STATUS_MIN = 400
 
 
 def raise_if_failure(result: object) -> None:
-    """An ordinary failure gets the code `returned_failure`, so that a workflow that has called the job is not undone."""
+    """An ordinary failure gets the code `returned_failure`, so that a workflow that called the job is not undone."""
     if isinstance(result, BaseException):
         if is_unrecoverable(result) or wait_in(result) is not None:
             raise result

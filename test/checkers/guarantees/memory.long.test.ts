@@ -95,6 +95,16 @@ it("workflows keep the guarantees when their replays time out, also in a clean-u
   expect(timeoutsInCleanUp).toBeGreaterThan(0);
 });
 
+it("a step's result arrives as it was sent, or reading it throws", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(currentBuild());
+  const programs = Array.from({ length: 10 }, (_, seed) => programFor(target, seed, ["lost parts"]));
+  let results = 0;
+  await checkAll(programs, target, ({ history: { events } }) => {
+    results += events.filter((event) => event.type === "step ended" && event.step === "lossy").length;
+  });
+  expect(results).toBeGreaterThan(0);
+});
+
 it("steps publish each outcome of a call", { timeout: 600_000 }, async () => {
   const target = memoryTarget(currentBuild());
   const programs = Array.from({ length: 10 }, (_, seed) => programFor(target, seed, ["step cache"]));

@@ -4,6 +4,7 @@ import { defineQueue, Queue } from "../../../../src/index.ts";
 import { type ClientWorld, KEPT } from "../client-world.ts";
 import { DEFINITION } from "../definition.mjs";
 import type { Scenario } from "../scenario.ts";
+import { shownResult } from "./results.ts";
 
 /** Switches the world to the queue whose definition the Node.js program has. */
 function useDefinition(world: ClientWorld) {
@@ -28,7 +29,7 @@ async function resultsOf(world: ClientWorld, ...values: string[]): Promise<unkno
   const jobs = await world.queue.addBulk(values.map((data) => ({ name: "value", data, opts: KEPT })));
   world.work();
   for (const { id } of jobs) await world.outcome(id);
-  return await Promise.all(jobs.map((job) => job.result()));
+  return await Promise.all(jobs.map((job) => job.result().then(shownResult)));
 }
 
 export const DIFFERENCES: readonly Scenario[] = [
@@ -116,13 +117,13 @@ export const DIFFERENCES: readonly Scenario[] = [
   {
     title: "a date in a result is stored as text",
     expected: ["1970-01-01T00:00:00.000Z"],
-    python: { row: "A date in a result", expected: [undefined] },
+    python: { row: "A date in a result", expected: ["lost"] },
     run: (world) => resultsOf(world, "date"),
   },
   {
     title: "values with labels keep them, and times are text",
     expected: [{ a: 1, b: 2 }, "1970-01-01T00:00:01.000Z", "1970-01-01T00:00:01.000Z"],
-    python: { row: "pandas and NumPy values", expected: [[1, 2], 1_000_000_000, undefined] },
+    python: { row: "pandas and NumPy values", expected: [[1, 2], 1_000_000_000, "lost"] },
     isSlow: true,
     run: (world) => resultsOf(world, "series", "datetime64", "datetime64[s]"),
   },

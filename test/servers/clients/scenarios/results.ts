@@ -9,7 +9,9 @@ import type { Scenario } from "../scenario.ts";
 const ONCE = { state: "completed", runs: 1 };
 const NO_RESULT = { ...ONCE, result: "lost" };
 
-const shown = (result: unknown) => (isLost(() => (result as { id: unknown }).id) ? "lost" : result);
+/** Replaces the stand-in of a result that could not be stored, which cannot be compared. */
+export const shownResult = (result: unknown) =>
+  isLost(() => (result as { id: unknown } | undefined)?.id) ? "lost" : result;
 
 const RETENTIONS = [
   [{}, "deleted"],
@@ -61,7 +63,7 @@ export const RESULTS: readonly Scenario[] = [
       world.work();
       const returning = async (value: string) => {
         const job = await world.queue.add("value", value, { ...KEPT, backoff: 1 });
-        return { ...(await world.outcome(job.id)), result: await job.result().then(shown, String) };
+        return { ...(await world.outcome(job.id)), result: await job.result().then(shownResult, String) };
       };
       return { cycle: await returning("cycle"), nan: await returning("nan"), large: await returning("large") };
     },
@@ -104,7 +106,7 @@ export const RESULTS: readonly Scenario[] = [
         children: [{ name: "value", data: "cycle", queueName: world.queue.name, opts: { backoff: 1 } }],
       });
       const total: Handler = async (_job, { children }) =>
-        (await children.results()).map(({ result }) => shown(result));
+        (await children.results()).map(({ result }) => shownResult(result));
       world.closing(new Worker("reports", { total }, world.options));
       world.work();
       return await job.result();
@@ -118,7 +120,7 @@ export const RESULTS: readonly Scenario[] = [
       const models = defineQueue(world.queue.name, { jobs: { value: {} } });
       const handlers = shop.handlers({
         async order(_job, { children }) {
-          return shown((await children.run({ only: models.job("value", "cycle") })).only);
+          return shownResult((await children.run({ only: models.job("value", "cycle") })).only);
         },
       });
       world.closing(new Worker(shop, handlers, world.options));
