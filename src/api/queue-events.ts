@@ -1,7 +1,7 @@
 /** The public `QueueEvents` class, bound to a connection. */
 
 import { QueueEventsCore, type QueueEventsOptions as QueueEventsCoreOptions } from "../features/event/queue-events.ts";
-import { type QueueSource, queueNameOf } from "../features/job/definition.ts";
+import { definitionOf, type QueueSource, queueNameOf } from "../features/job/definition.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
 
@@ -29,7 +29,7 @@ export class QueueEvents extends QueueEventsCore {
    */
   constructor(queue: QueueSource, options: QueueEventsOptions = {}) {
     const { lease, keep } = constructorLease(options);
-    super(queueNameOf(queue), lease, options);
+    super(queueNameOf(queue), lease, { ...options, codec: options?.codec ?? definitionOf(queue)?.store.codec });
     keep();
   }
 }

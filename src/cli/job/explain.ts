@@ -27,6 +27,7 @@ const EXPLAIN: ServerCommandSpec = {
   example: "explain mail JOB0Nb1VTbfnu4",
   memory: "blind",
   isReadonly: true,
+  decrypts: true,
 };
 
 /** Creates the `echomq explain` command. */

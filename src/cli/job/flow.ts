@@ -13,10 +13,11 @@ import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/read/flow-tree.ts";
+import { queueNameOf, type UntypedQueue } from "../../features/job/definition.ts";
 import { errorLine } from "../../features/job/error-line.ts";
 import { lossOf } from "../../features/payload/lost-parts.ts";
-import { PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
+import { CONTEXT } from "../../features/queue/queue-context.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -41,6 +42,7 @@ const FLOW: ServerCommandSpec = {
   example: "flow reports JOB0Nb1VTbfnu4",
   memory: "blind",
   isReadonly: true,
+  decrypts: true,
 };
 
 interface FlowOptions extends ServerOptions {
@@ -63,13 +65,19 @@ export function flowCommand(context: CommandContext): Command {
     .action(async (queue: string, id: string, options: FlowOptions) => {
       assertIdOrJobId(id);
       const { host } = context;
-      const tree = await withEngine({ context, spec: FLOW, options }, async (engine) => {
+      const tree = await withEngine({ context, spec: FLOW, options }, async (engine, definitions) => {
         await assertPresent({ context, spec: FLOW, options, queue }, engine);
         const readers = new Map<string, FlowReader<QueueCore>>();
         const root = await findLatestRun(engine, queue, id);
         const request = { id: root, queueName: queue, depth: options.depth, maxChildren: options.children };
         try {
-          const read = await readFlow({ engine, queueOf: (name) => readerOf(engine, readers, name) }, request);
+          const read = await readFlow(
+            {
+              engine,
+              queueOf: (name) => readerOf(engine, readers, definitions?.find((each) => each.name === name) ?? name),
+            },
+            request,
+          );
           return read && (await described(engine, read));
         } finally {
           await Promise.all([...readers.values()].map(({ core }) => core.close()));
@@ -84,10 +92,16 @@ export function flowCommand(context: CommandContext): Command {
 }
 
 /** Caches queues by name; a tree has few. */
-function readerOf(engine: Engine, readers: Map<string, FlowReader<QueueCore>>, name: string): FlowReader {
+function readerOf(
+  engine: Engine,
+  readers: Map<string, FlowReader<QueueCore>>,
+  queue: string | UntypedQueue,
+): FlowReader {
+  const name = queueNameOf(queue);
   const known = readers.get(name);
   if (known !== undefined) return known;
-  const reader = { core: new QueueCore(name, borrowed(engine)), codec: new PayloadCodec() };
+  const core = new QueueCore(queue, borrowed(engine));
+  const reader = { core, codec: core[CONTEXT].codec };
   readers.set(name, reader);
   return reader;
 }

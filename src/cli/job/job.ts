@@ -27,6 +27,7 @@ const JOB: ServerCommandSpec = {
   example: "job mail JOB0Nb1VTbfnu4",
   memory: "blind",
   isReadonly: true,
+  decrypts: true,
 };
 
 /** Creates the `echomq job` command. */

@@ -23,6 +23,7 @@ const LOGS: ServerCommandSpec = {
   example: "logs mail JOB0Nb1VTbfnu4",
   memory: "blind",
   isReadonly: true,
+  decrypts: true,
 };
 
 /** Creates the `echomq logs` command. */

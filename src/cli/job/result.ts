@@ -29,6 +29,7 @@ const RESULT: ServerCommandSpec = {
   example: "result mail JOB0Nb1VTbfnu4 --wait --timeout 5m",
   memory: "blind",
   isReadonly: false,
+  decrypts: true,
 };
 
 /** The reported outcome of a job. */

@@ -15,6 +15,7 @@ import { openChildren, placeOf } from "../flow/read/flow-children.ts";
 import type { ParentName } from "../flow/read/flow-parents.ts";
 import type { DeathReason } from "../job/death-cause.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
+import type { StoredTexts } from "../payload/stored-texts.ts";
 import { laneHolderSearch } from "./lane-holder.ts";
 
 /** Maximum names, children or parents listed in an explanation. */
@@ -171,7 +172,7 @@ async function readLane(
 }
 
 /** Parses the reply of `EXPLAIN`. */
-export function infoOf(reply: ExplainReply): ExplainState {
+export function infoOf(reply: ExplainReply, texts: StoredTexts): ExplainState {
   return {
     now: reply.now,
     state: reply.state as StateAnswer,
@@ -183,7 +184,7 @@ export function infoOf(reply: ExplainReply): ExplainState {
     name: optionalText(reply.name) ?? NAME_DEFAULT,
     lane: optionalText(reply.lane),
     owner: optionalText(reply.owner),
-    lastError: optionalText(reply.lastError),
+    lastError: optionalText(texts.openBytes(reply.lastError)),
     isCancelled: reply.cancel !== "",
     crashes: numberOrZero(reply.stalled),
     deferred: numberOrZero(reply.deferred),

@@ -46,6 +46,12 @@ export function parseJobError(text: string, depth = 0): JobError {
   };
 }
 
+/** Whether an error, or one that it wraps, is an `UnrecoverableError`. */
+export function hasRejection({ name, extendsUnrecoverable, cause, errors }: JobError): boolean {
+  const inner = cause === undefined ? errors : [cause, ...errors];
+  return name === "UnrecoverableError" || extendsUnrecoverable === true || inner.some(hasRejection);
+}
+
 function parseCode(json: string): JobError["code"] {
   try {
     const code: unknown = JSON.parse(json);

@@ -137,8 +137,9 @@ export class JobWatches {
     const events = job.applyRead(reply);
     if (events.length > 0) inbox.noteChange();
     const last = events.at(-1);
-    if (last?.type === "dead" && (await wasCancelled(engine, { id, queueName }, last.error)))
-      Object.assign(last, { cancelled: true });
+    if (last?.type !== "dead") return events;
+    Object.assign(last, { error: this.#options.codec.texts.open(last.error) });
+    if (await wasCancelled(engine, { id, queueName }, last.error)) Object.assign(last, { cancelled: true });
     return events;
   }
 

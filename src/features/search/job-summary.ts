@@ -15,8 +15,10 @@ import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
 import { MARK_FIELDS, marksOf } from "../job/job-marks.ts";
 import { decodeTags } from "../job/job-tags.ts";
+import { openErrors } from "../job/sealed-error.ts";
 import type { StopCause } from "../job/stop-cause.ts";
 import { isCalled } from "../job/stored-options.ts";
+import { textsOf } from "../payload/engine-texts.ts";
 import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
 
 /**
@@ -107,8 +109,9 @@ const CODE_LINE = /^ {4}code: "?([\w.-]+)"?$/m;
 export async function readCandidate(engine: Engine, keys: QueueKeys, id: string): Promise<Candidate | undefined> {
   if (!isValidId(id)) return undefined;
   const values = listOf(await engine.command(["HMGET", keys.row(id), ...FIELDS]));
-  const row = new Map<string, Bytes>();
-  for (const [at, field] of FIELDS.entries()) if (values[at] !== null) row.set(field, bytesReply(values[at]));
+  const stored = new Map<string, Bytes>();
+  for (const [at, field] of FIELDS.entries()) if (values[at] !== null) stored.set(field, bytesReply(values[at]));
+  const row = openErrors(stored, textsOf(engine, keys.queue));
   const state = LISTED_STATES.find((each) => each === row.get("state"));
   if (state === undefined) return undefined;
   const text = (field: string) => (row.has(field) ? textOf(row.get(field) ?? "") : undefined);

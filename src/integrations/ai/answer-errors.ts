@@ -1,5 +1,6 @@
 /** Decides what `writeAnswer` throws, and so what a job stores, what a browser sees and whether a retry follows. */
 
+import { MASKED_ERROR_NAME } from "../../core/support/error-text.ts";
 import { controlOf, restoreControl } from "../../features/retry/control-error.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -23,18 +24,23 @@ export function isForWorker(error: unknown): boolean {
 }
 
 /**
- * Returns the error for a failed model call. Browsers get only the first line of a job's error, so that line has the
- * SDK's masked text. The real text is the second line, because a step stores an error's message but not its cause.
+ * Returns the error for a failed model call. Its first line has the SDK's masked text. The real text is
+ * the second line, because a step stores an error's message but not its cause.
  */
 export function modelFailure(cause: unknown, maskedText = "An error occurred."): unknown {
   if (isForWorker(cause)) return cause;
   const { isRetryable, statusCode, lastError, message } = (cause ?? {}) as ModelError;
   const realText = typeof message === "string" ? message : causeText(cause);
-  const error = new Error(`The answer failed: ${maskedText}\n${realText}`, { cause });
+  const error = answerFailure(`${maskedText}\n${realText}`, { cause });
   if ((isRetryable ?? lastError?.isRetryable) !== false) return error;
   if (ACCOUNT_STATUSES.includes(statusCode ?? lastError?.statusCode))
     restoreControl(error, { kind: "unrecoverable", isOutage: true });
   return withoutRetry(error);
+}
+
+/** Returns an error whose first line browsers may read. */
+export function answerFailure(text: string, options?: ErrorOptions): Error {
+  return Object.assign(new Error(`The answer failed: ${text}`, options), { name: MASKED_ERROR_NAME });
 }
 
 /** Returns the error for a chunk that was not stored. An answer that does not fit would not fit the next time. */

@@ -1,7 +1,7 @@
 /** The worker's side of a streamed answer. */
 
 import { withUnfinishedWork } from "../../features/retry/unfinished-work.ts";
-import { isForWorker, modelFailure, outputFailure } from "./answer-errors.ts";
+import { answerFailure, isForWorker, modelFailure, outputFailure } from "./answer-errors.ts";
 import { type AnswerChunk, storedChunks } from "./stored-chunk.ts";
 
 type Output = (chunk: unknown) => Promise<void>;
@@ -61,7 +61,7 @@ async function store(output: Output, chunks: AsyncIterable<AnswerChunk>): Promis
   // replaces a call with its fallback only if it has no `finish-step`, so that chunk waits for the next one.
   let finishStep: AnswerChunk | undefined;
   for await (const chunk of chunks) {
-    if (isCutShort(chunk)) throw new Error(`The answer failed: the model's finish reason is "${chunk.finishReason}"`);
+    if (isCutShort(chunk)) throw answerFailure(`the model's finish reason is "${chunk.finishReason}"`);
     if (finishStep !== undefined) write(finishStep);
     if (chunk.type === "error" || chunk.type === "abort") throw failureOf(chunk);
     if (failures.length > 0) break;
@@ -108,5 +108,5 @@ function isCutShort({ type, finishReason }: AnswerChunk): boolean {
 
 function failureOf({ error, errorText }: AnswerChunk & { readonly error?: unknown }): unknown {
   if (error !== undefined) return modelFailure(error, errorText);
-  return new Error(`The answer failed: ${errorText ?? "aborted"}`);
+  return answerFailure(errorText ?? "aborted");
 }

@@ -10,8 +10,10 @@
 
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import type { Codec, Layer } from "../../features/payload/payload-codec.ts";
+import { TEXT_CIPHER, type TextCipher } from "../../features/payload/stored-texts.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { AesTextCipher, NONCE_BYTES, TAG_BYTES } from "./text-cipher.ts";
 
 /** A key and its name. */
 export interface EncryptionKey {
@@ -36,8 +38,6 @@ export interface EncryptionOptions {
 /** The header tag. A new layout needs a new tag. */
 const WORD = "aes-gcm";
 
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
 const KEY_BYTES = [16, 24, 32];
 
 const KEY_ID = /^[\w.-]{1,64}$/;
@@ -46,7 +46,8 @@ const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 type SecretKey = Awaited<ReturnType<typeof crypto.subtle.importKey>>;
 
 /**
- * Wraps a codec with encryption. Apply compression first, because ciphertext does not compress.
+ * Wraps a codec with encryption, which also covers the errors and log lines of jobs. Apply compression first, because
+ * ciphertext does not compress.
  *
  * @example
  * const codec = withEncryption(withCompression(json), { keys: [{ id: "2026-02", key: secret }] });
@@ -57,7 +58,8 @@ export function withEncryption<Data>(codec: Codec<Data>, options: EncryptionOpti
   const ring = new KeyRing(options?.keys);
   const bound = (parameter: string, inner: string) =>
     new TextEncoder().encode(`echomq payload\0${options.context ?? ""}\0${WORD}:${parameter} ${inner}`);
-  const layer: Layer = {
+  const layer: Layer & { [TEXT_CIPHER]: TextCipher } = {
+    [TEXT_CIPHER]: new AesTextCipher(ring.raw, options.context ?? ""),
     words: [WORD],
     isRequired: options.required ?? false,
     async apply(bytes, { inner }) {
@@ -78,7 +80,7 @@ export function withEncryption<Data>(codec: Codec<Data>, options: EncryptionOpti
 /** Keys by ID. Each is imported into WebCrypto on first use. */
 class KeyRing {
   readonly #newestId: string;
-  readonly #raw = new Map<string, Uint8Array<ArrayBuffer>>();
+  readonly raw = new Map<string, Uint8Array<ArrayBuffer>>();
   readonly #secrets = new Map<string, Promise<SecretKey>>();
 
   constructor(keys: unknown) {
@@ -86,8 +88,8 @@ class KeyRing {
     for (const entry of keys as readonly (EncryptionKey | undefined)[]) {
       const { id, key } = entry ?? {};
       if (typeof id !== "string" || !KEY_ID.test(id)) throw invalidKeys(`${quote(id)} is not a valid key ID`);
-      if (this.#raw.has(id)) throw invalidKeys(`duplicate key ID ${quote(id)}`);
-      this.#raw.set(id, keyBytes(id, key));
+      if (this.raw.has(id)) throw invalidKeys(`duplicate key ID ${quote(id)}`);
+      this.raw.set(id, keyBytes(id, key));
     }
     this.#newestId = (keys as readonly EncryptionKey[])[0]?.id ?? "";
   }
@@ -97,7 +99,7 @@ class KeyRing {
   }
 
   async get(id: string): Promise<SecretKey> {
-    const raw = this.#raw.get(id);
+    const raw = this.raw.get(id);
     if (raw === undefined) {
       const message = `The payload is encrypted under the key ${quote(id)}, which is not configured. Add it to keys`;
       throw new EchoMQError("unknown_key", message, { details: { keyId: id } });

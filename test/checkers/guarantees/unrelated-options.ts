@@ -12,7 +12,7 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*
     FileConnectionOptions.*`,
   "matters only when a server loses power; failover/table.ts has the other settings": "DurabilityOptions.fsync",
-  "changes the encoding of data, not the state of a job": "*.codec",
+  "changes the encoding of data, not the state of a job, and secrets/ checks that": "*.codec",
   "only rejects input before anything is stored": "*.sizeLimit *.maxDepth *.maxPending",
   "narrows a bulk action to fewer jobs": "JobFilter.* CleanOptions.lane",
   "changes when an occurrence is due, not what happens then": `RepeatOptions.pattern RepeatOptions.tz RepeatOptions.dst

@@ -145,19 +145,20 @@ it.each([
 });
 
 it.each([
-  ["was cancelled", { cancelled: true }, ',"cancelled":true'],
-  ["failed", {}, ""],
-])("sends the first line of the error of a dead job that %s", async (_, fields, mark) => {
+  ["was cancelled", { cancelled: true }, '"The job was cancelled","cancelled":true'],
+  ["failed", {}, '"The job failed"'],
+  ["was rejected", { error: "UnrecoverableError: no\n    at secret" }, '"no"'],
+])("sends only a text for callers as the error of a dead job that %s", async (_, fields, sent) => {
   const { queue, response } = setup({ type: "dead", error: "Error: no\n    at secret", ...fields });
   await sendWatch(queue, "job", response);
-  expect(response.calls[1]).toBe(`id: c\ndata: {"type":"dead","error":"Error: no"${mark},"cursor":"c"}\n\n`);
+  expect(response.calls[1]).toBe(`id: c\ndata: {"type":"dead","error":${sent},"cursor":"c"}\n\n`);
 });
 
-it("sends the first line of the error that blocks a job", async () => {
+it("sends a fixed text for the error that blocks a job", async () => {
   const blocked = (error: string) => ({ type: "state", blocked: { stopped: false, error } });
   const { queue, response } = setup(blocked("Error: no\r\n    at secret"));
   await sendWatch(queue, "job", response);
-  expect(response.calls[1]).toBe(message(blocked("Error: no")));
+  expect(response.calls[1]).toBe(message(blocked("The job is blocked")));
 });
 
 it.each([

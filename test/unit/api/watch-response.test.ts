@@ -28,7 +28,7 @@ it("keeps text as text, sends no stack, continues after Last-Event-ID, and ends 
   const response = watchResponse(queue, id, request());
   expect(response.headers.get("content-type")).toBe("text/event-stream; charset=utf-8");
   const events = await eventsOf(response);
-  expect(events).toMatchObject([{ state: "dead" }, { data: text }, { data: "b" }, { error: "Error: no" }]);
+  expect(events).toMatchObject([{ state: "dead" }, { data: text }, { data: "b" }, { error: "The job failed" }]);
   const rest = await eventsOf(watchResponse(queue, id, request(events[1]?.cursor)));
   expect(rest.slice(1)).toEqual(events.slice(2));
   expect(watchResponse(queue, id, request(events[3]?.cursor)).status).toBe(204);

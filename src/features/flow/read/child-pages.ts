@@ -15,7 +15,7 @@ import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts"
 import type { JobPlace } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeFpageReply } from "../../command/reply/flow/fpage.generated.ts";
-import { type Child, childOf, readChildStates } from "./flow-children.ts";
+import { type Child, childOf, listedChild, readChildStates } from "./flow-children.ts";
 
 type ChildState = Child["state"];
 
@@ -87,7 +87,7 @@ async function decode(
     suffix === undefined ? [] : listOf(await engine.command(["HMGET", jobPartKey(row, suffix), ...entries.keys()]));
   return [...entries].map(([id, entry], at) => {
     const ends = { done: undefined, failed: undefined, ignored: undefined, [state]: bytesReply(errors[at] ?? "") };
-    return { ...childOf(parent.queueName, id, entry, ends), result: undefined };
+    return listedChild(engine, childOf(parent.queueName, id, entry, ends));
   });
 }
 

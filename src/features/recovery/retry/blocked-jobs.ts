@@ -12,7 +12,8 @@ import { memberPages } from "../../command/id-page.ts";
 import { type JobPlace, keyOf, readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { readParents } from "../../flow/read/flow-parents.ts";
-import { type BlockedState, blockedOf } from "../../job/blocked-state.ts";
+import { type BlockedState, blockedOf, openBlocked } from "../../job/blocked-state.ts";
+import { textsOf } from "../../payload/engine-texts.ts";
 import { OPERATOR_TRY } from "../../steps/journal/journal-fields.ts";
 import { StepCommands } from "../../steps/journal/step-commands.ts";
 
@@ -72,7 +73,7 @@ export async function sampleBlockedIds(
 /** Returns why a job is blocked, if it is. */
 export async function readBlocked(engine: Engine, job: JobPlace): Promise<BlockedState | undefined> {
   const [state, blocked] = await readFields(engine, job, "state", "blocked");
-  return blockedOf(state, blocked);
+  return blockedOf(state, blocked && openBlocked(blocked, textsOf(engine, job.queueName)));
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Logger } from "../../../core/engine/ports.ts";
 import { KEEP_LOGS_DEFAULT, PRIORITY_MAX } from "../../../core/support/defaults.ts";
 import { checkedDue, type DueTime } from "../../../core/support/due-time.ts";
 import { assertWhole } from "../../../core/support/option-check.ts";
-import { arrayOf, bytesFrom, textOf } from "../../../protocol/bytes.ts";
+import { arrayOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { StateAnswer } from "../../../protocol/registry.generated.ts";
 import { Jobs } from "../../command/job-commands.ts";
@@ -23,6 +23,7 @@ import {
   type RetryState,
 } from "../../job/job-arguments.ts";
 import { validUpdate } from "../../job/job-schema.ts";
+import { lineText, storedLine } from "../../job/log-entries.ts";
 import { encodeProgress } from "../../payload/json-codec.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
@@ -63,7 +64,7 @@ export class WorkerCommands implements JobActions {
 
   async getLogs(id: string): Promise<string[] | "gone"> {
     const lines = await this.#jobs.getLogs(this.#queue, id);
-    return lines === "gone" ? lines : lines.map((line) => textOf(bytesFrom(line)));
+    return lines === "gone" ? lines : lines.map((line) => lineText(line, this.#codec.texts));
   }
 
   async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
@@ -113,7 +114,7 @@ export class WorkerCommands implements JobActions {
   }
 
   async log(id: string, line: string, keep = KEEP_LOGS_DEFAULT, token?: number): Promise<number | "gone"> {
-    return unlessStale(await this.#jobs.addLog(this.#queue, id, line, keep, token));
+    return unlessStale(await this.#jobs.addLog(this.#queue, id, storedLine(line, this.#codec.texts), keep, token));
   }
 }
 

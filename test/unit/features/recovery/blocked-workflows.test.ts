@@ -93,14 +93,14 @@ it("watch reports the block, and again when the tries stop", async () => {
   expect([(await done).at(-1)?.type, (await late.done).at(-1)?.type]).toEqual(["completed", "completed"]);
 });
 
-it("a browser gets only the first line of a block's error", async () => {
+it("a browser gets a fixed text for a block's error", async () => {
   const { queue, place, after } = setup((step) => step.run("ship", () => Promise.reject(new Error("down\nsecret"))));
   const id = await place();
   const response = watchResponse(queue, id, new Request("http://localhost/"));
   const text = response.text();
   await after(Promise.resolve());
   await after(queue.remove(id));
-  expect(await text).toContain('"blocked":{"reason":"failing","error":"Error: down"}');
+  expect(await text).toContain('"blocked":{"reason":"failing","error":"The job is blocked"}');
 });
 
 it("the counts, the metrics and the Failures page tell the causes apart", async () => {
@@ -264,13 +264,13 @@ it("resumed workflows keep to the queue's limits", { tags: "slow" }, async () =>
   expect(shipped()).toBe(12);
 });
 
-it("the HTTP status has the error of a block, and an add that it drops is reported", async () => {
+it("the HTTP status reports a block, and an add that it drops is reported", async () => {
   const { queue, place, warnings } = setup();
   await place({ jobId: "order-1" });
   const api = createHttpApi({ queues: [queue], token: "a-long-random-secret" });
   const headers = { authorization: "Bearer a-long-random-secret" };
   const response = await api.fetch(new Request("http://localhost/queues/shop/jobs/order-1", { headers }));
-  expect(await response.json()).toMatchObject({ state: "scheduled", error: "Error: ship is down" });
+  expect(await response.json()).toMatchObject({ state: "scheduled", error: "The job is blocked" });
   await api.close();
   await place({ jobId: "order-1" });
   expect(warnings.join()).toContain("That job is blocked by an error.");

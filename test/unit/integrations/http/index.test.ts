@@ -65,7 +65,7 @@ it("adds, reads, sends, watches and cancels", async () => {
     { outcome: "removed" },
     { status: 404 },
   ]);
-  expect(await call("jobs/bad")).toMatchObject({ state: "dead", error: "Error: no" });
+  expect(await call("jobs/bad")).toMatchObject({ state: "dead", error: "The job failed" });
   expect(await call("jobs/bad/messages", { name: "go", ifDead: "discard" })).toMatchObject({ status: 409 });
   expect(await call("jobs/bad/messages", { name: "go" })).toMatchObject({ outcome: "kept" });
 });

@@ -348,7 +348,12 @@ describe("a job", () => {
     expect(await call(`jobs/${id}/cancel`, { reason: "changed my mind" })).toEqual({ outcome: "marked" });
     await world.drain();
     expect((await queue.getJob(id))?.lastError).toContain("changed my mind");
-    expect(await call(`jobs/${id}`)).toEqual({ ...job, state: "dead", error: "changed my mind", cancelled: true });
+    expect(await call(`jobs/${id}`)).toEqual({
+      ...job,
+      state: "dead",
+      error: "The job was cancelled",
+      cancelled: true,
+    });
     expect(await (await send(`jobs/${id}/events`)).text()).toContain('"cancelled":true');
   });
 
@@ -358,17 +363,17 @@ describe("a job", () => {
     await world.drain();
     await call(`jobs/${id}/cancel`, {});
     await world.drain();
-    expect(await call(`jobs/${id}`)).toEqual({ state: "dead", error: "no reason was given", cancelled: true });
+    expect(await call(`jobs/${id}`)).toEqual({ state: "dead", error: "The job was cancelled", cancelled: true });
   });
 
   it("that was deleted still has its error, or says that its result was too large", async () => {
     const { call, queue, world } = setup();
     await queue.add("large", {}, { jobId: "big", keepResult: "1m" });
     await world.drain();
-    const details = { error: "Error: no\n    at secret" };
+    const details = { error: "UnrecoverableError: no\n    at secret" };
     vi.spyOn(queue, "result").mockRejectedValueOnce(new EchoMQError("job_failed", "dead", { details }));
     expect([await call("jobs/bad"), await call("jobs/big")]).toEqual([
-      { state: "dead", error: "Error: no" },
+      { state: "dead", error: "no" },
       { state: "completed", isResultOmitted: true },
     ]);
   });
@@ -403,10 +408,10 @@ describe("a job", () => {
     );
   });
 
-  it("that is blocked has the error that blocks it", async () => {
+  it("that is blocked says so", async () => {
     const { queue, place } = blockingWorld(chargeAndShip);
     const { call } = clientOf(createHttpApi({ queues: [queue], token: TOKEN }), "shop");
-    expect(await call(`jobs/${await place()}`)).toMatchObject({ state: "scheduled", error: "Error: ship is down" });
+    expect(await call(`jobs/${await place()}`)).toMatchObject({ state: "scheduled", error: "The job is blocked" });
   });
 });
 

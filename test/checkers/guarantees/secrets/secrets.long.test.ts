@@ -1,0 +1,20 @@
+/** Errors, log lines and cancellation reasons reach neither the store of an encrypted queue nor an HTTP caller. */
+
+import { expect, it } from "vitest";
+import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { randomSeeds } from "../current-build.ts";
+import { memoryTarget } from "../target.ts";
+import { checkSecrets } from "./checker.ts";
+import { FOR_CALLER } from "./runner.ts";
+
+it("on the embedded engine", async () => {
+  const replies = await checkSecrets(memoryTarget(currentBuild()), randomSeeds(150));
+  expect([...replies]).toEqual(
+    expect.arrayContaining([FOR_CALLER, "The job failed", "The job was cancelled", "The job is blocked"]),
+  );
+});
+
+it("the checker finds both leaks of 0.12.0", async () => {
+  const target = memoryTarget(await releasedBuild("0.12.0"));
+  await expect(checkSecrets(target, randomSeeds(150))).rejects.toThrow(/unencrypted text.*an HTTP caller read/s);
+});
