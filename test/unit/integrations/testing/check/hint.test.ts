@@ -220,7 +220,16 @@ describe("although the assertions hold, a check fails for", () => {
   it("an undo that gives up", async () => {
     const scenario = flowing(({ pay }, step) => step.run("pay", ({ key }) => pay.charge(30, key), { undo: giveUp }));
     const { message } = await failureOf(scenario, { only: "cancel at order/pay" });
-    expect(message).toMatch(/order: the undo of "pay" runs.*The clean-up of order failed/s);
+    expect(message).toMatch(/order: the undo of "pay" runs.*The clean-up of order failed: .*"pay"/s);
+  });
+
+  it("a step after a swallowed cancellation, with its cures", async () => {
+    const scenario = flowing(async ({ pay }, step) => {
+      await step.run("estimate", () => {}).catch(() => {});
+      await step.run("pay", ({ key }) => pay.charge(30, key));
+    });
+    const { message } = await failureOf(scenario, { only: "cancel at order/estimate" });
+    expect(message).toMatch(/The clean-up of order failed: Step "pay" did not run.*step.shield.*throwIfAborted/);
   });
 });
 

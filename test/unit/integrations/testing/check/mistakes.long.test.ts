@@ -194,10 +194,11 @@ const MISTAKES: [name: string, only: string, hint: string, scenario: (isFixed: b
     "lost-reply at order/card/pay.charge, then outage at order/card/pay.charge#2",
     "before you fall back",
     (isFixed) =>
-      ordering(async ({ pay }, step) => {
+      ordering(async ({ pay }, step, signal) => {
         await step
           .run("card", () => pay.charge(30, "card"), { attempts: 2 })
           .catch(async () => {
+            signal.throwIfAborted();
             if (isFixed) await step.run("void", () => pay.refund("card"));
             await step.run("bank", () => pay.charge(30, "bank"));
           });

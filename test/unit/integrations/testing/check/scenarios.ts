@@ -45,13 +45,13 @@ export function billing(bill: (fakes: Fakes, id: string) => unknown): FaultScena
 
 /** A workflow that must charge 30 euros. */
 export function ordering(
-  order: (fakes: Fakes, step: Parameters<Order>[1]["step"]) => Promise<unknown>,
+  order: (fakes: Fakes, step: Parameters<Order>[1]["step"], signal: AbortSignal) => Promise<unknown>,
   atEnd?: (fakes: Fakes) => void,
 ): FaultScenario {
   return async (world, tools) => {
     const fakes = createFakes(tools);
     if (atEnd !== undefined) tools.atEnd(() => atEnd(fakes));
-    world.worker(shop, shop.handlers({ order: (_job, { step }) => order(fakes, step) }));
+    world.worker(shop, shop.handlers({ order: (_job, { step, signal }) => order(fakes, step, signal) }));
     await world.queue(shop).addAndWait("order", {});
     assert.equal(fakes.paid(), 30);
   };
