@@ -42,13 +42,13 @@ describe("the Inngest function", () => {
     expect((await second.start("acme", "acme/1")).outcome).toBe("deduplicated");
   });
 
-  it("runs the failure hook at the deadline, although the worker crashes in it", async () => {
+  it("runs the failure hook when the retries end, although the worker crashes in it", async () => {
     const { world, peaks, seen, startProcess } = setUp();
     const first = await startProcess();
     await first.start("acme", "acme/broken");
-    await world.clock.advance(86_400_000 - 1000);
+    await world.clock.advance(22 * 3_600_000 - 1000);
     expect([seen.errors > 100, seen.failed]).toEqual([true, []]);
-    for (let turn = 0; turn < 200 && peaks["marks"] === undefined; turn++) await world.clock.advance(500);
+    for (let turn = 0; turn < 2000 && peaks["marks"] === undefined; turn++) await world.clock.advance(500);
     first.crash();
     const { errors } = seen;
     expect([peaks["marks"], seen.failed]).toEqual([1, []]);

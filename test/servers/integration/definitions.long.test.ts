@@ -24,7 +24,9 @@ export const mail = defineQueue("mail", {
   lane: (data) => data.tenantId,
 });
 export const billing = defineQueue("billing", {
-  workflows: { trial: { data: z.object({ tenantId: z.string().default("acme") }), messages: { paid: typed() } } },
+  workflows: {
+    trial: { data: z.object({ tenantId: z.string().default("acme") }), messages: { paid: typed() }, ifExhausted: "dead" },
+  },
   codec: withCompression(json, { above: 0 }),
 });`;
 
@@ -114,7 +116,9 @@ it.each(MODES)("a %s sandbox fails a job whose handler returns a failed response
   const { mail, folder, options, closing } = await project();
   closing(new echomq.Worker(mail, join(folder, "refused.mjs"), { ...options, sandbox }));
   const queue = closing(new echomq.Queue(mail, options)) as Package.Queue;
-  await expect(queue.addAndWait("send", { tenantId: "acme" }, { attempts: 1 })).rejects.toThrow("HTTP status 503");
+  await expect(queue.addAndWait("send", { tenantId: "acme" }, { opts: { attempts: 1 } })).rejects.toThrow(
+    "HTTP status 503",
+  );
 });
 
 it("a sandbox's invalid messages and writes are logged, without their values", async () => {

@@ -9,7 +9,7 @@ const FAILURE_TIME = /^has the score \d{13}$/;
 const NEW_INDEX = /:(?:job:\w{14}:states|gindex:(?:cancelled|retries|tags))$/;
 const UNKNOWN_KEY = /^(?:no type of spec\/keys\.json|is not an EchoMQ key)$/;
 const NEW_FIELDS =
-  /^has the unknown field(?: (?:claim_expires|history:\d+|history_next|kept|limiter_since|log:\d+|log_next|ready_at|started_at|successor|suspended|tags|withdrawn|worker),?)+$/;
+  /^has the unknown field(?: (?:cancel_cause|claim_expires|death_cause|history:\d+|history_next|kept|limiter_since|log:\d+|log_next|ready_at|started_at|successor|suspended|tags|tries_until|withdrawn|worker),?)+$/;
 
 /** Expects no findings, except those of an old doctor about data that it does not know. */
 export async function expectNoDamage(queue: Queue, options: Connected): Promise<void> {

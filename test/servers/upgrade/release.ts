@@ -37,6 +37,8 @@ export const run = promisify(execFile);
 
 export interface Build {
   readonly folder: string;
+  /** Whether every workflow has a version, and blocks by default. That holds since 0.13.0. */
+  readonly hasOneKindOfWorkflow: boolean;
   /** Path of the `echomq` command. */
   readonly cli: string;
   readonly load: NodeJS.Require;
@@ -73,9 +75,10 @@ export async function releasedModule(release: Release): Promise<string> {
 
 function buildIn(folder: string): Build {
   const load = createRequire(join(folder, "package.json"));
-  const { bin } = load("echomq/package.json") as { bin: { echomq: string } };
+  const { bin, version } = load("echomq/package.json") as { bin: { echomq: string }; version: string };
   return {
     folder,
+    hasOneKindOfWorkflow: version.localeCompare("0.13", "en", { numeric: true }) >= 0,
     cli: join(folder, bin.echomq),
     load,
     api: load("echomq") as typeof Api,

@@ -1,6 +1,7 @@
 /** Workflows that are blocked, have committed, or have been cancelled and replaced. New in 0.8.0. */
 
 import { expect } from "vitest";
+import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 import { DECADES_MS, untilIdle, withoutStackTraces } from "./sample-workflows.ts";
@@ -68,5 +69,5 @@ export async function expectBlockingContinues(build: Build, connection: string):
   const replacing = ["replaced recall", "replaced refund", "replacement charge", "replacement ship"];
   expect(ran.filter((line) => line.startsWith("replace"))).toEqual(replacing);
   expect(ran.toSorted()).toEqual(["blocked ship", ...replacing, "stopped ship"]);
-  expect((await queue.doctor()).findings).toEqual([]);
+  await expectNoDamage(queue, { connection });
 }

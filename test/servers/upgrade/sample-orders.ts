@@ -5,7 +5,7 @@ import type { Context, JobOf, Queue } from "../../../src/index.ts";
 import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
-import { DECADES_MS, KEPT, statesOf, untilIdle, withoutStackTraces } from "./sample-workflows.ts";
+import { DECADES_MS, dataOf, KEPT, statesOf, UPGRADED, untilIdle, withoutStackTraces } from "./sample-workflows.ts";
 
 /** Each job's name is also its `jobId`. These are the states in which the first build leaves them. */
 const LEFT = {
@@ -23,7 +23,7 @@ const LEFT = {
 
 const NAMES = Object.keys(LEFT);
 
-/** These are cancelled after a deploy that adds a step before their first. */
+/** These are cancelled after a deploy that adds a step before their first. Before 0.13.0, that began a dry run. */
 const REDEPLOYED = ["in dry run", "after dry run"];
 
 interface Deploy {
@@ -35,9 +35,10 @@ interface Deploy {
 /** Starts a worker, and returns the steps and undos that it runs. */
 function startWorker({ api }: Build, connection: string, { isBankDown, hasAddedStep, onRun }: Deploy) {
   const ran: string[] = [];
-  const handle = async ({ name }: JobOf<Record<string, unknown>>, context: Context) => {
+  const handle = async ({ name, data }: JobOf<Record<string, unknown>>, context: Context) => {
     const { step } = context;
     await onRun?.();
+    if (data === UPGRADED) await step.version(1);
     if (hasAddedStep === true && REDEPLOYED.includes(name)) {
       const checks: unknown = await step.run("added", () => []);
       // Rejecting the first placeholder makes the dry run take a second try.
@@ -47,8 +48,10 @@ function startWorker({ api }: Build, connection: string, { isBankDown, hasAddedS
       ran.push(`${name} charge`);
       return key;
     };
+    const attempts = name === "undoing" ? 2 : 1;
     await step.run("charge", charge, {
-      attempts: name === "undoing" ? 2 : 1,
+      attempts,
+      ...(data === UPGRADED && { undoAttempts: attempts }),
       backoff: { type: "fixed", delay: 86_400_000 },
       undo: ({ result, stepKey }) => {
         ran.push(result === stepKey ? `${name} refund` : `${name} refund with another key`);
@@ -91,11 +94,11 @@ export function writeOrders(build: Build, connection: string): Promise<void> {
     const queue = new build.api.Queue("orders", { connection });
     for (const name of NAMES.filter((one) => one !== "cart")) {
       const deadline = name === "deadline" ? { deadline: DECADES_MS / 2 } : {};
-      await queue.add(name, 1, { ...KEPT, ...deadline, jobId: name });
+      await queue.add(name, dataOf(build), { ...KEPT, ...deadline, jobId: name });
     }
     await queue.send("raced", "approve", 1);
     // The first cart completes with tea. Its successor takes the milk, and has the jam unread.
-    const add = { name: "cart", data: 1, opts: KEPT };
+    const add = { name: "cart", data: dataOf(build), opts: KEPT };
     for (const item of ["tea", "milk", "jam"]) await queue.send("cart", "item", item, { add, key: item });
     await queue.send("cart", "go", 1);
     const { worker, ran } = startWorker(build, connection, { isBankDown: true });
@@ -103,7 +106,7 @@ export function writeOrders(build: Build, connection: string): Promise<void> {
     await untilIdle(queue, ran, 13);
     await worker.close();
     for (const name of REDEPLOYED) expect(await queue.cancel(name, "changed my mind")).toBe("marked");
-    await interruptDryRuns(build, connection, queue);
+    await (build.hasOneKindOfWorkflow ? queue.pause() : interruptDryRuns(build, connection, queue));
     await prolongOutput(build, connection);
     expect(await statesOf(queue, NAMES)).toEqual(LEFT);
     await queue.close();
@@ -145,13 +148,20 @@ export async function expectOrdersFinish(build: Build, connection: string): Prom
   const completing = ["racing", "raced", "streaming", "deadline", "cart"];
   for (const name of [...completing, "cart"]) expect(await queue.send(name, "go", 2)).toBe("sent");
   await queue.resume();
-  const { worker, ran } = startWorker(build, connection, { hasAddedStep: true });
+  const changed = startWorker(build, connection, { hasAddedStep: true });
   const finished = Object.fromEntries(NAMES.map((name) => [name, completing.includes(name) ? "completed" : "dead"]));
+  const blocked = Object.fromEntries(REDEPLOYED.map((name) => [name, "scheduled"]));
+  const progress = async () => [await statesOf(queue, NAMES), await queue.getBlockedCount()];
+  await expect.poll(progress, PATIENCE).toEqual([{ ...finished, ...blocked }, REDEPLOYED.length]);
+  await changed.worker.close();
+  const { worker, ran } = startWorker(build, connection, {});
   await expect.poll(() => statesOf(queue, NAMES), PATIENCE).toEqual(finished);
   await worker.close();
 
   const dead = NAMES.filter((name) => !completing.includes(name));
-  expect(ran.toSorted()).toEqual([...dead.map((name) => `${name} refund`), "cart charge"].toSorted());
+  expect([...changed.ran, ...ran].toSorted()).toEqual(
+    [...dead.map((name) => `${name} refund`), "cart charge"].toSorted(),
+  );
   for (const name of dead) expect(await queue.getJob(name), name).toMatchObject({ cleanUp: "done" });
   const results = { racing: ["approved", 2], raced: ["approved", 2], deadline: 2, cart: ["jam", 2] };
   for (const [name, result] of Object.entries(results)) expect(await queue.result(name), name).toEqual(result);

@@ -2,6 +2,7 @@
 
 import { expect } from "vitest";
 import type { Connected } from "../../../src/index.ts";
+import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 import { withoutStackTraces } from "./sample-workflows.ts";
@@ -38,7 +39,7 @@ export async function expectErrorsKeepMarks({ api }: Build, connection: string):
   const declined = { name: "Declined", message: "no funds", errors: [], extendsUnrecoverable: true };
   expect(await errorOf("declined")).toMatchObject(declined);
   expect(await errorOf("meeting")).toMatchObject({ message: `${MEETING}\n`, stack: [FRAME] });
-  expect((await queue.doctor()).findings).toEqual([]);
+  await expectNoDamage(queue, { connection });
 }
 
 /** Neither `jobId` finds the result of its earlier job. Kept outcomes expire a day after the sample was written. */

@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import type { Handler, Queue } from "../../../src/index.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
-import { KEPT, statesOf, withoutStackTraces } from "./sample-workflows.ts";
+import { dataOf, KEPT, statesOf, UPGRADED, withoutStackTraces } from "./sample-workflows.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const WAIT_MS = 100;
@@ -24,7 +24,8 @@ type JobId = keyof typeof CALLS;
 const JOB_IDS = Object.keys(CALLS) as JobId[];
 
 function startWorker({ api }: Build, connection: string, send: (jobId: JobId) => Promise<string>) {
-  const notify: Handler = async ({ jobId }, { step }) => {
+  const notify: Handler = async ({ jobId, data }, { step }) => {
+    if (data === UPGRADED) await step.version(1);
     // A wait is noted only in a journal that exists.
     await step.run("prepare", () => {});
     const sent = await step.run("send", () => send(jobId as JobId), { attempts: 2, backoff: 1 });
@@ -51,7 +52,7 @@ export function writeRateLimitedSteps(build: Build, connection: string): Promise
       if (left[jobId].length === 0) await queue.lane(jobId).pause();
       throw new build.api.RateLimitError(WAIT_MS);
     });
-    for (const jobId of JOB_IDS) await queue.add("notify", null, { ...KEPT, jobId, lane: jobId });
+    for (const jobId of JOB_IDS) await queue.add("notify", dataOf(build), { ...KEPT, jobId, lane: jobId });
     const progress = async () => ({ calls: Object.values(left).flat(), states: await statesOf(queue, JOB_IDS) });
     await expect
       .poll(progress, PATIENCE)

@@ -2,6 +2,7 @@
 
 import { expect } from "vitest";
 import type { Handler } from "../../../src/index.ts";
+import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 import { KEPT, statesOf, untilIdle, withoutStackTraces } from "./sample-workflows.ts";
@@ -94,7 +95,7 @@ export async function expectRepairsHold(build: Build, connection: string): Promi
   // The commit keeps the cancellation from refunding.
   expect(ran.toSorted()).toEqual(["mistyped invoice P3", "replayed invoice P1", "shipped invoice P2"]);
   expect(await queue.getJob("refunded")).toMatchObject({ state: "dead", cleanUp: "done" });
-  expect((await queue.doctor()).findings).toEqual([]);
+  await expectNoDamage(queue, { connection });
 
   const calls = closing(new build.api.Queue("calls", { connection, logger }));
   await expect(calls.retryFlow("ship")).rejects.toMatchObject({ code: "invalid_option" });

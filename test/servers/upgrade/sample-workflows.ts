@@ -1,13 +1,21 @@
 /** Workflows that one build leaves unfinished in every way, and that another build must finish. New in 0.3.0. */
 
 import { expect } from "vitest";
-import type { Context, JobOf, Queue } from "../../../src/index.ts";
+import type { Context, JobOf, Queue, Step } from "../../../src/index.ts";
 import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 
 export const DECADES_MS = 50 * 365 * 86_400_000;
 export const KEPT = { removeOnComplete: false } as const;
+
+/**
+ * The data of the jobs that a build since 0.13.0 adds. Their handlers follow the upgrade steps: they declare version 1,
+ * so that 0.12.0 can finish them, and shield their clean-up. The jobs of earlier builds keep their code.
+ */
+export const UPGRADED = "upgraded";
+
+export const dataOf = (build: Build): unknown => (build.hasOneKindOfWorkflow ? UPGRADED : 1);
 
 /** Each job's name is also its `jobId`. These are the states in which the first build leaves them. */
 const LEFT = {
@@ -22,15 +30,23 @@ const LEFT = {
 
 type Name = keyof typeof LEFT;
 type Job = JobOf<Record<string, unknown>>;
+type Run = (name: string, options?: object, step?: Step) => Promise<string>;
 
 const NAMES = Object.keys(LEFT) as Name[];
+
+/** A workflow that blocks by default is scheduled while it waits for children, so that it can check on them. */
+async function expectLeft(queue: Queue): Promise<void> {
+  const isUpgraded = (await queue.getJob("parent"))?.data === UPGRADED;
+  expect(await statesOf(queue, NAMES)).toEqual({ ...LEFT, ...(isUpgraded && { parent: "scheduled" }) });
+}
 
 /** Starts a worker, and returns the steps that it runs. While `isBankDown`, each step `pay` fails. */
 function startWorker({ api }: Build, connection: string, isBankDown: boolean) {
   const ran: string[] = [];
   const handle = async (job: Job, context: Context) => {
-    const run = (name: string, options = {}) =>
-      context.step.run(
+    if (job.data === UPGRADED) await context.step.version(1);
+    const run: Run = (name, options = {}, step = context.step) =>
+      step.run(
         name,
         async ({ key }) => {
           ran.push(`${job.name} ${name}`);
@@ -46,8 +62,8 @@ function startWorker({ api }: Build, connection: string, isBankDown: boolean) {
   return { worker: closing(worker).on("failed", () => {}), ran };
 }
 
-async function middle(job: Job, { step, children }: Context, run: (name: string, options?: object) => Promise<string>) {
-  const child = (name: string) => ({ queueName: "workflows", name, data: 1, opts: { jobId: name } });
+async function middle(job: Job, { step, children }: Context, run: Run) {
+  const child = (name: string) => ({ queueName: "workflows", name, data: job.data, opts: { jobId: name } });
   switch (job.name) {
     case "quick child":
       return "quick";
@@ -67,9 +83,12 @@ async function middle(job: Job, { step, children }: Context, run: (name: string,
       try {
         return await step.wait("go");
       } catch (error) {
-        await run("refund");
-        await step.sleep("settle", DECADES_MS);
-        await run("release");
+        const cleanUp = async (inner: Step) => {
+          await run("refund", {}, inner);
+          await inner.sleep("settle", DECADES_MS);
+          await run("release", {}, inner);
+        };
+        await (job.data === UPGRADED ? step.shield(cleanUp) : cleanUp(step));
         throw error;
       }
     default:
@@ -101,7 +120,7 @@ export async function withoutStackTraces(write: () => Promise<void>): Promise<vo
 export function writeWorkflows(build: Build, connection: string): Promise<void> {
   return withoutStackTraces(async () => {
     const queue = new build.api.Queue("workflows", { connection });
-    for (const name of NAMES) await queue.add(name, 1, { ...KEPT, jobId: name });
+    for (const name of NAMES) await queue.add(name, dataOf(build), { ...KEPT, jobId: name });
     await queue.send("waiting", "taken", 1);
     await queue.send("waiting", "early", 3, { key: "once" });
     const { worker, ran } = startWorker(build, connection, true);
@@ -110,7 +129,7 @@ export function writeWorkflows(build: Build, connection: string): Promise<void> 
     expect(await queue.cancel("cancelled", "changed my mind")).toBe("marked");
     await untilIdle(queue, ran, 14);
     await worker.close();
-    expect(await statesOf(queue, NAMES)).toEqual(LEFT);
+    await expectLeft(queue);
     await queue.close();
   });
 }
@@ -118,7 +137,7 @@ export function writeWorkflows(build: Build, connection: string): Promise<void> 
 /** Checks that each workflow continues where it was, and runs no stored step again. */
 export async function expectWorkflowsFinish(build: Build, connection: string): Promise<void> {
   const queue = closing(new build.api.Queue("workflows", { connection }));
-  expect(await statesOf(queue, NAMES)).toEqual(LEFT);
+  await expectLeft(queue);
   expect(await queue.send("waiting", "early", 4, { key: "once" })).toBe("duplicate");
   for (const name of ["waiting", "called child", "flow child"]) expect(await queue.send(name, "go", 2)).toBe("sent");
   for (const name of ["asleep", "retrying", "cancelled"]) await queue.promote(name);

@@ -24,7 +24,8 @@ export default {
     return [attempt, doubled];
   },
   double: (job) => job.data * 2,
-  undo: (job, { step }) => step.wait("never").catch(({ code }) => step.run("undo", () => pause().then(() => code))),
+  undo: (job, { step }) => step.wait("never").catch(({ code }) =>
+    step.shield((step) => step.run("undo", () => pause().then(() => code)))),
   async declared(job, { step }) {
     const undo = ({ result }) => job.log("undo " + result);
     let decide;
@@ -127,8 +128,11 @@ it.each(MODES)("an error keeps its cause on its way out of a %s, with and withou
 it("a sandbox reports the failed attempts of steps and undos, and likely mistakes", async () => {
   const source = `
     const fail = () => { throw new TypeError("fetch failed", { cause: Object.assign(new Error("refused"), { code: "E" }) }); };
-    export default (job, { step }) => step.run("charge", fail, { attempts: 2, undo: fail, undoAttempts: 1 });`;
-  const { worker, logs, fail } = sandboxed(writeModule(source), { sandbox: "thread", backoff: 1 });
+    export default {
+      order: (job, { step }) => step.run("charge", fail, { attempts: 2, undo: fail, undoAttempts: 1 }),
+      careless: (job, { step }) => void step.version(1),
+    };`;
+  const { worker, logs, fail, run } = sandboxed(writeModule(source), { sandbox: "thread", backoff: 1 });
   const failures: unknown[] = [];
   worker.on("attempt-failed", (_, failure) => failures.push(failure));
   await fail("order");
@@ -139,7 +143,8 @@ it("a sandbox reports the failed attempts of steps and undos, and likely mistake
     { step: "charge", isUndo: true, attempt: 1, willRetry: false, error },
     { step: undefined, willRetry: false },
   ]);
-  expect(logs).toEqual([expect.stringContaining("unversioned_workflow")]);
+  await run("careless");
+  expect(logs).toEqual([expect.stringContaining("unawaited_step")]);
 });
 
 it.each(MODES)("the calls in a %s are published in the worker's thread", async (sandbox) => {

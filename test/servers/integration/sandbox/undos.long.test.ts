@@ -18,16 +18,25 @@ export default async (job, { step }) => {
 };`;
 
 it.each([
-  ["an undo that exits", "process", { undo: "exits" }, "failed"],
-  ["an undo that blocks", "thread", { undo: "blocks" }, "failed"],
-  ["a handler that blocks after its last step", "thread", { handler: "blocks" }, "done"],
+  ["exits", "process"],
+  ["blocks", "thread"],
 ] as const)(
-  "a charge is refunded once after %s in a %s",
-  async (_, sandbox, data, cleanUp) => {
+  "an undo that %s in a %s blocks its job, and the charge is refunded once",
+  async (undo, sandbox) => {
     const { queue } = sandboxed(writeModule(HANDLER), { sandbox, backoff: 1, stopGrace: 100 });
-    const job = await queue.add("order", data, "handler" in data ? { timeout: "2s" } : {});
+    const job = await queue.add("order", { undo });
+    await until(async () => (await queue.getJob(job.id))?.blocked?.stopped === "crashed");
+    expect(await queue.getLogs(job.id)).toEqual(["refund 7"]);
+    await queue.completeUndo(job.id, "book");
     await until(async () => (await job.getState()) === "dead");
-    expect([(await queue.getJob(job.id))?.cleanUp, await queue.getLogs(job.id)]).toEqual([cleanUp, ["refund 7"]]);
+    expect([(await queue.getJob(job.id))?.cleanUp, await queue.getLogs(job.id)]).toEqual(["done", ["refund 7"]]);
   },
   60_000,
 );
+
+it("a charge is refunded once after a handler that blocks its thread after its last step", async () => {
+  const { queue } = sandboxed(writeModule(HANDLER), { sandbox: "thread", backoff: 1, stopGrace: 100 });
+  const job = await queue.add("order", { handler: "blocks" }, { timeout: "2s" });
+  await until(async () => (await job.getState()) === "dead");
+  expect([(await queue.getJob(job.id))?.cleanUp, await queue.getLogs(job.id)]).toEqual(["done", ["refund 7"]]);
+}, 60_000);

@@ -12,7 +12,7 @@ const handler = (first: string) => `
 import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 export default async (job, { step, log }) => {
-  await step.version(1);
+  await step.version(2);
   await step.run("${first}", async () => {
     writeFileSync(job.data.started, "", { flag: "wx" });
     while (!existsSync(job.data.closing)) await setTimeout(5);

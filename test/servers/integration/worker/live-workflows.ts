@@ -24,7 +24,7 @@ export const chat: Handler = async (_job, { step, output }) => {
       await step.run(`reply-${turn}`, reply, { attempts: 2, backoff: 0 });
     }
   } catch (error) {
-    await step.wait("released");
+    await step.shield((step) => step.wait("released"));
     throw error;
   }
 };
