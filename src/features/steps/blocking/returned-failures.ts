@@ -10,13 +10,15 @@ import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { wasReturned } from "../../retry/returned-failure.ts";
 import type { StepJournal } from "../journal/journal.ts";
-import type { StepEntry } from "../journal/step-entry.ts";
+import type { StepEntry, StepError } from "../journal/step-entry.ts";
 import { restoredError } from "../journal/step-errors.ts";
-import type { Ending } from "../state/step-call.ts";
 import { wouldUndo } from "./giving-up.ts";
 
 /** Returns the ending of a last attempt, with an error that blocks the job in place of a returned failure. */
-export function blockingIfReturned(ending: Ending, journal: StepJournal): Ending {
+export function blockingIfReturned<Ending extends object>(
+  ending: Ending,
+  journal: StepJournal,
+): Ending | { readonly error: EchoMQError } {
   if (!("error" in ending) || !wasReturned(ending.error) || !wouldUndo(journal)) return ending;
   const { error } = ending;
   const { cause, details } = isEchoMQError(error, "returned_failure") ? error : { cause: error, details: {} };
@@ -27,8 +29,20 @@ export function blockingIfReturned(ending: Ending, journal: StepJournal): Ending
 /** Whether a call must wait for an operator, because its child has died of a returned failure. */
 export function blocksForReturned(name: string, { state, failures }: StepEntry<"call">, journal: StepJournal): boolean {
   const error = state === "failed" ? failures?.at(-1)?.error : undefined;
-  // A child that has missed its deadline also reports its last failure, but the deadline is a decision.
-  if (error?.code !== "returned_failure" && error?.code !== "step_failed") return false;
-  const others = new Map([...journal.entries].filter(([other]) => other !== name));
-  return wasReturned(restoredError(error)) && wouldUndo({ ...journal, entries: others });
+  return diedOfReturned(error) && wouldUndoBesides(journal, (other) => other === name);
+}
+
+/** Whether a required child of `context.children` must not end the job if it dies of a returned failure. */
+export function outlivesReturned(journal: StepJournal): boolean {
+  return wouldUndoBesides(journal, (_, { kind }) => kind === "children");
+}
+
+/** A child that has missed its deadline also reports its last failure, but the deadline is a decision. */
+export function diedOfReturned(error: StepError | undefined): boolean {
+  return (error?.code === "returned_failure" || error?.code === "step_failed") && wasReturned(restoredError(error));
+}
+
+function wouldUndoBesides(journal: StepJournal, isLeftOut: (name: string, entry: StepEntry) => boolean): boolean {
+  const entries = new Map([...journal.entries].filter(([name, entry]) => !isLeftOut(name, entry)));
+  return wouldUndo({ ...journal, entries });
 }

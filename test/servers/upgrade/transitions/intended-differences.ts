@@ -55,6 +55,12 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     const replies = isDeepStrictEqual([releasedReply, reply], [{ refused: "OOM" }, [0, 0]]);
     return command === "DTRIM" && replies && stored.length === 0;
   },
+  "A workflow that has outlived its child's failure is told of a different one": ({ stored, lastSeen }) =>
+    stored.some(({ name, before, released, current, changed }) => {
+      const parent = name.endsWith(":failed") ? lastSeen.get(BASE + name.slice(0, -":failed".length)) : undefined;
+      const isReplaced = (child: string) => child in before && child in current && released[child] === before[child];
+      return parent?.["steps"] !== undefined && parent["state"] !== "dead" && changed.some(isReplaced);
+    }),
   "A PARK that sends a parent to its clean-up counts as an interruption": ({ command, args, outcomes, stored }) =>
     command === "PARK" &&
     outcomes.length === 0 &&

@@ -42,6 +42,13 @@ describe.each<[string, Ending, object]>([
   ['the handler under "dead"', (_, post) => post(), DEAD],
   ['a called job under "dead"', ({ step }) => step.call("post", hooks.job("post", {})), DEAD],
   ["a called job with its own attempts", ({ step }) => step.call("post", hooks.job("post", {}, { attempts: 1 })), {}],
+  ['a child under "dead"', ({ children }) => children.run({ post: hooks.job("post", {}) }), DEAD],
+  [
+    "a child with its own attempts",
+    ({ children }) => children.run({ post: hooks.job("post", {}, { attempts: 1 }) }),
+    {},
+  ],
+  ["a step of a child workflow", ({ children }) => children.run({ post: hooks.job("relay", {}) }), {}],
   ["a step of a called workflow", ({ step }) => step.call("post", hooks.job("relay", {})), {}],
 ])("a failure that %s returns", (_, ending, setting) => {
   it("blocks a workflow that has an undo, until a retry succeeds", async () => {
