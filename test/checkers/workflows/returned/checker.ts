@@ -1,0 +1,30 @@
+/**
+ * Checks a program against E25 in docs/reference/workflows/blocking-rules.md, by comparing it with its twin, whose
+ * function throws the value or succeeds.
+ */
+
+import { isDeepStrictEqual } from "node:util";
+import type { Build } from "../../../servers/upgrade/release.ts";
+import type { Program } from "./generator.ts";
+import { runProgram, type View } from "./runner.ts";
+
+/** Returns the broken rules. */
+export async function violationsOf(program: Program, build: Build): Promise<string[]> {
+  const [rule, expected] = await expectationOf(program, build);
+  const seen = await runProgram(program, "return", build);
+  return isDeepStrictEqual(seen, expected) ? [] : [`${rule}: ${JSON.stringify({ expected, seen })}`];
+}
+
+async function expectationOf(program: Program, build: Build): Promise<[rule: string, views: View[]]> {
+  const { value, place, hasUndo, ending } = program;
+  if (typeof value === "number" && (value < 400 || (place === "undo" && (value === 404 || value === 410))))
+    return ["this status is a success", await runProgram(program, "succeed", build)];
+  const isOrdinary = value !== "snooze" && value !== "unrecoverable";
+  if (!isOrdinary || !hasUndo || place === "undo")
+    return ["a returned failure acts as if thrown", await runProgram(program, "throw", build)];
+  const end: View =
+    ending === "cancellation"
+      ? { status: "dead", effects: "charge,refund" }
+      : { status: "completed", effects: place === "handler" ? "charge" : "charge,ship" };
+  return ["an ordinary returned failure neither ships nor refunds", [{ status: "alive", effects: "charge" }, end]];
+}
