@@ -13,7 +13,7 @@ export interface StreamContext {
   readonly consumer: string;
 }
 
-/** Handles a record. The return value is ignored; throwing retries the record later. */
+/** Handles a record. Throwing, or returning an error or a `Response` with a status from 400, retries it later. */
 export type StreamHandler = (record: Delivery, context: StreamContext) => unknown;
 
 /** The outcome of a record whose handler threw. */

@@ -29,7 +29,10 @@ export interface UndoContext<Result = unknown> extends StepContext {
   readonly stepKey: string;
 }
 
-/** Reverses a step's effect. It must tolerate work that never happened. */
+/**
+ * Reverses a step's effect. It must tolerate work that never happened. It fails if it throws, or returns an error or a
+ * `Response` with a status from 400, except 404 and 410.
+ */
 export type Undo<Result = unknown> = (context: UndoContext<Result>) => unknown;
 
 /** Options of {@link Step.run}. The defaults are the job's. */
@@ -138,6 +141,8 @@ export interface Step {
    * errors. If the job has an undo to run, waits for a called job or was called itself, it then stays blocked. Any
    * other gives up on the step, after the job's `attempts` if you have set them. `ifExhausted` overrides this.
    *
+   * Returning an error, or a `Response` with a status from 400, fails the attempt too, but never runs an undo.
+   *
    * @throws EchoMQError `step_failed` if the function throws `UnrecoverableError` or uses up `attempts` that you set on
    *   this step, or if the job gives up on it. `cause` is a copy of the last error.
    */
@@ -210,7 +215,8 @@ export interface Step {
   ): Promise<"sent" | "kept" | "finished" | "gone">;
   /**
    * Runs the branches together, and stores which one returns or throws first. The steps of the others throw
-   * `cancelled`, their children are cancelled, and their undos run before the race returns.
+   * `cancelled`, their children are cancelled, and their undos run before the race returns. They start nothing once the
+   * winning message is stored, so end a branch at its wait.
    *
    * @throws the winner's error; EchoMQError `step_failed` if an undo fails permanently, as for {@link Step.rollback}.
    */

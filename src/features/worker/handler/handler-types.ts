@@ -17,7 +17,7 @@ export type ContextOf<Data> = IfWorkflow<Data, WorkflowContext<Data>, Context>;
 
 /**
  * Processes a job and returns its result. Throwing fails the attempt, except for control errors such as
- * `UnrecoverableError` and `snooze`.
+ * `UnrecoverableError` and `snooze`. So does returning an error, or a `Response` with a status from 400.
  */
 export type Handler<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>> = (
   job: JobOf<Payloads>,
