@@ -225,6 +225,7 @@ export const RECORD_FIELDS = [
   "cancel",
   "cancel_cause",
   "death_cause",
+  "tries_until",
   "lock",
   "result",
   "started_at",

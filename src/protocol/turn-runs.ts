@@ -29,6 +29,8 @@ const WIDTHS: Readonly<Record<string, number>> = {
   e: 2,
   i: 1,
   x: 3,
+  L: 3,
+  U: 3,
 };
 
 /** Index of the first run, after worker, lease and want. */

@@ -187,6 +187,7 @@ export const TURN_KILL = { id: 0, token: 1, error: 2 } as const;
 export const TURN_DELAY = { id: 0, token: 1, ms: 2 } as const;
 export const TURN_MOVE = { id: 0, token: 1, lane: 2 } as const;
 export const TURN_RESTORE_TTL = { id: 0, token: 1, deadline: 2 } as const;
+export const TURN_TRIES_UNTIL = { id: 0, token: 1, ms: 2 } as const;
 export const TURN_RETENTION = { keepN: 0, keepMs: 1, deadN: 2, deadMs: 3, resultMs: 4 } as const;
 export const TURN_PREFETCH = { ahead: 0, suspectAt: 1 } as const;
 export const TURN_PREFETCH_RUN = { letter: 0, count: 1, ahead: 2, suspectAt: 3 } as const;

@@ -267,11 +267,12 @@ export const TURN_LETTER_PREFETCH_LANES = "y";
 export const TURN_LETTER_PREFETCH = "p";
 export const TURN_LETTER_PREFETCH_WITH_DEADLINES = "q";
 export const TURN_LETTER_PREFETCH_ANY_NAME = "h";
+export const TURN_LETTER_TRIES_UNTIL = "U";
 export const TURN_LETTER_RESTORE_TTL = "x";
 export const TURN_LETTER_LIMIT_LANE = "g";
 export const TURN_LETTER_LANE_BATCH = "o";
 export const TURN_LETTER_STEP_JOURNAL = "j";
-export const TURN_LETTERS = "crfmkdabLluwvtnseiypqhxgoj";
+export const TURN_LETTERS = "crfmkdabLluwvtnseiypqhUxgoj";
 
 export const UPDATE_OK = 1;
 export const UPDATE_GONE = -1;

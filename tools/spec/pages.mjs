@@ -96,6 +96,8 @@ export function errorsPage(errors) {
 # Errors
 
 Every error that EchoMQ throws is an \`EchoMQError\` with one of these codes. Outcomes such as a duplicate are return values.
+A message is for people and may change. Where one code has several causes, \`details.reason\` names the cause, such as
+\`wrong_type\`, \`job_gone\` or \`disk_full\`.
 
 ${table(["Code", "Retryable", "Meaning", "What to do"], codes)}
 

@@ -8,6 +8,7 @@ from valkey.exceptions import AuthenticationError, ResponseError, ValkeyError
 
 from .errors import EchoMQError
 from .primary import Argument
+from .rejections import reason_of
 from .url import Address
 
 PROTOCOL_VERSION = b"echomq:4.0.0"
@@ -53,7 +54,7 @@ def temporary_socket(address: Address, options: dict[str, Any]) -> Iterator[Any]
 
 def is_sentinel(options: dict[str, Any], failure: ValkeyError) -> bool:
     """Whether that is why a new socket has failed. A sentinel has no keys or databases, and its own login."""
-    is_hint = isinstance(failure, AuthenticationError) or "unknown command" in str(failure)
+    is_hint = isinstance(failure, AuthenticationError) or reason_of(failure) == "unknown_command"
     if not is_hint or "host" not in options:
         return False
     login = {"username": None, "password": None} if isinstance(failure, AuthenticationError) else {}
@@ -76,5 +77,5 @@ def has_module(socket: Any, prefix: str) -> bool:
     try:
         ask(socket, "EMQ.TAKE", 1, prefix)
     except ResponseError as error:
-        return "takes 2 keys" in str(error)
+        return reason_of(error) == "key_count"
     return False

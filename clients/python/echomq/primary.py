@@ -13,6 +13,7 @@ from valkey import ConnectionPool, Valkey
 from valkey.exceptions import NoPermissionError, NoScriptError, ResponseError, ValkeyError
 
 from . import trouble
+from .rejections import reason_of
 from .sockets import SocketLimit
 
 Argument = bytes | str | int
@@ -133,7 +134,8 @@ class Primary:
             try:
                 self.send(("EVAL_RO", script, 0))
             except ResponseError as error:
-                if isinstance(error, NoPermissionError) or trouble.is_full(error) or "unknown command" in str(error):
+                is_unknown = reason_of(error) == "unknown_command"
+                if isinstance(error, NoPermissionError) or trouble.is_full(error) or is_unknown:
                     raise refusal from None
         return _digest(script)
 

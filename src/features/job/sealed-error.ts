@@ -33,7 +33,6 @@ const FIXED = new RegExp(
   `(${[
     `^(?:${CLEAN_UP_FAILED_PREFIX}|${DISCARDED_PREFIX})`,
     `(?:^|${ENDING_MARK})(?:(?:${CRASHED_ERROR}|${NO_REASON}|${CALL_DEADLINE_REASON})$|${DEADLINE_REASON}(?:\\n|$))`,
-    "\\n {4}at called job \\(tries stop [\\d:.TZ-]{24}\\)$",
   ].join("|")})`,
 );
 

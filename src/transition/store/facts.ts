@@ -1,7 +1,8 @@
 /**
- * Why a job was told to stop, and why it died: the fields `cancel_cause` and `death_cause` (docs/protocol/history.md).
+ * Why a job was told to stop, why it died, and when its retries stop: the fields `cancel_cause`, `death_cause` and
+ * `tries_until` (docs/protocol/history.md).
  *
- * Releases up to 0.12.0 record only a text, and neither write nor clear these fields. Each field therefore ends with a
+ * Releases up to 0.12.0 record only a text, and neither write nor clear these fields. Each field therefore has a
  * stamp that ties it to what it describes. If the stamp does not match, {@link causeInText} reads the text instead.
  * Nothing here calls the server, so clients use the same functions.
  */
@@ -17,6 +18,12 @@ import {
   NO_REASON,
   REMOVED_ERROR,
 } from "../../protocol/shared-values.ts";
+
+/** Releases up to 0.12.0 end a called job's error with this, a time in ISO form, and a parenthesis. */
+const TRIES_LINE = "\n    at called job (tries stop ";
+
+/** The length of that whole line. */
+export const TRIES_LINE_BYTES = 56;
 
 /**
  * The only reader of a stored text: returns the cause for which EchoMQ writes that text, or an empty string.
@@ -34,6 +41,8 @@ export function causeInText(text: Bytes): Bytes {
   if (text === REMOVED_ERROR) return "removed";
   if (text.indexOf(DISCARDED_PREFIX) === 0) return "discarded";
   if (text === CRASHED_ERROR || text === `${CLEAN_UP_FAILED_PREFIX}${CRASHED_ERROR}`) return "crashed";
+  // The Lua compiler needs a literal for `TRIES_LINE_BYTES`.
+  if (text.length >= TRIES_LINE_BYTES && text.slice(-56).indexOf(TRIES_LINE) === 0) return "tries";
   const endsWithCrash = `${text}\0`.indexOf(`\nThe job ended because of: ${CRASHED_ERROR}\0`) >= 0;
   return endsWithCrash && text.indexOf(CLEAN_UP_FAILED_PREFIX) === 0 ? "crashed" : "";
 }
@@ -66,4 +75,14 @@ export function recordedDeath(record: Bytes | false, finishedAt: Bytes): Bytes {
   const causes: Bytes[] = ["failed", "crashed", "expired"];
   for (const cause of causes) if (record === deathRecord(cause, finishedAt)) return cause;
   return "";
+}
+
+/** The value of `tries_until` for a job's failure with this number. */
+export function triesRecord(failures: Bytes, until: Bytes): Bytes {
+  return `${failures} ${until}`;
+}
+
+/** Whether the field `tries_until` was written with the latest of a job's `failures`. @cold */
+export function isTriesRecord(record: Bytes | false, failures: Bytes): boolean {
+  return record !== false && record.indexOf(triesRecord(failures, "")) === 0;
 }

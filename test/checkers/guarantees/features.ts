@@ -567,6 +567,10 @@ const OPERATOR: Record<string, Feature> = {
     acts: (t) => [t.oneOf(t.call("retryDead"), t.call("retryJobs", {}, { limit: t.int(1, 3) }))],
   },
   cancel: { weight: 2, acts: (t) => [t.callOn(t.oneOf(WAITING, `${WAITING} active`), "cancel", "$id")] },
+  "cancel with the words of another cause": {
+    since: "0.13.0",
+    acts: (t) => [t.callOn("active", "cancel", "$id", t.oneOf("deadline exceeded", "deadline exceeded", "stalled"))],
+  },
   "cancel in bulk": {
     since: "0.4.0",
     covers: "CancelJobsOptions.reason",

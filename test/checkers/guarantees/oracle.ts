@@ -44,6 +44,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     deadlines.jobsGetTheDefaultAttempts,
     deadlines.expiryRunsUntilTheStart,
     deadlines.deadlinesHold,
+    deadlines.onlyDeadlinesCountAsDeadlines,
     waits.waitsInSecondsLastASecond,
     deadlines.stuckHandlersShowInHealth,
   ],

@@ -63,7 +63,7 @@ export async function startOrder(
     },
     async vanish() {
       await worker.close();
-      await queue.remove(id, { removeChildren: false });
+      await queue.remove(id, { removeChildren: false, force: true });
     },
     async cancel() {
       await worker.close();

@@ -8,7 +8,10 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { turnRuns } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
+import { CANCEL_ARG } from "../../../transition/positions.generated.ts";
+import { TURN_LETTER_TRIES_UNTIL } from "../../../transition/spec-names.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
 /** The latest release, and its reply to `EMQ.REVISION`. */
@@ -40,7 +43,15 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  CANCEL: (args) => (args[CANCEL_ARG.force] === "requested" ? args.slice(0, CANCEL_ARG.force) : args),
+  TURN: withoutTries,
 };
+
+/** The released server cannot record when a called job's retries stop, so they go on. */
+function withoutTries(args: readonly Bytes[]): readonly Bytes[] {
+  const runs = turnRuns(args).filter(({ op }) => op === TURN_LETTER_TRIES_UNTIL);
+  return runs.reduceRight((rest, { from, past }) => rest.toSpliced(from, past - from), args);
+}
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
 export function downgrade(operation: Operation): Operation | undefined {

@@ -42,6 +42,7 @@ export type JobField =
   | "cancel"
   | "cancel_cause"
   | "death_cause"
+  | "tries_until"
   | "lock"
   | "result"
   | "started_at"

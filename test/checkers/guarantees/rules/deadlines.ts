@@ -176,3 +176,14 @@ export function* deadlinesHold(facts: Facts): Iterable<string> {
     }
   }
 }
+
+/** The words of a reason decide nothing: a job dies of a deadline only if it has one, or a job above it may have. */
+export function* onlyDeadlinesCountAsDeadlines(facts: Facts): Iterable<string> {
+  const hasDeadlines = JSON.stringify(facts.program).includes('"deadline":');
+  for (const { id, label, deathReason } of facts.final) {
+    const job = facts.jobs.get(label);
+    if (deathReason !== "deadline" || job?.opts?.["deadline"] !== undefined) continue;
+    const isOnItsOwn = job !== undefined && sharedKeyOf(job) === undefined && facts.edges.length === 0;
+    if (!hasDeadlines || isOnItsOwn) yield `${nameOf({ id, label })} died of a deadline that it did not have`;
+  }
+}

@@ -6,7 +6,6 @@ import { ALWAYS, type ClientWorld, HOUR } from "../client-world.ts";
 import { startOrder } from "../order.ts";
 import type { Scenario } from "../scenario.ts";
 
-const STOP_LINE = /\n {4}at called job \(tries stop (\S+)\)$/;
 const FAILING = { failures: ALWAYS };
 const NO_WAIT = { backoff: 1 };
 const REFUSED_ADD = { delay: Date.UTC(2030, 0) };
@@ -16,16 +15,23 @@ async function lastError(world: ClientWorld, id: string): Promise<string> {
   return (await world.queue.getJob(id))?.lastError ?? "";
 }
 
-/** The hours until the job's retries stop, according to the last line of its error. */
-async function hoursLeft(world: ClientWorld, id: string): Promise<number | "no line"> {
-  const time = STOP_LINE.exec(await lastError(world, id))?.[1];
-  return time === undefined ? "no line" : Math.round((Date.parse(time) - Date.now()) / HOUR);
+/** The field `tries_until`, and the stamp that it needs to count. */
+async function triesOf(world: ClientWorld, id: string): Promise<{ record: string; stamp: string }> {
+  const fields = await world.server.command("HMGET", world.key(`job:${id}`), "tries_until", "attempts", "deferred");
+  const [record, attempts, deferred] = fields as (string | null)[];
+  return { record: record ?? "", stamp: `${Number(attempts) - Number(deferred)} ` };
 }
 
-/** Stands in for the passing of hours. The line is as a Node.js worker writes it. */
+/** The hours until the job's retries stop. */
+async function hoursLeft(world: ClientWorld, id: string): Promise<number | "no time"> {
+  const { record, stamp } = await triesOf(world, id);
+  return record.startsWith(stamp) ? Math.round((Number(record.slice(stamp.length)) - Date.now()) / HOUR) : "no time";
+}
+
+/** Stands in for the passing of hours. */
 async function stopRetriesAt(world: ClientWorld, id: string, unixMs: number): Promise<void> {
-  const error = `Error: down\n    at called job (tries stop ${new Date(unixMs).toISOString()})`;
-  await world.server.command("HSET", world.key(`job:${id}`), "last_error", error);
+  const { stamp } = await triesOf(world, id);
+  await world.server.command("HSET", world.key(`job:${id}`), "tries_until", stamp + unixMs);
 }
 
 /** The parent stops waiting between two retries of its child. */
@@ -138,10 +144,36 @@ export const CALLED_JOBS: readonly Scenario[] = [
     },
   },
   {
+    title: "the time in an error that 0.12.0 has stored counts before the field, and then moves to the field",
+    expected: { hoursLeft: 9, hasLine: false },
+    async run(world) {
+      const { child } = await startOrder(world, "run", FAILING, { opts: { backoff: HOUR } });
+      world.work();
+      await world.outcome(child);
+      await stopRetriesAt(world, child, Date.now() - HOUR);
+      const error = `Error: down\n    at called job (tries stop ${new Date(Date.now() + 9 * HOUR).toISOString()})`;
+      await world.server.command("HSET", world.key(`job:${child}`), "last_error", error);
+      await world.skipWait(child);
+      const hasLine = (await lastError(world, child)).includes("tries stop");
+      return { hoursLeft: await hoursLeft(world, child), hasLine };
+    },
+  },
+  {
+    title: "a time that was recorded for another failure than the latest does not stop the retries",
+    expected: { runs: 2, hoursLeft: 22 },
+    async run(world) {
+      const { child } = await startOrder(world, "run", FAILING, { opts: { backoff: HOUR } });
+      world.work();
+      await world.outcome(child);
+      await world.server.command("HSET", world.key(`job:${child}`), "tries_until", `7 ${Date.now() - HOUR}`);
+      return { runs: (await world.skipWait(child)).runs, hoursLeft: await hoursLeft(world, child) };
+    },
+  },
+  {
     title: "a retry that comes after the 22 hours fails without running, and a manual retry starts another 22",
     expected: [
       { state: "scheduled", runs: 1, retry: "only by hand" },
-      "Error: down",
+      "the same error",
       { state: "scheduled", runs: 2, retry: "in 5 to 10 minutes" },
       22,
     ],
@@ -150,13 +182,14 @@ export const CALLED_JOBS: readonly Scenario[] = [
       world.work({ attempts: 3 });
       await world.outcome(child);
       await stopRetriesAt(world, child, Date.now() - HOUR);
-      const late = [await world.skipWait(child), await lastError(world, child)];
+      const error = await lastError(world, child);
+      const late = [await world.skipWait(child), (await lastError(world, child)) === error && "the same error"];
       return [...late, await world.skipWait(child), await hoursLeft(world, child)];
     },
   },
   {
     title: "a retry during which the 22 hours end is the last",
-    expected: { retry: "only by hand", hoursLeft: "no line" },
+    expected: { retry: "only by hand", hoursLeft: "no time" },
     isSlow: true,
     async run(world) {
       const gate = world.gate();

@@ -75,4 +75,6 @@ export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }
   // One entry per kind of data, below a comment that names it.
   // Why a job was cancelled, and why it died.
   { key: /^job:\w+$/, field: /^(?:cancel|death)_cause$/ },
+  // When the retries of a called job stop.
+  { key: /^job:\w+$/, field: /^tries_until$/ },
 ];
