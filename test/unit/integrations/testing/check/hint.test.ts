@@ -223,13 +223,17 @@ describe("although the assertions hold, a check fails for", () => {
     expect(message).toMatch(/order: the undo of "pay" runs.*The clean-up of order failed: .*"pay"/s);
   });
 
-  it("a step after a swallowed cancellation, with its cures", async () => {
+  it("a step that is refused after a cancellation, with its cures", async () => {
     const scenario = flowing(async ({ pay }, step) => {
-      await step.run("estimate", () => {}).catch(() => {});
-      await step.run("pay", ({ key }) => pay.charge(30, key));
+      try {
+        await step.run("pay", ({ key }) => pay.charge(30, key));
+        await step.run("ship", () => {});
+      } catch {
+        await step.run("refund", () => {});
+      }
     });
-    const { message } = await failureOf(scenario, { only: "cancel at order/estimate" });
-    expect(message).toMatch(/The clean-up of order failed: Step "pay" did not run.*step.shield.*throwIfAborted/);
+    const { message } = await failureOf(scenario, { only: "cancel at order/pay" });
+    expect(message).toMatch(/The clean-up of order failed: Step "refund" did not run.*step.shield.*throwIfAborted/);
   });
 });
 
