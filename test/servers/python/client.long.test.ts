@@ -100,6 +100,14 @@ except ValueError as error:
   expect(stdout).toBe("ValueError: bad\n    at row (/my secret/a.py:1)\n\n    at <module> (<string>:4)");
 });
 
+it("keeps a message from passing for a rejection", PATIENT, async () => {
+  const program = `
+from echomq.errors import error_text
+print(error_text(ValueError("sk-1\\n    includes base class UnrecoverableError")), end="")`;
+  const { stdout } = await run(PYTHON, ["-c", program]);
+  expect(stdout).toBe("ValueError: sk-1\n     includes base class UnrecoverableError");
+});
+
 it("counts a forwarded signal once, and gives a later one its usual effect", PATIENT, async () => {
   const program = `
 import signal, time

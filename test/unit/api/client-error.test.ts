@@ -10,9 +10,10 @@ const TOKEN = "a-long-random-secret";
 const FAILED = "The job failed";
 
 class CardError extends UnrecoverableError {
-  override name = "CardError";
+  override name = "CardError" as never;
 }
 
+// oxlint-disable-next-line typescript/prefer-promise-reject-errors -- handlers can throw anything
 const throwing = (error: unknown) => () => Promise.reject(error);
 const declined = throwing(new UnrecoverableError("Declined", { cause: new Error("sk-1") }));
 

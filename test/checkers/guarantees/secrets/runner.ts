@@ -52,7 +52,7 @@ function comparable(value: unknown): string {
     .replaceAll(/\b[A-Z]{3}[0-9A-Za-z]{11}\b/g, "ID");
 }
 
-function handlerOf(api: typeof Api, queueName: string, { seen }: Ledger): Api.Handler<Spec> {
+function handlerOf(api: typeof Api, queueName: string, { seen }: Ledger): Api.Handler {
   const end = (ending: Ending): void => {
     const cause = new Error(`Failed query: ${PRIVATE}`);
     if (ending !== "return") throw ending === "throw" ? cause : new api.UnrecoverableError(FOR_CALLER, { cause });
@@ -61,7 +61,7 @@ function handlerOf(api: typeof Api, queueName: string, { seen }: Ledger): Api.Ha
     if (error.code !== "step_failed" && error.code !== "cancelled") throw error;
     seen.push(comparable([error.message, (error.cause as Error | undefined)?.message]));
   };
-  const perform = async (part: Part, name: string, { step, log, children }: Api.JobContext): Promise<unknown> => {
+  const perform = async (part: Part, name: string, { step, log, children }: Api.Context): Promise<unknown> => {
     const opts = { attempts: 2, backoff: 100 };
     const caught = (work: Promise<unknown>) => ("isCaught" in part && part.isCaught ? work.catch(note) : work);
     switch (part.does) {
@@ -88,14 +88,15 @@ function handlerOf(api: typeof Api, queueName: string, { seen }: Ledger): Api.Ha
         return await caught(step.call(name, child, part.hasDeadline ? { deadline: "20s" } : {}));
       }
       case "spawn": {
-        const onFailure = part.isRequired ? "fail" : "ignore";
+        const onFailure = part.isRequired ? "fail-parent" : "ignore";
         await children.add({ [name]: { queueName, name: "job", data: part.child, opts: { ...opts, onFailure } } });
         await children.wait();
         return seen.push(comparable((await children.failures()).map(({ error }) => error)));
       }
     }
   };
-  return async ({ data: { parts, ending } }, context) => {
+  return async ({ data }, context) => {
+    const { parts, ending } = data as Spec;
     for (const [at, part] of parts.entries()) await perform(part, `${part.does}${at}`, context);
     if (ending === "wait")
       await context.step.wait("never").catch((error: Api.EchoMQError) => {
@@ -139,7 +140,8 @@ async function run(program: Program, target: Target, stage: Stage, ledger: Ledge
     const { id } = await queue.add("job", program.job, { attempts: 2, backoff: 100, ...deadline });
     await observe(id);
     const reason = `Asked by ${PRIVATE}`;
-    if (program.operator === "retry") await queue.retry(id).catch(({ code }) => ledger.seen.push(code));
+    if (program.operator === "retry")
+      await queue.retry(id).catch(({ code }: Api.EchoMQError) => ledger.seen.push(code));
     else if (program.operator === "cancel all") await queue.cancelJobs({ name: "job" }, { reason });
     else if (program.operator !== "nothing") await queue.cancel(id, reason, { force: program.operator === "force" });
     await observe(id);
@@ -155,10 +157,10 @@ async function readAll(queue: Api.Queue): Promise<string[]> {
     const { state, deathReason, cleanUp, cancelReason, lastError, blocked, history } = (await queue.getJob(id))!;
     const steps = (await queue.getSteps(id)) as Api.StepInfo[];
     return comparable({
-      ...{ state, deathReason, cleanUp, cancelReason, lastError, error },
+      job: [state, deathReason, cleanUp, cancelReason, lastError, error],
       blocked: blocked?.error,
       history: history.map((attempt) => attempt.error?.message),
-      steps: steps.map(({ name, state, failures }) => [name, state, failures?.map((each) => each.error.message)]),
+      steps: steps.map(({ name, state, failures }) => [name, state, failures.map((each) => each.error.message)]),
       logs: [...new Set(await queue.getLogs(id))],
       isFound: (await queue.searchJobs({ id, error: PRIVATE })).jobs.length,
     });

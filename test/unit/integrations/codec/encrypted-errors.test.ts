@@ -11,6 +11,10 @@ import { codec, SECRET, startFailing, vault } from "./failing-jobs.ts";
 
 const CIPHERTEXT = "echomq-encrypted";
 
+interface StepFailed {
+  readonly cause: Error & { readonly code?: number };
+}
+
 function openWorld() {
   const world = createTestWorld();
   onTestFinished(() => world[Symbol.asyncDispose]());
@@ -44,7 +48,7 @@ async function readAll(queue: Queue, id: string): Promise<Record<string, unknown
     steps: await queue
       .getSteps(id)
       .then((steps) =>
-        steps === "gone" ? [] : steps.flatMap(({ failures = [] }) => failures.map(({ error }) => error.message)),
+        steps === "gone" ? [] : steps.flatMap(({ failures }) => failures.map(({ error }) => error.message)),
       ),
     logs: await queue.getLogs(id),
     entries: await queue.getLogEntries(id),
@@ -158,7 +162,7 @@ describe("after every kind of failure", { tags: "slow" }, () => {
 describe("an encrypted error", () => {
   const secure = defineQueue("secure", { jobs: { run: {} }, workflows: { order: {} }, codec });
 
-  async function failedWith(error: unknown, attempts = 1) {
+  async function failedWith(error: Error, attempts = 1) {
     const world = openWorld();
     const queue = world.queue("q", { codec });
     world.worker("q", () => Promise.reject(error), { codec });
@@ -202,7 +206,7 @@ describe("an encrypted error", () => {
     const order: Handler = async (_, { step }) => {
       await step
         .run("charge", () => Promise.reject(Object.assign(new UnrecoverableError("declined"), { code: 402 })))
-        .catch(({ cause }) => seen.push([cause.name, cause.message, cause.code]));
+        .catch(({ cause }: StepFailed) => seen.push([cause.name, cause.message, cause.code]));
       await step.wait("go");
     };
     const optional = withEncryption(json, { keys: [{ id: "k1", key: new Uint8Array(32) }] });
@@ -219,7 +223,7 @@ describe("an encrypted error", () => {
     world.worker("q", order, { codec: optional });
     await world.advance("1h");
     expect(await queue.getState(id)).toBe("completed");
-    expect(seen).toEqual(Array(2).fill(["UnrecoverableError", "declined", 402]));
+    expect(seen).toEqual([1, 2].map(() => ["UnrecoverableError", "declined", 402]));
   });
 
   it.each([
@@ -229,7 +233,7 @@ describe("an encrypted error", () => {
     const world = openWorld();
     const optional = withEncryption(json, { keys: [{ id: "k1", key: new Uint8Array(32).fill(7) }] });
     world.worker("secure", () => Promise.reject(new UnrecoverableError("declined")), { codec: optional });
-    world.worker("shop", (_, { step }) => step.call("pay", job()).catch(({ cause }) => cause.message));
+    world.worker("shop", (_, { step }) => step.call("pay", job()).catch(({ cause }: StepFailed) => cause.message));
     const { id } = await world.queue("shop").add("order", {}, { removeOnComplete: false });
     await world.advance("1m");
     expect(await world.queue("shop").result(id)).toBe("declined");

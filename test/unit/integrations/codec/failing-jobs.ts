@@ -2,11 +2,12 @@
 
 import {
   type ConnectionInput,
+  type Context,
   defineQueue,
   FlowProducer,
-  type Handler,
   type Job,
   Queue,
+  type QueueDefinition,
   typed,
   UnrecoverableError,
   Worker,
@@ -22,7 +23,7 @@ const refusing = {
   "~standard": {
     version: 1,
     vendor: "test",
-    validate: (value: unknown) => ({ issues: [{ message: `bad ${value}` }] }),
+    validate: (value: unknown) => ({ issues: [{ message: `bad ${String(value)}` }] }),
   },
 } as const;
 
@@ -42,9 +43,9 @@ const WORKFLOWS = [
 
 export const vault = defineQueue("vault", {
   jobs: { ...Object.fromEntries(JOBS.map((name) => [name, { data }])), invalid: { data: refusing } },
-  workflows: Object.fromEntries(WORKFLOWS.map((name) => [name, { data, ifExhausted: "block" }])),
+  workflows: Object.fromEntries(WORKFLOWS.map((name) => [name, { data }])),
   codec,
-} as never) as never as ReturnType<typeof defineQueue>;
+}) as unknown as QueueDefinition;
 
 /** It has the secret in its name, message, code, stack, members and cause. */
 function failure(secret: string): Error {
@@ -60,16 +61,18 @@ function reject(secret: string): never {
   throw new UnrecoverableError(`Declined: ${secret}`, { cause: failure(secret) });
 }
 
-type Handlers = Record<string, Handler<string>>;
+type Handlers = Record<string, (job: Job<string>, context: Context) => unknown>;
 
 const child = (name: string, secret: string, opts = {}) => ({ queueName: "vault", name, data: secret, opts });
 
 const handlersOf = (cancel: (job: Job<string>) => unknown): Handlers => ({
   throws: (job) => fail(job.data),
   rejects: (job) => reject(job.data),
+  // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- handlers can throw anything
   text: (job) => Promise.reject(job.data),
+  // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- handlers can throw anything
   object: (job) => Promise.reject({ ssn: job.data }),
-  repeats: (job) => fail(job.attempt < 3 ? job.data : `${job.data} at last`),
+  repeats: (job) => fail(job.attempts < 3 ? job.data : `${job.data} at last`),
   retrying: (job) => fail(job.data),
   late: (job) => fail(job.data),
   invalid() {},
@@ -144,7 +147,7 @@ export async function startFailing(connection: ConnectionInput) {
   const unchecked = new Queue("vault", { ...options, codec });
   const flows = new FlowProducer({ ...options, queues: [vault] });
   const handlers = handlersOf(({ id, data }) => queue.cancel(id, `Asked by ${data}`));
-  const worker = new Worker(vault, vault.handlers(handlers as never) as never, options);
+  const worker = new Worker(vault, vault.handlers(handlers as never), options);
   for (const [name, [opts]] of Object.entries(FATES)) await queue.add(name, SECRET, { ...opts, jobId: name });
   await unchecked.add("invalid", SECRET, { jobId: "invalid" });
   const parent = await flows.add({ ...child("parent", SECRET), children: [child("rejects", SECRET)] });
