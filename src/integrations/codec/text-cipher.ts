@@ -7,7 +7,7 @@
 
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from "node:crypto";
 import type { Ciphertext, TextCipher } from "../../features/payload/stored-texts.ts";
-import type { Bytes } from "../../protocol/bytes.ts";
+import { arrayOf, type Bytes, bytesFrom } from "../../protocol/bytes.ts";
 
 export const NONCE_BYTES = 12;
 export const TAG_BYTES = 16;
@@ -37,20 +37,20 @@ export class AesTextCipher implements TextCipher {
         : createHmac("sha256", this.#nonceKey).update(bound).update(`\0${scope}\0`).update(text, "latin1").digest();
     const nonce = seed.subarray(0, NONCE_BYTES);
     const cipher = createCipheriv(algorithmOf(key), key, nonce).setAAD(bound);
-    const sealed = Buffer.concat([nonce, cipher.update(text, "latin1"), cipher.final(), cipher.getAuthTag()]);
-    return { body: sealed.toString("base64url"), keyId };
+    const encrypted = cipher.update(text, "latin1", "latin1") + cipher.final("latin1");
+    const base64 = btoa(bytesFrom(nonce) + encrypted + bytesFrom(cipher.getAuthTag()));
+    return { body: base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", ""), keyId };
   }
 
   decrypt({ body, keyId }: Ciphertext): Bytes | undefined {
     const key = this.#keys.get(keyId);
-    const sealed = Buffer.from(body, "base64url");
-    if (key === undefined || sealed.length < NONCE_BYTES + TAG_BYTES) return undefined;
-    const decipher = createDecipheriv(algorithmOf(key), key, sealed.subarray(0, NONCE_BYTES));
-    decipher.setAAD(this.#bound(keyId)).setAuthTag(sealed.subarray(-TAG_BYTES));
+    if (key === undefined) return undefined;
     try {
-      return Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]).toString(
-        "latin1",
-      );
+      const sealed = arrayOf(atob(body.replaceAll("-", "+").replaceAll("_", "/")));
+      if (sealed.length < NONCE_BYTES + TAG_BYTES) return undefined;
+      const decipher = createDecipheriv(algorithmOf(key), key, sealed.subarray(0, NONCE_BYTES));
+      decipher.setAAD(this.#bound(keyId)).setAuthTag(sealed.subarray(-TAG_BYTES));
+      return bytesFrom(decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES))) + bytesFrom(decipher.final());
     } catch {
       return undefined;
     }
@@ -58,7 +58,7 @@ export class AesTextCipher implements TextCipher {
 
   /** It differs from that of a payload, so that a payload that is passed off as an error cannot be decrypted. */
   #bound(keyId: string): Uint8Array {
-    return Buffer.from(`echomq text\0${this.#context}\0${keyId}`);
+    return new TextEncoder().encode(`echomq text\0${this.#context}\0${keyId}`);
   }
 }
 

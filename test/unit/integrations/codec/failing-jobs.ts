@@ -43,7 +43,7 @@ const WORKFLOWS = [
 
 export const vault = defineQueue("vault", {
   jobs: { ...Object.fromEntries(JOBS.map((name) => [name, { data }])), invalid: { data: refusing } },
-  workflows: Object.fromEntries(WORKFLOWS.map((name) => [name, { data }])),
+  workflows: Object.fromEntries(WORKFLOWS.map((name) => [name, { data, ifExhausted: "block" as const }])),
   codec,
 }) as unknown as QueueDefinition;
 
