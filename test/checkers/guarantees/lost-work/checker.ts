@@ -5,7 +5,7 @@
 import type * as Api from "../../../../src/index.ts";
 import type { Build } from "../../../servers/upgrade/release.ts";
 import { SILENT } from "../target.ts";
-import type { Fate, Program } from "./program.ts";
+import { type Fate, type Program, SELF_REFUNDED } from "./program.ts";
 import { handlerOf, type Ledger } from "./shop.ts";
 
 const OWING: readonly Fate[] = ["waiting", "refund failed", "not awaited"];
@@ -41,6 +41,8 @@ export async function violationsOf(program: Program, { api, testing }: Build): P
     ids.set(order, (await queue.getJob(order.id))!.id);
     if (order.fate === "delivered") await queue.send(order.id, "approve");
   }
+  await world.advance(1000);
+  for (const [{ fate }, id] of ids) if (fate === "refunded after a cancellation") await queue.cancel(id);
   await world.advance(program.waitMs);
   const check = (rule: string, holds: boolean) => void (holds || violations.add(rule));
   const scene = { program, queue, ledger, ids, check, advance: (ms: number) => world.advance(ms) };
@@ -49,7 +51,11 @@ export async function violationsOf(program: Program, { api, testing }: Build): P
 }
 
 function place(queue: Api.Queue, { id, fate, lane }: Order): Promise<Api.SendOutcome> {
-  const add = { name: "order", data: { id, fate }, opts: lane === undefined ? {} : { lane } };
+  const opts = {
+    ...(lane !== undefined && { lane }),
+    ...(fate === "refunded after its deadline" && { deadline: "10m" }),
+  };
+  const add = { name: "order", data: { id, fate }, opts };
   return queue.send(id, "place", undefined, { add, key: "webhook" });
 }
 
@@ -93,13 +99,14 @@ async function checkRetries({ program, queue, ledger, ids, advance, check }: Sce
   for (const [{ fate }, id] of ids) {
     if (fate === "delivered") await codeOf(queue.retry(id, { state: "completed", fromStep: "approve", messages }));
     else if (retry === "retry" || retry === "retryFlow") {
-      if (fate === "refunded in catch" || fate === "paid while dead") await codeOf(queue[retry](id));
+      if (SELF_REFUNDED.includes(fate) || fate === "paid while dead") await codeOf(queue[retry](id));
     }
+    if (SELF_REFUNDED.includes(fate)) await queue.send(id, "approve");
   }
   await advance(60_000);
   for (const [{ id: name, fate }, id] of ids) {
     const effects = ledger.effects.get(name)!.join();
-    if (fate === "refunded in catch") check("a refunded order does not ship", effects === "charge,refund");
+    if (SELF_REFUNDED.includes(fate)) check("a refunded order does not ship", effects === "charge,refund");
     if (fate === "paid while dead") check("a retry reads a kept message", effects === "charge,ship,book");
     if (fate !== "delivered") continue;
     const waitsAgain = (await queue.getState(id)) === "scheduled";

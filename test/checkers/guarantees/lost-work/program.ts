@@ -8,11 +8,20 @@ const FATES = [
   "refunded",
   "refund failed",
   "refunded in catch",
+  "refunded after a cancellation",
+  "refunded after its deadline",
   "delivered",
   "paid while dead",
   "not awaited",
 ] as const;
 const REMOVALS = ["remove", "remove with children", "removeJobs", "clean", "drain", "obliterate"] as const;
+
+/** The fates of an order that its own `catch` block refunds. */
+export const SELF_REFUNDED: readonly Fate[] = [
+  "refunded in catch",
+  "refunded after a cancellation",
+  "refunded after its deadline",
+];
 
 export type Fate = (typeof FATES)[number];
 

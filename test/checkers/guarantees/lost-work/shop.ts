@@ -1,7 +1,7 @@
 /** The workflow of an order, which records its effects. */
 
 import type * as Api from "../../../../src/index.ts";
-import type { Fate } from "./program.ts";
+import { type Fate, SELF_REFUNDED } from "./program.ts";
 
 export interface Ledger {
   /** The effects of each order. */
@@ -15,7 +15,7 @@ export function handlerOf(api: typeof Api, ledger: Ledger): Api.Handler {
     const effect = (name: string) => () => void ledger.effects.get(id)!.push(name);
     const refuse = () => Promise.reject(new api.UnrecoverableError("Refused"));
     const ship = () => step.run("ship", () => (ledger.isCarrierDown ? refuse() : effect("ship")()));
-    const hasUndo = fate !== "refunded in catch" && fate !== "paid while dead";
+    const hasUndo = !SELF_REFUNDED.includes(fate) && fate !== "paid while dead";
     const undo = fate === "refund failed" ? refuse : effect("refund");
     await step.wait("place");
     await step.run("charge", effect("charge"), hasUndo ? { undo } : {});
@@ -28,6 +28,12 @@ export function handlerOf(api: typeof Api, ledger: Ledger): Api.Handler {
       case "refunded in catch":
         return await ship().catch(async (error: unknown) => {
           await step.run("refund", effect("refund"));
+          throw error;
+        });
+      case "refunded after a cancellation":
+      case "refunded after its deadline":
+        return await step.wait("approve").then(ship, async (error: unknown) => {
+          await step.shield((shielded) => shielded.run("refund", effect("refund")));
           throw error;
         });
       case "delivered":
