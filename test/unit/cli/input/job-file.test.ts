@@ -83,6 +83,11 @@ describe("a CSV file", () => {
     expect({ err, count: data.length }).toEqual({ err: "", count });
   });
 
+  it("is refused if it resumes at its total", async () => {
+    const ran = await add("list.csv", "payee,amount\nada,1\nbob,2\nTotal,3\n", "--from-line", "4");
+    expect(ran).toEqual({ code: 2, data: [], err: expect.stringContaining('row 4 ("Total") looks like a total') });
+  });
+
   it("is refused with every kind of row that --every-row would add", async () => {
     const { err } = await add("list.csv", `item,size,n\n${"nut,M4\n".repeat(5)}Total,,5\n`);
     expect(err).toMatch(/row 2 .*row 3 .*row 4 .*lacks values, and so do 2 more; row 7 \("Total"\) looks like a total/);

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { type Step, UnrecoverableError } from "../../../../src/index.ts";
+import { modelFailure } from "../../../../src/integrations/ai/answer-errors.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { type Code, loggedWorld } from "../steps/logged-world.ts";
 
@@ -33,6 +34,7 @@ describe("a rerun undoes only its own steps", () => {
     ["a step fails for good", bounce],
     ["a step uses up its attempts", (step, work) => step.run("ship", work("ship"))],
     ["the handler throws an ordinary error", (_, work) => work("ship")()],
+    ["a model rejects the handler's request", () => Promise.reject(modelFailure({ isRetryable: false }))],
   ])("if %s", async (_, ending) => {
     const { done, job } = await rerun(ending);
     expect(done).toEqual(["label", "void", "alert"]);

@@ -1,7 +1,7 @@
 /** No removal deletes a workflow that owes an undo, unless it is forced. */
 
 import { expect, it } from "vitest";
-import { type Queue, type RemovalSkip, UnrecoverableError } from "../../../../src/index.ts";
+import { Limiter, type Queue, type RemovalSkip, UnrecoverableError } from "../../../../src/index.ts";
 import { type Code, child, loggedWorld } from "../steps/logged-world.ts";
 
 const refuse = () => Promise.reject(new UnrecoverableError("Refused"));
@@ -77,6 +77,21 @@ it.each<[string, (queue: Queue, options: Options) => Promise<number>]>([
   expect([skips, consequences()]).toEqual([[{ id, reason: "undo_owed" }], []]);
   expect([await remove(queue, {}), consequences()]).toEqual([0, ["skips_undos"]]);
   expect([await remove(queue, { force: true }), await queue.getState(id)]).toEqual([1, "absent"]);
+});
+
+it("drain keeps a charged order that waits for a limiter", async () => {
+  const { world, queue, code, run } = shop();
+  await using limiter = new Limiter("carrier", { connection: world.connection, rate: { max: 1, duration: "1h" } });
+  code["limited"] = async (step, work, context) => {
+    await charge(step, work, context);
+    await step.run("label", () => limiter.run(context, work("label")));
+  };
+  await run("limited");
+  const id = await run("limited");
+  const skips: RemovalSkip[] = [];
+  expect(await queue.drain({ lanes: true, suspended: true, onSkip: (skip) => skips.push(skip) })).toBe(0);
+  expect(skips).toEqual([{ id, reason: "undo_owed" }]);
+  expect(await queue.drain({ lanes: true, suspended: true, force: true })).toBe(1);
 });
 
 it("rejects a force that is no boolean", async () => {

@@ -200,6 +200,26 @@ describe("an encrypted error", () => {
     expect([await errorWith(), await errorWith("another")]).toEqual(["down", UNREADABLE_TEXT]);
   });
 
+  it("is stored encrypted if a shield's step throws it after a cancellation", async () => {
+    const world = openWorld();
+    const order: Handler = async (_, { step }) => {
+      await step.run("reserve", () => {}, { undo() {} });
+      try {
+        await step.wait("paid");
+      } finally {
+        await step.shield((own) => own.run("notify", () => Promise.reject(new UnrecoverableError(SECRET))));
+      }
+    };
+    world.worker("q", order, { codec });
+    const queue = world.queue("q", { codec });
+    const { id } = await queue.add("order", {});
+    await world.advance("1s");
+    await queue.cancel(id);
+    await world.advance("1s");
+    expect(await queue.getJob(id)).toMatchObject({ cleanUp: "failed", lastError: expect.stringContaining(SECRET) });
+    expect(JSON.stringify(await dumpQueue(world.connection, "q"))).not.toContain(SECRET);
+  });
+
   it("reaches a catch block unchanged in a replay, and never as a placeholder", async () => {
     const world = openWorld();
     const seen: unknown[] = [];

@@ -163,6 +163,20 @@ it("does not give up while that would cancel a called workflow and refund its ch
   expect([(await pass("1h")).blocked?.expected, done]).toEqual(["ship", []]);
 });
 
+it("does not give up while that would cancel a child of children.run and refund its charge", async () => {
+  const { pass, done } = await outage(
+    (down, effect) =>
+      async ({ name }, { step, children }) => {
+        if (name === "pay")
+          return [await step.run("charge", () => {}, { undo: effect("refund") }), await step.wait("ok")];
+        await step.onFailure("alert", effect("alert"));
+        return await Promise.all([children.run({ pay: { queueName: "q", name: "pay" } }), step.run("ship", down)]);
+      },
+    { attempts: 2 },
+  );
+  expect([(await pass("1h")).blocked?.expected, done]).toEqual(["ship", []]);
+});
+
 it("a called workflow stays blocked, although it has no undo", async () => {
   const part = { queueName: "q", name: "part", opts: { attempts: 2 } };
   const { afterDay, lastTries } = await outage(
