@@ -1,8 +1,9 @@
 /**
  * The handler of every job. It follows the script in the job's data and reports what it sees. Sandboxes load a compiled
- * copy of this file, so it imports only types.
+ * copy of this file, so it imports only types from the repository.
  */
 
+import { AsyncResource } from "node:async_hooks";
 import type * as Api from "../../../src/index.ts";
 import type { Outcome, Report, StepMessage } from "./history.ts";
 import type { JobSpec, Misstep } from "./program.ts";
@@ -226,6 +227,9 @@ function runNoted(
   });
 }
 
+/** A job that reads a lost part may no longer fail (rule E26), so the checker reads outside every job. */
+const OUTSIDE_JOBS = new AsyncResource("checker");
+
 class Receipt {
   readonly file = Uint8Array.of(1, 2);
   readonly rows = Object.assign([7], { count: 1 });
@@ -245,7 +249,7 @@ async function readLossyResult(current: Run): Promise<void> {
   ];
   const seen = reads.map((read) => {
     try {
-      return read();
+      return OUTSIDE_JOBS.runInAsyncScope<undefined, unknown>(read);
     } catch (error) {
       return codeOf(error);
     }

@@ -6,6 +6,7 @@
  * has something to undo, it blocks the job as an error that needs a deploy does.
  */
 
+import { isRejection } from "../../../core/support/error-text.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { wasReturned } from "../../retry/returned-failure.ts";
@@ -37,9 +38,17 @@ export function outlivesReturned(journal: StepJournal): boolean {
   return wouldUndoBesides(journal, (_, { kind }) => kind === "children");
 }
 
-/** A child that has missed its deadline also reports its last failure, but the deadline is a decision. */
+/**
+ * A child that has missed its deadline also reports its last failure, but the deadline is a decision. One that was
+ * rejected because of a lost part counts too (rule E26).
+ */
 export function diedOfReturned(error: StepError | undefined): boolean {
+  if (error !== undefined && isRejection(restoredError(error))) return wrapsLoss(error.cause);
   return (error?.code === "returned_failure" || error?.code === "step_failed") && wasReturned(restoredError(error));
+}
+
+function wrapsLoss(error: StepError | undefined): boolean {
+  return error !== undefined && (error.code === "value_lost" || wrapsLoss(error.cause));
 }
 
 function wouldUndoBesides(journal: StepJournal, isLeftOut: (name: string, entry: StepEntry) => boolean): boolean {

@@ -109,7 +109,7 @@ export class WorkerCommands implements JobActions {
   }
 
   async updateProgress(id: string, progress: unknown, token?: number): Promise<"ok" | "gone"> {
-    const bytes = arrayOf(encodeProgress(progress, this.#payloadBytesMax));
+    const bytes = arrayOf(encodeProgress(progress, this.#payloadBytesMax, this.#codec.texts.isEncrypting));
     return unlessStale(await this.#jobs.updateProgress(this.#queue, id, bytes, token));
   }
 

@@ -3,6 +3,8 @@
 import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
+import { parseJson } from "../../../../src/features/payload/json-codec.ts";
+import { lossRecord } from "../../../../src/features/payload/loss-record.ts";
 import { defineQueue, FlowProducer, type Handler, type StepInfo } from "../../../../src/index.ts";
 import { json, withEncryption } from "../../../../src/integrations/codec/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
@@ -176,6 +178,16 @@ describe.each([{}, { ifExhausted: "dead" }] as const)("a workflow with %j", (flo
       error: expect.stringContaining('"amount"'),
     });
   });
+});
+
+it("says that an integer from Python is too large, wherever it is", () => {
+  const big = "9007199254740993";
+  const value = parseJson(`{"id":${big},"ids":[${big}]}${lossRecord({ id: 1, ids: { 0: 1 } })}`) as {
+    id: number;
+    ids: unknown[];
+  };
+  for (const read of [() => value.id, () => Number(value.ids[0]), () => Number(parseJson(big + lossRecord(1)))])
+    expect(read).toThrow(/is an integer above 2\^53, which Node.js would round/);
 });
 
 describe("a result that cannot be stored", () => {

@@ -81,7 +81,8 @@ it.each<[string, unknown, string, string[]]>([
 ])("a value with %s", (_, value, json, lost) => {
   // Earlier releases and other clients skip the record.
   expect(JSON.stringify(JSON.parse(stored(value)))).toBe(json);
-  expect(stored(value) === json).toBe(lost.length === 0);
+  // An error has a record even if it loses nothing, so that its message is kept from HTTP callers.
+  expect(stored(value) === json).toBe(lost.length === 0 && !json.includes('"message"'));
   for (const copy of [copyOf(value), copyOf(copyOf(value))])
     expect(lost.filter((path) => !isLost(() => read(copy, path)))).toEqual([]);
 });
