@@ -113,10 +113,14 @@ export async function hasCommittedAll(engine: Engine, { id, queueName }: JobPlac
   return (await engine.command(["HGET", stepsKey(new QueueKeys(queueName).row(id)), "w:committed"])) !== null;
 }
 
-/** Whether a job had completed, and has died in a rerun that kept some of its steps. */
+/** Whether a job had completed, and its rerun has kept steps with an undo. A retry of its clean-up would undo them. */
+export async function hasKeptSteps(engine: Engine, { id, queueName }: JobPlace): Promise<boolean> {
+  return (await engine.command(["HGET", stepsKey(new QueueKeys(queueName).row(id)), "w:kept"])) !== null;
+}
+
+/** Whether a job has died in such a rerun. */
 export async function isFailedRerun(engine: Engine, job: JobPlace): Promise<boolean> {
-  if ((await readMarks(engine, job)).status !== "clean_up_failed") return false;
-  return (await engine.command(["HGET", stepsKey(new QueueKeys(job.queueName).row(job.id)), "w:kept"])) !== null;
+  return (await readMarks(engine, job)).status === "clean_up_failed" && (await hasKeptSteps(engine, job));
 }
 
 /** When a user cancelled a parent or a child, or 0 if its queue does not remember that. This outlasts the job. */

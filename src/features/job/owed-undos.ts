@@ -3,7 +3,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { type JobPlace, readEach } from "../command/job-place.ts";
-import { hasCommittedAll, isFailedRerun, readMarks } from "./job-marks.ts";
+import { hasCommittedAll, hasKeptSteps, readMarks } from "./job-marks.ts";
 
 /** Returns the jobs that have a failed clean-up or pending undos. */
 export async function withUndosLeft(engine: Engine, jobs: readonly JobPlace[]): Promise<JobPlace[]> {
@@ -19,11 +19,14 @@ export async function assertNoUndoOwed(engine: Engine, jobs: readonly JobPlace[]
   const [owing] = await withUndosLeft(engine, jobs);
   if (owing === undefined) return;
   const { id, queueName } = owing;
-  // Repeating such a job's clean-up would undo the run that had completed.
-  const isRerun = await isFailedRerun(engine, owing);
-  const message = isRerun
+  // Repeating a rerun's clean-up would undo the run that had completed.
+  const isRerun = await hasKeptSteps(engine, owing);
+  const isFailedRerun = isRerun && (await readMarks(engine, owing)).state === "dead";
+  const message = isFailedRerun
     ? `Job ${id} had completed, and its rerun has failed, so nothing was removed. Finish it with fromStep, or pass force.`
-    : `Job ${id} has a failed clean-up or undos that have not run, so nothing was removed. Cancel it or retry its clean-up first, or pass force to give up that work.`;
-  const details = { id, queueName, reason: "undo_owed", isFailedRerun: isRerun };
+    : isRerun
+      ? `Job ${id} had completed, and its rerun is unfinished, so nothing was removed. Let it finish, or pass force.`
+      : `Job ${id} has a failed clean-up or undos that have not run, so nothing was removed. Cancel it or retry its clean-up first, or pass force to give up that work.`;
+  const details = { id, queueName, reason: "undo_owed", isRerun, isFailedRerun };
   throw new EchoMQError("would_lose_work", message, { details });
 }

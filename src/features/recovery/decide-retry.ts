@@ -50,7 +50,7 @@ export type RetryDecision =
       readonly action: "refuse";
       readonly reason: "clean_up_failed" | "failed_rerun" | "no_failed_clean_up" | "blocked_while_ending" | "over";
     }
-  | { readonly action: "refuse"; readonly reason: "undo_in_doubt"; readonly step: string };
+  | { readonly action: "refuse"; readonly reason: "undo_in_doubt"; readonly step: string; readonly isRerun?: true };
 
 /** Decides for the job itself. A bulk retry also asks for its relatives, in `retry/retry-skips.ts`. */
 export function decideRetry(job: RetriedJob, kind: RetryKind): RetryDecision {
@@ -100,7 +100,8 @@ function decideFromStep({ marks, isBlocked, journal }: RetriedJob, fromStep: str
   // Discarding its steps would lose the undos that it is about to run.
   if (isBlocked && isEnding(marks)) return { action: "refuse", reason: "blocked_while_ending" };
   const step = journal && (isBlocked || marks.state === "dead") ? stepInDoubt(journal, fromStep) : undefined;
-  if (step !== undefined) return { action: "refuse", reason: "undo_in_doubt", step };
+  const isRerun = journal?.fields.has(FIELD.keptUpTo) === true;
+  if (step !== undefined) return { action: "refuse", reason: "undo_in_doubt", step, ...(isRerun && { isRerun }) };
   return { action: isBlocked ? "unblock" : "rerun", fromStep };
 }
 

@@ -13,7 +13,7 @@ import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import type { CleanUpState } from "../job/clean-up-state.ts";
 import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
-import { MARK_FIELDS, marksOf } from "../job/job-marks.ts";
+import { hasKeptSteps, MARK_FIELDS, marksOf } from "../job/job-marks.ts";
 import { decodeTags } from "../job/job-tags.ts";
 import { openErrors } from "../job/sealed-error.ts";
 import type { StopCause } from "../job/stop-cause.ts";
@@ -57,6 +57,10 @@ export interface JobSummary {
   readonly blocked?: BlockedState;
   /** How far a workflow's clean-up is, if it has begun. */
   readonly cleanUp?: CleanUpState;
+  /**
+   * Present if it had completed, and has died in a rerun. Finish it with `fromStep`: a retry of its clean-up undoes it.
+   */
+  readonly isFailedRerun?: true;
   /**
    * Up to 20 steps that a workflow runs or waits at, or else the step that ended last. Absent for a completed job, and
    * once a page has read 4 MiB of stored steps.
@@ -123,6 +127,8 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   const hasFailed = mayRetry && blockedBy === undefined && (await hasLastRunFailed(engine, keys.row(id), row));
   const mayBeParked = hasFailed && isCalled(String(await engine.command(["HGET", keys.row(id), "opts"])));
   const hasStopped = mayBeParked && Number(await engine.command(["ZSCORE", keys.schedule, id])) >= PARKED_AT;
+  const marks = marksOf(row);
+  const isFailedRerun = marks.cleanUp === "failed" && (await hasKeptSteps(engine, { id, queueName: keys.queue }));
   const job: JobSummary = {
     id,
     name: text("name") ?? NAME_DEFAULT,
@@ -132,6 +138,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     priority: Number(row.get("priority") ?? 0),
     isRetrying: blockedBy === undefined ? hasFailed && !hasStopped : isWaiting && stopped === undefined,
     ...workflowFields(row, state),
+    ...(isFailedRerun && { isFailedRerun }),
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),
     ...(row.has("tags") && { tags: decodeTags(row.get("tags") ?? "") }),
@@ -140,7 +147,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     dueAt: undefined,
     ...lastRun(row),
   };
-  return { job, lastError, stopCause: marksOf(row).stopCause, isAtStep, hasStopped };
+  return { job, lastError, stopCause: marks.stopCause, isAtStep, hasStopped };
 }
 
 /** Returns what a summary shows of an error's text. */

@@ -9,7 +9,7 @@ export interface JobDeath {
   readonly reason: "failed" | "child" | "crashed" | "cancelled" | "expired" | "deadline";
   /** The error that ended the last run. If no handler was running, a `job_failed` error with the job's `lastError`. */
   readonly error: unknown;
-  /** Whether an undo has failed or was skipped, so that the job needs a retry of its clean-up. */
+  /** Whether an undo has failed or was skipped, as in a failed rerun. `queue.explain` says what the job needs. */
   readonly hasFailedCleanUp: boolean;
 }
 

@@ -125,6 +125,9 @@ async function run(program: Program, target: Target, stage: Stage, ledger: Ledge
     await settle();
     if (program.ending === "cancel" && ledger.isRetried) await queue.cancel(id).then(settle);
     ledger.cleanUp = (await queue.getJob(id))?.cleanUp;
+    // An operator follows the runbook for failed clean-ups.
+    if (ledger.wasCompleted && (await queue.searchJobs({ id, cleanUp: "failed" })).jobs.length > 0)
+      await queue.retry(id, { cleanUp: true }).then(settle);
     for (const [hook, at] of await hooksOf(queue, id))
       if (earlierHooks.get(hook) !== at) ledger.effects.push({ name: hook, key: hook, isAfterRetry: true, calls: [] });
     for (const each of completed) if ((await queue.getState(each)) === "absent") ledger.deleted.push(each);

@@ -341,6 +341,33 @@ it("shows a failed clean-up after cancel --force, skips it in bulk, and repeats 
   expect((await run(["steps", "mail", id])).out).toMatch(/charge +undo +completed/);
 });
 
+it("the commands for a failed clean-up refund a failed rerun only with --force", async () => {
+  const [undo, mail] = [vi.fn(), vi.fn()];
+  const { run, queue, id } = await workflow("review", async (_, { step }) => {
+    await step.run("charge", () => 1, { undo });
+    await step.wait("review");
+    await step.run("mail", mail);
+  });
+  await queue.send(id, "review");
+  await until(async () => (await queue.getState(id)) === "completed");
+  mail.mockRejectedValue(new UnrecoverableError("Bounced"));
+  await run(["retry", "mail", id, "--completed", "--from-step", "mail"]);
+  await until(async () => (await queue.getState(id)) === "dead");
+  expect((await run(["search", "mail", "dead", "--clean-up", "failed"])).out).not.toContain(id);
+  expect((await run(["search", "mail", "dead"])).out).toContain("rerun failed");
+  expect((await run(["steps", "mail", id])).out).toContain("dead  rerun failed");
+  const refused = await run(["retry", "mail", id, "--clean-up"]);
+  expect([refused.code, refused.err, await queue.getState(id)]).toEqual([
+    1,
+    expect.stringContaining("--from-step"),
+    "dead",
+  ]);
+  expect(undo).not.toHaveBeenCalled();
+  expect(await run(["retry", "mail", id, "--clean-up", "--force"])).toMatchObject({ code: 0 });
+  await until(async () => (await queue.getJob(id))?.cleanUp === "done");
+  expect(undo).toHaveBeenCalledOnce();
+});
+
 it("search --cancel needs a filter and a confirmation, and lets a workflow clean up", async () => {
   const undo = vi.fn();
   const { run, runJson, queue, id } = await workflow("review", async (_, { step }) => {

@@ -8,7 +8,8 @@ import { type Code, loggedWorld } from "../steps/logged-world.ts";
 
 type Work = Parameters<Code>[1];
 
-const bounce = (step: Step) => step.run("notice", () => Promise.reject(new UnrecoverableError("No such mailbox")));
+const refuse = () => Promise.reject(new UnrecoverableError("No such mailbox"));
+const bounce = (step: Step) => step.run("notice", refuse);
 
 /** Completes an order, and reruns it from its label. The rerun then goes on to `ending`. */
 async function rerun(ending: (step: Step, work: Work) => unknown) {
@@ -91,6 +92,13 @@ describe("the kept steps are undone", () => {
   });
 });
 
+it("the refusal to remove an unfinished rerun advises neither a cancellation nor a clean-up", async () => {
+  const { queue, id } = await rerun((step) => step.wait("never"));
+  const { code, message } = await errorOf(() => queue.remove(id));
+  expect(code).toBe("would_lose_work");
+  expect(message).not.toMatch(/clean-?up|cancel/i);
+});
+
 describe("a failed rerun", () => {
   it("is finished by a retry from a step", async () => {
     const { queue, id, done, state, settled, job } = await rerun(bounce);
@@ -100,6 +108,31 @@ describe("a failed rerun", () => {
       state: "completed",
       isRefunded: false,
     });
+  });
+
+  it("is not found by a search for failed clean-ups", async () => {
+    const { queue, id } = await rerun(bounce);
+    expect((await queue.searchJobs({ state: "dead", cleanUp: "failed" })).jobs).toEqual([]);
+    expect((await queue.searchJobs({ state: "dead" })).jobs).toMatchObject([{ id, isFailedRerun: true }]);
+  });
+
+  it("does not hide a failed clean-up from the queue's problems, or count as one", async () => {
+    const { queue, code, run } = await rerun(bounce);
+    code["unrefunded"] = (step) => step.run("charge", () => {}, { undo: refuse }).then(refuse);
+    const id = await run("unrefunded");
+    const problem = (await queue.getProblems()).find(({ code }) => code === "clean_up_failed");
+    expect(problem).toMatchObject({ jobId: id, message: expect.not.stringContaining("other clean-up") as unknown });
+  });
+
+  it("is not sent to its clean-up by the refusal of a step whose undo is in doubt", async () => {
+    const { queue, id, settled } = await rerun(async (step, work) => {
+      await step.run("pack", work("pack"), { undo: work("ship"), undoAttempts: 5 });
+      await bounce(step);
+    });
+    await settled(queue.cancel(id, "Stuck", { force: true }));
+    const { message, details } = await errorOf(() => queue.retry(id, { fromStep: "notice" }));
+    expect(details).toMatchObject({ step: "pack" });
+    expect(message).not.toMatch(/clean-?up/i);
   });
 
   it("is refunded by no other retry, and no advice is to retry its clean-up", async () => {
