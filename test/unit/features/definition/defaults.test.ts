@@ -28,17 +28,17 @@ describe("retries", () => {
         throw new Error("down");
       };
       world.worker(mail, { send: fail, count: fail });
-      let timesWhenBlocked = 0;
+      const timesWhenBlocked: number[] = [];
       const worker = world.worker(billing, {
         async trial(_job, { step }) {
           await step.run("charge", kind === "step" ? fail : () => 1, kind === "undo" ? { undo: fail } : {});
           await step.run("ship", () => Promise.reject(new Error("no stock")), { attempts: 1 });
         },
       });
-      worker.on("blocked", () => void (timesWhenBlocked = times.length));
+      worker.on("blocked", () => void timesWhenBlocked.push(times.length));
       const { id } = await (kind === "job" ? world.queue(mail).add("send", ACME) : world.queue(billing).add("trial"));
       await (kind === "job" ? world.waitForState(id, "dead") : world.clock.advance("43m"));
-      expect(kind === "job" ? times.length : timesWhenBlocked).toBe(10);
+      expect(kind === "job" ? times.length : timesWhenBlocked[0]).toBe(10);
       expect(times[9]! - times[0]!).toBeGreaterThan(21 * MINUTE);
       expect(times[9]! - times[0]!).toBeLessThan(43 * MINUTE);
     },
