@@ -80,8 +80,11 @@ it("workflows keep the guarantees when their replays time out, also in a clean-u
   for (const [at, { workflow, opts }] of programs.flatMap(({ steps }) => steps.flatMap(jobsOf)).entries()) {
     // A job that blocks once its attempts are used up would wait for minutes. Only those have a long timeout.
     const ms = Number(opts?.["timeout"]) + target.unitMs;
-    if (workflow?.hasHook && ms < 20 * target.unitMs)
-      Object.assign(workflow, { slowReplay: { runs: Number(opts?.["attempts"] ?? ATTEMPTS_DEFAULT) + (at % 3), ms } });
+    if (!workflow?.hasHook || !(ms < 20 * target.unitMs)) continue;
+    // Any other gives up only after attempts that are set, and one with an undo only if that is a single attempt.
+    const attempts = workflow.resultBytes === undefined ? Number(opts?.["attempts"] ?? 3) : 1;
+    Object.assign(opts!, { attempts });
+    Object.assign(workflow, { slowReplay: { runs: attempts + (at % 3), ms } });
   }
   let timeoutsInCleanUp = 0;
   await checkAll(programs, target, ({ program, history }) => {

@@ -120,9 +120,20 @@ class Run {
       this.#fleet.replaceMissing();
       if ((await this.#looksIdle()) && (await this.#looksIdle()) && progress() === seen) return true;
       if (++polls !== PROMOTE_AFTER_POLLS) continue;
+      if (isAtLeast(target, "0.13.0")) await this.#freeBlockedWorkflows();
       for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{}] });
     }
     return false;
+  }
+
+  /** Cancels those that time out or whose data is damaged, because no try would help, and tries the others now. */
+  async #freeBlockedWorkflows(): Promise<void> {
+    for (const [id, queue] of this.#knownJobs()) {
+      const job = await this.#session.observers[queue].getJob(id).catch(() => undefined);
+      if (job?.blocked !== undefined && /timeout|timed out|damaged/i.test(job.blocked.error ?? ""))
+        await this.#call({ queue, method: "cancel", args: [id, "blocked", { force: true }] });
+    }
+    for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{ blocked: true }] });
   }
 
   /** A death outside a handler is reported by a later sweep, and is listed in `ttl` until then. */

@@ -90,7 +90,7 @@ async function run(program: Program, target: Target, { engine, prefix }: Stage):
       else {
         const candidates = await (does === "cancel" ? unfinished() : jobsIn(does === "retry" ? "dead" : "scheduled"));
         const id = candidates[pick % candidates.length];
-        if (id !== undefined) await queue[does](id);
+        if (id !== undefined) await queue[does](id).catch(onlyIfUndosForbidIt);
       }
     }
     const isDropped = ["deduplicated", "duplicate"].includes(await add("never"));
@@ -120,4 +120,9 @@ export async function checkVersions(target: Target, given: Iterable<number>): Pr
     }
   };
   await Promise.all(Array.from({ length: target.parallel }, work));
+}
+
+/** A job that owes an undo is not removed, and one that has run it is not retried. */
+function onlyIfUndosForbidIt(error: { readonly details?: { readonly reason?: unknown } }): void {
+  if (error.details?.reason !== "undo_owed" && error.details?.reason !== "over") throw error as Error;
 }

@@ -31,7 +31,7 @@ function isUndecidedRemoval({ method, args: [options] }: Call): boolean {
 
 /**
  * The operator's calls have valid arguments, so only the connection, a schema, a cap or jobs in lanes can make them
- * throw.
+ * throw, or a workflow that would lose work.
  */
 export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
   for (const call of facts.calls) {
@@ -42,11 +42,22 @@ export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
     const isExpected = UNCERTAIN.test(error.code)
       ? facts.hasLostReplies || !facts.history.isVirtual
       : /^invalid_(?:step|payload)$/.test(error.code) ||
+        protectsWorkflow(facts, error.details["reason"]) ||
         (method === "retryFlow" && error.details["reason"] === "parent_gave_up") ||
         (error.code === "lane_conflict" && isUndecidedRemoval(call)) ||
         (error.code === "backlog_full" && (method === "runJobScheduler" || method === "reassign"));
     if (!isExpected) yield `${method} threw ${error.code}: ${error.message}`;
   }
+}
+
+/** Whether the program has what a refusal protects. `lost-work/` checks exactly which calls are refused. */
+function protectsWorkflow({ program, history }: Facts, reason: unknown): boolean {
+  // A failure hook that has not run is owed too, and only a workflow with a hook has an undo.
+  if (reason === "undo_owed") return JSON.stringify(program.steps).includes('"hasHook":true');
+  return history.events.some((event) => {
+    if (reason === "over") return event.type === "clean-up" && event.of === "undo";
+    return reason === "has_messages" && event.type === "step value" && event.value.includes('"name":"go"');
+  });
 }
 
 export function* schemasAlwaysApply(facts: Facts): Iterable<string> {

@@ -32,6 +32,8 @@ class Runner {
   readonly #queue: Api.Queue;
   /** Release 0.6.0 has neither `readOnly` nor `messages`. */
   readonly #hasOptions: boolean;
+  /** Release 0.6.0 has no `ifExhausted`, and its bulk retries run undone orders again. */
+  readonly #canBlock: boolean;
   readonly #placed = new Map<string, Promise<unknown>>();
   readonly #workers: { worker: Pick<Api.Worker, "close">; process: SimulatedProcess }[] = [];
 
@@ -42,7 +44,8 @@ class Runner {
     this.#stage = stage;
     this.#ledger = ledger;
     this.#hasOptions = isAtLeast(target, "0.7.0");
-    this.#shop = defineShop(api, `${stage.prefix}shop`, target.unitMs);
+    this.#canBlock = isAtLeast(target, "0.8.0");
+    this.#shop = defineShop(api, `${stage.prefix}shop`, target.unitMs, this.#canBlock);
     this.#queue = new api.Queue(this.#shop, { connection: this.#newProcess(0).connection, logger: SILENT });
   }
 
@@ -125,18 +128,38 @@ class Runner {
     const options = this.#hasOptions ? { messages } : {};
     let retried = name === undefined ? 0 : await queue.retryJobs({ name }, options);
     retried += await queue.retryJobs({}, { ...options, onSkip: (skip) => skipped.push(skip) });
+    const left: Api.RetrySkip[] = [];
+    for (const skip of skipped) {
+      const outcome = skip.reason === "rejected" ? await this.#startOver(skip.id) : skip.reason;
+      if (outcome === "ok") retried += 1;
+      else if (outcome !== "cancelled") left.push(skip);
+    }
     if (retried > 0) this.#ledger.record("", "note", `retried with ${messages}`);
     const unclean = skipped.filter(({ reason, cause }) => reason === "clean_up_failed" && cause === undefined);
     for (const { id } of repeatsCleanUps ? unclean : []) {
       this.#ledger.record("", "note", `clean-up ${await queue.retry(id, { cleanUp: true })}`);
       retried += 1;
     }
+    // A single retry overrides the cancellations of its own millisecond.
+    if (shipments.length > 0) await this.#sleep(1);
     for (const { id, data } of shipments) {
       await queue.cancel(id, "operator");
       this.#ledger.record((data as Order).id, "cancelled", "its shipment");
     }
     await queue.resume();
-    return { retried, left: skipped.filter(({ reason }) => reason !== "cancelled") };
+    return { retried, left };
+  }
+
+  /** Bulk retries skip a refunded order, so the operator runs it again from its charge, unless it is unwanted. */
+  async #startOver(id: string): Promise<string> {
+    const job = await this.#queue.getJob(id);
+    if (job?.name !== "order") return "rejected";
+    if (this.#ledger.has((job.data as Order).id, "cancelled")) return "cancelled";
+    const options = { fromStep: "charge", messages: this.#program.messages };
+    return await this.#queue.retry(id, options).catch((error: Api.EchoMQError) => {
+      if (error.code !== "would_lose_work") throw error;
+      return error.code;
+    });
   }
 
   /** The orders with this fate. One that `send` has added is left out, because a repeat would restart it. */
@@ -205,7 +228,7 @@ class Runner {
       if (process.isCrashed) throw new Error("The process is gone");
       return this.#ledger;
     };
-    const worker = new build.api.Worker(this.#shop, shopHandlers(this.#shop, outside, unitMs), {
+    const worker = new build.api.Worker(this.#shop, shopHandlers(this.#shop, outside, unitMs, this.#canBlock), {
       connection: process.connection,
       logger: SILENT,
       concurrency: 4,

@@ -1,4 +1,4 @@
-/** The shop's definition and handlers, written as the outage recipe teaches. Only their times are scaled down. */
+/** The shop's definition and handlers, which are set to die in an outage. Their times are scaled down. */
 
 import type * as Api from "../../../../src/index.ts";
 import type { Order } from "./generator.ts";
@@ -6,12 +6,18 @@ import type { Ledger } from "./ledger.ts";
 
 export type Shop = ReturnType<typeof defineShop>;
 
-export function defineShop({ defineQueue, typed }: typeof Api, name: string, unitMs: number) {
+export function defineShop({ defineQueue, typed }: typeof Api, name: string, unitMs: number, canBlock: boolean) {
+  const setting = canBlock ? ({ ifExhausted: "dead" } as const) : {};
   const [data, empty] = [typed<Order>(), typed<undefined>()];
   return defineQueue(name, {
     workflows: {
-      order: { data, messages: { approve: empty, expire: empty, status: empty }, replies: { status: typed<string>() } },
-      charge: { data, result: typed<string>() },
+      order: {
+        ...setting,
+        data,
+        messages: { approve: empty, expire: empty, status: empty },
+        replies: { status: typed<string>() },
+      },
+      charge: { ...setting, data, result: typed<string>() },
     },
     jobs: { ship: { data } },
     defaultJobOptions: { attempts: 3, backoff: 2 * unitMs },
@@ -19,7 +25,8 @@ export function defineShop({ defineQueue, typed }: typeof Api, name: string, uni
 }
 
 /** `outside` throws once the worker's process has crashed, so that its leftover code has no effects. */
-export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number) {
+export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number, canBlock: boolean) {
+  const limit = canBlock ? { undoAttempts: 3 } : {};
   const withDatabase: Api.Middleware<{ runFrom: number }> = (_job, _context, next) => {
     outside().reach("database");
     return next({ runFrom: outside().entries.length });
@@ -28,7 +35,7 @@ export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number) 
     [
       "charge",
       ({ key }: Api.StepContext) => outside().charge(id, key, runFrom),
-      { undo: ({ stepKey }: { stepKey: string }) => outside().refund(id, stepKey) },
+      { ...limit, undo: ({ stepKey }: { stepKey: string }) => outside().refund(id, stepKey) },
     ] as const;
   return shop.handlers(
     {
@@ -46,7 +53,10 @@ export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number) 
         if (order.approval === "before the charge" && !(await isApproved())) return;
         if (order.charge === "run") await step.run(...charge(id, runFrom));
         else
-          await step.call("charge", shop.job("charge", order), { undo: ({ result }) => outside().refund(id, result!) });
+          await step.call("charge", shop.job("charge", order), {
+            ...limit,
+            undo: ({ result }) => outside().refund(id, result!),
+          });
         if (order.approval === "after the charge" && !(await isApproved())) return await step.rollback("expired");
         await step.sleep("pack", 2 * unitMs);
         if (order.ship === "run") await step.run("ship", ({ key }) => outside().ship(id, key));

@@ -130,6 +130,8 @@ function isResultOfChild(facts: Facts, { children }: Step, node: NodeOf<"call">,
   if (state === "completed") return node.returns === "bigint";
   // An attempt whose data cannot be decoded ends before its handler starts.
   if (UNDECODED.test(outcome.cause ?? "")) return UNDECODED.test(child.sighting.lastError ?? "");
+  // E5: a child that was undone dies again when its parent is retried.
+  if (outcome.cause?.includes("because the job was undone")) return child.steps.some(({ undos }) => undos.length > 0);
   const ownErrors = ends.filter((end) => "error" in end && end.error === "own");
   if (deathReason !== "failed" || ownErrors.length === 0 || ownErrors.length < ends.length) return true;
   return ownErrors.some((end) => "cause" in end && end.cause === outcome.cause) || child.sighting.cleanUp === "failed";

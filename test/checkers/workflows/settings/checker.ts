@@ -12,13 +12,14 @@ const ATTEMPTS_DEFAULT = 10;
 function limitOf(program: Program): number | "22 hours" | "never" {
   const { ifExhausted, attempts, place, ownAttempts } = program;
   if (ownAttempts !== undefined) return ownAttempts;
+  // A last try that throws before the stored steps counts as a mismatch (V4).
+  const isMismatch = place === "middleware" && !program.fallsBack;
   if (ifExhausted === "dead" || (ifExhausted === undefined && attempts?.count === 1)) {
     if (place === "called workflow") return "22 hours";
-    // It has thrown before its stored steps, which counts as a mismatch (V4).
-    if (place === "middleware") return "never";
+    if (isMismatch) return "never";
     return place === "called job" ? ATTEMPTS_DEFAULT : (attempts?.count ?? ATTEMPTS_DEFAULT);
   }
-  const staysBlocked = ifExhausted === "block" || program.undo === "owed" || place === "middleware";
+  const staysBlocked = ifExhausted === "block" || program.undo === "owed" || isMismatch;
   return staysBlocked || place.includes("call") ? "never" : (attempts?.count ?? "22 hours");
 }
 
