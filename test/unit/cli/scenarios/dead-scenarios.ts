@@ -300,7 +300,9 @@ export const DEAD: Scenario[] = [
     covers: [
       "had completed, and its rerun has failed. Fix",
       "The steps that the rerun kept",
-      "its rerun has failed: finish",
+      "and its rerun has failed: finish",
+      "only its rerun has failed",
+      "the unfinished rerun",
     ],
     async run({ queue, ledger, down, start, add, advance, cli, status, follow }) {
       start();
@@ -309,6 +311,7 @@ export const DEAD: Scenario[] = [
       await cli("retry", id, "--completed", "--from-step", SHIP);
       await advance("6h");
       down.clear();
+      expect(await cli("retry", id, "--clean-up")).toContain("nothing was retried");
       const alert = await status();
       const advice = [alert, await cli("retry", id), await follow(await cli("retry", "--all"), "explain")];
       expect(advice.filter((text) => text.includes("its rerun has failed") && !text.includes("--clean-up"))).toEqual(
@@ -320,6 +323,11 @@ export const DEAD: Scenario[] = [
         state: "completed",
         ledger: ["charge", "ship", "ship"],
       });
+      const blocked = await add("order", { removeOnComplete: false });
+      down.add("ship");
+      await cli("retry", blocked, "--completed", "--from-step", SHIP);
+      await advance("1s");
+      expect(await cli("remove", blocked)).not.toContain("--clean-up");
     },
   },
   {
