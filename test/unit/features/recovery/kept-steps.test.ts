@@ -11,6 +11,10 @@ type Work = Parameters<Code>[1];
 const refuse = () => Promise.reject(new UnrecoverableError("No such mailbox"));
 const bounce = (step: Step) => step.run("notice", refuse);
 
+function askModel(): never {
+  throw modelFailure({ isRetryable: false });
+}
+
 /** Completes an order, and reruns it from its label. The rerun then goes on to `ending`. */
 async function rerun(ending: (step: Step, work: Work) => unknown) {
   const state = { ending: undefined as typeof ending | undefined };
@@ -35,7 +39,7 @@ describe("a rerun undoes only its own steps", () => {
     ["a step fails for good", bounce],
     ["a step uses up its attempts", (step, work) => step.run("ship", work("ship"))],
     ["the handler throws an ordinary error", (_, work) => work("ship")()],
-    ["a model rejects the handler's request", () => Promise.reject(modelFailure({ isRetryable: false }))],
+    ["a model rejects the handler's request", askModel],
   ])("if %s", async (_, ending) => {
     const { done, job } = await rerun(ending);
     expect(done).toEqual(["label", "void", "alert"]);

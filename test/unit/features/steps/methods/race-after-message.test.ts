@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import type { Context, Step } from "../../../../../src/index.ts";
+import { child, loggedWorld } from "../logged-world.ts";
 import { effectLog, failing, stepWorld } from "../step-world.ts";
 
 type Branch = (step: Step, effect: (name: string) => () => void, context: Context) => Promise<unknown>;
@@ -64,6 +65,23 @@ describe.each<[string, Branch]>([
   ])("if its branch comes %s", async (_, branches) => {
     expect(await raceAcrossDeploy(branches)).toEqual({ winner: "paid", done: [] });
   });
+});
+
+it("the retry of a cancelled job does not run its called job again if the payment has arrived since", async () => {
+  const collect = (step: Step) => step.call("charge", child("charge", { attempts: 2, backoff: "1h" }));
+  const { queue, worker, start, run, settled, down, done, result } = loggedWorld({
+    flow: async (step) => (await step.race("dunning", { collect, paid: (own) => own.wait("paid") })).winner,
+  });
+  down.add("charge");
+  const id = await run();
+  await settled(queue.cancel(id));
+  expect(await queue.getState(id)).toBe("dead");
+  down.clear();
+  await worker.close();
+  await queue.retry(id);
+  await queue.send(id, "paid");
+  await settled(start().waitUntilReady());
+  expect({ winner: await result({ id }), done }).toEqual({ winner: "paid", done: [] });
 });
 
 it("a message also stops the work of a race inside the losing branch", async () => {
