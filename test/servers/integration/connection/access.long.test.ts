@@ -208,14 +208,14 @@ describe("a user with the documented ACL rules", () => {
       { ...connectionOf("reader"), isReadonly: true },
       admin,
     ].map((connection) => new Queue(QUEUE, { connection })) as [Queue, Queue, Queue];
-    const handler: Handler = async (job, { step }) => {
+    const handler: Handler = async (job, { step, signal }) => {
       if (job.name === "child") return 1;
       if (job.name === "broken") throw new Error("no");
       if (job.name === "reader") return [(await step.wait("first")).data, (await step.wait("second")).data];
       await Promise.all([
         step.wait("go"),
         step.call("c", { queueName: QUEUE, name: "child", opts: { delay: "1h" } }),
-      ]).catch(() => {});
+      ]).catch(() => signal.throwIfAborted());
       return await step.restart();
     };
     const worker = new Worker(QUEUE, handler, { connection: connectionOf("worker") });
