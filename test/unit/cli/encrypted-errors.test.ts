@@ -10,15 +10,16 @@ import { writeModule } from "../../servers/integration/sandbox/sandboxed.ts";
 import { setupStore } from "./store.ts";
 
 const KEYS = [{ id: "k1", key: btoa("0123456789abcdef") }];
+const JOBS = { workflows: { send: {} }, jobs: { hang: {} } };
 
 const DEFINITIONS = `
 import { defineQueue } from "echomq";
 import { json, withEncryption } from "echomq/codec";
-export const mail = defineQueue("mail", { codec: withEncryption(json, { keys: ${JSON.stringify(KEYS)} }), jobs: { send: {}, hang: {} } });`;
+export const mail = defineQueue("mail", { codec: withEncryption(json, { keys: ${JSON.stringify(KEYS)} }), ...${JSON.stringify(JOBS)} });`;
 
 async function setup() {
   const store = setupStore();
-  const mail = defineQueue("mail", { codec: withEncryption(json, { keys: KEYS }), jobs: { send: {}, hang: {} } });
+  const mail = defineQueue("mail", { codec: withEncryption(json, { keys: KEYS }), ...JOBS });
   const queue = new QueueCore(mail, borrowed(store.engine));
   const handlers = mail.handlers({
     async send(job, { step }) {
@@ -26,7 +27,7 @@ async function setup() {
       await step.run("deliver", () => Promise.reject(new UnrecoverableError("ada@example.com is unknown")));
     },
     hang: (_job, { signal }) =>
-      new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
+      new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error))),
   });
   const worker = new WorkerCore(mail, handlers, borrowed(store.engine), {});
   const { id } = await queue.add("send", {});

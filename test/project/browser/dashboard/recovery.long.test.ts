@@ -65,7 +65,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
       await (customer === "fay" ? queue.cancel(customer, "Changed her mind") : queue.send(customer, "approve"));
       await reach(customer, "dead");
     }
-    await asUndoneEarlier({ connection: connection as never });
+    await asUndoneEarlier({ connection });
     await queue.send("di", "paid", 5);
     const url = await serve(dashboard.node);
     const page = await newPage();

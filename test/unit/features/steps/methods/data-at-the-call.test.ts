@@ -27,7 +27,7 @@ describe.each([
     jobs: { save: job, other: {} },
     workflows: { collect: { messages: { batch: slowSchema } } },
   });
-  const save = (data: object) => store.job("save", data as never);
+  const save = (data: object) => store.job("save", data);
 
   it.each<[string, (context: Context, data: { rows: number[] }) => Promise<unknown>]>([
     ["step.call", ({ step }, data) => step.call("save", save(data))],
@@ -96,7 +96,7 @@ it("a custom codec gets a class instance with its private fields, and a copy of 
   await using world = createTestWorld();
   const encode = ({ money, counts }: { money: Money; counts: Map<string, number> }) =>
     JSON.stringify([money instanceof Money && money.toJSON(), [...counts]]);
-  const bills = defineQueue("bills", { codec: { ...slowCodec, encode } as Codec, jobs: { bill: {} } });
+  const bills = defineQueue("bills", { codec: { ...slowCodec, encode }, jobs: { bill: {} } });
   const saved: unknown[] = [];
   world.worker(bills, { bill: ({ data }) => void saved.push(data) });
   world.worker("q", (_job, { step }) => {
