@@ -2,6 +2,7 @@
 
 import { EventEmitter } from "node:events";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { errorFromReply } from "../../../../src/core/engine/rejection.ts";
 import { BatchTokens, idsOfBatch } from "../../../../src/integrations/outbox/batch-ids.ts";
 import { CommitListener } from "../../../../src/integrations/outbox/commit-listener.ts";
 import { DeferredRows } from "../../../../src/integrations/outbox/deferred-rows.ts";
@@ -297,7 +298,7 @@ describe("a relay", () => {
     add("secret", [1]);
     add("a", [2]);
     const engine = world.otherEngine();
-    const denied = new EchoMQError("permission", "NOPERM emq:{secret}:meta");
+    const denied = errorFromReply("NOPERM emq:{secret}:meta");
     const isDenied = (key = "") => key.includes("{secret}");
     failCalls(engine, "act", { error: denied, only: (_, [key]) => isDenied(key) });
     failCalls(engine, "command", { error: denied, only: ([, key]) => isDenied(key) });

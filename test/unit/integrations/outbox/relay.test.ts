@@ -1,6 +1,7 @@
 /** A relay enqueues each committed row once, whatever fails around it. */
 
 import { expect, it } from "vitest";
+import { errorFromReply } from "../../../../src/core/engine/rejection.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { broken } from "../../features/worker/remote-engine.ts";
 import { failDeletes, outboxWorld } from "./outbox-world.ts";
@@ -169,7 +170,7 @@ it.each([
   expect(sqlite.all("SELECT error FROM echomq_outbox")).toEqual([{ error: expect.stringContaining(reason) }]);
 });
 
-it.each([new EchoMQError("permission", "NOPERM emq:{a}:pending"), new EchoMQError("full", "The queue is full")])(
+it.each([errorFromReply("NOPERM emq:{a}:pending"), new EchoMQError("full", "The queue is full")])(
   "sets a row aside after the error $code, and retryFailed enqueues it at once",
   async (error) => {
     const { world, add, start, waiting } = outboxWorld();

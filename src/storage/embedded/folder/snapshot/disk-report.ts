@@ -1,7 +1,7 @@
 /** What an open folder answers `echomq status` and `echomq file compact`: what has failed, and the way out. */
 
 import { NOT_READ } from "../../../../core/engine/rejection.ts";
-import { stopAdvice, unreadableAdvice } from "../files/not-stored.ts";
+import { FORCE_ADVICE, stopAdvice, unreadableAdvice } from "../files/not-stored.ts";
 import type { DamageLog } from "../values/damage-log.ts";
 import { ownersText } from "../values/value-owner.ts";
 import type { Compaction } from "./compaction.ts";
@@ -30,5 +30,5 @@ export function compactionProblem({ folder, damageLog, compaction }: DiskReporte
   if (found === undefined) return retry;
   if (found === "unused" || found.id === undefined) return `${retry} ${stopAdvice(folder, hasSpare)}`;
   const cause = outcome.startsWith(NOT_READ) ? outcome : `${outcome}. ${NOT_READ} a value of ${ownersText([found])}`;
-  return `${cause}. If the error does not pass, remove each named job, and run this command again. ${stopAdvice(folder, hasSpare)}`;
+  return `${cause}. If the error does not pass, remove each named job, and run this command again. ${FORCE_ADVICE} ${stopAdvice(folder, hasSpare)}`;
 }

@@ -158,10 +158,13 @@ describe.each(["block", "dead"] as const)("a workflow with ifExhausted %s", (ifE
       expect((await queue.getProblems()).map(({ code }) => code).join()).toBe(problem);
       // Without its steps, a retry of the clean-up could only fail again.
       const advice = [(await queue.getProblems())[0]?.message, (await queue.explain(ids.a)).text].join();
-      if (["step", "child", "message"].includes(kind)) expect(advice).not.toMatch(/retry/i);
-      else if (problem === "clean_up_failed") expect(advice).toMatch(/--clean-up.*Retry the clean-up/);
+      if (["step", "child", "message"].includes(kind)) {
+        expect(advice).not.toMatch(/retry/i);
+        expect(advice).toMatch(/remove the job with --force.*remove it with force/);
+      } else if (problem === "clean_up_failed") expect(advice).toMatch(/--clean-up.*Retry the clean-up/);
       await queue.cancel(ids.a, "lost", { force: true });
-      await queue.remove(ids.a);
+      expect((await errorOf(queue.remove(ids.a))).code).toBe("would_lose_work");
+      await queue.remove(ids.a, { force: true });
       expect(await (await reopened(world)).queue(orders).getState(ids.a)).toBe("absent");
     },
   );

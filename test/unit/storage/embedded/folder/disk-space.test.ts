@@ -271,7 +271,7 @@ describe("started work", () => {
     const { queue, seen, advance } = await startWorkflows();
     const before = seen.calls.length;
     for (const id of seen.calls.slice(0, 5))
-      await queue.cancel(id, "no room", { force: true }).then(() => queue.remove(id));
+      await queue.cancel(id, "no room", { force: true }).then(() => queue.remove(id, { force: true }));
     await advance(10_000);
     expect(seen.calls.length - before).toBeGreaterThanOrEqual(4);
     expect(new Set(seen.calls).size).toBe(seen.calls.length);

@@ -419,9 +419,12 @@ describe("a workflow with an unreadable value", () => {
     hide(`a ${kind}`, "error", 1);
     worker.resume();
     await advance(60_000);
-    const named = [...(await compact()).matchAll(/job (\w+)/g)].map(([, id]) => id!);
-    expect(named).toEqual([ids.a]);
-    await queue.remove(ids.a);
+    const advice = await compact();
+    expect([...advice.matchAll(/job (\w+)/g)].map(([, id]) => id!)).toEqual([ids.a]);
+    expect(advice).toContain("Removing a workflow with undos needs --force");
+    // Without its log or progress, the order has gone on and shipped, so it owes no refund.
+    if (!seen.shipped.includes("a")) expect((await errorOf(queue.remove(ids.a))).code).toBe("would_lose_work");
+    await queue.remove(ids.a, { force: true });
     expect(await compact()).toBe("");
     await advance(120_000);
     expect(seen).toEqual({ charged: ["a", "b"], refunded: [], shipped: expect.arrayContaining(["b"]) });
