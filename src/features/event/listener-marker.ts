@@ -70,5 +70,5 @@ export class ListenerMarker {
 
 /** Whether the server rejected the option `GT` of `PEXPIRE`, which Redis has only since 7.0. */
 function lacksExpiryOptions(error: unknown): boolean {
-  return isRejectedFor(error, "wrong_arity");
+  return isEchoMQError(error, "refused") && isRejectedFor(error, "wrong_arity");
 }

@@ -41,10 +41,15 @@ export function causeInText(text: Bytes): Bytes {
   if (text === REMOVED_ERROR) return "removed";
   if (text.indexOf(DISCARDED_PREFIX) === 0) return "discarded";
   if (text === CRASHED_ERROR || text === `${CLEAN_UP_FAILED_PREFIX}${CRASHED_ERROR}`) return "crashed";
-  // The Lua compiler needs a literal for `TRIES_LINE_BYTES`.
-  if (text.length >= TRIES_LINE_BYTES && text.slice(-56).indexOf(TRIES_LINE) === 0) return "tries";
+  if (hasTriesLine(text)) return "tries";
   const endsWithCrash = `${text}\0`.indexOf(`\nThe job ended because of: ${CRASHED_ERROR}\0`) >= 0;
   return endsWithCrash && text.indexOf(CLEAN_UP_FAILED_PREFIX) === 0 ? "crashed" : "";
+}
+
+/** The one case of {@link causeInText} that a limiter needs, so that its script does not link the others. @cold */
+export function hasTriesLine(text: Bytes): boolean {
+  // The Lua compiler needs a literal for `TRIES_LINE_BYTES`.
+  return text.length >= TRIES_LINE_BYTES && text.slice(-56).indexOf(TRIES_LINE) === 0;
 }
 
 /** Whether a job with this stop cause has run out of time. */

@@ -50,7 +50,6 @@ export const DIFFERENCES: readonly Scenario[] = [
   {
     title: "a dead job of a defined queue keeps a message for its retry",
     expected: ["kept"],
-    python: { row: "A message to a dead job of a defined queue", expected: ["finished"] },
     async run(world) {
       useDefinition(world);
       const { id } = await world.queue.add("reject", {});

@@ -1,6 +1,7 @@
 /** The calls that store flows and deliver their outcomes: their sizes, time limits, retries and fallbacks. */
 
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { errorFromReply } from "../../../../src/core/engine/rejection.ts";
 import { FLOW_CALL_BYTES_MAX } from "../../../../src/core/support/defaults.ts";
 import type { FlowJob } from "../../../../src/features/flow/add/flow-literal.ts";
 import { CallFlows } from "../../../../src/features/flow/commands/call-flows.ts";
@@ -57,7 +58,7 @@ describe("a flow", () => {
 
   it("that exceeds the server's argument limit is stored in several calls", async () => {
     const { flows, pending, reject } = setup();
-    reject("FLOW", new EchoMQError("refused", "ERR too many arguments"));
+    reject("FLOW", errorFromReply("ERR too many arguments"));
     await expect(flows.add(above(job("p")))).rejects.toMatchObject({ code: "refused" });
     const { job: parent } = await flows.add(above(...copies(800, job("p"))));
     expect(await pending("p")).toBe(800);
@@ -65,10 +66,10 @@ describe("a flow", () => {
   });
 
   it.each([
-    [new EchoMQError("refused", "ERR EMQ.FADD bad argument"), 2],
+    [errorFromReply("ERR EMQ.FADD bad argument"), 2],
     [new EchoMQError("lease_lost", "The lease was lost"), 2],
-    [new EchoMQError("refused", "MISCONF"), 0],
-    [new EchoMQError("permission", "ERR EMQ.FADD is not allowed"), 0],
+    [errorFromReply("MISCONF"), 0],
+    [errorFromReply("ERR ACL failure in script: EMQ.FADD is not allowed"), 0],
   ])("sends its children one by one only if one of them may have caused %s", async (error, count) => {
     const { flows, pending, reject } = setup();
     reject("FADD", error);

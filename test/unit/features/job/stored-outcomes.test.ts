@@ -10,6 +10,7 @@ import { errorLine } from "../../../../src/features/job/error-line.ts";
 import { checkedRemove, checkedRetry, isForced } from "../../../../src/features/job/job-arguments.ts";
 import { parseJobError } from "../../../../src/features/job/job-error.ts";
 import { readHistory, readLastError } from "../../../../src/features/job/job-history.ts";
+import { KEYLESS } from "../../../../src/features/payload/stored-texts.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { rejectionOf } from "../../protocol/rejection.ts";
@@ -76,7 +77,7 @@ describe("a job's attempts", () => {
   it("leave out malformed entries and values", () => {
     const entries = ["{", { attempt: "1" }, { attempt: 2, worker: 7, startedAt: "1", finishedAt: 5 }];
     const backwards = { attempt: 3, worker: "w", startedAt: 9, finishedAt: 5 };
-    expect(readHistory(rowOf([...entries, backwards], { stacktrace: "{" }))).toEqual([
+    expect(readHistory(rowOf([...entries, backwards], { stacktrace: "{" }), KEYLESS)).toEqual([
       { attempt: 2, outcome: "stalled", finishedAt: 5 },
       { ...backwards, outcome: "stalled", durationMs: 0 },
     ]);
@@ -93,7 +94,12 @@ describe("a job's attempts", () => {
       errors.map((entry, attempt) => ({ attempt, ...entry })),
       { last_error: "timed out" },
     );
-    expect(readHistory(row).map(({ error }) => error?.message)).toEqual(["gone…", "timeout", "timed out", "timeout"]);
+    expect(readHistory(row, KEYLESS).map(({ error }) => error?.message)).toEqual([
+      "gone…",
+      "timeout",
+      "timed out",
+      "timeout",
+    ]);
   });
 
   it("get the stack traces that were stored apart from their messages, newest first", () => {
@@ -102,8 +108,8 @@ describe("a job's attempts", () => {
       [1, 2, 3].map((attempt) => ({ attempt, error: "no" })),
       { stacktrace, last_error: "other" },
     );
-    expect(readHistory(row).map(({ error }) => error?.stack)).toEqual([[], ["at second"], ["at third"]]);
-    expect(readLastError(row)).toMatchObject({ message: "other", stack: [] });
+    expect(readHistory(row, KEYLESS).map(({ error }) => error?.stack)).toEqual([[], ["at second"], ["at third"]]);
+    expect(readLastError(row, KEYLESS)).toMatchObject({ message: "other", stack: [] });
   });
 });
 

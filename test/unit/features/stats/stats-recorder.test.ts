@@ -33,15 +33,15 @@ async function setup(behindMs = 0) {
 describe("a worker", () => {
   it("counts each outcome, and a cancellation only if it ends the job before its deadline", async () => {
     const { server, recorder, read } = await setup();
-    const aborted = (code: "cancelled" | "job_timeout", reason: string) => ({
+    const aborted = (code: "cancelled" | "job_timeout", reason: string, cause = "requested") => ({
       ...RUN,
-      abortReason: new EchoMQError(code, "", { details: { reason } }),
+      abortReason: new EchoMQError(code, "", { details: { reason, cause } }),
     });
     recorder.record(RUN, "completed");
     recorder.record({ job: undefined, runMs: 10 }, "completed");
     recorder.record(aborted("cancelled", "enough"), "scheduled");
-    recorder.record(aborted("cancelled", "enough"), "dead");
     recorder.record(aborted("cancelled", "deadline exceeded"), "dead");
+    recorder.record(aborted("cancelled", "deadline exceeded", "deadline"), "dead");
     recorder.record(aborted("job_timeout", ""), "dead");
     recorder.recordUnfinished({ ...RUN, runMs: 50 });
     for (const outcome of ["completed", "completed", "failed"] as const) recorder.recordStep(RUN, outcome);

@@ -216,9 +216,11 @@ it.each(["deadline exceeded", "its deadline has passed"])(
   "the error `%s` gets the last failure as its cause, once",
   async (reason) => {
     const q = new JobScene();
-    await q.startWorkflow(A, {}, "clean_up", "declared");
+    await q.startWorkflow(A, { deadline: 40 }, "clean_up", "declared");
     await q.fail(A, 0);
     await q.claim();
+    if (reason === "deadline exceeded") await missDeadline(q);
+    else await q.act("CANCEL", { id: A, reason });
     await q.act("RETRY", { id: A, token: 2, delay_ms: 0, max_attempts: 0, error: reason });
     await q.claim();
     await q.act("SSAVE", { id: A, token: 3, write: 2, rest: ["clean_up", "done"] });
