@@ -21,15 +21,14 @@ export function isDamaged(stored: string | undefined): boolean {
   return stored !== undefined && (stored.startsWith(MARK) || stored.startsWith(MARK_AS_TEXT));
 }
 
-/** What {@link assertIntact} calls any part of a job's journal. */
-export const JOURNAL_PART = "A step or message of this job";
+const LOST_STEP = new RegExp(`^${CLEAN_UP_FAILED_PREFIX}EchoMQError: A step (?:or message )?of this job was damaged`);
 
 /**
  * Whether a job's stored error says that its clean-up has failed for a lost step, so that a retry would fail too. The
  * code alone does not say so: lost data has the same one, and `updateData` repairs that.
  */
 export function hasLostSteps(error: string | undefined): boolean {
-  return error?.startsWith(`${CLEAN_UP_FAILED_PREFIX}EchoMQError: ${JOURNAL_PART} was damaged`) === true;
+  return LOST_STEP.test(error ?? "");
 }
 
 /** @throws EchoMQError `folder_damaged` if the value is the marker. `what` names the value. */
