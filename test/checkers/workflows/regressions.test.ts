@@ -1486,7 +1486,7 @@ const PROGRAMS: Record<string, Program> = {
     ],
     rounds: [{ actions: [] }, { retry: { by: "retry" }, actions: [{ afterMs: 104, do: "deploy", ms: 0 }] }],
   },
-  "a job that crashes in its first step after its children is still an ordinary one": {
+  "a crash at the very start of the first step does not lose the wait for children before it": {
     seed: 12281401719,
     unitMs: 100,
     code: [
