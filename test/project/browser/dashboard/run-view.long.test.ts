@@ -135,6 +135,7 @@ describe.skipIf(whyNoChromium())(withReason("the run view", whyNoChromium()), ()
     const workflow: Handler = async (_, { step }) => {
       await step.run("charge", () => sleep(20), {
         undo: () => sleep(1000).then(() => Promise.reject(new Error("Bank down"))),
+        undoAttempts: 1,
       });
       await step.run("ship", () => Promise.reject(new Error("No address")));
     };
