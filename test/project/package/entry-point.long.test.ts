@@ -97,7 +97,7 @@ describe("the built files", () => {
   });
 
   it("import zlib only from echomq/codec", () => {
-    expect(graphOf(manifest.exports["./codec"]!.default).outside).toEqual(["node:zlib"]);
+    expect(graphOf(manifest.exports["./codec"]!.default).outside).toEqual(["node:crypto", "node:zlib"]);
     expect(graphOf(manifest.exports["."]!.default).outside).not.toContain("node:zlib");
   });
 

@@ -1,7 +1,7 @@
 /** The run view under a user's hands: the keyboard, the URL, polls, large runs, children and the forms. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, type Handler, Queue, Worker } from "echomq";
+import { connect, type Handler, Queue, UnrecoverableError, Worker } from "echomq";
 import { createDashboard, type DashboardOptions } from "echomq/dashboard";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { withReason } from "../../../support/skip-reason.ts";
@@ -137,7 +137,7 @@ describe.skipIf(whyNoChromium())(withReason("the run view", whyNoChromium()), ()
         undo: () => sleep(1000).then(() => Promise.reject(new Error("Bank down"))),
         undoAttempts: 1,
       });
-      await step.run("ship", () => Promise.reject(new Error("No address")));
+      await step.run("ship", () => Promise.reject(new UnrecoverableError("No address")));
     };
     const { see, row, selected } = await setup(workflow, "dead");
     for (const text of [/^undo failed$/, /^Undo failed$/]) await see(text);
