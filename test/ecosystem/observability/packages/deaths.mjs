@@ -1,6 +1,7 @@
 /** Lets a job die in every way, and prints what Sentry gets from the recipe whose path is the argument. */
 
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as Sentry from "@sentry/node";
 import { defineQueue, FlowProducer, Queue, UnrecoverableError, Worker } from "echomq";
@@ -40,7 +41,7 @@ const cancelledWith =
   };
 const handlers = {
   throws: fail,
-  slow: () => sleep(50),
+  slow: (_job, { signal }) => once(signal, "abort"),
   step: (_job, { step }) => step.run("charge", fail),
   overdue: (_job, { step }) => step.sleep("wait", "1d"),
   cancelled: cancelledWith(() => {}),
