@@ -1516,6 +1516,25 @@ const PROGRAMS: Record<string, Program> = {
       { retry: { by: "retry" }, actions: [] },
     ],
   },
+  "a retry fails at a call whose child's own child was undone": {
+    seed: 172900018,
+    unitMs: 100,
+    code: [
+      { kind: "run", name: "run1", ms: 700 },
+      {
+        kind: "call",
+        name: "call2",
+        body: [{ kind: "call", name: "call4", body: [{ kind: "run", name: "run6", ms: 700, undo: {} }] }],
+      },
+    ],
+    rounds: [
+      { actions: [{ afterMs: 300, do: "cancel", inBulk: true }] },
+      { retry: { by: "retry" }, actions: [{ afterMs: 1000, do: "cancel" }] },
+      { retry: { by: "retry" }, actions: [] },
+    ],
+    versioning: { declares: [1, 1] },
+    onBlocked: "promote",
+  },
 };
 
 /** Puts every `catch` and `finally` block into a shield, so that it also runs after a cancellation. */

@@ -1,7 +1,7 @@
 /** Each step's outcome follows from what happened outside, arrives whole, and is the same on every replay. */
 
 import { isDeepStrictEqual } from "node:util";
-import { errorIn, type Facts, type Got, isPastDeadline, isValue, ROUNDING_MS, type Step } from "../facts.ts";
+import { errorIn, type Facts, type Got, isPastDeadline, isValue, type Job, ROUNDING_MS, type Step } from "../facts.ts";
 import { blocksOf, CRASH_LIMIT, type NodeOf } from "../program.ts";
 import { inline } from "../program-text.ts";
 import { nameOf, type Rule } from "./rule.ts";
@@ -130,9 +130,18 @@ function isResultOfChild(facts: Facts, { children }: Step, node: NodeOf<"call">,
   if (state === "completed") return node.returns === "bigint";
   // An attempt whose data cannot be decoded ends before its handler starts.
   if (UNDECODED.test(outcome.cause ?? "")) return UNDECODED.test(child.sighting.lastError ?? "");
-  // E5: a child that was undone dies again when its parent is retried.
-  if (outcome.cause?.includes("because the job was undone")) return child.steps.some(({ undos }) => undos.length > 0);
+  if (outcome.cause?.includes("because the job was undone")) return wasUndone(child, outcome.cause);
   const ownErrors = ends.filter((end) => "error" in end && end.error === "own");
   if (deathReason !== "failed" || ownErrors.length === 0 || ownErrors.length < ends.length) return true;
   return ownErrors.some((end) => "cause" in end && end.cause === outcome.cause) || child.sighting.cleanUp === "failed";
+}
+
+/**
+ * E5: a child that was undone dies again when its parent is retried. Each job above it adds the name of its call to the
+ * error, so those names must lead to a job that has run an undo.
+ */
+function wasUndone({ steps }: Job, cause: string): boolean {
+  const [, name, inner] = /Step "([^"]+)" failed: (.*)/.exec(cause) ?? [];
+  if (inner === undefined) return steps.some(({ undos }) => undos.length > 0);
+  return steps.some(({ node, children }) => node.name === name && children.some((child) => wasUndone(child, inner)));
 }
