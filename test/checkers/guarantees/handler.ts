@@ -192,8 +192,12 @@ async function followSteps(current: Run, workflow: Workflow): Promise<void> {
   };
   if (hasHook === true) await step.onFailure("notice", cleanUp("failure hook"));
   if (resultBytes !== undefined) {
-    const large = ({ key }: Api.StepContext) => {
+    const large = async ({ key, signal }: Api.StepContext) => {
       host.report({ type: "step ran", run, step: "large", key });
+      if (workflow.largeMs !== undefined) {
+        await sleep({ host, context: { signal } }, workflow.largeMs);
+        throwIfAborted(current, "large", signal);
+      }
       noteEnd(current, "large");
       return `result of ${run} `.padEnd(resultBytes, ".");
     };
@@ -213,6 +217,12 @@ async function followSteps(current: Run, workflow: Workflow): Promise<void> {
 
 function noteEnd({ run, host }: Run, step: string, end: Partial<Pick<StepMessage, "isUndo" | "outcome">> = {}): void {
   host.report({ type: "step ended", run, step, isUndo: false, outcome: "completed", ...end });
+}
+
+function throwIfAborted(current: Run, step: string, signal: AbortSignal): void {
+  if (!signal.aborted) return;
+  noteEnd(current, step, { outcome: codeOf(signal.reason) === "job_timeout" ? "failed" : "aborted" });
+  signal.throwIfAborted();
 }
 
 function runNoted(
@@ -269,8 +279,7 @@ async function interruptSteps(current: Run): Promise<void> {
   });
   const hang = async ({ signal }: Api.StepContext) => {
     await new Promise((resolve) => signal.addEventListener("abort", resolve));
-    noteEnd(current, "slow", { outcome: codeOf(signal.reason) === "job_timeout" ? "failed" : "aborted" });
-    signal.throwIfAborted();
+    throwIfAborted(current, "slow", signal);
   };
   await step.race("race", {
     slow: (step) => step.run("slow", hang),
@@ -339,7 +348,10 @@ function busy(current: Run, ms: number): Promise<void> {
 }
 
 /** Resolves after `ms`, or when the signal aborts. */
-function sleep({ host, context: { signal } }: Run, ms: number): Promise<void> {
+function sleep(
+  { host, context: { signal } }: Pick<Run, "host"> & { context: { signal: AbortSignal } },
+  ms: number,
+): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve();
     const timer = host.after(ms, resolve);

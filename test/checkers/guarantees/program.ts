@@ -66,6 +66,8 @@ export interface JobSpec {
     readonly paddingBytes?: number;
     /** The size of the result of the step `large`, which the handler checks. With `hasHook`, it has an undo. */
     readonly resultBytes?: number;
+    /** How long that step takes, so that a store can fill up between its start and its result. */
+    readonly largeMs?: number;
     /** It begins with `step.onFailure`. */
     readonly hasHook?: boolean;
     /** One of its functions snoozes, and another loses a race. */

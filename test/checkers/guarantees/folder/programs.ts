@@ -37,6 +37,9 @@ export function folderProgram(target: Target, seed: number, trouble: Trouble): P
   const workers = steps.filter((step) => step.do === "work");
   for (let at = int(2, 4); at > 0; at--) {
     const job = lateWorkflow(draw, `late${at}`, oneOf(...workers).queue);
+    // A full heap refuses a workflow's first write, so only one that has begun can have its large result refused.
+    if (trouble === "full heap" && at % 2 === 0)
+      Object.assign(job, { ms: 0, workflow: { ...job.workflow, largeMs: ms(4) } });
     insertAt(steps, folder.afterMs - ms(1, 3), { do: "add", jobs: [job] });
   }
   for (const method of trouble === "damage" ? [] : ["cancel", "remove"].filter(() => chance())) {

@@ -9,6 +9,7 @@ import { type Order, startOrder } from "../order.ts";
 import type { Scenario } from "../scenario.ts";
 import { fill, makeRoom } from "./full-server.ts";
 import { shownBy } from "./output.ts";
+import { shownResult } from "./results.ts";
 
 type Program = ReturnType<typeof drawProgram>;
 type PlannedJob = Program["jobs"][number];
@@ -44,7 +45,8 @@ function predict({ name, failures, attempts, isCalled }: PlannedJob, { worker }:
   const ofOrder = (order: object) => (isCalled ? { order } : {});
   const dead = { state: "dead", ...ofOrder({ state: "dead", isRefunded: true }) };
   if (name === "crash" || name === "reject") return dead;
-  if (name === "value") return { state: "completed", ...ofOrder({ blocked: "unstorable", isRefunded: false }) };
+  if (name === "value")
+    return { state: "completed", result: "lost", ...ofOrder({ blocked: "unstorable", isRefunded: false }) };
   if (failures >= (attempts ?? worker.attempts ?? 10)) return isCalled && !attempts ? { state: "scheduled" } : dead;
   // The result of `run` is its attempt, so it shows that no fault has used one.
   const result = name === "add" ? undefined : failures + 1;
@@ -105,7 +107,7 @@ function generated(seed: number, isSlow: boolean): Scenario {
       const ends = [];
       for (const [at, { id, order }] of added.entries()) {
         const state = await world.queue.getState(id);
-        const result = state === "completed" ? await world.queue.result(id) : undefined;
+        const result = state === "completed" ? shownResult(await world.queue.result(id)) : undefined;
         const hasOutput = state === "completed" && program.jobs[at]!.name === "write";
         const chunks = hasOutput ? shownBy(await world.watch(id)) : undefined;
         ends.push({ state, result, chunks, order: state === "scheduled" ? undefined : await order?.ending() });
