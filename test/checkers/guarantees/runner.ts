@@ -128,10 +128,15 @@ class Run {
 
   /** Cancels those that time out or whose data is damaged, because no try would help, and tries the others now. */
   async #freeBlockedWorkflows(): Promise<void> {
-    for (const [id, queue] of this.#knownJobs()) {
-      const job = await this.#session.observers[queue].getJob(id).catch(() => undefined);
-      if (job?.blocked !== undefined && /timeout|timed out|damaged/i.test(job.blocked.error ?? ""))
-        await this.#call({ queue, method: "cancel", args: [id, "blocked", { force: true }] });
+    for (const queue of this.#queues) {
+      // A search also shows a job whose data is lost, for which `getJob` throws.
+      const found = await this.#session.observers[queue]
+        .searchJobs({ blocked: true }, { limit: 1000 })
+        .catch(() => undefined);
+      for (const { id, blocked } of found?.jobs ?? []) {
+        if (/timeout|timed out|damaged/i.test(blocked?.error ?? ""))
+          await this.#call({ queue, method: "cancel", args: [id, "blocked", { force: true }] });
+      }
     }
     for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{ blocked: true }] });
   }
