@@ -58,6 +58,8 @@ export abstract class HandlerHost {
   laneBatch = 0;
   /** The most jobs that one call of a handler receives. */
   batchSize = 1;
+  /** Whether its handlers can have steps. */
+  readonly runsSteps: boolean = true;
   /** What happens to a handler that ignores its abort signal. */
   abstract readonly stuckFate: "still runs" | "is being killed";
   /** Called once, before any other method. Starts nothing. */
