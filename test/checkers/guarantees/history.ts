@@ -64,6 +64,8 @@ export interface Sighting {
   readonly damage?: "data" | "error";
   /** Those of its tags by which a search finds it. */
   readonly foundBy?: readonly string[];
+  /** For a job that has not finished, its stored fields, which usually show why. */
+  readonly stored?: string;
 }
 
 export type StepMessage = DiagnosticsMessages["emq:step:end"];

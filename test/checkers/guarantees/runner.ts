@@ -134,7 +134,9 @@ class Run {
         .searchJobs({ blocked: true }, { limit: 1000 })
         .catch(() => undefined);
       for (const { id, blocked } of found?.jobs ?? []) {
-        if (/timeout|timed out|damaged/i.test(blocked?.error ?? ""))
+        // An error that comes before the handler is only in the block's message.
+        const error = blocked?.reason === "error" ? blocked.message : blocked?.error;
+        if (/timeout|timed out|damaged/i.test(error ?? ""))
           await this.#call({ queue, method: "cancel", args: [id, "blocked", { force: true }] });
       }
     }
@@ -202,7 +204,15 @@ class Run {
       const damage = job.history.some(({ error }) => error?.code === "folder_damaged") && { damage: "error" as const };
       return [{ id, queue, state, failures, deathReason, label, ...damage, ...(job.tags && { foundBy }) }];
     });
-    return (await Promise.all(sightings)).flat();
+    return await Promise.all((await Promise.all(sightings)).flat().map((job) => this.#withFieldsIfStuck(job)));
+  }
+
+  async #withFieldsIfStuck(job: Sighting): Promise<Sighting> {
+    if (!UNFINISHED.includes(job.state)) return job;
+    const { engine, prefix } = this.#session.stage;
+    const hash = (await engine.command(["HGETALL", `emq:{${prefix}${job.queue}}:job:${job.id}`])) as string[];
+    const fields = hash.flatMap((name, at) => (at % 2 || name === "payload" ? [] : `${name}=${hash[at + 1]}`));
+    return { ...job, stored: fields.map((field) => field.slice(0, 200)).join(" ") };
   }
 
   async #watchOutput(): Promise<void> {

@@ -55,5 +55,7 @@ function isReleased(facts: Facts, run: Run, { parent, child, of }: Edge): boolea
 
 /** Once every pause and fault has ended and workers are running, every job finishes. */
 export function* everyJobFinishes(facts: Facts): Iterable<string> {
-  for (const job of facts.final) if (UNFINISHED.includes(job.state)) yield `${nameOf(job)} stayed ${job.state}`;
+  for (const job of facts.final)
+    if (UNFINISHED.includes(job.state))
+      yield `${nameOf(job)} stayed ${job.state}${job.stored ? `: ${job.stored}` : ""}`;
 }
