@@ -177,6 +177,26 @@ describe.each(["block", "dead"] as const)("a workflow with ifExhausted %s", (ifE
   });
 });
 
+it.each(["damaged", "malformed"])("a workflow that fails before it reads a %s step ends", async (kind) => {
+  const world = await openFolderWorld();
+  const queue = world.queue("orders");
+  let runs = 0;
+  const ship: Handler = async (_, { step }) => {
+    if (++runs > 1) throw new Error("The database is down");
+    await step.run("charge", () => text("receipt"), { undo: () => {} });
+    await step.sleep("rest", "1m");
+  };
+  world.work("orders", ship, { stepCacheBytes: 0 });
+  const { id } = await queue.add("ship", {}, { attempts: 2, backoff: "1s" });
+  await world.advance(1000);
+  if (kind === "damaged") await world.damage("receipt");
+  else await world.engine.command(["HSET", `emq:{orders}:job:${id}:steps`, "s:charge", "{"]);
+  await world.advance(3_600_000);
+  // Nothing can block a job whose journal does not open, so it would be tried forever, and no alert would fire.
+  expect((await queue.getProblems()).map(({ code }) => code)).toEqual(["clean_up_failed"]);
+  expect(await queue.getState(id)).toBe("dead");
+});
+
 it("a damaged message fails one job, and the successor gets the other messages", async () => {
   const world = await openFolderWorld();
   const queue = world.queue("chats");
