@@ -59,21 +59,24 @@ function throwAsInvalid(cause: unknown): never {
   throw new EchoMQError("invalid_payload", `The payload does not match its schema: ${cause.message}`, { cause });
 }
 
+/** The outcome of {@link validUpdate}. */
+export type ValidUpdate = { readonly data: unknown } | "gone";
+
 /**
- * Validates new data against the schema of a stored job's name. A missing job passes, so that the write reports it.
- * Returns the data to store, which is `data` itself unless it has gained defaults.
+ * Validates new data against the schema of a stored job's name. Returns the data to store, which is `data` itself
+ * unless it has gained defaults. After `gone`, nothing may be written: an add or a failover can bring the job back.
  *
  * @throws EchoMQError `invalid_payload`.
  */
-export async function validUpdate(source: SchemaSource, id: string, data: unknown): Promise<unknown> {
+export async function validUpdate(source: SchemaSource, id: string, data: unknown): Promise<ValidUpdate> {
   const { engine, queue, schemas, codec, onValid } = source;
-  if (schemas === undefined && onValid === undefined) return data;
+  if (schemas === undefined && onValid === undefined) return { data };
   const [state, name = ""] = await readFields(engine, { id, queueName: queue }, "state", "name");
-  if (state === undefined) return data;
+  if (state === undefined) return "gone";
   const schema = schemas?.[name === "" ? NAME_DEFAULT : textOf(name)];
   const valid = await whenRunnable(schema, { data, codec }, (result) => result);
   await onValid?.(valid.output);
-  return valid.data;
+  return { data: valid.data };
 }
 
 /**

@@ -104,7 +104,8 @@ export class WorkerCommands implements JobActions {
     const given = await encode(data);
     const source = { engine: this.#engine, queue: this.#queue, schemas: this.#schemas, codec: this.#codec };
     const valid = await validUpdate(source, id, data);
-    const payload = valid === data ? given : await encode(valid);
+    if (valid === "gone") return valid;
+    const payload = valid.data === data ? given : await encode(valid.data);
     return unlessStale(await this.#jobs.updateData(this.#queue, id, payload, token));
   }
 

@@ -44,6 +44,23 @@ it("accepts valid data and names without a schema, and reports a missing job", a
   expect(await queue.updateData("missing", 3)).toBe("gone");
 });
 
+it("does not write unchecked data to a job that appears during the update", async () => {
+  const { world, queue } = setup();
+  const { id } = await queue.add("remind", VALID, { jobId: "mine" });
+  await queue.remove(id);
+  const { engine } = world;
+  const command = engine.command.bind(engine);
+  engine.command = async (parts) => {
+    const reply = await command(parts);
+    if (parts[0] !== "HMGET") return reply;
+    engine.command = command;
+    await queue.add("remind", VALID, { id });
+    return reply;
+  };
+  expect(await queue.updateData(id, INVALID)).toBe("gone");
+  expect((await queue.getJob(id))?.data).toEqual(VALID);
+});
+
 it("applies a worker's schemas to what its handlers write, as the next run would read it", async () => {
   const { world, queue } = setup();
   const outcomes: unknown[] = [];
