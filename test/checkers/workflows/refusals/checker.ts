@@ -1,9 +1,11 @@
-/** Runs a program under virtual time, and checks it against E21 in docs/reference/workflows/blocking-rules.md. */
+/**
+ * Runs a program under virtual time, and checks it against E21 and E26 (docs/reference/workflows/blocking-rules.md).
+ */
 
 import type { Queue } from "../../../../src/index.ts";
 import type { Build } from "../../../servers/upgrade/release.ts";
 import { MINUTE_MS, type Program } from "./generator.ts";
-import { handlersOf, type Ledger } from "./shop.ts";
+import { Cart, handlersOf, type Ledger } from "./shop.ts";
 
 const RETRY_MS_MAX = 10 * MINUTE_MS;
 const RETRIES_MS = 22 * 60 * MINUTE_MS;
@@ -19,7 +21,7 @@ export async function violationsOf(program: Program, build: Build): Promise<stri
   const options = { attempts, removeOnComplete: false, ...(ifExhausted && { workflows: { order: { ifExhausted } } }) };
   const startWorkers = () => ["orders", "packing"].map((name) => world.worker(name, handlers, options));
   const orders = world.queue("orders");
-  const { id } = await orders.add("order", {});
+  const { id } = await orders.add("order", new Cart());
   const startedAt = world.clock.now();
   const violations = new Set<string>();
 

@@ -1,14 +1,18 @@
 /** Random orders that meet an error which only a deploy can end. */
 
 import { Draw } from "../../guarantees/draw.ts";
+import { PACKING_PLACES } from "../packing.ts";
 
 export const MINUTE_MS = 60_000;
 const MISTAKES = ["no store", "timestamp", "rate", "lane conflict", "idempotencyKey", "count of lanes"] as const;
-const PLACES = ["step", "parallel step", "between steps", "called job", "child", "called workflow"] as const;
+const REACTIONS = ["rejection", "rejection with a cause", "own error"] as const;
+const PLACES = [...PACKING_PLACES, "between steps"] as const;
 
 export interface Program {
   readonly seed: number;
-  readonly mistake: (typeof MISTAKES)[number];
+  readonly mistake: (typeof MISTAKES)[number] | "lost part";
+  /** What a workflow throws instead, after it has caught the error of a lost part (E26). */
+  readonly reaction: (typeof REACTIONS)[number] | undefined;
   /** Where the order does the work that has the mistake, between its charge and its shipment. */
   readonly place: (typeof PLACES)[number];
   /** How many of the user's own errors have the refusal as their cause. */
@@ -26,9 +30,12 @@ export interface Program {
 export function generateProgram(seed: number): Program {
   const draw = new Draw(seed, MINUTE_MS);
   const place = draw.oneOf(...PLACES);
+  const mistake = draw.chance(0.3) ? "lost part" : draw.oneOf(...MISTAKES);
+  const canReact = mistake === "lost part" && place !== "called job" && place !== "child";
   return {
     seed,
-    mistake: draw.oneOf(...MISTAKES),
+    mistake,
+    reaction: canReact && draw.chance(0.75) ? draw.oneOf(...REACTIONS) : undefined,
     place,
     wrappers: draw.int(0, 2),
     ifExhausted: draw.oneOf("block", "dead", undefined),

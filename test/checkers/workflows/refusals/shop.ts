@@ -1,7 +1,8 @@
 /** The code of a program, and the ledger of what it has done. */
 
-import type { Context, Handler, JobOptions, Queue } from "../../../../src/index.ts";
+import type { Handler, JobOptions, Queue } from "../../../../src/index.ts";
 import type { Build } from "../../../servers/upgrade/release.ts";
+import { packIn } from "../packing.ts";
 import type { Program } from "./generator.ts";
 
 export interface Ledger {
@@ -18,7 +19,16 @@ export interface Tools {
   now(): number;
 }
 
-const MISTAKES: Readonly<Record<Program["mistake"], (tools: Tools) => Promise<unknown>>> = {
+/** The data of an order. It is stored without `total`. */
+export class Cart {
+  readonly prices = [20, 22];
+
+  get total(): number {
+    return this.prices.reduce((sum, price) => sum + price);
+  }
+}
+
+const MISTAKES: Readonly<Record<Program["mistake"], (tools: Tools, data: Cart) => Promise<unknown>>> = {
   async "no store"({ build }) {
     await using queue = new build.api.Queue("audit");
     await queue.add("note", {});
@@ -28,41 +38,39 @@ const MISTAKES: Readonly<Record<Program["mistake"], (tools: Tools) => Promise<un
   "lane conflict": ({ tenants }) => tenants.add("sync", {}, { deduplication: { id: "sync", policy: "singleton" } }),
   idempotencyKey: ({ tenants }) => tenants.add("sync", {}, { idempotencyKey: "sync" } as JobOptions),
   "count of lanes": async ({ tenants }) => Reflect.get(await tenants.getJobCounts(), "lanes") as unknown,
+  "lost part": async (_, cart) => await Promise.resolve(cart.total),
 };
 
 /** Returns the handlers of the workflows `order` and `fulfil`, and of the plain job `pack`. */
 export function handlersOf(program: Program, ledger: Ledger, tools: Tools): Record<string, Handler> {
-  const own = program.ownAttempts === undefined ? {} : { attempts: program.ownAttempts };
+  const { place, ownAttempts, reaction } = program;
   const effect = (name: string) => () => void ledger.effects.push(name);
-  const job = (name: string, opts: JobOptions) => ({ queueName: "packing", name, data: {}, opts });
 
-  async function work(): Promise<void> {
-    if (ledger.isCorrected) return;
-    ledger.callTimes.push(tools.now());
-    let making = MISTAKES[program.mistake](tools);
-    for (let count = 0; count < program.wrappers; count++)
-      making = making.catch((cause: unknown) => Promise.reject(new Error("Could not pack", { cause })));
-    await making;
+  function reactTo(cause: unknown): never {
+    if (reaction === undefined) throw cause;
+    if (reaction === "own error") throw new Error("Card declined");
+    throw new tools.build.api.UnrecoverableError("Card declined", reaction === "rejection" ? {} : { cause });
   }
 
-  const places: Record<Program["place"], (context: Context) => Promise<unknown>> = {
-    step: ({ step }) => step.run("pack", work, own),
-    "parallel step": ({ step }) => Promise.all([step.run("pack", work, own), step.sleep("dry", "1m")]),
-    "between steps": work,
-    "called job": ({ step }) => step.call("pack", job("pack", own)),
-    child: ({ children }) => children.run({ pack: job("pack", own) }),
-    "called workflow": ({ step }) => step.call("fulfil", job("fulfil", {})),
-  };
+  async function work(data: unknown): Promise<void> {
+    if (ledger.isCorrected) return;
+    ledger.callTimes.push(tools.now());
+    let making = MISTAKES[program.mistake](tools, data as Cart);
+    for (let count = 0; count < program.wrappers; count++)
+      making = making.catch((cause: unknown) => Promise.reject(new Error("Could not pack", { cause })));
+    await making.catch(reactTo);
+  }
 
+  const packing = (data: unknown) => ({ work: () => work(data), ownAttempts, data });
   return {
-    async order(_, context) {
+    async order({ data }, context) {
       const { step } = context;
       if (program.hasVersion) await step.version(1);
       await step.run("charge", effect("charge"), { undo: effect("refund") });
-      await places[program.place](context);
+      await (place === "between steps" ? work(data) : packIn(place, context, packing(data)));
       await step.run("ship", effect("ship"));
     },
-    fulfil: (_, context) => places.step(context),
-    pack: work,
+    fulfil: ({ data }, context) => packIn("step", context, packing(data)),
+    pack: ({ data }) => work(data),
   };
 }

@@ -1,9 +1,10 @@
 /** Random orders in which one function returns a failure, or something that resembles one. */
 
 import { Draw } from "../../guarantees/draw.ts";
+import { PACKING_PLACES } from "../packing.ts";
 
 const MINUTE_MS = 60_000;
-const PLACES = ["handler", "step", "parallel step", "called job", "child", "called workflow", "undo"] as const;
+const PLACES = ["handler", ...PACKING_PLACES, "undo"] as const;
 
 export interface Program {
   readonly seed: number;

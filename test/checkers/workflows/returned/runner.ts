@@ -1,7 +1,8 @@
 /** Runs a program under virtual time. */
 
-import type { Context, Handler } from "../../../../src/index.ts";
+import type { Handler } from "../../../../src/index.ts";
 import type { Build } from "../../../servers/upgrade/release.ts";
+import { packIn } from "../packing.ts";
 import type { Program } from "./generator.ts";
 
 /** What the function does with the program's value. With `succeed`, it returns a string instead. */
@@ -65,31 +66,20 @@ function handlersOf(
   { place, hasUndo, ownAttempts }: Program,
   { build, effects, work }: { build: Build; effects: string[]; work: () => unknown },
 ): Record<string, Handler> {
-  const own = ownAttempts === undefined ? {} : { attempts: ownAttempts };
   const effect = (name: string) => () => void effects.push(name);
-  const job = (name: string, opts = {}) => ({ queueName: "packing", name, data: {}, opts });
-
-  const places: Record<Exclude<Program["place"], "handler">, (context: Context) => Promise<unknown>> = {
-    step: ({ step }) => step.run("pack", work, own),
-    "parallel step": ({ step }) => Promise.all([step.run("pack", work, own), step.sleep("dry", "1m")]),
-    "called job": ({ step }) => step.call("pack", job("pack", own)),
-    child: ({ children }) => children.run({ pack: job("pack", own) }),
-    "called workflow": ({ step }) => step.call("fulfil", job("fulfil")),
-    async undo({ step }) {
-      await step.run("pack", () => {}, { undo: work });
-      throw new build.api.UnrecoverableError("Fraud");
-    },
-  };
-
   return {
     async order(_, context) {
       const { step } = context;
       await step.run("charge", effect("charge"), hasUndo ? { undo: effect("refund") } : {});
       if (place === "handler") return work();
-      await places[place](context);
+      if (place === "undo") {
+        await step.run("pack", () => {}, { undo: work });
+        throw new build.api.UnrecoverableError("Fraud");
+      }
+      await packIn(place, context, { work, ownAttempts });
       return await step.run("ship", effect("ship"));
     },
-    fulfil: (_, context) => places.step(context),
+    fulfil: (_, context) => packIn("step", context, { work, ownAttempts }),
     pack: work,
   };
 }
