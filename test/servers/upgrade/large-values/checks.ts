@@ -4,7 +4,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import type { Handler, Queue } from "../../../../src/index.ts";
-import type { Build } from "../release.ts";
+import { isNewData } from "../doctor.ts";
+import { type Build, currentBuild } from "../release.ts";
 import { closing, PATIENCE } from "../resources.ts";
 import { statesOf } from "../sample-workflows.ts";
 import { type Ending, HALVES, type Half, largeValue, valuesOf } from "./values.ts";
@@ -35,9 +36,15 @@ export async function expectValuesReadable(build: Build, connection: string, end
     interrupted: ending === "killed" ? "active" : "pending",
   });
   // Whether the killed worker's lease is overdue depends on the folder's age.
-  const { findings } = await reports.doctor();
+  const findings = await findingsOf(reports);
   expect(findings.filter(({ code }) => ending === "closed" || code !== "lease-overdue")).toEqual([]);
   await reports.close();
+}
+
+/** The doctor of an older release also reports the fields that it does not know. */
+async function findingsOf(queue: Queue) {
+  const { findings } = await queue.doctor();
+  return queue instanceof currentBuild().api.Queue ? findings : findings.filter((finding) => !isNewData(finding));
 }
 
 /** Checks the values that stay the same when the jobs run, and returns the open queue `reports`. */
@@ -104,7 +111,8 @@ export async function expectJobsFinish(build: Build, connection: string): Promis
   expect(await reports.send("report", "finish", null)).toBe("sent");
   // A worker finds a stalled job within two heartbeats.
   const options = { connection, logger, heartbeatInterval: 100 };
-  const workers = [new Worker("reports", { report, interrupted }, options), new Worker("uploads", waiting, options)];
+  const handlers = { report: readyForRollback(report, build), interrupted: readyForRollback(interrupted, build) };
+  const workers = [new Worker("reports", handlers, options), new Worker("uploads", waiting, options)];
   for (const worker of workers) closing(worker);
   const states = () => Promise.all([statesOf(reports, ["report", "interrupted"]), statesOf(uploads, HALVES)]);
   await expect.poll(states, PATIENCE).toEqual([
@@ -114,6 +122,17 @@ export async function expectJobsFinish(build: Build, connection: string): Promis
   await Promise.all([...workers, reports, uploads].map((client) => client.close()));
   expect(ran.toSorted()).toEqual(["upload", "waiting journal", "waiting snapshot"]);
   await expectFinished(build, connection);
+}
+
+/**
+ * As the release rules say, an older worker runs a workflow of this checkout only if its handler declares version 1.
+ */
+function readyForRollback(handler: Handler, { api }: Build): Handler {
+  if (api.Queue === currentBuild().api.Queue) return handler;
+  return async (job, context) => {
+    await context.step.version(1);
+    return await handler(job, context);
+  };
 }
 
 /** Checks the results that {@link expectJobsFinish} leaves, and that the earlier values are still there. */
@@ -130,6 +149,6 @@ export async function expectFinished(build: Build, connection: string): Promise<
     largeValue("journal", "workflowPayload"),
     largeValue("journal", "interruptedStep"),
   ]);
-  for (const queue of [reports, uploads]) expect((await queue.doctor()).findings).toEqual([]);
+  for (const queue of [reports, uploads]) expect(await findingsOf(queue)).toEqual([]);
   await Promise.all([reports.close(), uploads.close()]);
 }
