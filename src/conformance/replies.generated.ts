@@ -159,7 +159,7 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   REAP: { type: "integer", minimum: 0 },
   RELAY: { type: "string" },
   RELEASE: { enum: [1, -1] },
-  REMOVE: { enum: [1, -1] },
+  REMOVE: { enum: [1, -1, -2] },
   REPROCESS: { enum: [1, -1] },
   RESULT: { type: "array", prefixItems: [{ type: "string" }, { type: "string" }] },
   RETRY: { enum: ["scheduled", "dead"] },
@@ -400,7 +400,18 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
     ],
   },
   PTAKE: { type: "array", prefixItems: [{ enum: ["granted", "wait", "later"] }, { type: "integer", minimum: 0 }] },
-  CLEAN: { type: "integer", minimum: 0 },
+  CLEAN: {
+    anyOf: [
+      { type: "integer", minimum: 0 },
+      {
+        type: "array",
+        prefixItems: [
+          { type: "integer", minimum: 0 },
+          { type: "array", items: { type: "string" } },
+        ],
+      },
+    ],
+  },
   DRAIN: { type: "integer", minimum: 0 },
   LIMITS: { enum: [1] },
   OBLITERATE: { enum: [0, 1] },

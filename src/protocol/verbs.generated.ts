@@ -2218,7 +2218,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "id", kind: "bytes" },
       { name: "dedup", kind: "name", empty: true },
     ],
-    optional: [{ name: "force", kind: "word", words: ["force"] }],
+    optional: [{ name: "force", kind: "word", words: ["force", "keep_undos"] }],
     uses: [
       "meta",
       "gexempt",

@@ -174,6 +174,7 @@ export const RELEASE_GONE = -1;
 
 export const REMOVE_OK = 1;
 export const REMOVE_GONE = -1;
+export const REMOVE_UNDO_OWED = -2;
 
 export const REPROCESS_OK = 1;
 export const REPROCESS_GONE = -1;
@@ -387,6 +388,8 @@ export const PTAKE_ITEM_OUTCOME = 0;
 export const PTAKE_ITEM_MS = 1;
 
 export const CLEAN_REST_MAX = 1000;
+export const CLEAN_ITEM_REMOVED = 0;
+export const CLEAN_ITEM_OWING = 1;
 
 export const DRAIN_BUDGET_MAX = 1000;
 

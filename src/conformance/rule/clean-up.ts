@@ -27,6 +27,49 @@ export const cleanUpScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "remove_keeps_undos",
+    contract: "With `keep_undos`, `REMOVE` keeps a job whose undos are declared, running or failed.",
+    async run(t) {
+      const id = await withUndo(t);
+      const remove = (job: string) => t.act("REMOVE", [job, "", "keep_undos"]);
+      same(await remove(id), -2, "a job with a declared undo");
+      await t.act("SSAVE", [id, "1", "3", "w:committed", "1"]);
+      await t.act("RETRY", [id, "1", "0", "1", "boom"]);
+      same(await remove(id), -2, "a job that is cleaning up, even after a commit");
+      await t.act("CLAIM", ["30000"]);
+      same(await t.act("RETRY", [id, "2", "0", "0", "again"]), "dead", "a final failure of the clean-up");
+      same([await remove(id), await t.members("dead")], [-2, [id]], "a job whose clean-up has failed");
+      same([await t.act("REMOVE", [id, ""]), await remove(id)], [1, -1], "a call without the word, and the next one");
+      for (const change of [
+        ["w:committed", "1"],
+        ["clean_up", "done"],
+      ]) {
+        const free = await withUndo(t);
+        await t.act("SSAVE", [free, "1", "3", ...change]);
+        same(await remove(free), 1, `a job with ${change.join(" ")}`);
+      }
+      const locked = await t.enqueued();
+      await t.command("HSET", t.row(locked), "lock", "w");
+      same(await t.rejectionOf("REMOVE", [locked, "", "keep_undos"]), "EMQLOCK job is locked", "a locked job");
+    },
+  },
+  {
+    name: "clean_keeps_undos",
+    contract: "With `keep_undos`, `CLEAN` removes the other jobs, and lists those that owe an undo in any state.",
+    async run(t) {
+      const ids = [await withUndo(t), await withUndo(t), await withStep(t)] as const;
+      const [owing, committed] = ids;
+      await t.act("SSAVE", [committed, "1", "3", "w:committed", "1"]);
+      const clean = (word: string) => t.act("CLEAN", ["scheduled", ...ids, word]);
+      same(await clean("keep_undos"), [0, [owing]], "the reply while they run");
+      for (const id of ids) await t.act("SPARK", [id, "1", "0", NEVER, "0", ""]);
+      same(await clean("keep_undos"), [2, [owing]], "the reply while they are suspended");
+      same(await t.members("schedule"), [owing], "the jobs that are left");
+      same(await clean("fail"), 1, "a call without the word");
+      same(await clean("keep_undos"), [0, []], "the reply when all are gone");
+    },
+  },
+  {
     name: "cancel_place",
     contract: "A cancellation is ordered among messages, and keeps a job active until its worker has seen it.",
     async run(t) {

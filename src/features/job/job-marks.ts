@@ -5,8 +5,8 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { ONLY_MESSAGES } from "../../protocol/shared-values.ts";
-import { stopCauseOf } from "../../transition/store/facts.ts";
+import { JOURNAL_COMMITTED, ONLY_MESSAGES } from "../../protocol/shared-values.ts";
+import { stopCauseOf, undosOf } from "../../transition/store/facts.ts";
 import { stepsKey, withdrawnIndexKey } from "../../transition/store/keys.ts";
 import { type JobPlace, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -52,6 +52,8 @@ export interface JobMarks {
   readonly cleanUp: CleanUpState | undefined;
   /** It has undos that have not succeeded, whether or not they are due. */
   readonly hasUndosLeft: boolean;
+  /** Its clean-up is running or has failed. */
+  readonly areUndosDue: boolean;
 }
 
 /** The fields that {@link marksOf} needs. */
@@ -68,6 +70,7 @@ export const MARK_FIELDS: readonly string[] = [
 /** Decodes a job hash. */
 export function marksOf(row: ReadonlyMap<string, Bytes | undefined>): JobMarks {
   const [state, steps, stopReason, userReason, abandoned, cleanUp, record] = MARK_FIELDS.map((field) => row.get(field));
+  const undos = undosOf(state ?? false, cleanUp ?? false);
   const marks = {
     state,
     hasSteps: steps !== undefined && steps !== ONLY_MESSAGES,
@@ -79,7 +82,8 @@ export function marksOf(row: ReadonlyMap<string, Bytes | undefined>): JobMarks {
     userReason,
     isAbandoned: abandoned !== undefined,
     cleanUp: cleanUpOf(state, cleanUp),
-    hasUndosLeft: cleanUp !== undefined && cleanUp !== "done" && state !== "completed",
+    hasUndosLeft: undos !== "none",
+    areUndosDue: undos === "due",
   };
   return { ...marks, status: statusOf(marks, cleanUp === "running") };
 }
@@ -110,7 +114,7 @@ export function unrecordedCause(reason: string): StopCause {
 
 /** Whether a commit has discarded every undo so far. The job hash still says that they are declared. */
 export async function hasCommittedAll(engine: Engine, { id, queueName }: JobPlace): Promise<boolean> {
-  return (await engine.command(["HGET", stepsKey(new QueueKeys(queueName).row(id)), "w:committed"])) !== null;
+  return (await engine.command(["HGET", stepsKey(new QueueKeys(queueName).row(id)), JOURNAL_COMMITTED])) !== null;
 }
 
 /** Whether a job had completed, and its rerun has kept steps with an undo. A retry of its clean-up would undo them. */

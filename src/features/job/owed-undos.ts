@@ -5,11 +5,11 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { type JobPlace, readEach } from "../command/job-place.ts";
 import { hasCommittedAll, hasKeptSteps, readMarks } from "./job-marks.ts";
 
-/** Returns the jobs that have a failed clean-up or pending undos. */
+/** Returns the jobs that have a failed clean-up or pending undos, for a preview. A removal lets the server decide. */
 export async function withUndosLeft(engine: Engine, jobs: readonly JobPlace[]): Promise<JobPlace[]> {
   const found = await readEach(jobs, async (job) => {
-    const { hasUndosLeft, cleanUp } = await readMarks(engine, job);
-    return hasUndosLeft && (cleanUp !== undefined || !(await hasCommittedAll(engine, job))) ? [job] : [];
+    const { hasUndosLeft, areUndosDue } = await readMarks(engine, job);
+    return areUndosDue || (hasUndosLeft && !(await hasCommittedAll(engine, job))) ? [job] : [];
   });
   return found.flat();
 }
@@ -17,7 +17,11 @@ export async function withUndosLeft(engine: Engine, jobs: readonly JobPlace[]): 
 /** @throws EchoMQError `would_lose_work` if one of the jobs has a failed clean-up or pending undos. */
 export async function assertNoUndoOwed(engine: Engine, jobs: readonly JobPlace[]): Promise<void> {
   const [owing] = await withUndosLeft(engine, jobs);
-  if (owing === undefined) return;
+  if (owing !== undefined) throw await undoOwedError(engine, owing);
+}
+
+/** The `would_lose_work` error for a job that a removal has kept. */
+export async function undoOwedError(engine: Engine, owing: JobPlace): Promise<EchoMQError> {
   const { id, queueName } = owing;
   // Repeating a rerun's clean-up would undo the run that had completed.
   const isRerun = await hasKeptSteps(engine, owing);
@@ -28,5 +32,5 @@ export async function assertNoUndoOwed(engine: Engine, jobs: readonly JobPlace[]
       ? `Job ${id} had completed, and its rerun is unfinished, so nothing was removed. Let it finish, or pass force.`
       : `Job ${id} has a failed clean-up or undos that have not run, so nothing was removed. Cancel it or retry its clean-up first, or pass force to give up that work.`;
   const details = { id, queueName, reason: "undo_owed", isRerun, isFailedRerun };
-  throw new EchoMQError("would_lose_work", message, { details });
+  return new EchoMQError("would_lose_work", message, { details });
 }

@@ -7,7 +7,6 @@ import { memberPages } from "../command/id-page.ts";
 import { readEach } from "../command/job-place.ts";
 import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { discardJobs } from "../flow/actions/job-actions.ts";
 import { readWait } from "../permits/limiter-lines.ts";
 
 /** What to drain. */
@@ -16,13 +15,11 @@ export interface LineDrain {
   readonly queue: string;
   /** One lane, the empty string for the jobs without one, or `undefined` for all. */
   readonly lane: Bytes | undefined;
-  /** Whether to keep the jobs that have started a step. */
-  readonly spares: boolean;
 }
 
 interface RunningDrain extends LineDrain {
-  /** Chooses further jobs to keep. */
-  readonly kept?: (ids: readonly Bytes[]) => Promise<ReadonlySet<Bytes>>;
+  /** Removes scheduled jobs, and returns the count. */
+  readonly discard: (ids: readonly Bytes[]) => Promise<number>;
   readonly onProgress: (done: number) => void;
 }
 
@@ -30,9 +27,7 @@ interface RunningDrain extends LineDrain {
 export async function drainLines(drain: RunningDrain): Promise<number> {
   let drained = 0;
   for await (const page of unstartedPages(drain)) {
-    const kept = await drain.kept?.(page);
-    const ids = page.filter((id) => kept?.has(id) !== true);
-    drained += await discardJobs(drain.engine, drain.queue, "scheduled", ids, drain.spares);
+    drained += await drain.discard(page);
     drain.onProgress(drained);
   }
   return drained;

@@ -61,5 +61,5 @@ async function hasJobInUserLane({ engine, queue, takesLimited }: Removal): Promi
       if (found.includes(true)) return true;
     }
   }
-  return takesLimited && (await hasOne(unstartedPages({ engine, queue, lane: undefined, spares: false })));
+  return takesLimited && (await hasOne(unstartedPages({ engine, queue, lane: undefined })));
 }

@@ -10,6 +10,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import {
   CALL_DEADLINE_REASON,
+  CLEAN_UP_DECLARED,
   CLEAN_UP_FAILED_PREFIX,
   CRASHED_ERROR,
   DEADLINE_REASON,
@@ -90,4 +91,15 @@ export function triesRecord(failures: Bytes, until: Bytes): Bytes {
 /** Whether the field `tries_until` was written with the latest of a job's `failures`. @cold */
 export function isTriesRecord(record: Bytes | false, failures: Bytes): boolean {
   return record !== false && record.indexOf(triesRecord(failures, "")) === 0;
+}
+
+/**
+ * What the fields `state` and `clean_up` say of a job's undos: `none` are left, they are `due`, or they are only
+ * `declared`, in which case a commit may have discarded them.
+ *
+ * @cold
+ */
+export function undosOf(state: Bytes | false, cleanUp: Bytes | false): Bytes {
+  if (cleanUp === false || cleanUp === "done" || state === "completed") return "none";
+  return cleanUp === CLEAN_UP_DECLARED && state !== "dead" ? "declared" : "due";
 }

@@ -38,7 +38,7 @@ export async function retryDeadChildren(engine: Engine, parent: JobPlace, known:
     };
     if ((await failIfCancelled()) || states.get(job.id) !== "dead") return false;
     if (child.key !== undefined && (await hasLostChildren(engine, parent, job)))
-      return (await discardJobs(engine, job.queueName, "dead", [job.id], false)) > 0;
+      return (await discardJobs(engine, { queue: job.queueName, state: "dead", ids: [job.id] })).removed > 0;
     if (overridesChildren !== "none") await retrier.retryJob(job);
     else if ((await retrier.retryWithDescendants(job, "none", "bulk_")).outcome !== "ok") await failIfCancelled();
     return false;

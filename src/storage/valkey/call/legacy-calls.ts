@@ -8,9 +8,10 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { KEEP_UNDOS } from "../../../protocol/shared-values.ts";
 import { turnRuns } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
-import { CANCEL_ARG } from "../../../transition/positions.generated.ts";
+import { CANCEL_ARG, REMOVE_ARG } from "../../../transition/positions.generated.ts";
 import { TURN_LETTER_TRIES_UNTIL } from "../../../transition/spec-names.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
@@ -44,6 +45,8 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
   CANCEL: (args) => (args[CANCEL_ARG.force] === "requested" ? args.slice(0, CANCEL_ARG.force) : args),
+  CLEAN: (args) => (args.at(-1) === KEEP_UNDOS ? undefined : args),
+  REMOVE: (args) => (args[REMOVE_ARG.force] === KEEP_UNDOS ? undefined : args),
   TURN: withoutTries,
 };
 
