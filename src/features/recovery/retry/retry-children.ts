@@ -3,7 +3,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import { type JobPlace, readEach } from "../../command/job-place.ts";
-import { discardJobs } from "../../flow/actions/job-actions.ts";
+import { discardJobs, FAIL_PARENTS } from "../../flow/actions/job-actions.ts";
 import { flushFinished } from "../../flow/add/finished-children.ts";
 import { Flows } from "../../flow/commands/flow-commands.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
@@ -38,7 +38,10 @@ export async function retryDeadChildren(engine: Engine, parent: JobPlace, known:
     };
     if ((await failIfCancelled()) || states.get(job.id) !== "dead") return false;
     if (child.key !== undefined && (await hasLostChildren(engine, parent, job)))
-      return (await discardJobs(engine, { queue: job.queueName, state: "dead", ids: [job.id] })).removed > 0;
+      return (
+        (await discardJobs(engine, { queue: job.queueName, state: "dead", ids: [job.id], word: FAIL_PARENTS }))
+          .removed > 0
+      );
     if (overridesChildren !== "none") await retrier.retryJob(job);
     else if ((await retrier.retryWithDescendants(job, "none", "bulk_")).outcome !== "ok") await failIfCancelled();
     return false;
