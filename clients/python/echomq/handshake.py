@@ -8,7 +8,7 @@ from valkey.exceptions import AuthenticationError, ResponseError, ValkeyError
 
 from .errors import EchoMQError
 from .primary import Argument
-from .rejections import reason_of
+from .rejections import kind_of
 from .url import Address
 
 PROTOCOL_VERSION = b"echomq:4.0.0"
@@ -54,7 +54,7 @@ def temporary_socket(address: Address, options: dict[str, Any]) -> Iterator[Any]
 
 def is_sentinel(options: dict[str, Any], failure: ValkeyError) -> bool:
     """Whether that is why a new socket has failed. A sentinel has no keys or databases, and its own login."""
-    is_hint = isinstance(failure, AuthenticationError) or reason_of(failure) == "unknown_command"
+    is_hint = isinstance(failure, AuthenticationError) or kind_of(failure) == "unknown_command"
     if not is_hint or "host" not in options:
         return False
     login = {"username": None, "password": None} if isinstance(failure, AuthenticationError) else {}
@@ -77,5 +77,5 @@ def has_module(socket: Any, prefix: str) -> bool:
     try:
         ask(socket, "EMQ.TAKE", 1, prefix)
     except ResponseError as error:
-        return reason_of(error) == "key_count"
+        return kind_of(error) == "key_count"
     return False

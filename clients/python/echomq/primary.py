@@ -13,7 +13,7 @@ from valkey import ConnectionPool, Valkey
 from valkey.exceptions import NoPermissionError, NoScriptError, ResponseError, ValkeyError
 
 from . import trouble
-from .rejections import reason_of
+from .rejections import kind_of
 from .sockets import SocketLimit
 
 Argument = bytes | str | int
@@ -134,7 +134,7 @@ class Primary:
             try:
                 self.send(("EVAL_RO", script, 0))
             except ResponseError as error:
-                is_unknown = reason_of(error) == "unknown_command"
+                is_unknown = kind_of(error) == "unknown_command"
                 if isinstance(error, NoPermissionError) or trouble.is_full(error) or is_unknown:
                     raise refusal from None
         return _digest(script)

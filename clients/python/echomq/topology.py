@@ -19,7 +19,7 @@ from valkey import exceptions
 from . import handshake, trouble
 from .errors import EchoMQError
 from .primary import Primary
-from .rejections import reason_of
+from .rejections import kind_of
 from .url import Address, Server
 from .watched_socket import watched
 
@@ -150,7 +150,7 @@ class OneServer(Topology):
         try:
             return self._retry(lambda: self._attempt(request))
         except exceptions.ValkeyError as error:
-            if reason_of(error) == "moved":
+            if kind_of(error) == "moved":
                 error.args = (f"{error}. {CLUSTER_ADVICE}",)
             elif not self._has_logged_in and handshake.is_sentinel(self._server.options, error):
                 raise EchoMQError("invalid_connection", SENTINEL_ADVICE) from None
