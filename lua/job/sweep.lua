@@ -50,7 +50,7 @@ function(a)if redis.call("TYPE",a.."rest").ok=="zset"and s[67](a,"")>(T or s[4](
 function(a)return redis.call("TYPE",a.."gindex:depths").ok=="zset"and redis.call("TYPE",a.."gindex:names").ok=="zset"end,
 function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and string.sub(a,1,9)=="echomq:3."end,
 function(a,b)if b<0 or a[1]~="active"then return false end local c=not a[10]or a[10]~=a[11]if c then local d=a[4]c=(not d and 0 or tonumber(d))+1>=b end return c or a[5]~=false end,
-function(a)local b=a[12]local c if a[5]then a=a[5]local d=s[50](a)c=(d=="crashed"or d=="removed")and"cancelled: "..a or a else c="stalled"end return b=="running"and"Clean-up failed: "..c or c end,
+function(a)local b=a[12]local c if a[5]then a=a[5]local d=s[50](a)if d=="crashed"or d=="removed"or d=="discarded"then c="cancelled: \""..a.."\""else c=a end else c="stalled"end return b=="running"and"Clean-up failed: "..c or c end,
 function(a,b,c,d)local e=a.."g:"..b..":pending"local f=S("ZADD",e,d,c)if s[27](a)then s[76](a,b)end if f~=1 or S("ZCARD",e)~=1 then return end if not(S("EXISTS",a.."paused",a.."glimit",a.."rest")>0)or s[37](a,b)then s[34](a,b,S("LLEN",a.."ring"))end end,
 function(a,b)if b and redis.call("TYPE",a.."gordered").ok=="set"and S("SISMEMBER",a.."gordered",b)==1 then return"fifo"end if redis.call("TYPE",a.."meta").ok~="hash"then return""end local c=S("HGET",a.."meta","order")if b and c~="fifo"and S("HEXISTS",a.."meta","lane_ordered")==1 and s[77](a,b)then return"fifo"end return c=="fifo"and"fifo"or(c=="lifo"and"lifo"or"")end,
 function(a,b,c,d,e)if e~=0 then (

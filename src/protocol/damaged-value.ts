@@ -8,7 +8,6 @@
 
 import { type Bytes, textOf } from "./bytes.ts";
 import { EchoMQError } from "./errors.ts";
-import { CLEAN_UP_FAILED_PREFIX } from "./shared-values.ts";
 
 const MARK: Bytes = "\u00ffemq\u000eechomq.damaged";
 const MARK_AS_TEXT = textOf(MARK);
@@ -19,16 +18,6 @@ export const DAMAGED_VALUE: Bytes = `${MARK} This value was damaged on the disk.
 /** Whether a stored value is the marker, as bytes or as text. */
 export function isDamaged(stored: string | undefined): boolean {
   return stored !== undefined && (stored.startsWith(MARK) || stored.startsWith(MARK_AS_TEXT));
-}
-
-const LOST_STEP = new RegExp(`^${CLEAN_UP_FAILED_PREFIX}EchoMQError: A step (?:or message )?of this job was damaged`);
-
-/**
- * Whether a job's stored error says that its clean-up has failed for a lost step, so that a retry would fail too. The
- * code alone does not say so: lost data has the same one, and `updateData` repairs that.
- */
-export function hasLostSteps(error: string | undefined): boolean {
-  return LOST_STEP.test(error ?? "");
 }
 
 /** @throws EchoMQError `folder_damaged` if the value is the marker. `what` names the value. */

@@ -81,18 +81,13 @@ export async function resultReport(result: Promise<unknown>): Promise<ResultRepo
       case "job_removed":
         return { outcome: "gone" };
       case "result_timeout":
-        return { outcome: "unfinished", why: explanationIn(error) };
+        return { outcome: "unfinished", why: error.details["explanation"] as string | undefined };
       case "result_too_large":
         return { outcome: "too-large" };
       default:
         throw error;
     }
   }
-}
-
-/** Returns the sentences of a `result_timeout` that say why the job has not finished, if it has any. */
-function explanationIn(error: Error): string | undefined {
-  return /has not finished yet(\. .*)/s.exec(error.message)?.[1];
 }
 
 const TEXTS = {
@@ -119,7 +114,7 @@ function writeReport(host: Host, id: string, report: ResultReport): void {
     else host.error.write(`${printable(id)} ${printable(report.resultError)}\n`);
     return;
   }
-  const why = report.outcome === "unfinished" ? (report.why ?? "") : "";
+  const why = report.outcome === "unfinished" && report.why !== undefined ? `. ${report.why}` : "";
   const cause = report.outcome === "dead" && report.cancelled === true ? "was cancelled: " : "";
   const text = report.outcome === "dead" ? cause + report.error : TEXTS[report.outcome] + why;
   host.error.write(`${paint(host.error, "bad", report.outcome)}  ${printable(id)} ${printable(text)}\n`);

@@ -7,14 +7,13 @@ import { readCaller } from "../flow/read/flow-parents.ts";
 import type { BlockedState } from "../job/blocked-state.ts";
 import { readDeathReason } from "../job/death-cause.ts";
 import type { JobSummary } from "../search/job-summary.ts";
-import { failingPartOf } from "../steps/blocking/exhausted-steps.ts";
 import { commandText, QUOTED_NAMES_MAX, type QueueCheck } from "./queue-check.ts";
 
 type BlockedJob = BlockedState & Pick<JobSummary, "id" | "cleanUp" | "isCancelled">;
 
 /** Advises on the first of `count` blocked workflows. */
 export async function unblockText(check: QueueCheck, job: BlockedJob, count: number): Promise<string> {
-  const { id, reason, stopped, child } = job;
+  const { id, reason, stopped, child, part } = job;
   const place = { id, queueName: check.keys.queue };
   const explain = explainText(check, child ?? place);
   if (reason !== "failing") return `See the difference with ${explain}, and deploy code that matches its steps.`;
@@ -22,7 +21,6 @@ export async function unblockText(check: QueueCheck, job: BlockedJob, count: num
   // The job may move on before anyone reads this. `retry` would override a cancellation, and `promote` end a sleep.
   const one = commandText(check, "search", "--id", id, "--blocked", "--promote");
   const all = commandText(check, "search", "--blocked", "--promote");
-  const part = failingPartOf(job);
   const isEnding = part === "undo" || job.cleanUp !== undefined || job.isCancelled === true;
   const sentences = [
     `Fix the error that ${explain} shows.`,

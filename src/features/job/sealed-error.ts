@@ -31,7 +31,7 @@ const END_BYTES = 800;
 /** Splits a text around its fixed sentences, which get the odd positions. */
 const FIXED = new RegExp(
   `(${[
-    `^(?:${CLEAN_UP_FAILED_PREFIX}|${DISCARDED_PREFIX})`,
+    `^(?:${CLEAN_UP_FAILED_PREFIX}(?:${CRASHED_ERROR}$)?|${DISCARDED_PREFIX})`,
     `(?:^|${ENDING_MARK})(?:(?:${CRASHED_ERROR}|${NO_REASON}|${CALL_DEADLINE_REASON})$|${DEADLINE_REASON}(?:\\n|$))`,
   ].join("|")})`,
 );

@@ -53,6 +53,17 @@ export function hasTriesLine(text: Bytes): boolean {
   return text.length >= TRIES_LINE_BYTES && text.slice(-56).indexOf(TRIES_LINE) === 0;
 }
 
+/** Whether a parent that gets this text as its child's error takes it for more than a failure. @cold */
+export function misleadsParent(text: Bytes): boolean {
+  const cause = causeInText(text);
+  return cause === "crashed" || cause === "removed" || cause === "discarded";
+}
+
+/** The error of a job that dies of a cancellation. The quotes keep both ends of the reason from matching. @cold */
+export function stopError(reason: Bytes): Bytes {
+  return misleadsParent(reason) ? `cancelled: "${reason}"` : reason;
+}
+
 /** Whether a job with this stop cause has run out of time. */
 export function isDeadline(cause: Bytes): boolean {
   return cause === "deadline" || cause === "call_deadline";

@@ -3,6 +3,7 @@
  * affect a guarantee, list it in `unrelated-options.ts` instead.
  */
 
+import { FIXED_TEXTS } from "../../support/fixed-texts.ts";
 import type { Draw } from "./draw.ts";
 import {
   type Action,
@@ -569,7 +570,7 @@ const OPERATOR: Record<string, Feature> = {
   cancel: { weight: 2, acts: (t) => [t.callOn(t.oneOf(WAITING, `${WAITING} active`), "cancel", "$id")] },
   "cancel with the words of another cause": {
     since: "0.13.0",
-    acts: (t) => [t.callOn("active", "cancel", "$id", t.oneOf("deadline exceeded", "deadline exceeded", "stalled"))],
+    acts: (t) => [t.callOn("active", "cancel", "$id", t.oneOf("deadline exceeded", ...FIXED_TEXTS))],
   },
   "cancel in bulk": {
     since: "0.4.0",

@@ -3,6 +3,7 @@
 import type { FlowJob, Job, JobsOptions } from "bullmq";
 import { describe, expect, it, vi } from "vitest";
 import { Session } from "../../../src/integrations/bullmq/session.ts";
+import { FIXED_TEXTS } from "../../support/fixed-texts.ts";
 import { outcome, take } from "./application.ts";
 import { backendOf, complete, fail, HOUR, virtualApplication } from "./virtual-application.ts";
 
@@ -23,6 +24,18 @@ describe.each(["main", "other"])("with children in the queue %s", (queueName) =>
     expect(added).toEqual(["The parent job bull:main:second cannot be replaced. addJob", -7]);
     await complete(await take(app.worker(null, {}, queueName)));
     expect([await listed("waiting"), await listed("waiting-children")]).toEqual(["first", "second"]);
+  });
+
+  it.each(FIXED_TEXTS)("a child's error %j is a failure like any other", async (text) => {
+    const { app, queue, listed } = await virtualApplication();
+    await app.flows.add(parent("ignores", [leaf("a", queueName, { ignoreDependencyOnFailure: true })]));
+    await app.flows.add(parent("waits", [leaf("b", queueName)]));
+    const worker = app.worker(null, {}, queueName);
+    for (const child of [await take(worker), await take(worker)])
+      await child.moveToFailed(new Error(text), "token", false);
+    const failures = await (await queue.getJob("ignores"))?.getIgnoredChildrenFailures();
+    expect(Object.values(failures ?? {})).toEqual([expect.stringContaining(text)]);
+    expect([await listed("waiting"), await listed("waiting-children")]).toEqual(["ignores", "waits"]);
   });
 
   it("a child whose parent is gone gets a new one", async () => {

@@ -81,12 +81,13 @@ export function nextBlock(block: Block, event: BlockEvent): Block {
       return { blocked: { ...mismatch, since, retryAt: now + ms }, mismatchIntervalMs: ms };
     }
     case "failed": {
-      const { of, expected, message, child, stopped, now } = event;
+      const { of, part = of, expected, message, child, stopped, now } = event;
       const { since = now, until = now + TRIES_MS, needsDeploy = event.needsDeploy } = block.failing ?? {};
       const retryAt = stopped === undefined ? event.dueAt : PARKED_AT;
       const error = listedError(event.error);
+      const cause = { error, part, child, stopped };
       return {
-        blocked: { reason: "failing", expected, called: undefined, message, since, retryAt, error, child, stopped },
+        blocked: { reason: "failing", expected, called: undefined, message, since, retryAt, ...cause },
         failing: { of, since, until, stopped, needsDeploy },
         operatorTriesSeen: operatorTries,
       };

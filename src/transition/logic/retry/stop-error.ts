@@ -1,18 +1,11 @@
 /**
- * The error of a job that dies because it was told to stop. If it ran out of time, its last error is usually why it was
- * late, so that becomes the cause, in the format of docs/protocol/history.md.
+ * The error of a job that has run out of time. Its last error is usually why it was late, so that becomes the cause, in
+ * the format of docs/protocol/history.md.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { causeInText } from "../../store/facts.ts";
 import { orEmpty, readField } from "../../store/jobs/job.ts";
-
-/** A parent gets only its child's error, so a cancellation's reason must not pass for a crash or a removal. @cold */
-export function stopError(reason: Bytes): Bytes {
-  const mistaken = causeInText(reason);
-  return mistaken === "crashed" || mistaken === "removed" ? `cancelled: ${reason}` : reason;
-}
 
 /** Returns `headline` with the job's last error as its cause. A job that is cleaning up has that text already. @cold */
 export function withLastError(s: Server, row: Bytes, headline: Bytes): Bytes {

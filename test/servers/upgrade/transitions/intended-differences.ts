@@ -37,6 +37,8 @@ export interface Difference extends Operation {
   readonly stored: readonly KeyDifference[];
 }
 
+const PREFIXED_TEXT = /(?:cancelled: \\"|Error: )(?:stalled|removed|a required child was |Clean-up failed: )/g;
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
@@ -46,6 +48,11 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     const { attempts, backoff } = readOverrides(String(lastSeen.get(`${BASE}job:${args[0]!}`)?.["opts"] ?? ""));
     return attempts === undefined || backoff === undefined;
   },
+  "A reason or a BullMQ error that would pass for a crash or a removal is stored with a prefix": ({ stored }) =>
+    stored.some(({ released, current }) => {
+      const added = (entries: Entries) => JSON.stringify(entries).match(PREFIXED_TEXT)?.length ?? 0;
+      return added(current) > added(released);
+    }),
   "Recent failures stay without an allowance, so DTRIM stores none": ({ command, outcomes, stored }) =>
     command === "DTRIM" &&
     outcomes.every((outcome) => outcome === "atMaxmemory") &&

@@ -24,7 +24,15 @@ const mismatch = (retryAt: number, mismatchIntervalMs: number, reason: "step" | 
   mismatchIntervalMs,
 });
 const failing = (of: "step" | "handler", stopped?: "crashed"): Block => ({
-  blocked: { reason: "failing", message: "m", error: "e", since: 0, retryAt: stopped ? PARKED_AT : 500, stopped },
+  blocked: {
+    reason: "failing",
+    message: "m",
+    error: "e",
+    part: of,
+    since: 0,
+    retryAt: stopped ? PARKED_AT : 500,
+    stopped,
+  },
   failing: { of, since: 0, until: DAY, stopped },
   operatorTriesSeen: 0,
 });
@@ -67,7 +75,7 @@ it.each<[title: string, before: Block, event: BlockEvent, after: Block, isReport
 it("stores a block in the form that released workers read", () => {
   const journal = parseJournal(new Map([["w:tried", "2"]]));
   expect(applyToBlock(journal, FAILED)).toEqual([
-    ["w:blocked", '{"reason":"failing","message":"m","since":0,"retryAt":500,"error":"e"}'],
+    ["w:blocked", '{"reason":"failing","message":"m","since":0,"retryAt":500,"error":"e","part":"step"}'],
     ["w:failing", '{"of":"step","since":0,"until":79200000}'],
     ["w:blocks", "2"],
   ]);

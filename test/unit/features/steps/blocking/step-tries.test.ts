@@ -96,6 +96,7 @@ describe("the cause of a block", () => {
       subject: 'The undo of step "charge"',
       error: expect.stringMatching(/^Error: no bank/),
       expected: "charge",
+      part: "undo",
       stopped: "expired",
       failed: 1,
     });
@@ -191,7 +192,7 @@ describe("a block", () => {
     const after = nextBlock({ blocked, failing }, { type: "completed", next: { ...next, stopped }, now: NOW });
     const message = expect.stringMatching(/^Step "mail" /);
     expect(after).toEqual({
-      blocked: { ...blocked, expected: "mail", error: "Error: down", message, retryAt, stopped },
+      blocked: { ...blocked, expected: "mail", error: "Error: down", part: "step", message, retryAt, stopped },
     });
     expect(Object.keys(after)).toEqual(["blocked"]);
   });
