@@ -28,7 +28,9 @@ const worker = new Worker(
   async (job, { step, output }) => {
     const plan = plans[job.data];
     await step.version(1);
-    await step.run("model", ({ signal }) => plan.attempt({ output, signal, number: ++plan.attempts }), { backoff: 0 });
+    // As in the guide, the step has its own attempts. Otherwise an outage would block the job while its page waits.
+    const retries = { attempts: 3, backoff: 0 };
+    await step.run("model", ({ signal }) => plan.attempt({ output, signal, number: ++plan.attempts }), retries);
     if (plan.waits) await step.wait("done");
   },
   { connection: "memory:" },
@@ -229,10 +231,10 @@ async function checkProvider() {
     if (!provider.lacks?.some((kind) => blocks.some((block) => kind in block))) await compare(name, scenario);
   }
   await checkFailure("a wrong request", [{ status: 400, message: "A secret" }], { attempts: 1, text: "A secret" });
-  await checkFailure("an overload", [{ status: 503, message: "A secret" }], { attempts: 10, text: "A secret" });
+  await checkFailure("an overload", [{ status: 503, message: "A secret" }], { attempts: 3, text: "A secret" });
   if (provider.reasons.error !== undefined) {
     const responses = responsesOf({ replies: [{ blocks: [{ text: "Sunny" }], finish: "error" }] });
-    await checkFailure("the finish reason error", responses, { attempts: 10, text: 'finish reason is "error"' });
+    await checkFailure("the finish reason error", responses, { attempts: 3, text: 'finish reason is "error"' });
   }
   await checkWaitingJob();
   if (process.argv[2] === "google") await checkLargeFile();
