@@ -2,7 +2,7 @@
 import { createOpenAI } from "@ai-sdk/openai";
 import { generateText } from "ai";
 import axios from "axios";
-import got from "got";
+import { got } from "got";
 import pg from "pg";
 
 const { PROVIDER_URL: url, DATABASE_URL: database, SECRET: secret } = process.env;
