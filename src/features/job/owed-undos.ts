@@ -5,7 +5,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { type JobPlace, readEach } from "../command/job-place.ts";
 import { hasCommittedAll, hasKeptSteps, readMarks } from "./job-marks.ts";
 
-/** Returns the jobs that have a failed clean-up or pending undos, for a preview. A removal lets the server decide. */
+/** Returns the jobs that have a failed clean-up or pending undos. A worker can change that right after the read. */
 export async function withUndosLeft(engine: Engine, jobs: readonly JobPlace[]): Promise<JobPlace[]> {
   const found = await readEach(jobs, async (job) => {
     const { hasUndosLeft, areUndosDue } = await readMarks(engine, job);
