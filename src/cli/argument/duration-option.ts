@@ -22,3 +22,13 @@ export function dueOption(flag: string): (text: string) => number | Date {
     return atMs === undefined ? durationOption(flag)(text) : new Date(atMs);
   };
 }
+
+/** Takes only an ISO time with an offset, and returns Unix ms. `ageFlag` is the flag that takes a duration instead. */
+export function timeOption(flag: string, ageFlag: string): (text: string) => number {
+  return (text) => {
+    const atMs = timeMs(text, flag);
+    if (atMs !== undefined) return atMs;
+    const message = `${flag} needs a time with an offset, such as 2030-01-31T09:00Z. For an age, use ${ageFlag}.`;
+    throw new EchoMQError("invalid_option", message);
+  };
+}

@@ -13,6 +13,9 @@ const PRIORITIES_MAX = 64;
 const FOLLOWERS_MAX = 50;
 const FOLLOWERS_AT_ONCE = 5;
 
+/** The fields of a job hash that say when it became ready. */
+export const READY_FIELDS = ["ready_at", "due"] as const;
+
 /** Timestamps of a pending job, in Unix ms. */
 export interface ReadyTime {
   readonly id: string;
@@ -31,9 +34,13 @@ export async function readReadyTime(
   id: string,
 ): Promise<ReadyTime | undefined> {
   if (!isValidId(id)) return undefined;
+  return readyTimeOf(id, listOf(await engine.command(["HMGET", keys.row(id), ...READY_FIELDS])));
+}
+
+/** Like {@link readReadyTime}, for a valid ID and the values of its job's {@link READY_FIELDS}. */
+export function readyTimeOf(id: string, values: readonly unknown[]): ReadyTime {
   const addedAt = idTime(id).getTime();
-  const times = listOf(await engine.command(["HMGET", keys.row(id), "ready_at", "due"])).map(Number);
-  return { id, addedAt, readyAt: Math.max(addedAt, ...times.filter(Number.isSafeInteger)) };
+  return { id, addedAt, readyAt: Math.max(addedAt, ...values.map(Number).filter(Number.isSafeInteger)) };
 }
 
 /** The earlier of two times, either of which may be unknown. */

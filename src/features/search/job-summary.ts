@@ -7,6 +7,7 @@ import { idTime, isValidId } from "../../protocol/id.ts";
 import { NAME_DEFAULT, PARKED_AT } from "../../protocol/shared-values.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
+import { READY_FIELDS, readyTimeOf } from "../command/ready-time.ts";
 import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
 import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
@@ -81,7 +82,10 @@ export interface JobSummary {
   /** The first `code` in that error or its causes, if there is one. */
   readonly errorCode?: string;
   readonly createdAt: number;
-  /** When a scheduled job becomes ready; `undefined` if it waits for another job. */
+  /**
+   * When a scheduled job becomes ready, or a pending one that spends its delay in an ordered lane. `undefined` if its
+   * wait has no time limit.
+   */
   readonly dueAt: number | undefined;
   readonly startedAt: number | undefined;
   readonly finishedAt: number | undefined;
@@ -98,10 +102,13 @@ export interface Candidate {
   readonly isAtStep: boolean;
   /** It is a called plain job whose tries have stopped. Its parent is listed as blocked in its place. */
   readonly hasStopped: boolean;
+  /** If it is pending: when it became ready, or in an ordered lane when it will. */
+  readonly readyAt: number | undefined;
 }
 
 const FIELDS = [
   ...MARK_FIELDS,
+  ...READY_FIELDS,
   ..."name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
   ..."blocked limiter stalled deferred retried_after history_next tags".split(" "),
 ];
@@ -109,7 +116,7 @@ const FIELDS = [
 /** As `errorText` writes it. */
 const CODE_LINE = /^ {4}code: "?([\w.-]+)"?$/m;
 
-/** Reads one job, without `dueAt` and `waitKind`. Returns `undefined` if it is missing or malformed. */
+/** Reads one job, without what `withWait` adds. Returns `undefined` if it is missing or malformed. */
 export async function readCandidate(engine: Engine, keys: QueueKeys, id: string): Promise<Candidate | undefined> {
   if (!isValidId(id)) return undefined;
   const values = listOf(await engine.command(["HMGET", keys.row(id), ...FIELDS]));
@@ -129,6 +136,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   const hasStopped = mayBeParked && Number(await engine.command(["ZSCORE", keys.schedule, id])) >= PARKED_AT;
   const marks = marksOf(row);
   const isFailedRerun = marks.cleanUp === "failed" && (await hasKeptSteps(engine, { id, queueName: keys.queue }));
+  const { readyAt, dueAt } = pendingTimes(id, row, engine.ports.clock.now());
   const job: JobSummary = {
     id,
     name: text("name") ?? NAME_DEFAULT,
@@ -144,10 +152,18 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     ...(row.has("tags") && { tags: decodeTags(row.get("tags") ?? "") }),
     ...errorFields(lastError),
     createdAt: idTime(id).getTime(),
-    dueAt: undefined,
+    dueAt,
     ...lastRun(row),
   };
-  return { job, lastError, stopCause: marks.stopCause, isAtStep, hasStopped };
+  return { job, lastError, stopCause: marks.stopCause, isAtStep, hasStopped, readyAt };
+}
+
+/** Only a job that spends its delay in an ordered lane has a `dueAt` while it is pending. */
+function pendingTimes(id: string, row: ReadonlyMap<string, Bytes>, now: number): { readyAt?: number; dueAt?: number } {
+  if (row.get("state") !== "pending") return {};
+  const times = READY_FIELDS.map((field) => row.get(field));
+  const { readyAt } = readyTimeOf(id, times);
+  return row.has("due") && readyAt > now ? { readyAt, dueAt: readyAt } : { readyAt };
 }
 
 /** Returns what a summary shows of an error's text. */

@@ -607,6 +607,11 @@ const OPERATOR: Record<string, Feature> = {
       }),
     ],
   },
+  "act by due time": {
+    since: "0.13.0",
+    covers: "JobFilter.dueBy",
+    acts: (t) => [t.call(t.oneOf("cancelJobs", "promoteJobs"), { dueBy: t.oneOf(0, 8e12) })],
+  },
   drain: {
     covers: "DrainOptions.lanes DrainOptions.schedule",
     acts: (t) => [t.call("drain", { lanes: t.chance(), schedule: t.chance() })],

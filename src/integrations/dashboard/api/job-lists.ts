@@ -72,6 +72,7 @@ const FILTER = {
   cleanUp: v.exactOptional(v.picklist(CLEAN_UP_STATES)),
   since: v.exactOptional(WHOLE),
   until: v.exactOptional(WHOLE),
+  dueBy: v.exactOptional(WHOLE),
   cursor: OPTIONAL_TEXT,
 };
 

@@ -39,9 +39,33 @@ describe("search --cancel", () => {
   });
 });
 
+it("search selects jobs by their due time and their creation time", async () => {
+  const { run, queue } = setupStore();
+  const { createdAt } = await queue.add("soon", {}, { delay: "1h" });
+  await queue.add("late", {}, { delay: "2d" });
+  const at = (ms: number) => new Date(createdAt.getTime() + ms).toISOString();
+  const names = async (...flags: string[]) =>
+    (await run(["search", "mail", ...flags])).out.match(/soon|late/g)?.join() ?? "";
+  expect(await names("--due-by", "1d")).toBe("soon");
+  expect(await names("--due-by", at(3 * 86_400_000))).toBe("soon,late");
+  expect(await names("--since", at(-1000), "--until", at(1000))).toBe("soon,late");
+  expect(await names("--since", at(1000))).toBe("");
+  expect(await names("--until", at(-1000))).toBe("");
+});
+
 it.each([
   ["search mail --reason late", "--reason requires --cancel"],
   ["search mail --promote --messages discard", "--messages requires --retry"],
+  ["search mail --since 1h", "For an age, use --newer-than"],
+  ["search mail --until 1900000000", "--until needs a"],
+  ["search mail --until 2030-01-31", "with an offset"],
+  ["search mail --since 01/02/2030", "with an offset"],
+  ["search mail --due-by 2030-01-31T09:00", "with an offset"],
+  ["search mail --due-by 2030-02-30T09:00Z", "a valid time"],
+  ["search mail --due-by 60", "needs a unit"],
+  ["search mail --due-by tomorrow", "--due-by"],
+  ["search mail --due-by 1d --due-by 2d", "only once"],
+  ["search mail --since 2030-01-31T09:00Z --newer-than 1h", "cannot be used with"],
   ["retry mail --flow", "--flow needs the ID"],
   ["add mail a --file - --encoding klingon", "Expected an encoding"],
   ["add mail a --file - --delimiter tabs", "Expected one character, or tab"],
