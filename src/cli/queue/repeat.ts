@@ -1,14 +1,20 @@
 /**
- * `echomq repeat`: manages schedulers. Times are printed in UTC, with the pattern's time zone alongside.
+ * `echomq repeat`: manages schedulers. Times are printed in UTC, with the schedule's time zone alongside.
  */
 
 import { Argument, Command } from "commander";
+import { lacksUnit } from "../../core/support/duration.ts";
 import { isName } from "../../core/support/option-check.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { withCause } from "../../features/job/error-line.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import type { JobScheduler, JobSchedulerInfo, RunNowResult } from "../../features/scheduler/job-scheduler.ts";
-import type { MissedPolicy, OverlapPolicy, RepeatOptions } from "../../features/scheduler/scheduler-options.ts";
+import type {
+  Interval,
+  MissedPolicy,
+  OverlapPolicy,
+  RepeatOptions,
+} from "../../features/scheduler/scheduler-options.ts";
 import {
   PAGE_SCHEDULERS_DEFAULT,
   PAGE_SCHEDULERS_MAX,
@@ -119,7 +125,7 @@ const PREVIEW: ServerCommandSpec = {
 /** Schedule options. */
 interface WhenOptions {
   readonly pattern?: string;
-  readonly every?: number;
+  readonly every?: Interval;
   readonly tz?: string;
   readonly start?: string;
   readonly end?: string;
@@ -159,8 +165,8 @@ export function repeatCommand(context: CommandContext): Command {
 function withWhen(command: Command): Command {
   return command
     .option("--pattern <cron>", 'cron pattern of 5 to 7 fields, such as "0 6 * * 1-5"')
-    .option("--every <duration>", "period, such as 30s, 5m, 1d", durationOption("--every"))
-    .option("--tz <zone>", "time zone of the pattern (default: UTC)")
+    .option("--every <interval>", 'interval, such as 30s or 1d, or "1 month" with --start', intervalOption)
+    .option("--tz <zone>", "time zone of a pattern, or of --every in days to years (default: UTC)")
     .option("--start <instant>", "earliest run time, such as 2026-03-01T00:00:00Z")
     .option("--end <instant>", "latest run time")
     .option("--offset <duration>", "offset added to each run time", durationOption("--offset"))
@@ -169,6 +175,13 @@ function withWhen(command: Command): Command {
       "--repeated-time <rule>",
       "when a local time repeats: first, last or both (default: first; both if hourly)",
     );
+}
+
+/**
+ * Leaves the text to the library, because its meaning depends on `--tz`. A bare number is refused, as in other flags.
+ */
+function intervalOption(text: string): Interval {
+  return lacksUnit(text) ? durationOption("--every")(text) : (text as Interval);
 }
 
 function listCommand(context: CommandContext): Command {
@@ -371,7 +384,7 @@ function report(info: JobSchedulerInfo): Record<string, unknown> {
 
 function schedulerLine(info: JobSchedulerInfo, out: Output): string {
   const { id, name, every, pattern, tz, nextAt, fired, skipped, limit } = info;
-  const when = pattern === undefined ? `every ${every ?? 0} ms` : `${pattern} ${tz ?? "UTC"}`;
+  const when = `${pattern ?? `every ${every ?? 0}`} ${tz ?? "ms"}`;
   const parts = [when, info.isPaused ? "paused" : nextAt === undefined ? "ended" : `next ${nextAt.toISOString()}`];
   parts.push(limit === undefined ? `${fired} fired` : `${fired} of ${limit} fired`);
   if (skipped.count > 0) parts.push(`${skipped.count} skipped (${skipped.why ?? ""}), last because ${skipText(info)}`);

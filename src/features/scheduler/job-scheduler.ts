@@ -2,7 +2,7 @@
  * A snapshot of a scheduler. Its methods act on the current server state, by ID.
  */
 
-import type { MissedPolicy, OverlapPolicy } from "./scheduler-options.ts";
+import type { Interval, MissedPolicy, OverlapPolicy } from "./scheduler-options.ts";
 
 /** Whether an upsert created a scheduler, changed it or had no effect. */
 export type UpsertOutcome = "added" | "replaced" | "unchanged";
@@ -30,10 +30,10 @@ export interface JobSchedulerInfo {
   readonly name: string;
   /** The payload of its jobs. */
   readonly data: unknown;
-  /** The interval in ms; `undefined` for a cron pattern. */
-  readonly every: number | undefined;
+  /** The interval in ms, or a calendar interval as it was written; `undefined` for a cron pattern. */
+  readonly every: Interval | undefined;
   readonly pattern: string | undefined;
-  /** The pattern's time zone; `undefined` for an interval. */
+  /** The time zone; `undefined` for an interval in ms. */
   readonly tz: string | undefined;
   readonly dst: { readonly missing: "shift" | "skip"; readonly repeated: "first" | "last" | "both" };
   /** In ms. */

@@ -1,5 +1,5 @@
 /**
- * Computes the occurrences (slots) of an interval or cron rule.
+ * Computes the occurrences (slots) of an interval, calendar or cron rule.
  *
  * They depend only on the rule, so all clients agree. `dst` handles clock changes:
  *
@@ -10,6 +10,7 @@
  */
 
 import { EchoMQError } from "../../protocol/errors.ts";
+import { calendarInterval, calendarText, calendarTimes, type LocalTimes } from "./cron/calendar-interval.ts";
 import { CALENDAR_END_MS } from "./cron/civil-time.ts";
 import { CronPattern } from "./cron/cron-pattern.ts";
 import { TimeZone, type ZoneSegment } from "./cron/time-zone.ts";
@@ -26,6 +27,7 @@ export interface DstRule {
 export interface RecurrenceRule {
   /** The interval in ms. Mutually exclusive with `pattern`. */
   readonly every?: number;
+  /** A cron pattern, or a calendar interval (cron/calendar-interval.ts). */
   readonly pattern?: string;
   /** Default `UTC`. */
   readonly tz?: string;
@@ -35,6 +37,8 @@ export interface RecurrenceRule {
   readonly offset?: number;
   /** The earliest occurrence and the origin of intervals, in Unix ms. */
   readonly start?: number;
+  /** The first local time of a calendar interval, represented as UTC. It takes the place of `start`. */
+  readonly local?: number;
 }
 
 /** An occurrence and the local times skipped before it. */
@@ -63,13 +67,13 @@ export class Recurrence {
    * it would change existing rules at their next upsert, which resets `limit` and triggers `immediately`.
    */
   readonly repeated: "first" | "last" | "both";
-  readonly #pattern: CronPattern | undefined;
+  readonly #pattern: LocalTimes | undefined;
   readonly #zone: TimeZone;
 
   /** @throws EchoMQError `invalid_pattern`, `invalid_time_zone`. */
   constructor(rule: RecurrenceRule) {
     this.rule = rule;
-    this.#pattern = rule.pattern === undefined ? undefined : new CronPattern(rule.pattern);
+    this.#pattern = localTimesOf(rule);
     this.#zone = new TimeZone(rule.tz ?? "UTC");
     const isHourlyInZone = rule.tz !== undefined && this.#pattern?.isEveryHour === true;
     this.repeated = rule.repeated ?? (isHourlyInZone ? "both" : "first");
@@ -77,8 +81,8 @@ export class Recurrence {
 
   /** The first occurrence after a timestamp, if any. */
   after(ms: number): Slot | undefined {
-    const { start = Number.NEGATIVE_INFINITY, offset = 0 } = this.rule;
-    const from = Math.max(ms, start - 1) - offset;
+    const { start = Number.NEGATIVE_INFINITY, offset = 0, local } = this.rule;
+    const from = (local === undefined ? Math.max(ms, start - 1) : ms) - offset;
     if (this.#pattern === undefined) return this.#onGrid(from, offset);
     const slot = this.#byPattern(this.#pattern, from);
     return slot === undefined || offset === 0 ? slot : { ...slot, atMs: slot.atMs + offset };
@@ -97,7 +101,7 @@ export class Recurrence {
     return atMs > CALENDAR_END_MS ? undefined : { atMs, missing: 0, missingAtMs: 0 };
   }
 
-  #byPattern(pattern: CronPattern, from: number): Slot | undefined {
+  #byPattern(pattern: LocalTimes, from: number): Slot | undefined {
     const { missing: rule = "shift" } = this.rule;
     const { repeated } = this;
     let missing = 0;
@@ -133,9 +137,17 @@ export class Recurrence {
   }
 }
 
+function localTimesOf({ pattern, local }: RecurrenceRule): LocalTimes | undefined {
+  if (pattern === undefined) return undefined;
+  const interval = calendarInterval(calendarText(pattern));
+  return interval === undefined || typeof local !== "number"
+    ? new CronPattern(pattern)
+    : calendarTimes(interval, local);
+}
+
 /** The first matching local time after a timestamp, from this segment onward. */
 function plainLocal(
-  pattern: CronPattern,
+  pattern: LocalTimes,
   { fromMs, offsetMs, beforeMs }: ZoneSegment,
   { from, repeated }: { readonly from: number; readonly repeated: "first" | "last" | "both" },
 ): number | undefined {
@@ -150,7 +162,7 @@ function endOf({ toMs, offsetMs, afterMs }: ZoneSegment, repeated: "first" | "la
 }
 
 /** The first occurrences after a timestamp that were shifted out of the gap before a segment. */
-function shiftedSlots(pattern: CronPattern, segment: ZoneSegment, from: number, most: number): number[] {
+function shiftedSlots(pattern: LocalTimes, segment: ZoneSegment, from: number, most: number): number[] {
   const { fromMs, offsetMs, beforeMs } = segment;
   const slots: number[] = [];
   if (beforeMs >= offsetMs) return slots;
@@ -164,9 +176,8 @@ function shiftedSlots(pattern: CronPattern, segment: ZoneSegment, from: number, 
 }
 
 /** The first matching local time at or after the given one. */
-function firstFrom(pattern: CronPattern, localMs: number): number | undefined {
-  // Patterns have one-second resolution.
-  return pattern.nextAfter(Math.ceil(localMs / 1000) * 1000 - 1000);
+function firstFrom(pattern: LocalTimes, localMs: number): number | undefined {
+  return pattern.nextAfter(localMs - 1);
 }
 
 /**

@@ -118,7 +118,7 @@ export function Schedulers({ queue }: { queue?: string }) {
                 "Schedule",
                 ({ pattern, every, tz }) => (
                   <>
-                    <code>{pattern ?? `every ${exactDuration(every ?? 0)}`}</code>
+                    <code>{pattern ?? `every ${typeof every === "string" ? every : exactDuration(every ?? 0)}`}</code>
                     <small class="clip">{tz}</small>
                   </>
                 ),

@@ -21,6 +21,16 @@ describe("echomq repeat", () => {
     expect(page).toMatchObject({ queue: "mail", next: null, schedulers: [{ id: "digest", every: null }] });
   });
 
+  it("takes a calendar interval, and shows it as it was written", async () => {
+    const { run } = setupStore();
+    const when = ["--every", "1 month", "--start", "2099-01-31 09:00", "--tz", "Europe/Berlin"];
+    await run(["repeat", "add", "mail", "bill", ...when]);
+    const list = await run(["repeat", "list", "mail"]);
+    expect(list.out).toBe("bill  every 1 month Europe/Berlin  next 2099-01-31T08:00:00.000Z  0 fired\n");
+    const preview = await run(["repeat", "preview", ...when, "--count", "2"]);
+    expect(preview.out).toBe("2099-01-31T08:00:00.000Z\n2099-02-28T08:00:00.000Z\n");
+  });
+
   it("lists by page, with the command for the next page", async () => {
     const { run, queue } = setupStore();
     for (const id of ["a", "b", "c"]) await queue.upsertJobScheduler(id, { every: "1h" });

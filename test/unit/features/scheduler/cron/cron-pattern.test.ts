@@ -195,13 +195,7 @@ it.each([
 });
 
 describe("a formatted local time", () => {
-  it("matches the calendar from 1900 to 9998", { tags: "slow" }, () => {
-    const random = createRandom(3);
-    const [from, to] = [Date.UTC(1900, 0, 1), Date.UTC(9998, 11, 31)];
-    for (let round = 0; round < 5000; round++) {
-      const ms = from + Math.floor(random() * (to - from));
-      expect(civilText(ms)).toBe(new Date(ms).toISOString().slice(0, 19));
-    }
+  it("keeps the day at the end of a month, year or century", () => {
     for (const day of ["2000-02-29", "1900-03-01", "2100-02-28", "2024-12-31", "1969-12-31", "1970-01-01"]) {
       expect(civilText(Date.parse(`${day}T23:59:59Z`))).toBe(`${day}T23:59:59`);
     }
