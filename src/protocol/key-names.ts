@@ -32,6 +32,9 @@ export function namedStreamKey(base: Bytes, name: Bytes): Bytes {
   return `${base}stream:${name}`;
 }
 
+/** What the keys of the dashboard's actions start with, after their queue's base. */
+export const ACTION_PREFIX = "action:";
+
 /** The mark up to which the stream with this key has been archived. */
 export function archiveMarkKey(stream: Bytes): Bytes {
   return `${stream}:archived`;

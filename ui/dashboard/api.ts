@@ -2,6 +2,7 @@
 
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { ACTIONS, READS } from "../../src/integrations/dashboard/api/endpoints.ts";
+import type { Facts } from "../../src/integrations/dashboard/facts.ts";
 import type { Viewer } from "../../src/integrations/dashboard/http/guard.ts";
 import { Store, useStore } from "../component/store.ts";
 import { postAction } from "./post-action.ts";
@@ -36,12 +37,17 @@ export const isLive = new Store(true);
 /** Changing it reloads every view. */
 export const revision = new Store(0);
 
+export const reload = () => revision.set(revision.value + 1);
+
 export function urlOf(name: string, input: object): string {
   return `${BASE}_api/${name}?input=${encodeURIComponent(JSON.stringify(input))}`;
 }
 
 /** The server asked for a sign-in or denied access. */
 export class SignedOutError extends Error {}
+
+/** The dashboard has replied that it has not applied a request. */
+export class RefusedError extends Error {}
 
 async function request<Result>(url: string, init: RequestInit, action?: string): Promise<Result> {
   const send = (more?: RequestInit) => fetch(url, { ...init, ...more, redirect: "manual" });
@@ -58,6 +64,7 @@ async function request<Result>(url: string, init: RequestInit, action?: string):
     (response.status === 403 && code !== "permission")
   )
     throw new SignedOutError(message ?? "Your sign-in has expired. Reload the page.");
+  if (code !== undefined && response.status < 500) throw new RefusedError(message);
   throw new Error(message ?? `Unexpected response (HTTP ${response.status}). You may need to reload and sign in.`);
 }
 
@@ -66,8 +73,38 @@ export function read<Name extends keyof Reads>(name: Name, input: Input<Name>): 
   return request(urlOf(name, input), name === "doctor" ? {} : { signal: AbortSignal.timeout(TIMEOUT_MS) });
 }
 
-export function perform<Name extends keyof typeof ACTIONS>(name: Name, input: Input<Name>): Promise<Output<Name>> {
-  return request(`${BASE}_api/${name}`, {}, JSON.stringify(input));
+export type { Facts };
+
+/** The IDs of the requests that have got no reply, by their content. */
+const unanswered = new Map<string, string>();
+
+/**
+ * Applies an action once. If its reply is lost, the same input is later sent with the same ID.
+ *
+ * @param seen the facts of the read that the operator has decided on.
+ */
+export async function perform<Name extends keyof typeof ACTIONS>(
+  name: Name,
+  input: Input<Name>,
+  seen: Facts = {},
+): Promise<Output<Name>> {
+  const key = name + JSON.stringify(input);
+  // `randomUUID` needs HTTPS.
+  const id = unanswered.get(key) ?? `id-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
+  // The facts of a switch say whether it has been applied, and the same input is meant anew after a switch back.
+  if (!("change" in input && (input.change === "pause" || input.change === "resume"))) unanswered.set(key, id);
+  try {
+    const body = JSON.stringify({ ...input, intent: { id, seen } });
+    const reply = await request<Output<Name>>(`${BASE}_api/${name}`, {}, body);
+    unanswered.delete(key);
+    return reply;
+  } catch (error) {
+    if (error instanceof RefusedError) {
+      unanswered.delete(key);
+      reload();
+    }
+    throw error;
+  }
 }
 
 /** Loads on mount and after each action, and polls while the tab is visible. With `pollMs` 0 it only retries errors. */

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
 import { Scope } from "./bulk-dialog.tsx";
-import { Action, closeDialog, Modal, report, withWarnings } from "./dialog.tsx";
+import { Action, closeDialog, Modal, report, useClose, withWarnings } from "./dialog.tsx";
 import { plural } from "./format.ts";
 
 export function CancelAction({ everything, ...input }: Input<"cancelJobs"> & { everything: string }) {
@@ -20,6 +20,7 @@ export function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
     ids && { count: ids.length },
   );
   const [status, setStatus] = useState<"busy" | Error>();
+  const close = useClose();
   useEffect(() => {
     if (ids === undefined) read("cancelCount", filter).then(setTarget, setStatus);
   }, []);
@@ -28,7 +29,7 @@ export function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
   async function run() {
     setStatus("busy");
     const reply = await perform("cancelJobs", { ...filter, ids, until: target?.until });
-    closeDialog();
+    close();
     report(withWarnings(`Cancelled ${plural(reply.count + marked, "job")}.`, reply));
   }
   const label = `Cancel ${plural(total, "job")}`;

@@ -5,7 +5,7 @@ import { useEffect, useErrorBoundary, useLayoutEffect } from "preact/hooks";
 import { Route, Router, Switch } from "wouter-preact";
 import { Empty, Heading, Notice } from "../component/surfaces.tsx";
 import { type Output, type Reading, SignedOutError, useRead, viewer } from "./api.ts";
-import { closeDialog, Overlays } from "./dialog.tsx";
+import { closeDialog, ignoreSecondClick, Overlays } from "./dialog.tsx";
 import { onKeyDown } from "./keyboard.tsx";
 import { skewMs } from "./parts.tsx";
 import { isJobId, useView, useViewPath } from "./route.ts";
@@ -115,6 +115,7 @@ function App() {
 
 containTextDirection();
 addEventListener("hashchange", closeDialog);
+addEventListener("click", ignoreSecondClick, { capture: true });
 addEventListener("keydown", onKeyDown);
 render(
   <Router hook={useViewPath}>

@@ -11,8 +11,10 @@ export interface DashboardAction {
   readonly action: string;
   /** The queue and the other arguments, without payload text. */
   readonly input: Readonly<Record<string, unknown>>;
-  /** `ok`, or an error code. */
+  /** `ok`, an error code, or `replayed` if the request had already been applied and was sent again. */
   readonly outcome: string;
+  /** Why it was refused, if the outcome is `state` or `forbidden`. */
+  readonly message?: string;
   /** The number of jobs that a bulk action changed. */
   readonly count: number | undefined;
 }

@@ -12,13 +12,13 @@ function retryOf({ job: { queue, id, run }, step }: Line) {
   const state = run.state === "completed" ? run.state : "dead";
   return {
     label: "Retry from here",
-    opens: <RetryFromStepForm queue={queue} id={id} step={step.name} state={state} />,
+    opens: <RetryFromStepForm queue={queue} id={id} step={step.name} state={state} seen={run.seen} />,
   };
 }
 
 function actionOf({ job: { queue, id, run }, step, undo }: Line) {
   if (step === undefined || isFinished(run)) return undefined;
-  const target = { queue, id, step: step.name };
+  const target = { queue, id, step: step.name, seen: run.seen };
   const open = undo ?? step;
   if (open.mayComplete && undo?.state !== "completed") {
     const label = undo ? "Complete undo" : step.byOperator ? "Replace result" : "Complete step";
@@ -28,7 +28,7 @@ function actionOf({ job: { queue, id, run }, step, undo }: Line) {
   if (open.kind === "wait")
     return {
       label: "Send message",
-      opens: <SendForm queue={queue} id={id} jobName={run.name} names={step.for ?? []} />,
+      opens: <SendForm queue={queue} id={id} seen={run.seen} jobName={run.name} names={step.for ?? []} />,
       isPrimary: true,
     };
   // Promoting a blocked job only tries it again.

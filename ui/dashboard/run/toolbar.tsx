@@ -96,7 +96,9 @@ export function Toolbar({ lines, selected, canFold, isZoomed, onZoom, params, se
           {isZoomed ? "Reset zoom" : <ZoomIn />}
         </button>
         {canSend && (
-          <Action opens={<SendForm queue={queue} id={id} jobName={run.name} names={[...new Set(awaited)]} />}>
+          <Action
+            opens={<SendForm queue={queue} id={id} seen={run.seen} jobName={run.name} names={[...new Set(awaited)]} />}
+          >
             Send message
           </Action>
         )}

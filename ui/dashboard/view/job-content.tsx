@@ -3,7 +3,7 @@
 import { useMemo, useState } from "preact/hooks";
 import { useStore } from "../../component/store.ts";
 import { Badge, Card, Code } from "../../component/surfaces.tsx";
-import { type Input, urlOf, useRead, viewer } from "../api.ts";
+import { type Facts, type Input, urlOf, useRead, viewer } from "../api.ts";
 import { Action } from "../dialog.tsx";
 import { byteSize } from "../format.ts";
 import { Loaded } from "../parts.tsx";
@@ -25,7 +25,12 @@ function highlighted(json: string) {
 }
 
 /** With `step`, shows that step's result. */
-export function Content({ state, isWorkflow, ...input }: Input<"content"> & { state: string; isWorkflow?: boolean }) {
+export function Content({
+  state,
+  isWorkflow,
+  seen,
+  ...input
+}: Input<"content"> & { state: string; isWorkflow?: boolean; seen?: Facts }) {
   const { queue, id, field } = input;
   const [force, setForce] = useState(false);
   const isPolled = field === "progress" && !force;
@@ -63,7 +68,7 @@ export function Content({ state, isWorkflow, ...input }: Input<"content"> & { st
             <EditJobForm
               queue={queue}
               id={id}
-              text={preview.text}
+              seen={seen}
               retry={state === "dead"}
               hasResults={isWorkflow && state !== "completed"}
             />

@@ -36,7 +36,7 @@ export function QueuePage({ queue, tab }: { queue: string; tab: string }) {
       <PauseAction
         subject="queue"
         isPaused={data.isPaused}
-        run={(change) => perform("changeQueue", { queue, change })}
+        run={(change, seen) => perform("changeQueue", { queue, change }, seen)}
       />
       <Action class="primary" opens={<AddJobForm queue={queue} />}>
         <Plus />

@@ -8,19 +8,20 @@ import { dateTime, exactDuration, number } from "../format.ts";
 import { Loaded, Pager, QueueLink, StateBadge, Time } from "../parts.tsx";
 import { href, useView } from "../route.ts";
 
-function Actions({ queue, id, isPaused }: { queue: string; id: string; isPaused: boolean }) {
-  const run = (change: Input<"changeScheduler">["change"]) => () => perform("changeScheduler", { queue, id, change });
+function Actions({ queue, id, isPaused, next: [nextAt], seen }: Output<"schedulers">["rows"][number]) {
+  const run = (change: Input<"changeScheduler">["change"]) => () =>
+    perform("changeScheduler", { queue, id, change }, seen);
   return (
     <div class="row end wrap">
       <Action run={run("run")} done="A job was added.">
         Run now
       </Action>
       <PauseAction subject="scheduler" isPaused={isPaused} run={(change) => run(change)()} />
-      {!isPaused && (
+      {!isPaused && nextAt !== undefined && (
         <Action
           opens={
             <FormDialog title="Skip 1 run?" submit="Skip run" done="The next run was skipped." run={run("skip")}>
-              The next run of {id} will not happen.
+              The run of {id} that is due {dateTime(nextAt)} will not happen.
             </FormDialog>
           }
         >

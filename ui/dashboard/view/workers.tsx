@@ -61,7 +61,7 @@ export function Workers({ queue }: { queue?: string }) {
                     <PauseAction
                       subject="worker"
                       isPaused={row.isPaused}
-                      run={(change) => perform("changeWorker", { queue: row.queue, id: row.id, change })}
+                      run={(change, seen) => perform("changeWorker", { queue: row.queue, id: row.id, change }, seen)}
                     />
                   ),
                 "number",

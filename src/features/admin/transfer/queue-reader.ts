@@ -9,6 +9,7 @@ import type { Engine, Reply } from "../../../core/engine/engine.ts";
 import { isUnknownCommand } from "../../../core/engine/rejection.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { ACTION_PREFIX } from "../../../protocol/key-names.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import { keyPages, namePages } from "../../command/key-pages.ts";
@@ -41,7 +42,7 @@ const TRANSIENT: ReadonlySet<string> = new Set([
 
 /** Transient keys are not exported and do not make a queue non-empty. */
 export function isTransient(suffix: Bytes): boolean {
-  return TRANSIENT.has(suffix);
+  return TRANSIENT.has(suffix) || suffix.startsWith(ACTION_PREFIX);
 }
 
 /** Reads the keys of one queue. */

@@ -1,8 +1,9 @@
 /** The API between the page and its server. It is not a public interface. */
 
 import { allJobs } from "./all-queues.ts";
+import { ON_JOB, ON_QUEUE, ON_SCHEDULER, ON_WORKER } from "./bases.ts";
 import { definition } from "./definition.ts";
-import { endpoint, withCachedSteps } from "./endpoint.ts";
+import { basedOn, endpoint, withCachedSteps } from "./endpoint.ts";
 import { failures } from "./failures.ts";
 import { findJob } from "./find-job.ts";
 import { flow } from "./flow-graph.ts";
@@ -77,23 +78,23 @@ export const READS = {
   activity,
 };
 
-/** Endpoints that need write access. Every call is logged. */
+/** Endpoints that need write access. Every call is logged, and a repeated one is not applied again. */
 export const ACTIONS = {
   addJob,
-  editJob,
-  changeJob,
-  sendMessage,
-  endSleep,
-  completeStep,
-  completeUndo,
-  retryFromStep,
+  editJob: basedOn(editJob, ON_JOB.edit),
+  changeJob: basedOn(changeJob, ON_JOB.change),
+  sendMessage: basedOn(sendMessage, ON_JOB.send),
+  endSleep: basedOn(endSleep, ON_JOB.endSleep),
+  completeStep: basedOn(completeStep, ON_JOB.completeStep),
+  completeUndo: basedOn(completeUndo, ON_JOB.completeUndo),
+  retryFromStep: basedOn(retryFromStep, ON_JOB.retry),
   bulk,
   cancelJobs,
-  changeQueue,
+  changeQueue: basedOn(changeQueue, ON_QUEUE),
   keepCompleted,
   setLimits,
   setLane,
-  changeScheduler,
-  changeWorker,
+  changeScheduler: basedOn(changeScheduler, ON_SCHEDULER),
+  changeWorker: basedOn(changeWorker, ON_WORKER),
   repair,
 };

@@ -1,8 +1,10 @@
 /** Job schedulers and their next runs. */
 
 import * as v from "valibot";
+import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import type { JobScheduler } from "../../../features/scheduler/job-scheduler.ts";
 import { readLastJob, skipText } from "../../../features/search/scheduler-activity.ts";
+import { digest } from "../facts.ts";
 import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 import { namesOf } from "./overview.ts";
 
@@ -30,11 +32,18 @@ export const schedulers = endpoint({ queue: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT
 /** Runs a scheduler now, skips its next run, or pauses, resumes or removes it. */
 export const changeScheduler = queueEndpoint(
   { id: TEXT, change: v.picklist(["run", "skip", "pause", "resume", "remove"]) },
-  async (queue, { id, change }) => {
+  async (queue, { id, change }, { seen }) => {
     if (change === "run") assertApplied((await queue.runJobScheduler(id)).outcome);
+    else if (change === "skip" && seen !== undefined)
+      assertApplied((await queue[CONTEXT].schedulers.skipJobScheduler(id, Number(seen["next"]))) ? "ok" : "not_next");
     else if (!(await queue[`${change}JobScheduler`](id))) assertApplied("gone");
   },
 );
+
+/** What the actions on a scheduler depend on. */
+export function schedulerFacts({ name, every, pattern, tz, isPaused }: JobScheduler["info"], nextAt?: number) {
+  return { schedule: digest([name, every, pattern, tz]), scheduler: String(isPaused), next: String(nextAt ?? "") };
+}
 
 /** Omits the job template's payload, which may need redaction. */
 async function rowOf({ engine, redactor }: Services, queue: string, scheduler: JobScheduler) {
@@ -57,5 +66,6 @@ async function rowOf({ engine, redactor }: Services, queue: string, scheduler: J
     skippedAt: skipped.lastAt?.getTime(),
     skipReason: skipText(scheduler.info),
     next,
+    seen: schedulerFacts(scheduler.info, next[0]),
   };
 }

@@ -1,0 +1,105 @@
+/** Which facts each action depends on. The forms for limits have theirs in `limits.ts`. */
+
+import { readFields } from "../../../features/command/job-place.ts";
+import type { QueueCore } from "../../../features/queue/queue.ts";
+import { CONTEXT } from "../../../features/queue/queue-context.ts";
+import { internalName } from "../../../features/steps/journal/journal.ts";
+import type { Facts } from "../facts.ts";
+import { describeJob, owedUndos, payloadFacts, readJobFacts, stepFacts } from "../job-facts.ts";
+import { assertUnredacted, type Basis, type Services } from "./endpoint.ts";
+import { schedulerFacts } from "./schedulers.ts";
+
+/** What every action on a job depends on. */
+const UNTOUCHED = ["phase", "retries", "cancelled"];
+
+/** The facts that an action on a job depends on besides. */
+function ofJob<Input extends { id: string }>(more: (input: Input) => string[]): Basis<Input> {
+  return {
+    subject: ({ id }) => `job:${id}`,
+    describe: describeJob,
+    async read(queue, input, services) {
+      const names = [...UNTOUCHED, ...more(input)];
+      const facts = await readNamed(queue, input.id, { names, services });
+      return Object.fromEntries(names.map((name) => [name, facts[name] ?? ""]));
+    },
+  };
+}
+
+/** Reads the payload and the steps only if one of the names needs them. */
+async function readNamed(
+  queue: QueueCore,
+  id: string,
+  { names, services }: { names: readonly string[]; services: Services },
+): Promise<Facts> {
+  const { engine, outlines } = services;
+  const job = await queue[CONTEXT].placeOf(id);
+  const facts = await readJobFacts(engine, job);
+  if (names.includes("payload")) {
+    // A comparison would confirm a guess of a hidden value.
+    assertUnredacted(services, "Editing");
+    return { ...facts, ...payloadFacts((await readFields(engine, job, "payload"))[0]) };
+  }
+  const read = names.every((name) => name in facts) ? "gone" : await outlines.read(job);
+  if (read === "gone") return facts;
+  return { ...facts, ...stepFacts(read.journal), ...(read.state !== "dead" && owedUndos(read.journal).seen) };
+}
+
+const BY_CHANGE: Readonly<Record<string, string[]>> = {
+  promote: ["runs"],
+  tryBlocked: ["runs"],
+  cancel: ["hasSteps", "undos"],
+  remove: ["hasSteps"],
+};
+
+interface Step {
+  readonly id: string;
+  readonly step: string;
+}
+
+export const ON_JOB = {
+  change: ofJob<{ id: string; change: string }>(({ change }) => BY_CHANGE[change] ?? []),
+  edit: ofJob(() => ["hasSteps", "payload"]),
+  send: ofJob<{ id: string; name: string }>(({ name }) => [`wait:${name}`]),
+  // It ends all of the job's sleeps, so none may have begun since.
+  endSleep: ofJob(() => ["runs"]),
+  completeStep: ofJob<Step>(({ step }) => [`step:${step}`]),
+  completeUndo: ofJob<Step>(({ step }) => [`step:${internalName("undo", step)}`]),
+  retry: ofJob(() => []),
+};
+
+const describePause = (subject: string, now: string): string =>
+  `The ${subject} has already been ${now === "true" ? "paused" : "resumed"}.`;
+
+export const ON_QUEUE: Basis<{ lane?: string }> = {
+  subject: ({ lane }) => (lane === undefined ? "queue" : `lane:${lane}`),
+  describe: (name, { now }) => describePause(name, now),
+  read: async (queue, { lane }) =>
+    lane === undefined
+      ? { queue: String(await queue.isPaused()) }
+      : { lane: String((await queue.lane(lane).status()).isPaused) },
+};
+
+export const ON_WORKER: Basis<{ id: string }> = {
+  subject: ({ id }) => `worker:${id}`,
+  describe: (name, { now }) => describePause(name, now),
+  async read(queue, { id }) {
+    const worker = (await queue.workers()).find((each) => each.id === id);
+    return worker === undefined ? {} : { worker: String(worker.isPaused) };
+  },
+};
+
+const SCHEDULER_CHANGES: Readonly<Record<string, string>> = {
+  schedule: "The scheduler has been given another schedule or job name since this was shown.",
+  next: "That run is no longer the next one: it has been added or skipped.",
+};
+
+export const ON_SCHEDULER: Basis<{ id: string; change: string }> = {
+  subject: ({ id }) => `scheduler:${id}`,
+  describe: (name, { now }) => SCHEDULER_CHANGES[name] ?? describePause(name, now),
+  async read(queue, { id, change }) {
+    const found = await queue.getJobScheduler(id);
+    if (found === undefined) return {};
+    const { next, ...others } = schedulerFacts(found.info, (await found.preview(1))[0]?.getTime());
+    return change === "skip" ? { ...others, next } : others;
+  },
+};

@@ -1,0 +1,121 @@
+/**
+ * Applies an action at most once, and only to the state that its page showed. Processes share only the store.
+ *
+ * A request claims its ID and leaves its reply under it, so a repeat gets that reply. Actions on one subject take
+ * turns, and each compares the subject's facts with those that its page saw.
+ *
+ * A full server refuses these keys, but its operator must still be able to remove jobs. Then the comparison is enough,
+ * because that server also refuses the actions that add a job, which have nothing to compare.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { sleep } from "../../core/support/sleep.ts";
+import { QueueKeys } from "../../features/command/queue-keys.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { ACTION_PREFIX } from "../../protocol/key-names.ts";
+import type { Endpoint, Services } from "./api/endpoint.ts";
+import { assertUnchanged, digest, type Facts } from "./facts.ts";
+
+/** How long a form can stay open after a lost reply. */
+const RECEIPT_MS = 24 * 3_600_000;
+
+/** How long a crashed process blocks a subject. */
+const TURN_MS = 30_000;
+
+/** A request waits two seconds for a key that another one holds. */
+const POLL_MS = 50;
+const POLLS_MAX = 40;
+
+/** The receipt of a request that has no reply yet. */
+const STARTED = "started";
+
+/** What a page sends with an action's input. */
+export interface Intent {
+  /** It stays the same when the page repeats a request that got no reply. */
+  readonly id: string;
+  readonly seen: Facts;
+}
+
+/** An action and its parsed request. */
+interface Attempt extends Intent {
+  readonly action: Endpoint;
+  readonly input: Record<string, unknown>;
+}
+
+/**
+ * Returns the action's reply. That of a repeated request has `isReplay`.
+ *
+ * @throws EchoMQError `state` if a fact has changed, if it is another request's turn, or if this request has been
+ *   sent before and its outcome is unknown.
+ */
+export async function applyOnce(services: Services, attempt: Attempt): Promise<object> {
+  const { engine, directory } = services;
+  const { action, input, id, seen } = attempt;
+  const queue = await directory.get(String(input["queue"]));
+  const prefix = new QueueKeys(queue.name).base + ACTION_PREFIX;
+  const receipt = { key: prefix + id, value: STARTED, ms: RECEIPT_MS };
+  const earlier = await claim(engine, receipt, (value) => value !== STARTED);
+  if (earlier === STARTED)
+    throw new EchoMQError("state", "Your earlier request may have been applied. Check that before you repeat it.");
+  if (earlier !== undefined) return { ...(JSON.parse(textOf(earlier)) as object), isReplay: true };
+
+  const { basis } = action;
+  const turn = basis && { key: `${prefix}turn:${digest(basis.subject(input))}`, value: id, ms: TURN_MS };
+  let hasRun = false;
+  let reply: object;
+  try {
+    if (turn !== undefined && (await claim(engine, turn, () => false)) !== undefined)
+      throw new EchoMQError("state", "Another change is still being applied, so nothing was changed. Try again.");
+    if (basis !== undefined) assertUnchanged(seen, await basis.read(queue, input, services), basis.describe);
+    hasRun = true;
+    reply = (await action.run({ ...services, seen }, input)) ?? {};
+  } catch (error) {
+    // A write that has timed out may still arrive, so its keys stay.
+    if (!hasRun || !isInDoubt(error)) await Promise.all([release(engine, receipt), release(engine, turn)]);
+    throw error;
+  }
+  const stored = engine.command(["SET", receipt.key, bytesOf(JSON.stringify(reply)), "PX", String(RECEIPT_MS)]);
+  // The action has been applied, whatever becomes of these.
+  await Promise.all([stored.catch(() => {}), release(engine, turn)]);
+  return reply;
+}
+
+interface Claim {
+  readonly key: Bytes;
+  readonly value: Bytes;
+  readonly ms: number;
+}
+
+/** Sets a key once it is free. Returns another request's value if that is final, or has not gone in time. */
+async function claim(
+  engine: Engine,
+  { key, value, ms }: Claim,
+  isFinal: (held: Bytes) => boolean,
+): Promise<Bytes | undefined> {
+  for (let polls = 0; ; polls += 1) {
+    const outcome = await engine.command(["SET", key, value, "NX", "PX", String(ms)]).catch(ifFull);
+    if (outcome !== null && outcome !== "full") return undefined;
+    const held = (await engine.command(["GET", key])) as Bytes | null;
+    if (held === null && outcome === "full") return undefined;
+    if (held !== null && (isFinal(held) || polls >= POLLS_MAX)) return held;
+    await sleep(engine.ports.clock, POLL_MS);
+  }
+}
+
+/** Deletes a key unless it has expired and belongs to another request. If that fails, it expires. */
+async function release(engine: Engine, claimed: Claim | undefined): Promise<void> {
+  if (claimed === undefined) return;
+  const held = await engine.command(["GET", claimed.key]).catch(() => null);
+  if (held === claimed.value) await engine.command(["DEL", claimed.key]).catch(() => {});
+}
+
+function ifFull(error: unknown): "full" {
+  if (isEchoMQError(error, "out_of_memory")) return "full";
+  throw error;
+}
+
+/** Whether an action that has failed with this error may have been applied. */
+function isInDoubt(error: unknown): boolean {
+  return !isEchoMQError(error) || ["timeout", "disconnected", "not_durable", "closed"].includes(error.code);
+}

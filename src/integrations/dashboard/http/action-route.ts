@@ -1,0 +1,73 @@
+/** Handles the request for an action, and records every attempt, whether or not it is applied. */
+
+import * as v from "valibot";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { Endpoint, Services } from "../api/endpoint.ts";
+import { applyOnce, type Intent } from "../apply-once.ts";
+import type { Viewer } from "./guard.ts";
+import { assertReachable } from "./reachable.ts";
+
+/** The body is the action's input, and the page adds its intent. */
+const BODY = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.looseObject({
+    queue: v.optional(v.pipe(v.string(), v.maxLength(4096))),
+    intent: v.optional(
+      v.strictObject({ id: v.pipe(v.string(), v.regex(/^[\w-]{8,64}$/)), seen: v.record(v.string(), v.string()) }),
+    ),
+  }),
+);
+
+/** The messages of other errors can quote a payload. */
+const RECORDED_CODES: readonly string[] = ["state", "forbidden"];
+
+/** One request. */
+interface ActionRequest {
+  readonly name: string;
+  readonly action: Endpoint;
+  readonly viewer: Viewer;
+  readonly readBody: () => Promise<string>;
+  /** Called after the action has been tried, with the name of its queue. */
+  readonly onTried: (queue: string) => Promise<void>;
+}
+
+/** Returns the action's reply. */
+export async function handleAction(services: Services, request: ActionRequest): Promise<object> {
+  const { name, action, viewer } = request;
+  const { input, intent, problem } = await parse(request);
+  const entry = { user: viewer.user, action: name, input, count: undefined };
+  let isTried = false;
+  try {
+    if (viewer.isReadOnly) throw new EchoMQError("forbidden", "This dashboard is read-only.");
+    if (problem !== undefined) throw problem;
+    assertReachable(services.engine);
+    isTried = true;
+    const reply = await (intent ? applyOnce(services, { ...intent, action, input }) : action.run(services, input));
+    const { count, isReplay } = (reply ?? {}) as { count?: number; isReplay?: true };
+    await services.log.record(isReplay ? { ...entry, outcome: "replayed" } : { ...entry, outcome: "ok", count });
+    return reply ?? {};
+  } catch (error) {
+    const { code, message } = isEchoMQError(error) ? error : { code: "internal", message: "" };
+    await services.log.record({ ...entry, outcome: code, ...(RECORDED_CODES.includes(code) && { message }) });
+    throw error;
+  } finally {
+    if (isTried) await request.onTried(String(input["queue"]));
+  }
+}
+
+/** Of an invalid input, only the queue is kept. */
+async function parse({ action, readBody }: ActionRequest) {
+  let input: Record<string, unknown> = {};
+  try {
+    const text = await readBody();
+    const body = v.safeParse(BODY, text);
+    // The action's own schema says what is wrong with it.
+    if (!body.success) return { input: action.parse(text) };
+    const { intent, ...own } = body.output;
+    input = { queue: own.queue };
+    return { input: action.parse(JSON.stringify(own)), intent: intent satisfies Intent | undefined };
+  } catch (problem) {
+    return { input, problem: problem as Error };
+  }
+}

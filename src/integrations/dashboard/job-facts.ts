@@ -1,0 +1,84 @@
+/** The facts of a job, and the words for a change of each. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { JobPlace } from "../../features/command/job-place.ts";
+import { readMarks } from "../../features/job/job-marks.ts";
+import { mayComplete } from "../../features/recovery/complete-by-hand.ts";
+import { byStart, needsUndo, owesUndo, type StepJournal } from "../../features/steps/journal/journal.ts";
+import { FIELD } from "../../features/steps/journal/journal-fields.ts";
+import { StepCommands } from "../../features/steps/journal/step-commands.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { type Describe, digest, type Facts } from "./facts.ts";
+
+/** Only so many of the oldest undos are compared, or a workflow that keeps adding more could never be cancelled. */
+const UNDOS_MAX = 20;
+
+const PHASES: Readonly<Record<string, string>> = {
+  gone: "is no longer stored: it has finished or was removed",
+  completed: "has completed",
+  dead: "is dead now",
+  blocked: "is blocked now",
+  in_progress: "is waiting or running now",
+  cancelling: "has been cancelled",
+  undoing: "has failed, and is cleaning up",
+};
+
+/** By the part of a fact's name before any colon. */
+const CHANGES: Readonly<Record<string, string>> = {
+  retries: "The job has been retried since this was shown.",
+  cancelled: "The job has been cancelled since this was shown.",
+  hasSteps: "The job has started its steps since this was shown.",
+  runs: "The job has run since this was shown.",
+  payload: "The payload has been changed since this form was opened.",
+  undos: "The job has moved on, and a cancellation now runs other undos than those that were listed.",
+  wait: "The job has received a message of this name since this was shown, or its wait has changed.",
+  step: "The step has been completed or has changed since this was shown.",
+};
+
+export const describeJob: Describe = (name, { now }) =>
+  name === "phase" ? `The job ${PHASES[now]}.` : (CHANGES[name.split(":")[0] ?? ""] ?? "");
+
+/** Read these before what the page shows. A change in between then causes a refusal, and not a wrong action. */
+export async function readJobFacts(engine: Engine, job: JobPlace) {
+  const [marks, rewind] = await Promise.all([
+    readMarks(engine, job, "attempts", "retried_after", "finished_at", "blocked"),
+    new StepCommands(engine, job).readFields([FIELD.epoch, FIELD.from]),
+  ]);
+  const { state, status, retried_after: retriedAfter } = marks;
+  const isFinished = state === "dead" || state === "completed";
+  const isBlocked = !isFinished && marks.blocked !== undefined;
+  return {
+    phase: isFinished ? state : isBlocked ? "blocked" : status,
+    // A blocked job is retried from a step without being requeued.
+    retries: digest([retriedAfter, isFinished && marks.finished_at, isBlocked && rewind]),
+    cancelled: String(marks.userReason !== undefined),
+    hasSteps: String(marks.hasSteps),
+    runs: marks.attempts ?? "",
+  };
+}
+
+/** `wait:NAME` for each name of a message, and `step:NAME` for each step that can be completed by hand. */
+export function stepFacts(journal: StepJournal): Facts {
+  const parts = new Map<string, unknown[]>();
+  const note = (name: string, ...values: unknown[]) => parts.get(name)?.push(values) ?? parts.set(name, [values]);
+  for (const [name, entry] of [...journal.entries].sort(([, a], [, b]) => byStart(a, b))) {
+    if (entry.state === "waiting" && entry.kind === "wait")
+      for (const awaited of entry.for ?? []) note(`wait:${awaited}`, name, entry.startedAt);
+    if (mayComplete(journal, entry)) note(`step:${name}`, entry.state, entry.byOperator && entry.finishedAt);
+  }
+  for (const { name, number } of journal.messages) note(`wait:${name}`, number);
+  return Object.fromEntries([...parts].map(([name, values]) => [name, digest(values)]));
+}
+
+/** The steps whose undo or hook a cancellation would run, latest first, and the fact that stands for them. */
+export function owedUndos(journal: StepJournal): { names: string[]; seen: Facts } {
+  const names = [...journal.entries]
+    .filter(([name, entry]) => needsUndo(entry) && owesUndo(journal, name))
+    .sort(([, a], [, b]) => byStart(b, a))
+    .map(([name]) => name);
+  return { names, seen: names.length === 0 ? {} : { undos: digest(names.slice(-UNDOS_MAX)) } };
+}
+
+export function payloadFacts(stored: Bytes | undefined): Facts {
+  return { payload: digest(stored ?? "") };
+}
