@@ -601,10 +601,14 @@ const OPERATOR: Record<string, Feature> = {
     since: "0.5.0",
     covers: "JobFilter.waitKind",
     acts: (t) => [
-      t.call(t.oneOf("removeJobs", "promoteJobs"), {
-        state: "scheduled",
-        waitKind: t.oneOf("delay", "message", "permit", "job"),
-      }),
+      t.call(
+        t.oneOf("removeJobs", "promoteJobs"),
+        {
+          state: "scheduled",
+          waitKind: t.oneOf("delay", "message", "permit", "job"),
+        },
+        { suspended: false },
+      ),
     ],
   },
   "act by due time": {
