@@ -5,7 +5,7 @@ import { Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
 import { Scope } from "./bulk-dialog.tsx";
 import { Action, closeDialog, Modal, report, useClose, withWarnings } from "./dialog.tsx";
-import { plural } from "./format.ts";
+import { countOutOf, plural } from "./format.ts";
 
 export function CancelAction({ everything, ...input }: Input<"cancelJobs"> & { everything: string }) {
   return (
@@ -30,12 +30,15 @@ export function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
     setStatus("busy");
     const reply = await perform("cancelJobs", { ...filter, ids, until: target?.until });
     close();
-    report(withWarnings(`Cancelled ${plural(reply.count + marked, "job")}.`, reply));
+    const rest = reply.count < total ? " The others had finished, or were cancelled already." : "";
+    report(withWarnings(`Cancelled ${countOutOf(reply.count, total)}.${rest}`, reply));
   }
   const label = `Cancel ${plural(total, "job")}`;
   return (
     <Modal title={target ? `${label}?` : "Counting jobs"}>
-      <p class="muted">Waiting jobs are deleted, running jobs are asked to stop, and workflows run their clean-up.</p>
+      <p class="muted">
+        Waiting jobs are deleted, running jobs are asked to stop, and workflows run their clean-up. Dead jobs stay dead.
+      </p>
       <Scope {...filter} />
       {marked > 0 && (
         <Notice tone="warn" title={`This includes ${plural(marked, "dead or ending job")}`}>

@@ -4,8 +4,8 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { nearestName } from "../../core/support/option-check.ts";
 import { readQueueNames } from "../../features/command/queue-names.ts";
 import type { Lane } from "../../features/lane/lane.ts";
+import { unusedLaneWarnings } from "../../features/queue/change-warnings.ts";
 import { quote } from "../../protocol/quote.ts";
-import { NAME_LANE_PREFIX } from "../../protocol/shared-values.ts";
 import type { Host } from "../host.ts";
 import { printWarning } from "../terminal/host-logger.ts";
 
@@ -22,10 +22,5 @@ export async function warnOfSimilarQueues(host: Host, engine: Engine, queues: re
 
 /** Call it before changing the lane. Never rejects, so a user who may not read the lane can still change it. */
 export async function warnOfUnusedLane(host: Host, lane: Lane): Promise<void> {
-  // The lane of a job name gets its jobs only once it has a setting.
-  const status = lane.name.startsWith(NAME_LANE_PREFIX) ? undefined : await lane.status().catch(() => undefined);
-  if (status === undefined) return;
-  const { depth, active, heldBy, isPaused, weight, own } = status;
-  if (depth + active > 0 || heldBy !== undefined || isPaused || weight > 1 || Object.keys(own).length > 0) return;
-  printWarning(host, `the lane ${quote(lane.name)} has no pending or active jobs and had no settings: check its name`);
+  printWarning(host, ...(await unusedLaneWarnings(lane)));
 }

@@ -52,10 +52,10 @@ function numberAt(bytes: Uint8Array, start: number): string {
   return bytesFrom(bytes.subarray(start, end));
 }
 
-/** Integers must keep their digits. Fractions are floating-point numbers and may be rounded. */
+/** Whole parts must keep their digits. Other digits, and numbers with an exponent, may be rounded as floating point. */
 function isKept(text: string): boolean {
   const value = Number(text);
   if (text.length > NUMBER_LENGTH_MAX || value === Number.POSITIVE_INFINITY) return false;
-  if (Number.isSafeInteger(value) || !/^\d+$/.test(text)) return true;
-  return value.toExponential().replace(/\.|e.*/g, "") === text.replace(/0+$/, "");
+  if (value <= Number.MAX_SAFE_INTEGER || !/^\d+(?:\.\d+)?$/.test(text)) return true;
+  return value.toExponential().replace(/\.|e.*/g, "") === text.replace(".", "").replace(/0+$/, "");
 }

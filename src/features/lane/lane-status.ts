@@ -122,6 +122,11 @@ function statusOf(lane: string, row: LanestatusLane, now: number): LaneStatus {
   });
 }
 
+/** Whether a lane has a pending or active job, or a setting. */
+export function isLaneInUse({ depth, active, heldBy, isPaused, weight, own }: LaneStatus): boolean {
+  return depth + active > 0 || heldBy !== undefined || isPaused || weight > 1 || Object.keys(own).length > 0;
+}
+
 export function countsOf({
   lane,
   depth,

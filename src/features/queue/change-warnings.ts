@@ -9,6 +9,8 @@ import { NAME_LANE_PREFIX } from "../../protocol/shared-values.ts";
 import { pausedLanesKey } from "../../transition/store/keys.ts";
 import { readPauses } from "../admin/pauses.ts";
 import { counted } from "../health/queue-check.ts";
+import type { Lane } from "../lane/lane.ts";
+import { isLaneInUse } from "../lane/lane-status.ts";
 import type { JobFilter } from "../search/job-filter.ts";
 import type { JobSummary } from "../search/job-summary.ts";
 import { searchJobs } from "../search/search-jobs.ts";
@@ -48,6 +50,14 @@ export const nameCapWarnings: Warnings<[lane: string]> = orNone(async (core, lan
   const [job] = await jobsOfName(core, lane);
   return job === undefined ? [] : [`this cap rejects only jobs that are added with the lane ${quote(lane)}`];
 });
+
+/** Any name is a valid lane, so a misspelled one is not rejected. Call it before you change the lane. */
+export async function unusedLaneWarnings(lane: Lane): Promise<string[]> {
+  // The lane of a job name gets its jobs only once it has a setting.
+  const status = lane.name.startsWith(NAME_LANE_PREFIX) ? undefined : await lane.status().catch(() => undefined);
+  if (status === undefined || isLaneInUse(status)) return [];
+  return [`the lane ${quote(lane.name)} has no pending or active jobs and had no settings: check its name`];
+}
 
 /** The jobs that a pause of these lanes, or else of the queue, does not stop. */
 export const pauseWarnings: Warnings<[lanes: readonly string[] | undefined]> = orNone(async (core, lanes) => {

@@ -5,11 +5,12 @@
  */
 
 import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
+import { exceededJsonLimit } from "../../core/support/json-limits.ts";
 import { lossOfJson } from "../../features/payload/loss-record.ts";
 import { type Loss, lossOf } from "../../features/payload/lost-parts.ts";
 import { json, type PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { HEADER_MARK, readHeader } from "../../features/payload/payload-header.ts";
-import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { arrayOf, type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { DashboardOptions } from "./options.ts";
@@ -39,7 +40,7 @@ export async function decodeText(stored: Bytes, codec: PayloadCodec): Promise<st
   return JSON.stringify(data, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value)) ?? "";
 }
 
-/** Formats, redacts and truncates a stored value. Under redaction, a value that is not JSON is hidden entirely. */
+/** Formats, redacts and truncates a stored value. Text has no fields to select, so redaction hides all of it. */
 export async function previewOf(
   stored: Bytes,
   codec: PayloadCodec,
@@ -54,8 +55,8 @@ export async function previewOf(
   } catch (error) {
     return redact ? hidden : { text: causeText(error), bytes, kind: "unreadable" };
   }
-  const isJson = syntaxErrorOf(text) === undefined;
-  if (redact && !isJson) return hidden;
+  const isJson = isValidJson(text);
+  if (redact && (!isJson || text.trimStart().startsWith('"'))) return hidden;
   const start = text.slice(0, PREVIEW_MAX);
   const shown = isJson ? indent(redacted(tokensOf(start), redact || [])) : start;
   if (Math.max(text.length, shown.length) > PREVIEW_MAX)
@@ -71,30 +72,33 @@ export async function encodeText(
   codec: PayloadCodec,
   method: "encode" | "encodeResult" = "encode",
 ): Promise<Bytes> {
-  const error = syntaxErrorOf(text);
-  if (error !== undefined) throw new EchoMQError("invalid_payload", `The payload is not valid JSON: ${error}`);
-  if (codec.isPlain) return bytesOf(tokensOf(text).join(""));
-  return await codec[method](parseExactly(text), PAYLOAD_BYTES_MAX);
+  const data = parseExactly(text);
+  return codec.isPlain ? bytesOf(tokensOf(text).join("")) : await codec[method](data, PAYLOAD_BYTES_MAX);
 }
 
-/** Parses valid JSON text. Throws `invalid_payload` for a whole number that JavaScript would round. */
+/**
+ * Parses JSON text from a form, within the limits of the CLI and the HTTP API. @throws EchoMQError `invalid_payload`.
+ */
 export function parseExactly(text: string): unknown {
-  const rounded = tokensOf(text).find((token) => /^-?\d{16,}$/.test(token) && String(Number(token)) !== token);
-  if (rounded !== undefined)
-    throw new EchoMQError("invalid_payload", `This queue would round ${rounded}. Write it as a string.`);
-  return JSON.parse(text);
+  const exceeded = exceededJsonLimit(arrayOf(bytesOf(text)));
+  if (exceeded !== undefined) throw new EchoMQError("invalid_payload", `The JSON ${exceeded}`);
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new EchoMQError("invalid_payload", `The payload is not valid JSON: ${causeText(cause)}`);
+  }
 }
 
 function assertKept(loss: Loss | undefined): void {
   if (loss !== undefined) throw new EchoMQError("value_lost", loss.message);
 }
 
-function syntaxErrorOf(text: string): string | undefined {
+function isValidJson(text: string): boolean {
   try {
     JSON.parse(text);
-    return undefined;
-  } catch (error) {
-    return causeText(error);
+    return true;
+  } catch {
+    return false;
   }
 }
 

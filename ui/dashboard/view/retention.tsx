@@ -1,59 +1,59 @@
 /** How many completed jobs a queue keeps, and the form that changes it. */
 
 import { useState } from "preact/hooks";
+import { retentionTexts } from "../../../src/integrations/dashboard/settings.ts";
 import { Notice } from "../../component/surfaces.tsx";
 import { type Output, perform, useRead } from "../api.ts";
+import { changedFields } from "../changed-fields.ts";
 import { Action, Field, FormDialog } from "../dialog.tsx";
 import { number, plural } from "../format.ts";
+import type { Params } from "../route.ts";
 
 type Status = Output<"queue">;
 
 const SUGGESTED_COUNT = 1000;
 
-function limitsOf(retention: Status["retention"]) {
-  if (typeof retention === "number") return { count: retention, age: undefined };
-  return typeof retention === "object" ? retention : { count: undefined, age: undefined };
-}
-
-function retentionText(retention: Status["retention"] = true): string {
-  if (retention === true) return "None";
-  const { count, age } = limitsOf(retention);
-  return (count === undefined ? "All" : `The latest ${number(count)}`) + (age ? ` for ${age}` : "");
-}
-
 /** The queue's own setting is only a fallback, and the dashboard cannot see the options that precede it. */
-export function keptText(retention: Status["retention"]): string {
-  return retention === undefined ? "As the definition, job or worker sets" : `${retentionText(retention)} by default`;
+export function keptText({ count, age }: Status["retention"]): string {
+  if (count === null) return "As the definition, job or worker sets";
+  if (count === 0) return "None by default";
+  return `${count === "all" ? "All" : `The latest ${number(count)}`}${age ? ` for ${age}` : ""} by default`;
 }
 
 export function RetentionForm({ status }: { status: Status }) {
+  const { name: queue, retention } = status;
   // Jobs keep completing while the dialog is open.
-  const { name, counts, retention } = useRead("queue", { queue: status.name }).data ?? status;
-  const [initial] = useState(limitsOf(retention).count ?? Math.max(SUGGESTED_COUNT, counts.completed));
-  const [kept, setKept] = useState(initial);
+  const { completed } = (useRead("queue", { queue }).data ?? status).counts;
+  const [initial] = useState(retention.count === "all" ? "" : retention.count || Math.max(SUGGESTED_COUNT, completed));
+  const [kept, setKept] = useState(Number(initial));
   // With 0, workers delete each job as it completes and leave the stored ones alone.
-  const excess = kept > 0 ? Math.max(0, counts.completed - kept) : 0;
+  const excess = kept > 0 ? Math.max(0, completed - kept) : 0;
+  function run({ count, age }: Params) {
+    const entered = { count: count === undefined ? ("all" as const) : Number(count), age: age ?? null };
+    return perform("keepCompleted", { queue, ...changedFields(retention, entered) }, retentionTexts(retention));
+  }
   return (
     <FormDialog
       title="Keep completed jobs"
       danger={excess > 0}
       submit={excess > 0 ? `Save and delete ${plural(excess, "job")}` : "Save"}
       done="The default was saved. A definition, job or worker that sets removeOnComplete overrides it."
-      run={({ count }) => perform("keepCompleted", { queue: name, count: Number(count) })}
+      run={run}
     >
       <p class="full muted">
-        Keeping jobs uses memory and lowers peak throughput. The oldest jobs beyond this number are deleted as new ones
-        complete. This replaces the current default: {retentionText(retention).toLowerCase()}. It has no effect where a
-        definition, job or worker sets <code>removeOnComplete</code>.
+        Keeping jobs uses memory and lowers peak throughput. Jobs beyond these limits are deleted as new ones complete.
+        This has no effect where a definition, job or worker sets <code>removeOnComplete</code>.
       </p>
+      <p class="full muted">Kept now: {keptText(retention).toLowerCase()}.</p>
       <Field
         label="Number of jobs to keep"
         name="count"
         type="number"
         initial={initial}
-        required
-        onInput={({ currentTarget: { value } }) => setKept(value === "" ? initial : Number(value))}
+        placeholder="All"
+        onInput={({ currentTarget: { value } }) => setKept(Number(value))}
       />
+      <Field label="Maximum age" name="age" initial={retention.age ?? ""} placeholder="No limit, or for example 7d" />
     </FormDialog>
   );
 }
@@ -67,7 +67,7 @@ export function KeepAdvice() {
   );
 }
 
-const keepsNone = ({ counts, retention = true }: Status) => counts.completed === 0 && retention === true;
+const keepsNone = ({ counts, retention }: Status) => counts.completed === 0 && !retention.count;
 
 /** For the page of a missing job. The usual reason is that it completed and was deleted. */
 export function RetentionHint({ queue }: { queue: string }) {

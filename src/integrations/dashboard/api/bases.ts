@@ -1,4 +1,4 @@
-/** Which facts each action depends on. The forms for limits have theirs in `limits.ts`. */
+/** Which facts each action depends on. The forms for limits have theirs in `settings-endpoint.ts`. */
 
 import { readFields } from "../../../features/command/job-place.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";

@@ -11,13 +11,14 @@ import { flows } from "./flow-list.ts";
 import { addJob, changeJob, editJob, retryPreview } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
 import { bulk, bulkPreview, cancelCount, cancelJobs, count, jobs, stepCounts, waitCounts } from "./job-lists.ts";
-import { lanes, limiters, setLane, setLimits } from "./limits.ts";
+import { lanes, limiters } from "./limits.ts";
 import { sizes } from "./memory.ts";
 import { output } from "./output.ts";
 import { overview } from "./overview.ts";
-import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
+import { changeQueue, doctor, queue, repair, stats } from "./queues.ts";
 import { run, runStep } from "./run.ts";
 import { changeScheduler, schedulers } from "./schedulers.ts";
+import { keepCompleted, setLane, setLimits } from "./setting-actions.ts";
 import {
   cancelPreview,
   completeStep,

@@ -8,8 +8,9 @@ import { findId } from "../../../features/command/id-lookup.ts";
 import { CLEANED_STATES } from "../../../features/command/operator-commands.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
+import { counted } from "../../../features/health/queue-check.ts";
 import { Consequences } from "../../../features/job/consequences.ts";
-import { cancelWarnings } from "../../../features/queue/change-warnings.ts";
+import { cancelWarnings, queuePauseWarnings } from "../../../features/queue/change-warnings.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../../../features/queue/queue-context.ts";
 import type { RetrySkip } from "../../../features/recovery/retry/retry-skips.ts";
@@ -24,6 +25,7 @@ import type { RemovalSkip } from "../../../features/search/undo-guard.ts";
 import { countWaits } from "../../../features/search/wait-counts.ts";
 import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { BATCH_JOBS } from "../batch-jobs.ts";
 import { failureOf, hasCause } from "../failure-cause.ts";
 import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
 import { WorkTimeReader } from "../work-time.ts";
@@ -40,11 +42,11 @@ import {
   WHOLE,
   warned,
 } from "./endpoint.ts";
+import { partlyApplied } from "./partly-applied.ts";
 
 type Skip = RetrySkip | RemovalSkip;
 
 const PAGE_JOBS = 50;
-const BATCH_JOBS = 200;
 
 /** The search budget of the counts by step, and how many of them are shown. */
 const STEP_COUNT_BUDGET = 2000;
@@ -178,7 +180,13 @@ export const bulk = queueEndpoint(
     const own = { retry: { onSkip, messages }, remove: { onSkip, force }, promote: {} }[change];
     const request = { filter, found, options: { limit, suspended, ...own } };
     const changed = limit === 0 ? 0 : await applyToJobs(contextOf(queue), `${change}Jobs`, request);
-    return { count: changed, ...(Object.keys(skipped).length > 0 && { skipped }), ...began, cursor: page?.cursor };
+    return {
+      count: changed,
+      ...(Object.keys(skipped).length > 0 && { skipped }),
+      ...began,
+      cursor: page?.cursor,
+      ...warned(change === "remove" ? [] : await queuePauseWarnings(queue)),
+    };
   },
 );
 
@@ -234,17 +242,29 @@ export const cancelCount = {
   }),
 };
 
-/** Cancels the given jobs or all matches. It takes one request, because pages would miss jobs that move. */
+/**
+ * Cancels the given jobs or all matches. It takes one request, because pages would miss jobs that move. The count
+ * includes the dead and ending jobs that it has marked.
+ */
 export const cancelJobs = queueEndpoint(
   { ...CANCEL_FILTER, ids: IDS },
   async (queue, { ids, cause, ...filter }, services) => {
     assertSearchable(filter, services);
-    const options = { reason: "Cancelled from the dashboard" };
     const isMatch = hasShownError(services, { cause, error: filter.error });
     let cancelled = 0;
     const selected = ids && (await backToFront(contextOf(queue), await readSelected(queue, ids)));
-    for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)])
-      cancelled += (await cancelMatches(contextOf(queue), each, options, isMatch)).cancelled;
+    for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)]) {
+      let known = cancelled;
+      const onProgress = (done: number): void => {
+        known = cancelled + done;
+      };
+      const options = { reason: "Cancelled from the dashboard", onProgress };
+      const counts = await cancelMatches(contextOf(queue), each, options, isMatch).catch((error: unknown) => {
+        const applied = known === 0 ? "Some jobs may have been" : `At least ${counted(known, "job")} had been`;
+        throw partlyApplied(error, `${applied} cancelled before this error.`);
+      });
+      cancelled += counts.cancelled + counts.marked;
+    }
     return { count: cancelled, ...warned(await cancelWarnings(queue, filter.lane)) };
   },
 );

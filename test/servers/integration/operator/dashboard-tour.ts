@@ -108,7 +108,7 @@ export async function tourDashboard(connection: string): Promise<void> {
     changeQueue: [{ change: "pause" }],
     keepCompleted: [{ count: 5 }],
     setLimits: [{ concurrency: 3, rate: null }],
-    setLane: [{ lane: "l7", concurrency: 2, weight: null, rate: null, isOrdered: false }],
+    setLane: [{ lane: "l7", concurrency: 2, weight: 3, rate: null }],
     changeScheduler: [{ id: "yearly", change: "remove" }],
     changeWorker: [{ queue: "c", id: worker, change: "pause" }],
     repair: [{ queue: "b", destroy: false }, { isClean: true }],

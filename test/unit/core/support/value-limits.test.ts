@@ -122,6 +122,8 @@ it.each([
   ["an unfinished string", '"abc', undefined],
   ["large integers that are exact", "[9007199254740992,1000000000000000000000,12345678901234567000]", undefined],
   ["long fractions", "[0.9007199254740993123,1e308]", undefined],
+  ["a fraction whose whole part is rounded", "12345678901234567.89", "has a number"],
+  ["large fractions that keep their whole part", "[9007199254740992.00,1234567890123456.78]", undefined],
   ["an infinite number", "1e309", "has a number"],
   ["a number of 1000 characters", `0.${"1".repeat(998)}`, undefined],
   ["a number of 1001 characters", `0.${"1".repeat(999)}`, "has a number"],

@@ -50,8 +50,8 @@ describe("a job's activity", () => {
 
   it.each<[string | undefined, object]>([
     [undefined, { state: "completed", ...at(step()) }],
-    [undefined, { state: "dead", isCancelled: true }],
-    [undefined, { state: "active", isCancelled: true }],
+    ["cancelled", { state: "dead", isCancelled: true }],
+    ["cancelled", { state: "active", isCancelled: true }],
     [undefined, { state: "active", isWorkflow: true }],
     ["cancelled", { state: "active", isCancelled: true, isWorkflow: true }],
     ["cleaning up", { state: "active", isCancelled: true, isWorkflow: true, cleanUp: "running" }],

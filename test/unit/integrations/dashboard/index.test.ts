@@ -61,10 +61,10 @@ describe("lanes", () => {
 
   it("edits defaults and caps, and keeps a lane's inherited settings apart from its own", async () => {
     const { post, queue } = await setup();
-    const rate = { max: 5, duration: "1s", way: "window" };
+    const rate = { max: 5, duration: "1s", algorithm: "window" };
     await post("setLimits", { maxWaiting: 9, lanes: { concurrency: 2, rate, ordered: false, maxWaiting: 4 } });
     expect(await queue.limits()).toMatchObject({ maxWaiting: 9, lanes: { concurrency: 2, maxWaiting: 4 } });
-    const inherit = { lane: "a", concurrency: null, weight: null, rate: null, maxWaiting: null, isOrdered: null };
+    const inherit = { lane: "a", concurrency: null, weight: 1, rate: null, maxWaiting: null, isOrdered: null };
     await post("setLane", { ...inherit, rate: false, maxWaiting: 7 });
     const status = await queue.lane("a").status();
     expect([status.limit, status.own]).toEqual([2, { rate: false, maxWaiting: 7 }]);
@@ -309,11 +309,11 @@ it("starts the live chart from the averages of the last minutes", async () => {
 
 it("rejects a duration without a unit in every form", async () => {
   const { post, queue } = await setup();
-  const rate = { max: 100, duration: " 60 ", way: "window" };
+  const rate = { max: 100, duration: " 60 ", algorithm: "window" };
   for (const [name, input] of [
     ["setLimits", { rate }],
-    ["setLimits", { name: "sms", rate }],
-    ["setLane", { lane: "a", concurrency: null, weight: null, isOrdered: false, rate }],
+    ["setLimits", { names: [{ name: "sms", rate }] }],
+    ["setLane", { lane: "a", concurrency: null, weight: 1, isOrdered: false, rate }],
     ["addJob", { name: "a", payload: "1", delay: "60" }],
   ] as const) {
     expect(await (await post(name, input)).json()).toEqual({

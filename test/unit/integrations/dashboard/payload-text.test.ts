@@ -22,8 +22,9 @@ it.each([
   '{"a":[{"TOKEN":{"b":["secret",{}],"c":"secret"}}]}',
   '{"\\u0074oken":"\\"secret"}',
   "token=secret",
+  '"charging card secret"',
   `{"token":"${"secret".repeat(20_000)}"}`,
-])("redacts nested, escaped, non-JSON and truncated values (%#)", async (stored) => {
+])("redacts nested, escaped, truncated and text values (%#)", async (stored) => {
   const { text } = await previewOf(stored, plain, ["token"]);
   expect(text).toContain("[redacted]");
   expect(text).not.toContain("secret");

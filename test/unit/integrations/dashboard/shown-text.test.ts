@@ -53,7 +53,7 @@ describe("a preview", () => {
     ["[1,-9007199254740993]", false],
   ])("of %s can be parsed without rounding a whole number: %s", (text, isExact) => {
     if (isExact) expect(parseExactly(text)).toEqual(JSON.parse(text));
-    else expect(() => parseExactly(text)).toThrow("would round -9007199254740993");
+    else expect(() => parseExactly(text)).toThrow('write it as a string, "9007199254740993"');
   });
 });
 

@@ -1,0 +1,23 @@
+/** Calls a dashboard's API as its page does. */
+
+/* oxlint-disable typescript/no-unsafe-return -- responses are untyped JSON */
+
+import { onTestFinished } from "vitest";
+import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import type { TestWorld } from "../../../../src/integrations/testing/index.ts";
+
+export function pageOf({ connection }: TestWorld, queue: string, options: Partial<DashboardOptions> = {}) {
+  const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
+  onTestFinished(() => dashboard.close());
+  const open = (path: string, init?: RequestInit) => dashboard.fetch(new Request(`http://localhost/${path}`, init));
+  const read = (name: string, input = {}) =>
+    open(`_api/${name}?input=${encodeURIComponent(JSON.stringify({ queue, ...input }))}`);
+  const headers = { "Content-Type": "application/json; charset=utf-8" };
+  return {
+    open,
+    read,
+    get: async (name: string, input = {}) => await (await read(name, input)).json(),
+    post: async (name: string, input = {}) =>
+      await (await open(`_api/${name}`, { method: "POST", headers, body: JSON.stringify({ queue, ...input }) })).json(),
+  };
+}

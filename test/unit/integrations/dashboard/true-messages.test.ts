@@ -1,0 +1,71 @@
+/** The checks that an action makes before it changes a job, and what it says afterwards. */
+
+/* oxlint-disable typescript/no-unsafe-assignment, typescript/no-unsafe-member-access -- responses are untyped JSON */
+
+import { describe, expect, it } from "vitest";
+import { EchoMQError, type Handler } from "../../../../src/index.ts";
+import type { DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
+import { failing, stepWorld } from "../../features/steps/step-world.ts";
+import { pageOf } from "./page-of.ts";
+
+const TIMEOUT = new EchoMQError("timeout", "The server did not reply.");
+const PAUSED = { warnings: [expect.stringContaining('still paused: the queue "q"')] };
+
+function setup(handler: Handler = failing("no"), options: Partial<DashboardOptions> = {}) {
+  const site = stepWorld(handler, { worker: { attempts: 1 } });
+  return { ...site, ...pageOf(site.world, "q", { queues: ["q"], ...options }) };
+}
+
+it.each(["1234567890123456789", "12345678901234567.89", "1e400"])("no form accepts the number %s", async (number) => {
+  const { post, queue, started } = setup((_, { step }) => step.wait("go"));
+  const { id } = await started();
+  const payload = `{"account": ${number}}`;
+  for (const [action, input] of Object.entries({
+    addJob: { name: "pay" },
+    editJob: { id, retry: false },
+    sendMessage: { id, name: "go" },
+    completeStep: { id, step: "go" },
+  })) {
+    expect(await post(action, { ...input, payload }), action).toEqual({
+      code: "invalid_payload",
+      message: expect.stringContaining(`write it as a string, "${number}"`),
+    });
+  }
+  expect(await queue.getJobCounts("pending", "scheduled")).toMatchObject({ pending: 0, scheduled: 1 });
+  expect((await queue.getJob(id))?.data).toEqual({});
+});
+
+it("a list of redacted fields hides progress that is a string", async () => {
+  const { get, started } = setup((job) => job.updateProgress("card 4242"), { redact: ["card"] });
+  const { id } = await started();
+  expect(await get("progress", { id, field: "progress" })).toMatchObject({ preview: { text: "[redacted]" } });
+});
+
+describe("a bulk action", () => {
+  it("counts the dead jobs that it cancels, which the list then marks", async () => {
+    const { get, post, started } = setup();
+    const ids = [(await started()).id, (await started()).id];
+    expect(await post("cancelJobs", { ids })).toEqual({ count: 2 });
+    expect((await get("jobs", { state: "dead" })).jobs).toMatchObject(ids.map(() => ({ activity: "cancelled" })));
+    expect(await post("cancelJobs", { ids })).toEqual({ count: 0 });
+  });
+
+  it("says how many jobs it had cancelled before it failed", async () => {
+    const { post, queue, started, world } = setup();
+    const ids = [(await started({ delay: "1h" })).id, (await started({ delay: "1h" })).id];
+    let calls = 0;
+    failCalls(world.connection, "act", { error: TIMEOUT, only: (name) => name === "CANCEL" && ++calls === 2 });
+    expect((await post("cancelJobs", { ids })).message).toBe(
+      "At least 1 job had been cancelled before this error. The server did not reply.",
+    );
+    expect(await queue.getJobCounts("scheduled")).toMatchObject({ scheduled: 1 });
+  });
+
+  it("says that the queue is paused", async () => {
+    const { post, queue, started } = setup();
+    await started();
+    await queue.pause();
+    expect(await post("bulk", { state: "dead", change: "retry", limit: 1 })).toMatchObject({ count: 1, ...PAUSED });
+  });
+});
