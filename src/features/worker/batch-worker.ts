@@ -12,6 +12,7 @@ import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
 import { definitionOf, type QueueSource, queueNameOf } from "../job/definition.ts";
 import type { RequiredResult } from "../job/result-types.ts";
 import { checkedPool, type JoinPool } from "../pool/worker-pool.ts";
@@ -39,7 +40,7 @@ export interface BatchWorkerOptions<Payloads = Record<string, unknown>>
   readonly minSize?: number;
   /** Maximum jobs per batch, 1 to 1000. Default 100. */
   readonly maxSize?: number;
-  /** How long to wait for `minSize` jobs before starting anyway. Default 1 s. */
+  /** A batch below `minSize` starts once one of its jobs has been ready for this long. Default 1 s. */
   readonly timeout?: Duration;
   /** Maximum concurrent batches, 1 to 100. Default 1, or as many as the pool allows. */
   readonly concurrency?: number;
@@ -94,10 +95,11 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
       );
     const name = queueNameOf(source);
     const { batch, worker } = split(options);
-    const { ports } = lease.engine;
-    const logger = checkedLogger(worker.logger, ports.logger);
+    const { engine } = lease;
+    const logger = checkedLogger(worker.logger, engine.ports.logger);
     const gatherer = new BatchGatherer({
-      ports,
+      engine,
+      keys: new QueueKeys(name),
       handler: handler as never,
       minSize: batch.minSize,
       maxSize: batch.maxSize,

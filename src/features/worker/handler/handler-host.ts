@@ -15,6 +15,8 @@ export interface HostedWorker {
   readonly queue: string;
   readonly definition: Definition | undefined;
   readonly concurrency: () => number;
+  /** Whether jobs beside the `held` ones that the host has are being claimed or decoded, or are about to be. */
+  readonly expectsJobs: (held: number) => boolean;
   readonly stopGraceMs: number;
   readonly writesJson: boolean;
   readonly isTraced: boolean;
@@ -41,6 +43,8 @@ export interface HostedRun {
   readonly isCleaningUp: () => boolean;
   /** Ends the job's TTL. Call it when the job is handed to its handler. */
   readonly onBegin: () => void;
+  /** Reports the job as running from now on. Only a host with `waitingJobs` calls it. */
+  readonly reportStart: () => void;
   /** Call it when the handler has started. `undefined` if the job has no timeout. */
   readonly startTimeout: (() => void) | undefined;
   /**
@@ -58,6 +62,8 @@ export abstract class HandlerHost {
   laneBatch = 0;
   /** The most jobs that one call of a handler receives. */
   batchSize = 1;
+  /** The jobs that do not count as running yet. Without it, a job runs from when the host gets it. */
+  readonly waitingJobs: ReadonlySet<WorkerJob | undefined> | undefined;
   /** Whether its handlers can have steps. */
   readonly runsSteps: boolean = true;
   /** What happens to a handler that ignores its abort signal. */

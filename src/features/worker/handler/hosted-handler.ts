@@ -22,7 +22,7 @@ export function hasExpired({ expiry, run }: Attempt, clock: Clock): boolean {
 export function hostedHandler(
   host: HandlerHost,
   attempt: Attempt,
-  { ports: { clock }, limits, workflows, contextParts, isOutdated }: HandlerRunnerOptions,
+  { ports: { clock }, limits, workflows, contextParts, isOutdated, onActive, onLateStart }: HandlerRunnerOptions,
 ): Pick<HandlerTable, "run"> {
   const { claimed, expiry, run } = attempt;
   // A host rejects a waiting job with the reason for its abort, and `closing` requeues it.
@@ -54,6 +54,10 @@ export function hostedHandler(
         limiterHost: () => contextParts.limiterHostOf(attempt),
         isCleaningUp: () => attempt.workflow?.cancelReason !== undefined && run.stopReason === undefined,
         onBegin: () => run.begin(),
+        reportStart() {
+          onLateStart(attempt);
+          onActive(job);
+        },
         startTimeout: run.timeoutMs > 0 ? startTimeout : undefined,
         abortIfExpired,
       }),

@@ -45,6 +45,8 @@ export interface HandlerRunnerOptions {
   readonly isBatchDone: (attempt: Attempt) => Promise<boolean>;
   /** Called when the handler starts. */
   readonly onActive: (job: WorkerJob) => void;
+  /** The handler starts after a wait for its batch, which is no part of its run. */
+  readonly onLateStart: (attempt: Attempt) => void;
   /** There is no handler for the job's name. The attempt's settlement delays it, and this function must send that. */
   readonly onUnknown: (attempt: Attempt) => void;
 }

@@ -130,7 +130,7 @@ describe("a batch that is filling", () => {
     expect(reports.map(({ lane }) => lane)).toEqual(["x", undefined, "y"]);
   });
 
-  it("starts a new timeout after a pause", async () => {
+  it("counts from when a pause has requeued its job", async () => {
     const { world, start, add, batches } = setup();
     await add("a");
     const worker = start({ minSize: 2, timeout: 400 });
@@ -138,7 +138,7 @@ describe("a batch that is filling", () => {
     await Promise.all([worker.pause(), world.advance(50)]);
     worker.resume();
     await world.advance(500);
-    expect(batches).toEqual(["a at 550"]);
+    expect(batches).toEqual(["a at 500"]);
   });
 
   it("waits for more jobs when it holds a retry", async () => {
@@ -147,6 +147,48 @@ describe("a batch that is filling", () => {
     start({ minSize: 2, timeout: 400 }, throwing());
     await world.advance(900);
     expect(batches).toEqual(["a at 400", "a at 800"]);
+  });
+
+  it("counts the time in the queue of its oldest job, although a newer one is ahead", async () => {
+    const { world, start, add, batches } = setup();
+    await add("a", { priority: 9 });
+    await world.advance(200);
+    await add("b", { priority: 1 });
+    await world.advance(100);
+    start({ minSize: 3, timeout: 400 });
+    await world.advance(500);
+    expect(batches).toEqual(["ba at 400"]);
+  });
+
+  it("counts from its claim if the server does not say since when its job is ready", async () => {
+    const { world, engine, start, add, batches } = setup();
+    await add("a");
+    await world.advance(300);
+    const command = engine.command.bind(engine);
+    engine.command = (parts) => (parts.includes("ready_at") ? Promise.reject(new Error("no")) : command(parts));
+    start({ minSize: 2, timeout: 400 });
+    await world.advance(500);
+    expect(batches).toEqual(["a at 700"]);
+  });
+
+  it("is not reported as running until it starts", async () => {
+    const { world, start, add } = setup();
+    const [events, warnings]: [number[], string[]] = [[], []];
+    const logger = { debug() {}, info() {}, error() {}, warn: (message: string) => void warnings.push(message) };
+    const worker = start(
+      { minSize: 2, timeout: 3000, warnAfter: 1000, logger },
+      () => new Promise((resolve) => world.ports.clock.after(1200, () => resolve(undefined))),
+    );
+    worker.on("active", () => events.push(world.elapsedMs));
+    await add("a");
+    await world.advance(2900);
+    expect(worker.health()).toMatchObject({ running: 0, buffered: 1, longRunning: 0 });
+    await world.advance(1000);
+    expect(worker.health()).toMatchObject({ running: 1, buffered: 0, longRunning: 0 });
+    expect([events, warnings]).toEqual([[3000], []]);
+    await world.advance(200);
+    expect(warnings).toEqual([expect.stringContaining("has been running for 1")]);
+    await world.advance(200);
   });
 
   it("starts as soon as concurrency is raised", async () => {
