@@ -16,6 +16,7 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { ACTION_PREFIX } from "../../protocol/key-names.ts";
 import type { Endpoint, Services } from "./api/endpoint.ts";
 import { assertUnchanged, digest, type Facts } from "./facts.ts";
+import { JobChangedError } from "./job-condition.ts";
 
 /** How long a form can stay open after a lost reply. */
 const RECEIPT_MS = 24 * 3_600_000;
@@ -26,6 +27,9 @@ const TURN_MS = 30_000;
 /** A request waits two seconds for a key that another one holds. */
 const POLL_MS = 50;
 const POLLS_MAX = 40;
+
+/** A job that changes all the time must still be cancellable, so the try after these only compares just before. */
+const GUARDED_TRIES_MAX = 5;
 
 /** The receipt of a request that has no reply yet. */
 const STARTED = "started";
@@ -62,17 +66,21 @@ export async function applyOnce(services: Services, attempt: Attempt): Promise<o
 
   const { basis } = action;
   const turn = basis && { key: `${prefix}turn:${digest(basis.subject(input))}`, value: id, ms: TURN_MS };
-  let hasRun = false;
-  let reply: object;
+  let isRunning = false;
+  let reply: object | undefined;
   try {
     if (turn !== undefined && (await claim(engine, turn, () => false)) !== undefined)
       throw new EchoMQError("state", "Another change is still being applied, so nothing was changed. Try again.");
-    if (basis !== undefined) assertUnchanged(seen, await basis.read(queue, input, services), basis.describe);
-    hasRun = true;
-    reply = (await action.run({ ...services, seen }, input)) ?? {};
+    for (let tries = 0; reply === undefined; tries += 1) {
+      const guarded = tries < GUARDED_TRIES_MAX ? await basis?.guard?.(queue, input, services) : undefined;
+      if (basis !== undefined) assertUnchanged(seen, await basis.read(queue, input, services), basis.describe);
+      isRunning = true;
+      reply = await action.run({ ...services, engine: guarded ?? engine, seen }, input).then(orEmpty, ifJobChanged);
+      isRunning = false;
+    }
   } catch (error) {
     // A write that has timed out may still arrive, so its keys stay.
-    if (!hasRun || !isInDoubt(error)) await Promise.all([release(engine, receipt), release(engine, turn)]);
+    if (!isRunning || !isInDoubt(error)) await Promise.all([release(engine, receipt), release(engine, turn)]);
     throw error;
   }
   const stored = engine.command(["SET", receipt.key, bytesOf(JSON.stringify(reply)), "PX", String(RECEIPT_MS)]);
@@ -108,6 +116,14 @@ async function release(engine: Engine, claimed: Claim | undefined): Promise<void
   if (claimed === undefined) return;
   const held = await engine.command(["GET", claimed.key]).catch(() => null);
   if (held === claimed.value) await engine.command(["DEL", claimed.key]).catch(() => {});
+}
+
+function orEmpty(reply: unknown): object {
+  return reply ?? {};
+}
+
+function ifJobChanged(error: unknown): undefined {
+  if (!(error instanceof JobChangedError)) throw error;
 }
 
 function ifFull(error: unknown): "full" {

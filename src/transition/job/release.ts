@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelease } from "../check/job/release.generated.ts";
 import { isFollower } from "../logic/deduplication/follower.ts";
+import { rejectIfChanged, withoutCondition } from "../logic/job-condition.ts";
 import { RELEASE_ARG, RELEASE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { RELEASE_GONE, RELEASE_OK } from "../spec-names.generated.ts";
@@ -30,8 +31,9 @@ const STEPS = 5;
  * A caller that wants to end only a backoff passes the token of the run that failed. If the job has run since, it may
  * now be in a sleep or a delay of its own, which must not be cut short.
  */
-export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const rejection = checkRelease(s, keys, args);
+export function release(s: Server, keys: Bytes[], given: Bytes[]): TransitionReply {
+  const args = withoutCondition(given);
+  const rejection = rejectIfChanged(s, keys, given, checkRelease(s, keys, args));
   if (rejection !== "") return s.error(rejection);
   const fields = readFields(s, keys[RELEASE_KEY.row], ["state", "group", "priority", "owner", "attempts", "steps"]);
   if (fields[STATE] === false) return RELEASE_GONE;

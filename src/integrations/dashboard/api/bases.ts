@@ -5,6 +5,7 @@ import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { internalName } from "../../../features/steps/journal/journal.ts";
 import type { Facts } from "../facts.ts";
+import { whileUnchanged } from "../job-condition.ts";
 import { describeJob, owedUndos, payloadFacts, readJobFacts, stepFacts } from "../job-facts.ts";
 import { assertUnredacted, type Basis, type Services } from "./endpoint.ts";
 import { schedulerFacts } from "./schedulers.ts";
@@ -12,11 +13,15 @@ import { schedulerFacts } from "./schedulers.ts";
 /** What every action on a job depends on. */
 const UNTOUCHED = ["phase", "retries", "cancelled"];
 
+const isPayload = (name: string): boolean => name === "payload";
+
 /** The facts that an action on a job depends on besides. */
 function ofJob<Input extends { id: string }>(more: (input: Input) => string[]): Basis<Input> {
   return {
     subject: ({ id }) => `job:${id}`,
     describe: describeJob,
+    guard: async (queue, input, { engine }) =>
+      await whileUnchanged(engine, await queue[CONTEXT].placeOf(input.id), ...more(input).filter(isPayload)),
     async read(queue, input, services) {
       const names = [...UNTOUCHED, ...more(input)];
       const facts = await readNamed(queue, input.id, { names, services });
@@ -34,7 +39,7 @@ async function readNamed(
   const { engine, outlines } = services;
   const job = await queue[CONTEXT].placeOf(id);
   const facts = await readJobFacts(engine, job);
-  if (names.includes("payload")) {
+  if (names.some(isPayload)) {
     // A comparison would confirm a guess of a hidden value.
     assertUnredacted(services, "Editing");
     return { ...facts, ...payloadFacts((await readFields(engine, job, "payload"))[0]) };

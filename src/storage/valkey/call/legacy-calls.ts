@@ -8,7 +8,7 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { KEEP_UNDOS } from "../../../protocol/shared-values.ts";
+import { CONDITION_WORD, KEEP_UNDOS } from "../../../protocol/shared-values.ts";
 import { turnRuns } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
 import { CANCEL_ARG, REMOVE_ARG } from "../../../transition/positions.generated.ts";
@@ -44,11 +44,21 @@ type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly By
 /** How to turn each changed command into its released form. */
 export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
-  CANCEL: (args) => (args[CANCEL_ARG.force] === "requested" ? args.slice(0, CANCEL_ARG.force) : args),
+  CANCEL: unconditional((args) => (args[CANCEL_ARG.force] === "requested" ? args.slice(0, CANCEL_ARG.force) : args)),
   CLEAN: (args) => (args.at(-1) === KEEP_UNDOS ? undefined : args),
-  REMOVE: (args) => (args[REMOVE_ARG.force] === KEEP_UNDOS ? undefined : args),
+  RELEASE: unconditional((args) => args),
+  REMOVE: unconditional((args) => (args[REMOVE_ARG.force] === KEEP_UNDOS ? undefined : args)),
+  SSEND: unconditional((args) => args),
   TURN: withoutTries,
 };
+
+/** The released server takes no condition. Its caller has compared the job just before. */
+function unconditional(rewrite: Downgrade): Downgrade {
+  return (args, keys) => {
+    const [keyword, , ...own] = args;
+    return rewrite(keyword === CONDITION_WORD ? own : args, keys);
+  };
+}
 
 /** The released server cannot record when a called job's retries stop, so they go on. */
 function withoutTries(args: readonly Bytes[]): readonly Bytes[] {

@@ -1,0 +1,49 @@
+/**
+ * The optional arguments `if <stamp>`, which come before the usual arguments of a command (docs/protocol/calls.md).
+ *
+ * A client that decides on what it has read of a job passes the stamp that it has read before that. The command then
+ * has no effect if a worker or a message has got in between.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { CONDITION_WORD, JOB_CHANGED_ERROR } from "../../protocol/shared-values.ts";
+import type { Server } from "../server.ts";
+import { orEmpty, readFields } from "../store/jobs/job.ts";
+import { readJournalFields } from "../store/steps/journal.ts";
+
+/** The positions of `if`, its stamp, and the command's own first argument. */
+const KEYWORD = 0;
+const STAMP = 1;
+const OWN = 2;
+
+/** The job hash is the first key of these commands. */
+const ROW = 0;
+
+/** Positions in the job's fields, and in its journal's. */
+const STATE = 0;
+const ATTEMPTS = 1;
+const WRITES = 0;
+const SENT = 1;
+
+/** These commands start with a job's ID, which is never this word. */
+function hasCondition(args: Bytes[]): boolean {
+  return args.length > OWN && args[KEYWORD] === CONDITION_WORD;
+}
+
+/** Returns a call's arguments without its condition. */
+export function withoutCondition(args: Bytes[]): Bytes[] {
+  if (!hasCondition(args)) return args;
+  const rest: Bytes[] = [];
+  const stop = args.length;
+  for (let i = OWN; i < stop; i += 1) rest[i - OWN] = args[i];
+  return rest;
+}
+
+/** Returns the error of an earlier check, or else an error if the job has another stamp. */
+export function rejectIfChanged(s: Server, keys: Bytes[], args: Bytes[], rejection: Bytes): Bytes {
+  if (rejection !== "" || !hasCondition(args)) return rejection;
+  const job = readFields(s, keys[ROW], ["state", "attempts"]);
+  const journal = readJournalFields(s, keys[ROW], ["writes", "sent"]);
+  const stamp = `${orEmpty(job[STATE])} ${orEmpty(job[ATTEMPTS])} ${orEmpty(journal[WRITES])} ${orEmpty(journal[SENT])}`;
+  return stamp === args[STAMP] ? "" : JOB_CHANGED_ERROR;
+}

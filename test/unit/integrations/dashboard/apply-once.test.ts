@@ -1,0 +1,253 @@
+/** An action applies once, and only to what its page saw. The browser tests do the same through every button. */
+
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { Engine } from "../../../../src/core/engine/engine.ts";
+import { isTransient } from "../../../../src/features/admin/transfer/queue-reader.ts";
+import { EchoMQError, type Handler } from "../../../../src/index.ts";
+import type { Facts } from "../../../../src/integrations/dashboard/facts.ts";
+import {
+  createDashboard,
+  type DashboardAction,
+  type DashboardOptions,
+} from "../../../../src/integrations/dashboard/index.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
+import { stepWorld } from "../../features/steps/step-world.ts";
+
+const refused = (text: string) => ({ code: "state", message: expect.stringContaining(text) as unknown });
+
+/** An order that is charged, waits for two payments' approvals, and ships after the first. */
+function setup(handler?: Handler, options: Partial<DashboardOptions> = {}) {
+  const ledger: string[] = [];
+  const note = (text: string) => () => void ledger.push(text);
+  const order: Handler = async (_, { step }) => {
+    await step.run("charge", note("charge"), { undo: note("refund") });
+    await step.wait("approve");
+    await step.run("ship", note("ship"), { commit: true });
+    await step.wait("approve");
+  };
+  const site = stepWorld(handler ?? order);
+  const { connection } = site.world;
+  const log: DashboardAction[] = [];
+  const [one, other] = [0, 1].map(() => {
+    const onAction = (action: DashboardAction) => log.push(action);
+    const dashboard = createDashboard({ connection, queues: ["q"], authorize: () => true, onAction, ...options });
+    onTestFinished(() => dashboard.close());
+    const call = async (path: string, init?: RequestInit): Promise<unknown> =>
+      await (await dashboard.fetch(new Request(`http://localhost/_api/${path}`, init))).json();
+    const post = (name: string, body: object) =>
+      call(name, {
+        method: "POST",
+        headers: { "Content-Type": "application/json" },
+        body: JSON.stringify({ queue: "q", ...body }),
+      });
+    return { call, post };
+  });
+  /** The facts of some reads of a job. */
+  async function see(id: string, ...reads: string[]): Promise<Facts> {
+    const seen = {};
+    for (const name of ["run", ...reads]) {
+      const input = JSON.stringify({ queue: "q", id, ...(name === "content" && { field: "payload" }) });
+      const reply = (await one!.call(`${name}?input=${encodeURIComponent(input)}`)) as { run?: object };
+      Object.assign(seen, ((reply.run ?? reply) as { seen: Facts }).seen);
+    }
+    return seen;
+  }
+  let requests = 0;
+  const intent = (seen: Facts = {}) => ({ intent: { id: `request-${++requests}`, seen } });
+  async function approve(id: string) {
+    await site.queue.send(id, "approve");
+    await site.world.drain();
+  }
+  /** Runs `meanwhile` after the dashboard has compared the facts, and before its write arrives. */
+  function beforeWrite(meanwhile: () => Promise<unknown>, times = 1) {
+    const act = connection.act.bind(connection);
+    let left = times;
+    const late: Engine["act"] = async (command, keys, args) => {
+      if ((args[0] === "if" || command === "EDIT") && left-- > 0) await meanwhile();
+      return await act(command, keys, args);
+    };
+    Object.assign(connection, { act: late });
+  }
+  return { ...site, connection, ledger, log, post: one!.post, other: other!, see, intent, approve, beforeWrite };
+}
+
+describe("a repeated request", () => {
+  const JOB = { name: "mail", payload: "{}", delay: "7d" };
+
+  it("gets the first reply from any process for a day, and leaves only keys that expire", async () => {
+    const { post, other, intent, queue, world, log, connection } = setup();
+    const request = { ...JOB, ...intent() };
+    const reply = (await post("addJob", request)) as object;
+    await world.clock.advance("23h");
+    expect(await other.post("addJob", request)).toEqual({ ...reply, isReplay: true });
+    expect((await queue.getOverview()).counts.scheduled).toBe(1);
+    expect(log.map(({ outcome }) => outcome)).toEqual(["ok", "replayed"]);
+    expect((await queue.doctor()).findings).toEqual([]);
+    expect(isTransient("action:request-1")).toBe(true);
+    expect(await connection.command(["PTTL", "emq:{q}:action:request-1"])).toBeLessThanOrEqual(3_600_000);
+  });
+
+  it("waits for the first one if that is still running", async () => {
+    const { post, other, intent, queue, world } = setup();
+    const request = { ...JOB, ...intent() };
+    const replies = [post("addJob", request), other.post("addJob", request)];
+    await Promise.race(replies);
+    await world.clock.advance("1s");
+    expect(await Promise.all(replies)).toContainEqual(expect.objectContaining({ isReplay: true }));
+    expect((await queue.getOverview()).counts.scheduled).toBe(1);
+  });
+
+  it.each([
+    ["timeout", refused("may have been applied"), 0],
+    ["overloaded", { id: expect.any(String) as unknown }, 1],
+  ] as const)("after %s is applied only if the first surely was not", async (code, reply, count) => {
+    const { post, intent, queue, world, connection } = setup();
+    const request = { ...JOB, ...intent() };
+    const restore = failCalls(connection, "act", {
+      error: new EchoMQError(code, "No"),
+      only: (name) => name === "ADMIT",
+    });
+    expect(await post("addJob", request)).toMatchObject({ code });
+    restore();
+    const repeated = post("addJob", request);
+    await world.drain();
+    await world.clock.advance("3s");
+    expect(await repeated).toEqual(reply);
+    expect((await queue.getOverview()).counts.scheduled).toBe(count);
+  });
+});
+
+describe("two operators", () => {
+  it.each([
+    ["has room", false],
+    ["is full", true],
+  ])("rerun an order once if the server %s", async (_, isFull) => {
+    const { post, other, intent, see, started, world, connection } = setup(async (_job, { step }) => {
+      await step.run("charge", () => void charges++);
+    });
+    let charges = 0;
+    const { id } = await started();
+    const only = ([name]: readonly string[]) => isFull && name === "SET";
+    failCalls(connection, "command", { error: new EchoMQError("out_of_memory", "OOM"), only });
+    const [seen, input] = [await see(id), { id, step: "charge", state: "completed" }];
+    expect(await post("retryFromStep", { ...input, ...intent(seen) })).toEqual({});
+    await world.drain();
+    expect(await other.post("retryFromStep", { ...input, ...intent(seen) })).toEqual(refused("has been retried"));
+    await world.drain();
+    expect(charges).toBe(2);
+  });
+
+  it("take turns if they confirm at the same time", async () => {
+    const { post, other, intent, see, started, world, queue } = setup();
+    const { id } = await started();
+    const [seen, input] = [await see(id), { id, name: "approve" }];
+    const replies = [post, other.post].map((send) => send("sendMessage", { ...input, ...intent(seen) }));
+    await Promise.race(replies);
+    await world.clock.advance("1s");
+    expect(await Promise.all(replies)).toEqual(expect.arrayContaining([{}, refused("its wait has changed")]));
+    expect(await queue.getState(id)).toBe("scheduled");
+  });
+
+  it("do not override each other's cancellation of a dead job", async () => {
+    const { post, intent, see, queue, finished } = setup(() => Promise.reject(new Error("no")));
+    const { id } = await finished(await queue.add("mail", {}, { attempts: 1 }), "dead");
+    const seen = await see(id);
+    await queue.cancel(id);
+    expect(await post("changeJob", { id, change: "retry", ...intent(seen) })).toEqual(refused("has been cancelled"));
+  });
+});
+
+describe("a worker that gets in between the comparison and the write", () => {
+  it("does not turn a cancellation with a refund into one without", async () => {
+    const { post, intent, see, started, ledger, approve, beforeWrite, queue } = setup();
+    const { id } = await started();
+    const seen = await see(id, "cancelPreview");
+    beforeWrite(() => approve(id));
+    expect(await post("changeJob", { id, change: "cancel", ...intent(seen) })).toEqual(refused("other undos"));
+    expect([ledger, await queue.getState(id)]).toEqual([["charge", "ship"], "scheduled"]);
+  });
+
+  it("does not pass a message on to a later wait", async () => {
+    const { post, intent, see, started, approve, beforeWrite, queue, world } = setup();
+    const { id } = await started();
+    const seen = await see(id);
+    beforeWrite(() => approve(id));
+    expect(await post("sendMessage", { id, name: "approve", ...intent(seen) })).toEqual(
+      refused("its wait has changed"),
+    );
+    await world.drain();
+    expect(await queue.getState(id)).toBe("scheduled");
+  });
+
+  it.each([
+    ["changeJob", { change: "promote" }, "has run"],
+    ["changeJob", { change: "remove" }, "has started its steps"],
+    ["editJob", { payload: "1", retry: false }, "has started its steps"],
+  ])("keeps its first step safe from %s %j", async (action, input, text) => {
+    const { post, intent, see, queue, world, beforeWrite, states } = setup((_, { step }) => step.sleep("nap", "1d"));
+    const job = await queue.add("flow", {}, { delay: "1h" });
+    const seen = await see(job.id, "content");
+    beforeWrite(() => world.clock.advance("1h"));
+    expect(await post(action, { id: job.id, ...input, ...intent(seen) })).toEqual(refused(text));
+    await world.drain();
+    expect([await states(job), (await queue.getJob(job.id))?.data]).toEqual([["nap waiting"], {}]);
+  });
+
+  it("does not lose its next sleep", async () => {
+    const { post, intent, see, started, world, beforeWrite, states } = setup(async (_, { step }) => {
+      await step.sleep("short", "1h");
+      await step.sleep("long", "1d");
+    });
+    const job = await started();
+    const seen = await see(job.id);
+    beforeWrite(() => world.clock.advance("1h"));
+    expect(await post("endSleep", { id: job.id, step: "short", ...intent(seen) })).toEqual(refused("has run"));
+    await world.drain();
+    expect(await states(job)).toEqual(["short completed", "long waiting"]);
+  });
+
+  it.each([1, 100])("is no obstacle if it changes no fact, up to %i times", async (times) => {
+    const { post, intent, see, started, ledger, beforeWrite, queue, world } = setup();
+    const { id } = await started();
+    const seen = await see(id, "cancelPreview");
+    beforeWrite(() => queue.send(id, "note"), times);
+    expect(await post("changeJob", { id, change: "cancel", ...intent(seen) })).toEqual({});
+    await world.drain();
+    expect(ledger).toEqual(["charge", "refund"]);
+  });
+});
+
+it("keeps a payload that the application changes just before the write", async () => {
+  const { post, intent, see, queue, beforeWrite } = setup();
+  const job = await queue.add("flow", 1, { delay: "1h" });
+  const edit = async (seen: Facts) =>
+    await post("editJob", { id: job.id, payload: "3", retry: false, ...intent(seen) });
+  const seen = await see(job.id, "content");
+  beforeWrite(() => job.updateData(2));
+  expect([await edit(seen), (await queue.getJob(job.id))?.data]).toEqual([refused("payload has been changed"), 2]);
+  expect([await edit(await see(job.id, "content")), (await queue.getJob(job.id))?.data]).toEqual([{}, 3]);
+});
+
+describe("the log", () => {
+  it("has a stale, an invalid and an oversized request, and no payload", async () => {
+    const { post, intent, started, log } = setup();
+    const { id } = await started();
+    await post("changeJob", { id, change: "remove", ...intent({ phase: "dead" }) });
+    await post("addJob", { name: "mail", payload: "{secret", lane: 1 });
+    await post("addJob", { name: "mail", payload: "{secret" });
+    await post("addJob", { name: "mail", payload: "secret".repeat(200_000) });
+    expect(log).toMatchObject([
+      { outcome: "state", message: "The job is waiting or running now. Your change was not applied." },
+      { outcome: "invalid_option", action: "addJob", input: { queue: "q" } },
+      { input: { payload: "[omitted]" } },
+      { outcome: "payload_too_large" },
+    ]);
+    expect(JSON.stringify(log)).not.toContain("secret");
+  });
+
+  it("has the attempt of a read-only user", async () => {
+    const { post, log } = setup(undefined, { authorize: () => ({ user: "ada", readOnly: true }) });
+    await post("changeQueue", { change: "pause" });
+    expect(log).toMatchObject([{ user: "ada", outcome: "forbidden", input: { queue: "q", change: "pause" } }]);
+  });
+});
