@@ -33,6 +33,7 @@ export {
   type RepeatSet,
   Repeats,
   type Skipped,
+  type UpsertMode,
 } from "./features/scheduler/repeat-commands.ts";
 export {
   type AppendOutcome,

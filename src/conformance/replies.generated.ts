@@ -755,7 +755,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
     "EMQBACKLOG no room in lane <lane>",
   ],
   IDSUFFIX: [],
-  REPEAT: ["EMQFULL repeats"],
+  REPEAT: ["EMQFULL repeats", "EMQSTATE scheduler changed"],
   RPAUSE: [],
   SHOW: [],
   SKIP: [],

@@ -4591,7 +4591,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     moreKeys: [],
     args: [
       { name: "name", kind: "name" },
-      { name: "mode", kind: "word", words: ["create", "replace", "amend"] },
+      { name: "mode", kind: "word", words: ["create", "replace", "amend", "move"] },
       { name: "every_ms", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "template", kind: "bytes" },
       { name: "first_at", kind: "integer", min: 0, max: 9007199254740991 },

@@ -174,6 +174,28 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "repeat_move",
+    contract: "A conditional upsert applies only to the state that was read, and a move keeps the count of jobs.",
+    async run(t) {
+      const now = await t.port.serverNow();
+      const field = (name: string) => t.command("HGET", t.key("cron:s"), name);
+      const content = { everyMs: 0, template: "p", firstAtMs: now + 2 * FAR_MS, pairs: ["rule", "west"] };
+      const move = (rev: number, nextAtMs?: number) =>
+        t.repeats.putIfUnchanged(t.queue, "s", content, { mode: "move", rev, nextAtMs });
+      same(await move(1), "changed", "a scheduler that is gone");
+      await put(t, "s", now, "rule", "east");
+      const rev = Number(await field("rev"));
+      await t.repeats.fire(t.queue, "s", { id: t.id(), dueAtMs: now, nextAtMs: now + FAR_MS }, "cron");
+      same(await move(0), "changed", "a scheduler that is new");
+      same(await move(rev, now), "changed", "an occurrence that has fired");
+      same(await field("rule"), "east", "the rule after the refusals");
+      same(await move(rev, now + FAR_MS), "replaced", "the move");
+      same([await field("fired"), await field("if_rev")], ["1", null], "the count and the conditions");
+      same((await t.repeats.show(t.queue, ["s"]))[0]?.nextAtMs, content.firstAtMs, "the next occurrence");
+      same(await move(rev, now + FAR_MS), "unchanged", "the same call again");
+    },
+  },
+  {
     name: "repeat_lane",
     contract: "Disabling a scheduler's ordering removes its lane's settings if the lane is empty.",
     async run(t) {

@@ -13,6 +13,7 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { ENDED_AT, SCHEDULERS_MAX } from "../../protocol/shared-values.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { policyOf } from "./firing-plan.ts";
 import { recurrenceOf } from "./recurrence.ts";
 import { Repeats, wholeOf } from "./repeat-commands.ts";
 import { readRecords, type StoredScheduler } from "./stored-schedulers.ts";
@@ -107,7 +108,9 @@ function correctedNext({ record, nextAtMs }: StoredScheduler, nowMs: number): nu
     const first = recurrence.next(nowMs) ?? ENDED_AT;
     if (first >= nextAtMs) return undefined;
     const isFrequent = (recurrence.next(first) ?? ENDED_AT) - first <= FREQUENT_MS_MAX;
-    const isRepeat = first <= Math.max(occurredAtMs, isSkippedByUser ? timeOf("skip_slot") : 0);
+    // The occurrences before a moved one have run in the earlier time zone.
+    const { to: movedToMs = 0 } = policyOf(record.get("policy")).moved ?? {};
+    const isRepeat = first <= Math.max(occurredAtMs, isSkippedByUser ? timeOf("skip_slot") : 0, movedToMs - 1);
     return isRepeat && !isFrequent && writtenAtMs - nowMs <= REPEAT_STEP_MS_MIN ? undefined : first;
   } catch (error) {
     // The loop reports a rule that it cannot read once it is due.

@@ -5,6 +5,7 @@
  * `all` the newest `n` (oldest first), and `skip` none. Only the record and server time are used, so all clients agree.
  */
 
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { ENDED_AT } from "../../protocol/shared-values.ts";
 import type { Recurrence } from "./recurrence.ts";
 import type { DueRepeat, Skipped } from "./repeat-commands.ts";
@@ -26,6 +27,15 @@ export interface FiringPolicy {
   readonly jitter?: number;
   /** The scheduler's group, which has no effect on firing; see scheduler-group.ts. */
   readonly group?: string;
+  /** The last change of time zone, if the rule has not changed otherwise since. */
+  readonly moved?: ZoneMove;
+}
+
+/** At the server time `at`, a change of time zone moved the next occurrence from `from` to `to`. */
+export interface ZoneMove {
+  readonly at: number;
+  readonly from: number;
+  readonly to: number;
 }
 
 /** The action to take for a due occurrence. */
@@ -49,6 +59,26 @@ interface DueSlots {
   readonly missing: Skipped | undefined;
 }
 
+/** Parses a record's policy, falling back to the default if it is invalid. */
+export function policyOf(stored: Bytes | undefined): FiringPolicy {
+  return jsonOr(stored);
+}
+
+/** Parses a stored JSON object, falling back to `{}`. */
+export function jsonOr(stored: Bytes | undefined): object {
+  try {
+    const value: unknown = JSON.parse(textOf(stored || "{}"));
+    return typeof value === "object" && value !== null ? value : {};
+  } catch {
+    return {};
+  }
+}
+
+/** A policy's change of time zone, unless the server's clock has since been set back to before it. */
+export function lastMove({ moved }: FiringPolicy, nowMs: number): ZoneMove | undefined {
+  return moved && moved.at <= nowMs + LATE_MS_MAX ? moved : undefined;
+}
+
 /**
  * Plans the firing of a due scheduler.
  *
@@ -67,7 +97,10 @@ export function firingDecision(
     const nextAtMs = recurrence.next(nowMs) ?? ENDED_AT;
     return { kind: "skip", nextAtMs, skipped: { count: 0, slotAtMs: 0, why: "missed" } };
   }
-  const { missed = "last" } = policy;
+  // Occurrences that a move to the east has put in the past are not late before the time that the first of them had.
+  const move = lastMove(policy, nowMs);
+  const isMovedPast = move !== undefined && dueAtMs <= move.at && nowMs <= move.from + LATE_MS_MAX;
+  const missed = isMovedPast ? { all: CATCH_UP_MAX } : (policy.missed ?? "last");
   const most = typeof missed === "object" ? Math.min(missed.all, CATCH_UP_MAX) : 1;
   // Nothing is due after the end date, however late the scheduler fires.
   const slots = dueSlots(recurrence, { dueAtMs, nowMs: Math.min(nowMs, untilMs ?? nowMs), most });

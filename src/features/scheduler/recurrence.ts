@@ -23,7 +23,7 @@ export interface DstRule {
   readonly repeated?: "first" | "last" | "both";
 }
 
-/** The stored schedule. Any change makes it a new rule. */
+/** The stored schedule. */
 export interface RecurrenceRule {
   /** The interval in ms. Mutually exclusive with `pattern`. */
   readonly every?: number;
@@ -64,9 +64,11 @@ export class Recurrence {
   readonly rule: RecurrenceRule;
   /**
    * The effective rule for repeated local times. The default is applied here instead of being stored, because storing
-   * it would change existing rules at their next upsert, which resets `limit` and triggers `immediately`.
+   * it would change existing rules at their next upsert.
    */
   readonly repeated: "first" | "last" | "both";
+  /** Whether it is a cron pattern that matches all 24 hours. */
+  readonly isEveryHour: boolean;
   readonly #pattern: LocalTimes | undefined;
   readonly #zone: TimeZone;
 
@@ -75,7 +77,8 @@ export class Recurrence {
     this.rule = rule;
     this.#pattern = localTimesOf(rule);
     this.#zone = new TimeZone(rule.tz ?? "UTC");
-    const isHourlyInZone = rule.tz !== undefined && this.#pattern?.isEveryHour === true;
+    this.isEveryHour = this.#pattern?.isEveryHour === true;
+    const isHourlyInZone = rule.tz !== undefined && this.isEveryHour;
     this.repeated = rule.repeated ?? (isHourlyInZone ? "both" : "first");
   }
 
@@ -83,6 +86,7 @@ export class Recurrence {
   after(ms: number): Slot | undefined {
     const { start = Number.NEGATIVE_INFINITY, offset = 0, local } = this.rule;
     const from = (local === undefined ? Math.max(ms, start - 1) : ms) - offset;
+    if (from > CALENDAR_END_MS) return undefined;
     if (this.#pattern === undefined) return this.#onGrid(from, offset);
     const slot = this.#byPattern(this.#pattern, from);
     return slot === undefined || offset === 0 ? slot : { ...slot, atMs: slot.atMs + offset };

@@ -63,17 +63,18 @@ export function assertGroupList(group: string, entries: readonly SchedulerEntry[
 }
 
 /**
- * Returns the IDs of the group's schedulers that are not among `listed`. Firing only moves a scheduler towards the last
- * page, so none is missed.
+ * Returns the IDs of the group's schedulers that are not among `listed`, and of the listed ones with a limit. Firing
+ * only moves a scheduler towards the last page, so none is missed.
  *
  * @throws EchoMQError `invalid_option` if a listed scheduler belongs to another group.
  */
-export async function readUnlisted(
+export async function readGroup(
   { engine, queue }: { readonly engine: Engine; readonly queue: string },
   group: string,
   listed: ReadonlySet<string>,
-): Promise<string[]> {
+): Promise<{ readonly unlisted: string[]; readonly limited: ReadonlySet<string> }> {
   const unlisted = new Set<string>();
+  const limited = new Set<string>();
   let cursor: string | undefined;
   do {
     const page = await readSchedulerPage(engine, queue, { cursor, limit: PAGE_SIZE });
@@ -81,6 +82,7 @@ export async function readUnlisted(
       const id = textOf(name);
       const owner = storedGroup(record);
       if (owner === group && !listed.has(id)) unlisted.add(id);
+      if (record.has("limit") && listed.has(id)) limited.add(id);
       if (owner !== undefined && owner !== group && listed.has(id)) {
         const message = `The scheduler ${quote(id)} belongs to the group ${quote(owner)}. Remove it from that group first, or choose another ID.`;
         throw new EchoMQError("invalid_option", message, { details: { id, group: owner } });
@@ -88,7 +90,7 @@ export async function readUnlisted(
     }
     ({ cursor } = page);
   } while (cursor !== undefined);
-  return [...unlisted];
+  return { unlisted: [...unlisted], limited };
 }
 
 /** Yields the results in order. A failure ends it, but only when no other write of its batch is in flight. */

@@ -11,7 +11,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { CONDITION_WORD, KEEP_UNDOS } from "../../../protocol/shared-values.ts";
 import { turnRuns } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
-import { CANCEL_ARG, REMOVE_ARG } from "../../../transition/positions.generated.ts";
+import { CANCEL_ARG, REMOVE_ARG, REPEAT_ARG } from "../../../transition/positions.generated.ts";
 import { TURN_LETTER_TRIES_UNTIL } from "../../../transition/spec-names.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
@@ -48,6 +48,7 @@ export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   CLEAN: (args) => (args.at(-1) === KEEP_UNDOS ? undefined : args),
   RELEASE: unconditional((args) => args),
   REMOVE: unconditional((args) => (args[REMOVE_ARG.force] === KEEP_UNDOS ? undefined : args)),
+  REPEAT: releasedRepeat,
   SSEND: unconditional((args) => args),
   TURN: withoutTries,
 };
@@ -58,6 +59,17 @@ function unconditional(rewrite: Downgrade): Downgrade {
     const [keyword, , ...own] = args;
     return rewrite(keyword === CONDITION_WORD ? own : args, keys);
   };
+}
+
+/**
+ * The released server checks no conditions, and restarts the count of jobs, so it must not move a limited scheduler.
+ */
+function releasedRepeat(args: readonly Bytes[]): readonly Bytes[] | undefined {
+  const at = (word: Bytes) =>
+    args.findIndex((arg, i) => arg === word && i >= REPEAT_ARG.rest && (i - REPEAT_ARG.rest) % 2 === 0);
+  const plain = at("if_rev") < 0 ? args : args.slice(0, at("if_rev"));
+  if (args[REPEAT_ARG.mode] !== "move") return plain;
+  return at("limit") < 0 ? plain.with(REPEAT_ARG.mode, "replace") : undefined;
 }
 
 /** The released server cannot record when a called job's retries stop, so they go on. */

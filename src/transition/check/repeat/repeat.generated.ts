@@ -11,7 +11,8 @@ export function checkRepeat(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 3) return "ERR EMQ.REPEAT takes 3 keys";
   if (args.length < 5) return "ERR wrong number of arguments for 'EMQ.REPEAT' command";
   if (!s.name(args[0])) return "ERR EMQ.REPEAT bad argument name";
-  if (args[1] !== "create" && args[1] !== "replace" && args[1] !== "amend") return "ERR EMQ.REPEAT bad argument mode";
+  if (args[1] !== "create" && args[1] !== "replace" && args[1] !== "amend" && args[1] !== "move")
+    return "ERR EMQ.REPEAT bad argument mode";
   if (!s.int(args[2], 0, 9007199254740991)) return "ERR EMQ.REPEAT bad argument every_ms";
   if (!s.int(args[4], 0, 9007199254740991)) return "ERR EMQ.REPEAT bad argument first_at";
   const bad = badRepeat(s, args, 5);

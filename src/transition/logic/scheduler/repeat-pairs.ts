@@ -13,7 +13,7 @@ import { badAdmitRow } from "../enqueue/admit-rows.ts";
 
 /** The space-delimited option names, in order. */
 const WORDS =
-  " name priority group opts due_in dedup mode dedup_ms max_wait_ms lane_limit expire_ms cost lifo deadline_ms tags limit until overlap rule policy ";
+  " name priority group opts due_in dedup mode dedup_ms max_wait_ms lane_limit expire_ms cost lifo deadline_ms tags limit until overlap rule policy if_rev if_next ";
 
 /** The valid `overlap` values. */
 const OVERLAPS = " allow skip queue ";
@@ -40,10 +40,15 @@ export function letterOf(word: Bytes): Bytes {
   return word === "cost" ? "c" : "";
 }
 
+/** Whether a word is a condition of the call, which is not stored. */
+export function isCondition(word: Bytes): boolean {
+  return word === "if_rev" || word === "if_next";
+}
+
 /** Whether a scheduler option's value is valid. */
 function isOwnValue(s: Server, word: Bytes, value: Bytes): boolean {
   if (word === "limit") return s.int(value, 1, NUMBER_MAX);
-  if (word === "until") return s.int(value, 0, NUMBER_MAX);
+  if (word === "until" || isCondition(word)) return s.int(value, 0, NUMBER_MAX);
   if (word === "overlap") return value !== "" && value.indexOf(" ") < 0 && OVERLAPS.indexOf(` ${value} `) >= 0;
   return value.length <= RULE_BYTES_MAX;
 }

@@ -198,7 +198,10 @@ describe("an upsert", () => {
     const { world, queue } = await setup();
     await queue.syncJobSchedulers("app", [{ id: "old", repeat: HOURLY }]);
     const unsent = new EchoMQError("disconnected", "Not sent", { details: { sent: false } });
-    const slow = world.racedQueue(fails, () => Promise.reject(unsent));
+    const failOnceStored = async () => {
+      if (await queue.getJobScheduler("a")) throw unsent;
+    };
+    const slow = world.racedQueue(fails, failOnceStored, 2);
     await expect(call(slow)).rejects.toMatchObject({ code: "disconnected", details: { sent: true } });
     expect(await queue.getJobScheduler("a")).toBeDefined();
   });

@@ -1,0 +1,144 @@
+/**
+ * Decides where a scheduler goes on after an upsert or a pause, so that no run is repeated or skipped.
+ *
+ * - With the same rule, the next occurrence and the count of jobs stay.
+ * - If only the time zone changes, the next occurrence keeps its local time, and the count goes on.
+ * - Any other rule starts now, and counts its jobs from 0.
+ *
+ * These functions only compute. scheduler-writer.ts first fires what the old rule owes, and then stores the result.
+ */
+
+import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { ENDED_AT } from "../../protocol/shared-values.ts";
+import { LATE_MS_MAX, lastMove, policyOf, type ZoneMove } from "./firing-plan.ts";
+import { Recurrence, recurrenceOf } from "./recurrence.ts";
+import { type ShownRepeat, type UpsertMode, wholeOf } from "./repeat-commands.ts";
+import type { RepeatPlan } from "./scheduler-options.ts";
+import { hasSameLocalTimes, movedOccurrence } from "./zone-change.ts";
+
+/** What an upsert stores. */
+export interface ScheduleChange {
+  /** `amend` leaves a due occurrence to the workers. The others drop it, so it must be fired first. */
+  readonly mode: UpsertMode;
+  /** Whether the count of jobs starts again. */
+  readonly isRestart: boolean;
+  readonly plan: RepeatPlan;
+  /** The next occurrence. With `amend`, the server uses it only if the schedule had ended. */
+  readonly firstAtMs: number;
+  /** The stored rule, unless there is none that this process can read. */
+  readonly old: Recurrence | undefined;
+}
+
+/** The stored rule, and the time of the change. */
+interface Before {
+  readonly old: Recurrence;
+  readonly nowMs: number;
+}
+
+/** How a schedule with the same local times goes on. */
+interface Continuation extends Pick<ScheduleChange, "mode" | "firstAtMs"> {
+  readonly moved?: ZoneMove | undefined;
+}
+
+/** Plans the upsert of `wanted` at a server time. */
+export function scheduleChange(stored: ShownRepeat | undefined, wanted: RepeatPlan, serverMs: number): ScheduleChange {
+  const old = stored && readableRule(stored);
+  // A worker may have fired since the time was read, and on a cluster another node's clock may have supplied it.
+  const lastSlotMs = wholeOf(stored?.record.get("last_slot")) ?? 0;
+  const nowMs = lastSlotMs > serverMs + LATE_MS_MAX ? serverMs : Math.max(serverMs, lastSlotMs);
+  const plan = withKeptLocalTime(wanted, old);
+  const { recurrence, policy, isImmediate } = plan;
+  if (stored === undefined || old === undefined || !hasSameLocalTimes(old.rule, recurrence.rule)) {
+    // What an unreadable rule owes cannot be fired from here.
+    const mode = old === undefined && !isImmediate ? "amend" : "replace";
+    return { mode, isRestart: true, plan, firstAtMs: isImmediate ? nowMs : (recurrence.next(nowMs) ?? ENDED_AT), old };
+  }
+  const isSameRule = stored.record.get("rule") === bytesOf(JSON.stringify(recurrence.rule));
+  const { moved, ...next } = (isSameRule ? afterSameRule : afterMove)(stored, plan, { old, nowMs });
+  return { ...next, isRestart: false, plan: moved ? { ...plan, policy: { ...policy, moved } } : plan, old };
+}
+
+function afterSameRule(stored: ShownRepeat, plan: RepeatPlan, { old, nowMs }: Before): Continuation {
+  const { record } = stored;
+  const moved = lastMove(policyOf(record.get("policy")), nowMs);
+  const hasNewEnd = wholeOf(record.get("limit")) !== plan.limit || wholeOf(record.get("until")) !== plan.untilMs;
+  // After a run now, the rule would go on with the local times that a move to the west has already had.
+  const wouldRepeat = moved !== undefined && (old.next(nowMs) ?? ENDED_AT) < moved.to;
+  if (plan.isImmediate && hasNewEnd && !wouldRepeat) return { mode: "replace", firstAtMs: nowMs };
+  return { mode: "amend", firstAtMs: upcomingOccurrence(stored, old, nowMs), moved };
+}
+
+function afterMove(stored: ShownRepeat, { recurrence }: RepeatPlan, { old, nowMs }: Before): Continuation {
+  const from = upcomingOccurrence(stored, old, nowMs);
+  if (from === ENDED_AT) return { mode: "move", firstAtMs: ENDED_AT };
+  // A schedule that fires in every hour goes by elapsed time, as it does when the clocks change.
+  if (recurrence.isEveryHour) {
+    const hasSkippedAhead = from !== old.next(nowMs);
+    return { mode: "move", firstAtMs: recurrence.next(hasSkippedAhead ? from - 1 : nowMs) ?? ENDED_AT };
+  }
+  const to = movedOccurrence(from, old, recurrence) ?? ENDED_AT;
+  // A paused scheduler can be moved again while its next run is in the past.
+  const earlier = from > nowMs ? undefined : lastMove(policyOf(stored.record.get("policy")), nowMs);
+  return { mode: "move", firstAtMs: to, moved: { at: nowMs, from: earlier?.from ?? from, to } };
+}
+
+/** The next occurrence whose time has not passed, as if the scheduler were neither paused nor ended. */
+export function upcomingOccurrence(stored: ShownRepeat, recurrence: Recurrence, nowMs: number): number {
+  const keptAtMs = keptOccurrence(stored);
+  const move = lastMove(policyOf(stored.record.get("policy")), nowMs);
+  // A run that a move has put in the past keeps its turn until the time that it had before.
+  const isAhead = keptAtMs > nowMs || (keptAtMs === move?.to && keptAtMs <= move.at && nowMs < move.from);
+  if (isAhead && keptAtMs !== ENDED_AT) return keptAtMs;
+  // If the end date has ended it, nothing is left before that date, not even a run that the user has skipped.
+  const isPastEnd = keptAtMs === ENDED_AT && runsLeft(stored) > 0;
+  const endMs = isPastEnd ? (wholeOf(stored.record.get("until")) ?? 0) : 0;
+  return recurrence.next(Math.max(nowMs, endMs, (move?.to ?? 0) - 1)) ?? ENDED_AT;
+}
+
+/** The stored next occurrence, which a paused scheduler keeps in its record. */
+export function keptOccurrence({ nextAtMs, record }: ShownRepeat): number {
+  return nextAtMs === ENDED_AT ? (wholeOf(record.get("paused")) ?? ENDED_AT) : nextAtMs;
+}
+
+/** How many more jobs the stored limit allows. */
+export function runsLeft({ record }: ShownRepeat): number {
+  return Math.max(0, (wholeOf(record.get("limit")) ?? Number.POSITIVE_INFINITY) - (wholeOf(record.get("fired")) ?? 0));
+}
+
+/**
+ * A new rule counts its jobs from 0, so moving three instalments after the second would charge five.
+ *
+ * @throws EchoMQError `invalid_schedule` if `limit` exceeds what is left of the stored one, once a job has been added.
+ */
+export function assertLimitKept(id: string, stored: ShownRepeat, { limit = ENDED_AT }: RepeatPlan): void {
+  const left = runsLeft(stored);
+  if (limit <= left || !stored.record.has("last_slot")) return;
+  throw new EchoMQError(
+    "invalid_schedule",
+    `The scheduler ${quote(id)} has ${left} left of its limit of ${stored.record.get("limit")}, and a new schedule would count from 0 again. ` +
+      (left > 0 ? `To keep the total, pass limit: ${left} with it. ` : "") +
+      "To start again, remove the scheduler first or use a new ID.",
+    { details: { id, option: "limit", left } },
+  );
+}
+
+/** A start that is a timestamp names another local time in each zone. A calendar interval keeps the one that it has. */
+function withKeptLocalTime(plan: RepeatPlan, old: Recurrence | undefined): RepeatPlan {
+  const { rule } = plan.recurrence;
+  const local = old?.rule.local;
+  if (plan.hasLocalStart || rule.local === undefined || local === undefined || rule.start !== old?.rule.start)
+    return plan;
+  return { ...plan, recurrence: new Recurrence({ ...rule, local }) };
+}
+
+/** An upsert must be able to replace a rule that cannot be read. */
+function readableRule({ record }: ShownRepeat): Recurrence | undefined {
+  try {
+    return recurrenceOf(textOf(record.get("rule") ?? ""));
+  } catch (error) {
+    if (isEchoMQError(error)) return undefined;
+    throw error;
+  }
+}

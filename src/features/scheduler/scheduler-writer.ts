@@ -1,0 +1,112 @@
+/**
+ * Stores a scheduler, with the same result whether or not workers are firing it.
+ *
+ * Before a rule is replaced, the writer fires what it owes, as a worker would. Nothing of the old rule is then left to
+ * store, and workers of any release continue correctly. The write applies only if the scheduler is still as it was
+ * read. Otherwise the writer reads it again.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { readServerNow } from "../command/server-clock.ts";
+import { CATCH_UP_MAX } from "./firing-plan.ts";
+import type { UpsertOutcome } from "./job-scheduler.ts";
+import { OccurrenceFirer, type OccurrenceFirerOptions } from "./occurrence-firer.ts";
+import { dueEntryOf, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
+import { assertLimitKept, keptOccurrence, type ScheduleChange, scheduleChange } from "./schedule-change.ts";
+import { type RepeatPlan, repeatPairs } from "./scheduler-options.ts";
+
+/** Reads per upsert. Each owed occurrence takes one, and so does each race that is lost. */
+const READS_MAX = 2 * CATCH_UP_MAX;
+
+/** A rule with so short a period can fall due during every round trip. After so many tries, it is not waited for. */
+const RAPID_MS_MAX = 1000;
+const RAPID_TRIES_MAX = 5;
+
+/** A validated and encoded scheduler. */
+export interface SchedulerWrite {
+  readonly id: string;
+  readonly plan: RepeatPlan;
+  readonly payload: Bytes;
+  /** The job options, in protocol order. */
+  readonly jobPairs: readonly Bytes[];
+}
+
+/** A change, and the state that it was computed from. */
+interface PlannedWrite extends ScheduleChange {
+  readonly seen: { readonly rev: number; readonly nextAtMs: number | undefined };
+}
+
+/** Writes one queue's schedulers. */
+export class SchedulerWriter {
+  readonly #engine: Engine;
+  readonly #queue: string;
+  readonly #repeats: Repeats;
+  readonly #firer: OccurrenceFirer;
+
+  constructor(options: OccurrenceFirerOptions) {
+    this.#engine = options.engine;
+    this.#queue = options.queue;
+    this.#repeats = new Repeats(options.engine);
+    this.#firer = new OccurrenceFirer(options);
+  }
+
+  /** Creates or updates a scheduler. Throws `invalid_schedule` for a restarted limit, and `server_busy`. */
+  async write(scheduler: SchedulerWrite): Promise<{ readonly outcome: UpsertOutcome; readonly firstAtMs: number }> {
+    const { id, payload, jobPairs } = scheduler;
+    for await (const { mode, plan, firstAtMs, seen } of this.#plans(scheduler)) {
+      const pairs = [...jobPairs, ...repeatPairs(plan)];
+      const content = { everyMs: plan.recurrence.rule.every ?? 0, template: payload, firstAtMs, pairs };
+      const outcome = await this.#repeats.putIfUnchanged(this.#queue, id, content, { mode, ...seen });
+      if (outcome !== "changed") return { outcome, firstAtMs };
+    }
+    throw modifiedConcurrently(id);
+  }
+
+  /** Throws the refusal that {@link SchedulerWriter.write} would, and stores nothing. It fires what is owed. */
+  async check(scheduler: SchedulerWrite): Promise<void> {
+    await this.#plans(scheduler).next();
+  }
+
+  /** Yields a plan for the current state each time that the last one has proved outdated. */
+  async *#plans({ id, plan }: SchedulerWrite): AsyncGenerator<PlannedWrite> {
+    let startMs: number | undefined;
+    let tries = 0;
+    for (let reads = 0; reads < READS_MAX; reads++) {
+      const [[stored], nowMs] = await Promise.all([
+        this.#repeats.show(this.#queue, [bytesOf(id)]),
+        readServerNow(this.#engine),
+      ]);
+      startMs ??= nowMs;
+      const change = scheduleChange(stored, plan, nowMs);
+      if (stored === undefined) {
+        yield { ...change, seen: { rev: 0, nextAtMs: undefined } };
+        continue;
+      }
+      if (stored.nextAtMs > startMs) tries++;
+      const isOutrun = tries > RAPID_TRIES_MAX && mayCutShort(stored, change);
+      if (change.mode !== "amend" && change.old !== undefined && stored.nextAtMs <= nowMs && !isOutrun) {
+        await this.#firer.fire(dueEntryOf(bytesOf(id), stored), change.old, nowMs);
+        continue;
+      }
+      if (change.isRestart) assertLimitKept(id, stored, plan);
+      const rev = wholeOf(stored.record.get("rev")) ?? 0;
+      yield { ...change, seen: { rev, nextAtMs: isOutrun ? undefined : keptOccurrence(stored) } };
+    }
+  }
+}
+
+export function modifiedConcurrently(id: string): EchoMQError {
+  return new EchoMQError(
+    "server_busy",
+    `The scheduler ${quote(id)} was modified concurrently: try again, or pause it first`,
+  );
+}
+
+/** Whether a rapid rule may be replaced in mid-run. What is left of a limit must be known exactly. */
+function mayCutShort({ nextAtMs, record }: ShownRepeat, { isRestart, old }: ScheduleChange): boolean {
+  const periodMs = (old?.next(nextAtMs) ?? Number.POSITIVE_INFINITY) - nextAtMs;
+  return periodMs <= RAPID_MS_MAX && !(isRestart && record.has("limit"));
+}
