@@ -1,4 +1,6 @@
-/** Runs programs under virtual time, and compares the jobs that ran and the upserts that were refused with the model. */
+/**
+ * Runs programs under virtual time, and compares the jobs that ran and the upserts that were refused with the model.
+ */
 
 import { expect } from "vitest";
 import type { RepeatOptions } from "../../../../src/index.ts";

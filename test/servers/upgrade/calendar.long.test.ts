@@ -1,0 +1,68 @@
+/** Calendar intervals and changes of time zone, in a queue that this checkout shares with the latest release. */
+
+import { createReadStream, createWriteStream } from "node:fs";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { beforeAll, expect, it } from "vitest";
+import { BUILD_MS_MAX, type Build, currentBuild, LATEST_RELEASE, releasedBuild } from "./release.ts";
+import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resources.ts";
+
+const { api } = currentBuild();
+let old: Build;
+
+beforeAll(async () => {
+  old = await releasedBuild(LATEST_RELEASE);
+}, BUILD_MS_MAX);
+
+const MONTHLY = { every: "1 month", startDate: "2099-01-31 09:00", tz: "Europe/Berlin" } as const;
+
+it.each(["Lua", "the old serve"])(
+  "an old worker on %s reports a calendar interval, and leaves it intact",
+  async (kind) => {
+    const { url: connection } = await (kind === "Lua" ? startValkey() : startServe(old));
+    const queue = closing(new api.Queue("billing", { connection }));
+    const { info } = await queue.upsertJobScheduler("ada", { ...MONTHLY, immediately: true });
+    await queue.upsertJobScheduler("other", { every: "1h", immediately: true, limit: 1 });
+    const errors: string[] = [];
+    const ran: string[] = [];
+    const ignore = () => {};
+    const logger = { debug: ignore, info: ignore, warn: ignore, error: (line: string) => void errors.push(line) };
+    closing(new old.api.Worker("billing", (job) => void ran.push(job.name), { connection, logger }));
+    await expect
+      .poll(() => [errors.join(), ran], PATIENCE)
+      .toEqual([expect.stringMatching(/"ada".*1 month/), ["other"]]);
+    const oldQueue = closing(new old.api.Queue("billing", { connection }));
+    await expect(oldQueue.skipJobScheduler("ada")).rejects.toMatchObject({ code: "invalid_pattern" });
+    expect((await oldQueue.doctor({ repair: true })).findings).toEqual([]);
+    expect((await queue.getJobScheduler("ada"))?.info).toEqual(info);
+
+    closing(new api.Scheduler(["billing"], { connection }));
+    await expect.poll(() => ran, PATIENCE).toEqual(["other", "ada"]);
+    expect((await queue.getJobScheduler("ada"))?.nextAt).toEqual(new Date("2099-01-31T08:00Z"));
+  },
+);
+
+it("the old serve moves a scheduler to another zone, unless that would restart its limit", async () => {
+  const { url: connection } = await startServe(old);
+  const queue = closing(new api.Queue("billing", { connection }));
+  await queue.upsertJobScheduler("ada", MONTHLY);
+  const moved = await queue.upsertJobScheduler("ada", { ...MONTHLY, tz: "Asia/Tokyo" });
+  expect(moved.nextAt).toEqual(new Date("2099-01-31T00:00Z"));
+  await expect(queue.upsertJobScheduler("ada", { ...MONTHLY, limit: 3 })).rejects.toMatchObject({
+    code: "unsupported",
+  });
+});
+
+it("a moved calendar interval survives an export and an import, and the doctor accepts it", async () => {
+  const { url: connection } = await startValkey();
+  const queue = closing(new api.Queue("billing", { connection }));
+  await queue.upsertJobScheduler("ada", MONTHLY);
+  const moved = await queue.upsertJobScheduler("ada", { ...MONTHLY, tz: "Asia/Tokyo" });
+  const file = join(tempFolder(), "export.ndjson");
+  await pipeline(api.exportQueues({ connection }), createWriteStream(file));
+  const copy = closing(new api.Queue("billing", { connection: "memory:calendar" }));
+  await api.importQueues(() => createReadStream(file), { connection: "memory:calendar" });
+  expect((await copy.getJobScheduler("ada"))?.info).toEqual(moved.info);
+  expect(await copy.previewJobScheduler("ada", 2)).toEqual(await moved.preview(2));
+  expect((await copy.doctor()).findings).toEqual([]);
+});
