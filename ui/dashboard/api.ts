@@ -9,6 +9,7 @@ import { postAction } from "./post-action.ts";
 
 type Reads = typeof READS & { viewer: { parse(): object; run(): Viewer } };
 type Endpoints = Reads & typeof ACTIONS;
+export type ActionName = keyof typeof ACTIONS;
 export type Input<Name extends keyof Endpoints> = ReturnType<Endpoints[Name]["parse"]>;
 export type Output<Name extends keyof Endpoints> = Awaited<ReturnType<Endpoints[Name]["run"]>>;
 

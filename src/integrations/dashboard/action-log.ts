@@ -15,6 +15,8 @@ export interface DashboardAction {
   readonly outcome: string;
   /** Why it was refused, if the outcome is `state` or `forbidden`. */
   readonly message?: string;
+  /** What a save, edit or cancellation had already changed when it failed. */
+  readonly applied?: string;
   /** The number of jobs that a bulk action changed. */
   readonly count: number | undefined;
 }

@@ -25,6 +25,8 @@ function actionOf({ job: { queue, id, run }, step, undo }: Line) {
     return { label, opens: <CompleteForm {...target} label={label} isUndo={undo !== undefined} /> };
   }
   if (open.state !== "waiting" || open.limiter !== undefined) return undefined;
+  // A wait or sleep that was pending when the clean-up began never goes on.
+  if (run.isEnding && !isFunction(open)) return undefined;
   if (open.kind === "wait")
     return {
       label: "Send message",

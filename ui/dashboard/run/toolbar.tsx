@@ -56,7 +56,8 @@ export function Toolbar({ lines, selected, canFold, isZoomed, onZoom, params, se
     [lines],
   );
   // The pane of a pending wait has a button of its own.
-  const canSend = !isFinished(run) && !(selected.step?.kind === "wait" && selected.status === "waiting");
+  const canSend =
+    !isFinished(run) && !run.isEnding && !(selected.step?.kind === "wait" && selected.status === "waiting");
   const awaited = run.steps.filter(({ state }) => state === "waiting").flatMap((step) => step.for ?? []);
   return (
     <div class="card-head row spread">

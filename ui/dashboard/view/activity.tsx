@@ -1,49 +1,48 @@
-/** The log of changes made through this dashboard. */
+/** The log of the changes that were tried through this dashboard. */
 
 import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
-import { type Output, useRead } from "../api.ts";
-import { plural } from "../format.ts";
+import { detailsOf, type Entry, outcomeOf, titleOf } from "../action-text.ts";
+import { useRead } from "../api.ts";
 import { Loaded, QueueLink, Time } from "../parts.tsx";
 
-type Entry = Output<"activity">[number];
-
-/** For example "Retry job" for the action `changeJob` with the change `retry`. */
-function titleOf({ action, input, count }: Entry): string {
-  const change = String(input["change"]).replace(/[A-Z]/g, " $&").toLowerCase();
-  const words = action
-    .replace(/[A-Z]/g, " $&")
-    .toLowerCase()
-    .replace(change.includes(" ") ? "change job" : "change", change)
-    .replace("queue", "lane" in input ? "lane" : "queue");
-  const jobs = plural(count ?? 0, "job");
-  const title = action === "bulk" ? `${change} ${jobs}` : action === "cancelJobs" ? `cancel ${jobs}` : words;
-  return title.charAt(0).toUpperCase() + title.slice(1);
+function Details(entry: Entry) {
+  const reason = entry.message ?? entry.applied;
+  return (
+    <>
+      <div class="muted">{detailsOf(entry)}</div>
+      {reason && <div class="toned bad">{reason}</div>}
+    </>
+  );
 }
 
-function detailsOf({ input }: Entry): string {
-  return Object.entries(input)
-    .filter(([name]) => !["queue", "change", "until"].includes(name))
-    .map(([name, value]) => `${name}: ${JSON.stringify(value)}`)
-    .join(", ");
+function Outcome(entry: Entry) {
+  const [text, tone] = outcomeOf(entry);
+  const { outcome, message } = entry;
+  return (
+    <>
+      <Badge tone={tone}>{text}</Badge>
+      {outcome !== "ok" && outcome !== "replayed" && !message && <small class="clip">{outcome}</small>}
+    </>
+  );
 }
 
 export function Activity() {
   return (
     <Loaded of={useRead("activity", {})}>
       {(entries) => (
-        <Card title="Recent changes" tools={<small>Since this dashboard started</small>}>
+        <Card title="Recent changes" tools={<small>The last 500, since this dashboard started</small>}>
           <Table
             stacks
             rows={entries}
             keyOf={(entry) => entries.indexOf(entry)}
-            empty={<Empty title="No changes yet">Every change made through the dashboard is listed here.</Empty>}
+            empty={<Empty title="No changes yet">Changes are listed here, even if they are refused.</Empty>}
             columns={[
               ["Action", (entry) => <strong>{titleOf(entry)}</strong>],
-              ["Queue", ({ input }) => <QueueLink queue={String(input["queue"])} />],
-              ["Details", (entry) => <code class="muted">{detailsOf(entry)}</code>, "wrap"],
+              ["Queue", ({ input }) => typeof input["queue"] === "string" && <QueueLink queue={input["queue"]} />],
+              ["Details", (entry) => <Details {...entry} />, "wrap"],
               ["User", ({ user }) => user],
-              ["Outcome", ({ outcome }) => <Badge tone={outcome === "ok" ? "good" : "bad"}>{outcome}</Badge>],
+              ["Outcome", (entry) => <Outcome {...entry} />],
               ["When", ({ at }) => <Time at={at} />, "number"],
             ]}
           />

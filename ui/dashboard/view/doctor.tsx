@@ -6,24 +6,25 @@ import { type Output, perform, type Reading, read } from "../api.ts";
 import { Action, FormDialog } from "../dialog.tsx";
 import { plural } from "../format.ts";
 import { Loaded } from "../parts.tsx";
-import { href } from "../route.ts";
+import { href, type Params } from "../route.ts";
 import { QueueMemory } from "./memory.tsx";
 
 type Report = Output<"doctor">;
 
 function Findings({ report, onRepair }: { report: Report; onRepair: (report: Report) => void }) {
-  const { queue, findings, scanned, omitted, unchecked, blockedCount } = report;
+  const { queue, findings, scanned, omitted, unchecked, blockedCount, isClean } = report;
   const open = findings.filter(({ outcome }) => outcome === "left");
-  const problems = plural(open.length + omitted, "problem");
+  // After a repair, the omitted findings include repaired ones.
+  const isExact = omitted === 0 || open.length === findings.length;
+  const problems = isExact ? plural(open.length + omitted, "problem") : "some problems";
   const destructive = open.filter(({ destroys }) => destroys).length;
+  async function repair(values: Params) {
+    const after = await perform("repair", { queue, destroy: "destroy" in values });
+    onRepair(after);
+    return { ...after, done: after.isClean ? undefined : "The repair has finished, but problems remain." };
+  }
   const form = (
-    <FormDialog
-      danger
-      title={`Repair ${problems}?`}
-      submit="Repair"
-      done="The repair has finished."
-      run={(values) => perform("repair", { queue, destroy: "destroy" in values }).then(onRepair)}
-    >
+    <FormDialog danger title={`Repair ${problems}?`} submit="Repair" done="The repair has finished." run={repair}>
       <p class="full muted">The queue is checked again and repaired while its workers keep running.</p>
       {destructive > 0 && (
         <label class="row full">
@@ -33,7 +34,6 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
       )}
     </FormDialog>
   );
-  const isClean = open.length + omitted === 0;
   return (
     <>
       {blockedCount !== undefined && (
@@ -47,7 +47,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
       <div class="entry">
         <Notice
           tone={isClean ? "good" : "warn"}
-          title={isClean ? "No problems" : `${problems} found`}
+          title={isClean ? "No problems" : isExact ? `${problems} found` : "Some problems remain"}
           tools={
             !isClean && (
               <Action class="primary" opens={form}>
@@ -70,7 +70,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
             </span>
             <Badge>{finding.code}</Badge>
             {finding.destroys && <Badge tone="bad">Deletes data</Badge>}
-            {finding.outcome !== "left" && <Badge tone="good">Repaired</Badge>}
+            {finding.outcome !== "left" && <Badge tone="good">{finding.repaired ? "Repaired" : "Resolved"}</Badge>}
           </div>
           <p class="muted">Repair: {finding.repair}</p>
         </div>

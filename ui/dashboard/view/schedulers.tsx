@@ -49,6 +49,7 @@ function Actions({ queue, id, isPaused, next: [nextAt], seen }: Output<"schedule
 }
 
 function NextRuns({ next }: { next: number[] }) {
+  if (next.length === 0) return <Badge>Ended</Badge>;
   return (
     <>
       <strong>

@@ -15,6 +15,7 @@ import { lanes, limiters } from "./limits.ts";
 import { sizes } from "./memory.ts";
 import { output } from "./output.ts";
 import { overview } from "./overview.ts";
+import { withPauseWarnings } from "./pause-warnings.ts";
 import { changeQueue, doctor, queue, repair, stats } from "./queues.ts";
 import { run, runStep } from "./run.ts";
 import { changeScheduler, schedulers } from "./schedulers.ts";
@@ -81,21 +82,24 @@ export const READS = {
 
 /** Endpoints that need write access. Every call is logged, and a repeated one is not applied again. */
 export const ACTIONS = {
-  addJob,
-  editJob: basedOn(editJob, ON_JOB.edit),
-  changeJob: basedOn(changeJob, ON_JOB.change),
-  sendMessage: basedOn(sendMessage, ON_JOB.send),
-  endSleep: basedOn(endSleep, ON_JOB.endSleep),
-  completeStep: basedOn(completeStep, ON_JOB.completeStep),
-  completeUndo: basedOn(completeUndo, ON_JOB.completeUndo),
-  retryFromStep: basedOn(retryFromStep, ON_JOB.retry),
+  addJob: withPauseWarnings(addJob, (_, added) => added.id),
+  editJob: basedOn(withPauseWarnings(editJob), ON_JOB.edit),
+  changeJob: basedOn(withPauseWarnings(changeJob), ON_JOB.change),
+  sendMessage: basedOn(withPauseWarnings(sendMessage), ON_JOB.send),
+  endSleep: basedOn(withPauseWarnings(endSleep), ON_JOB.endSleep),
+  completeStep: basedOn(withPauseWarnings(completeStep), ON_JOB.completeStep),
+  completeUndo: basedOn(withPauseWarnings(completeUndo), ON_JOB.completeUndo),
+  retryFromStep: basedOn(withPauseWarnings(retryFromStep), ON_JOB.retry),
   bulk,
   cancelJobs,
   changeQueue: basedOn(changeQueue, ON_QUEUE),
   keepCompleted,
   setLimits,
   setLane,
-  changeScheduler: basedOn(changeScheduler, ON_SCHEDULER),
+  changeScheduler: basedOn(
+    withPauseWarnings(changeScheduler, (_, added) => added?.id),
+    ON_SCHEDULER,
+  ),
   changeWorker: basedOn(changeWorker, ON_WORKER),
   repair,
 };

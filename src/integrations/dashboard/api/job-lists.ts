@@ -24,7 +24,7 @@ import { countByStep } from "../../../features/search/step-counts.ts";
 import type { RemovalSkip } from "../../../features/search/undo-guard.ts";
 import { countWaits } from "../../../features/search/wait-counts.ts";
 import { withStepFailures } from "../../../features/search/workflow-steps.ts";
-import { EchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { BATCH_JOBS } from "../batch-jobs.ts";
 import { failureOf, hasCause } from "../failure-cause.ts";
 import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
@@ -260,6 +260,7 @@ export const cancelJobs = queueEndpoint(
       };
       const options = { reason: "Cancelled from the dashboard", onProgress };
       const counts = await cancelMatches(contextOf(queue), each, options, isMatch).catch((error: unknown) => {
+        if (known === 0 && isEchoMQError(error) && error.code.startsWith("invalid_")) throw error;
         const applied = known === 0 ? "Some jobs may have been" : `At least ${counted(known, "job")} had been`;
         throw partlyApplied(error, `${applied} cancelled before this error.`);
       });

@@ -33,10 +33,15 @@ export const schedulers = endpoint({ queue: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT
 export const changeScheduler = queueEndpoint(
   { id: TEXT, change: v.picklist(["run", "skip", "pause", "resume", "remove"]) },
   async (queue, { id, change }, { seen }) => {
-    if (change === "run") assertApplied((await queue.runJobScheduler(id)).outcome);
-    else if (change === "skip" && seen !== undefined)
+    if (change === "run") {
+      const added = await queue.runJobScheduler(id);
+      assertApplied(added.outcome);
+      return { id: added.id };
+    }
+    if (change === "skip" && seen !== undefined)
       assertApplied((await queue[CONTEXT].schedulers.skipJobScheduler(id, Number(seen["next"]))) ? "ok" : "not_next");
     else if (!(await queue[`${change}JobScheduler`](id))) assertApplied("gone");
+    return undefined;
   },
 );
 

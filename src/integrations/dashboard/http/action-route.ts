@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { DashboardAction } from "../action-log.ts";
 import type { Endpoint, Services } from "../api/endpoint.ts";
 import { applyOnce, type Intent } from "../apply-once.ts";
 import type { Viewer } from "./guard.ts";
@@ -48,12 +49,22 @@ export async function handleAction(services: Services, request: ActionRequest): 
     await services.log.record(isReplay ? { ...entry, outcome: "replayed" } : { ...entry, outcome: "ok", count });
     return reply ?? {};
   } catch (error) {
-    const { code, message } = isEchoMQError(error) ? error : { code: "internal", message: "" };
-    await services.log.record({ ...entry, outcome: code, ...(RECORDED_CODES.includes(code) && { message }) });
+    await services.log.record({ ...entry, ...failureOf(error) });
     throw error;
   } finally {
     if (isTried) await request.onTried(String(input["queue"]));
   }
+}
+
+function failureOf(error: unknown): Pick<DashboardAction, "outcome" | "message" | "applied"> {
+  if (!isEchoMQError(error)) return { outcome: "internal" };
+  const { code, message, details } = error;
+  const { applied } = details;
+  return {
+    outcome: code,
+    ...(RECORDED_CODES.includes(code) && { message }),
+    ...(typeof applied === "string" && { applied }),
+  };
 }
 
 /** Of an invalid input, only the queue is kept. */

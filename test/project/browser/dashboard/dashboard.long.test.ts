@@ -193,8 +193,11 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       await page.locator("textarea").fill("{oops");
       await press("Save and retry");
       await see("not valid JSON");
-      await submit("Save and retry", { payload: "[ 9007199254740993 ]" });
-      expect(new TextDecoder().decode((await queue.getJob(id!))!.payload)).toBe("[9007199254740993]");
+      await page.locator("textarea").fill("[ 9007199254740993 ]");
+      await press("Save and retry");
+      await see("write it as a string");
+      await submit("Save and retry", { payload: "[ 1.0 ]" });
+      expect(new TextDecoder().decode((await queue.getJob(id!))!.payload)).toBe("[1.0]");
       await see("Run 1 failed");
       await open("job", { id: other });
       await press("Retry");

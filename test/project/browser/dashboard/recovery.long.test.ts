@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { withReason } from "../../../support/skip-reason.ts";
 import { asUndoneEarlier } from "../../../unit/features/steps/undone-earlier.ts";
 import { whyNoChromium } from "../find-chromium.ts";
-import { controls, expectAccessible, serve, useBrowser } from "./site.ts";
+import { controls, expectAccessible, serve, stagesOf, useBrowser } from "./site.ts";
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -39,16 +39,6 @@ function openShop(handler?: Handler, options: WorkerOptions = {}) {
     await lease.release();
   });
   return { queue, dashboard, ledger, outage, connection };
-}
-
-/** Returns a function that waits for some texts, checks accessibility and takes a picture. */
-function stagesOf(page: Parameters<typeof controls>[0]) {
-  return async (name: string, ...texts: string[]) => {
-    for (const text of texts) await controls(page).see(text);
-    await expectAccessible(page);
-    const folder = process.env["ECHOMQ_SCREENSHOTS"];
-    if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
-  };
 }
 
 describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoChromium()), () => {
@@ -85,7 +75,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await submit("Cancel job");
     await page.getByText("Cancelled", { exact: true }).waitFor();
     await press("Retry");
-    await stage("cancelled", "This job was cancelled", "Waits can run again");
+    await stage("cancelled", "overrides the cancellation", "Waits can run again");
     await press("Close");
     outage.isOver = true;
 

@@ -101,3 +101,13 @@ export async function expectAccessible(page: Page, screens = SCREENS): Promise<v
     expect.soft(await page.evaluate("document.documentElement.scrollWidth"), page.url()).toBe(width);
   }
 }
+
+/** Returns a function that waits for some texts, checks accessibility and takes a picture for `ECHOMQ_SCREENSHOTS`. */
+export function stagesOf(page: Page) {
+  return async (name: string, ...texts: string[]) => {
+    for (const text of texts) await controls(page).see(text);
+    await expectAccessible(page);
+    const folder = process.env["ECHOMQ_SCREENSHOTS"];
+    if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
+  };
+}

@@ -3,7 +3,7 @@
 /* oxlint-disable typescript/no-unsafe-assignment, typescript/no-unsafe-member-access -- responses are untyped JSON */
 
 import { describe, expect, it } from "vitest";
-import { EchoMQError, type Handler } from "../../../../src/index.ts";
+import { EchoMQError, type Handler, UnrecoverableError } from "../../../../src/index.ts";
 import type { DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { failing, stepWorld } from "../../features/steps/step-world.ts";
@@ -67,5 +67,65 @@ describe("a bulk action", () => {
     await started();
     await queue.pause();
     expect(await post("bulk", { state: "dead", change: "retry", limit: 1 })).toMatchObject({ count: 1, ...PAUSED });
+  });
+});
+
+describe("an action on a job says that its queue is paused:", () => {
+  const handler: Handler = async (_, { step }) => {
+    await step.run("charge", () => 1);
+    await step.wait("go");
+    throw new UnrecoverableError("no");
+  };
+
+  it.each([
+    ["addJob", () => ({ name: "flow", payload: "{}" })],
+    ["sendMessage", (id: string) => ({ id, name: "go" })],
+    ["changeScheduler", () => ({ id: "nightly", change: "run" })],
+  ])("%s", async (action, inputOf) => {
+    const { post, queue, started } = setup(handler);
+    const { id } = await started();
+    await queue.upsertJobScheduler("nightly", { every: "1d" });
+    await queue.pause();
+    expect(await post(action, inputOf(id))).toMatchObject(PAUSED);
+  });
+
+  it.each([
+    ["retryFromStep", { step: "charge", state: "dead" }],
+    ["editJob", { payload: "{}", retry: true, fromStep: "charge" }],
+  ])("%s", async (action, input) => {
+    const { post, queue, started } = setup(handler);
+    const { id } = await started();
+    await queue.cancel(id, "stuck", { force: true });
+    await queue.pause();
+    expect(await post(action, { id, ...input })).toEqual(PAUSED);
+  });
+});
+
+it("every retry of a cancelled job is previewed as overriding that", async () => {
+  const { get, queue, started } = setup((_, { step }) => step.run("ship", failing("no")));
+  const { id } = await started();
+  await queue.cancel(id, "wrong address", { force: true });
+  for (const input of [{}, { fromStep: "ship" }, { isFlow: true }])
+    expect(await get("retryPreview", { id, ...input })).toContainEqual(
+      expect.objectContaining({ kind: "overrides_cancel" }),
+    );
+});
+
+it("an edit whose retry fails says that the payload was saved, also in the log", async () => {
+  const { get, post, queue, started, world } = setup();
+  const { id } = await started();
+  const end = failCalls(world.connection, "act", { error: TIMEOUT, only: (name) => /RETRY|FEDIT/.test(name) });
+  const applied = "The payload was saved, and then the retry failed.";
+  expect((await post("editJob", { id, payload: "7", retry: true })).message).toBe(`${applied} ${TIMEOUT.message}`);
+  end();
+  expect(await queue.getJob(id)).toMatchObject({ data: 7, state: "dead" });
+  expect(await get("activity", { queue: undefined })).toMatchObject([{ outcome: "timeout", applied }]);
+});
+
+it("a message for a dead job is reported as kept, not as sent", async () => {
+  const { post, started } = setup();
+  const { id } = await started();
+  expect(await post("sendMessage", { id, name: "go" })).toEqual({
+    done: expect.stringContaining("kept for its retry"),
   });
 });

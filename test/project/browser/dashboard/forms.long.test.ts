@@ -1,0 +1,225 @@
+/** What the dashboard's forms save, and what they say about it. `ECHOMQ_SCREENSHOTS` names a folder for pictures. */
+
+import { connect, type Handler, Queue, UnrecoverableError, Worker, type WorkerOptions } from "echomq";
+import { createDashboard } from "echomq/dashboard";
+import type { Route } from "playwright-core";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { withReason } from "../../../support/skip-reason.ts";
+import { whyNoChromium } from "../find-chromium.ts";
+import { controls, runControls, serve, stagesOf, useBrowser } from "./site.ts";
+
+const BUCKET = { max: 30, duration: "1h", algorithm: "bucket", burst: 1 } as const;
+const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
+
+const eventually = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 30_000 });
+
+describe.skipIf(whyNoChromium())(withReason("the dashboard's forms", whyNoChromium()), () => {
+  const newPage = useBrowser();
+
+  async function setup() {
+    const lease = connect(`memory:${crypto.randomUUID()}`);
+    const connection = lease.engine;
+    const queue = new Queue("mail", { connection, logger: SILENT });
+    const dashboard = createDashboard({
+      connection,
+      queues: ["mail"],
+      authorize: () => ({ user: "ada" }),
+      onAction() {},
+    });
+    const workers: Worker[] = [];
+    onTestFinished(async () => {
+      await Promise.all([dashboard, queue, ...workers].map((each) => each.close()));
+      await lease.release();
+    });
+    const url = await serve(dashboard.node);
+    const page = await newPage();
+    const modal = page.getByRole("dialog");
+    const work = (handler: Handler, options: WorkerOptions = {}) => {
+      const worker = new Worker("mail", handler, {
+        connection,
+        logger: SILENT,
+        concurrency: 50,
+        attempts: 1,
+        ...options,
+      });
+      workers.push(worker);
+      return worker;
+    };
+    const count = async (state: "dead" | "pending") => (await queue.getOverview()).counts[state];
+    return {
+      ...controls(page),
+      page,
+      modal,
+      queue,
+      work,
+      count,
+      stage: stagesOf(page),
+      field: (name: string) => modal.locator(`[name=${name}]`),
+      open: (view: string, params = {}) =>
+        page.goto(`${url}/#/${view}?${new URLSearchParams({ queue: "mail", ...params }).toString()}`),
+      async kill(length: number) {
+        const jobs = await queue.addBulk(Array.from({ length }, () => ({ name: "send", data: {} })));
+        const worker = work(() => Promise.reject(new UnrecoverableError("The mailbox is full")));
+        await eventually(() => count("dead")).toBe(length);
+        await worker.close();
+        return jobs;
+      },
+    };
+  }
+
+  it("save only the changed settings, and refuse to overwrite a colleague's change", async () => {
+    const { open, press, submit, see, stage, field, modal, queue } = await setup();
+    await queue.setLimits({ rate: BUCKET, lanes: { rate: BUCKET } });
+    await queue.setRetention({ removeOnComplete: { count: 10, age: "1d" } });
+    await open("lanes");
+    await press("Edit limits");
+    expect(await field("algorithm").inputValue()).toBe("bucket");
+    await queue.setLimits({ rate: { ...BUCKET, max: 5 } });
+    await submit("Save", { concurrency: "7" });
+    await stage("limits-saved", "Concurrency is 7.", "5 per 1h (token bucket of 1)");
+
+    await press("Edit limits");
+    await queue.setLimits({ concurrency: 2 });
+    await field("concurrency").fill("9");
+    await press("Save");
+    await stage("limits-refused", "Concurrency has been changed since this form was opened, and is now 2.");
+    await press("Close");
+
+    await press("Edit defaults");
+    await queue.setLimits({ lanes: { maxWaiting: 50 } });
+    await submit("Save", { concurrency: "3" });
+    expect(await queue.limits()).toMatchObject({
+      concurrency: 2,
+      rate: { max: 5, burst: 1 },
+      lanes: { concurrency: 3, maxWaiting: 50, rate: { burst: 1 } },
+    });
+
+    await press("Retention");
+    await stage("retention", "Kept now: the latest 10 for 1d by default.");
+    await queue.setRetention({ removeOnComplete: { count: 10, age: "2d" } });
+    await submit("Save", { count: "500" });
+    expect(await queue.retention()).toEqual({ removeOnComplete: { count: 500, age: "2d" } });
+    await press("Edit limits");
+    await modal.getByLabel("Algorithm").waitFor();
+    await submit("Save");
+    await see("Nothing was changed.");
+
+    await open("activity", { queue: "" });
+    await stage("activity", "Default concurrency: 3", "Jobs to keep: 500", "Refused", "and is now 2.");
+  });
+
+  it("never read 0 as no limit, and drop no setting of a lane or a job name", async () => {
+    const { page, open, press, submit, see, stage, field, queue } = await setup();
+    await queue.add("send", {}, { lane: "acme" });
+    await queue.setLimits({ lanes: { concurrency: 2, rate: BUCKET } });
+    const own = async () => (await queue.lane("acme").status()).own;
+    await open("lanes");
+    await press("Edit");
+    await field("concurrency").fill("0");
+    await press("Save");
+    await stage("lane-zero", "Enter a whole number of at least 1");
+    await field("concurrency").fill("5");
+    await field("ordered").selectOption("true");
+    await press("Save");
+    await see("An ordered lane runs one job at a time");
+    expect(await own()).toEqual({});
+    await field("ordered").selectOption("");
+    await field("maxExempt").check();
+    await submit("Save");
+    expect(await own()).toEqual({ limit: 5, rate: false });
+
+    await press("Add a limit");
+    await field("name").fill("sms ");
+    expect(await field("max").evaluate((input: HTMLInputElement) => input.validity.valueMissing)).toBe(true);
+    await field("max").fill("9");
+    await field("algorithm").selectOption("sliding");
+    await submit("Save");
+    await page.locator(".entry", { hasText: "sms" }).getByRole("button", { name: "Edit" }).click();
+    await submit("Save", { name: "text" });
+    await stage("name-moved", 'Rate limit of "sms" is not set.');
+    expect((await queue.limits()).names).toEqual({ text: expect.objectContaining({ max: 9, algorithm: "sliding" }) });
+
+    await open("lanes", { lane: "Acme " });
+    await see("No pending jobs or settings");
+    await press("Pause lane");
+    await stage("lane-unknown", "check its name");
+  });
+
+  it("say how far a bulk action got, and go on from there", async () => {
+    const { page, open, press, submit, stage, see, kill, count } = await setup();
+    await kill(500);
+    let requests = 0;
+    await page.route("**/_api/bulk", async (route) => {
+      const response = await route.fetch();
+      await (++requests === 2 ? route.abort() : route.fulfill({ response }));
+    });
+    await open("jobs", { state: "dead" });
+    await press("Retry all");
+    await press("Retry 500 jobs");
+    await stage("bulk-failed", "Retried 200 of 500 jobs. Up to 200 more may have been retried");
+    expect(await count("pending")).toBe(400);
+    await submit("Continue");
+    await see("Retried 500 jobs.");
+    await open("activity", { queue: "" });
+    await stage("activity-bulk", "Retry 400 jobs", "Not repeated", "State: Dead");
+  });
+
+  it("count and mark cancelled dead jobs, leave a later form open, and warn before Edit and retry", async () => {
+    const { page, open, press, stage, see, kill, modal } = await setup();
+    const [job] = await kill(3);
+    const held: Route[] = [];
+    await page.route("**/_api/cancelJobs", (route) => void held.push(route));
+    await open("jobs", { state: "all" });
+    await page.getByLabel("Select this page").check();
+    await press("Cancel 3 selected");
+    await press("Cancel 3 jobs");
+    await press("Close");
+    await press("Add job");
+    await eventually(async () => held.length).toBe(1);
+    await held[0]!.continue();
+    await see("Cancelled 3 jobs.");
+    await modal.getByText("Add a job to mail").waitFor();
+    await press("Close");
+    await eventually(() => page.locator(".activity").getByText("cancelled", { exact: true }).count()).toBe(3);
+    await open("job", { id: job!.id });
+    await press("Edit and retry");
+    await stage("edit-cancelled", "The retry overrides the cancellation of 1 job");
+  });
+
+  it("warn before a blocked step gets a new key, and offer no message to an order that is cleaning up", async () => {
+    const { page, open, press, stage, see, work, queue } = await setup();
+    const down = () => Promise.reject(new Error("The carrier is down"));
+    work(
+      async ({ name }, { step }) => {
+        await step.run("charge", () => 1, { undo: down });
+        if (name === "blocked") await step.run("ship", down);
+        const failure = step.sleep("later", 1).then(() => Promise.reject(new UnrecoverableError("Out of stock")));
+        await Promise.all([step.wait("approve"), failure]);
+      },
+      { workflows: { blocked: { ifExhausted: "block" } } },
+    );
+    const [blocked, ending] = await queue.addBulk(["blocked", "ending"].map((name) => ({ name, data: {} })));
+    await eventually(async () => (await queue.getJob(blocked!.id))?.blocked?.reason).toBe("failing");
+    await open("job", { id: blocked!.id });
+    await see("Try now");
+    await press("Retry from here");
+    await stage("retry-blocked", "close this and choose Try now");
+    await press("Close");
+    await open("job", { id: ending!.id });
+    await see("Cleaning up");
+    await runControls(page).row("approve").click();
+    await stage("cleaning-up");
+    expect(await page.getByRole("button", { name: "Send message" }).count()).toBe(0);
+  });
+
+  it("show that a scheduler has ended, and offer no Skip", async () => {
+    const { page, open, see, queue } = await setup();
+    await (
+      await queue.upsertJobScheduler("once", { pattern: "0 9 1 1 *", endDate: Date.now() + 366 * 86_400_000 })
+    ).skipNext();
+    await queue.skipJobScheduler("once");
+    await open("schedulers");
+    await see("Ended");
+    expect(await page.getByRole("button", { name: "Skip" }).count()).toBe(0);
+  });
+});
