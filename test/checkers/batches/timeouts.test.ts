@@ -25,7 +25,7 @@ function programOf(seed: number) {
   const { int, oneOf, chance, times } = new Draw(seed, 1);
   const isLarge = seed % 4 === 0;
   const oneLane = !isLarge && chance();
-  const maxSize = isLarge ? 200 : int(3, 8);
+  const maxSize = isLarge ? 500 : int(3, 8);
   const job = () => ({
     lane: oneOf("a", "b", "c", "d"),
     ...(chance(0.2) && { dueInMs: int(1, 8000) }),
@@ -34,9 +34,9 @@ function programOf(seed: number) {
   return {
     options: { minSize: isLarge ? maxSize : int(2, maxSize), maxSize, oneLane, concurrency: int(1, 2) },
     skewMs: oneOf(0, -3_600_000, 3_600_000),
-    latencyMs: int(0, 3),
-    backlog: times(isLarge ? 300 : 0, isLarge ? 320 : 12, () => ({ ...job(), dueInMs: 0 })),
-    backlogMs: oneOf(0, 3000, 20_000),
+    latencyMs: int(isLarge ? 1 : 0, 3),
+    backlog: times(isLarge ? 600 : 0, isLarge ? 620 : 12, job),
+    backlogMs: isLarge ? 20_000 : oneOf(0, 3000, 20_000),
     bursts: times(1, 5, () => ({ afterMs: int(0, 4000), jobs: times(1, 6, job) })),
   };
 }
