@@ -10,7 +10,9 @@ import { assertKnownOptions, assertName, invalidOption } from "../../core/suppor
 import { textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { SCHEDULERS_MAX } from "../../protocol/shared-values.ts";
 import { storedGroup } from "./scheduler-info.ts";
+import { tooManySchedulers } from "./scheduler-limit.ts";
 import type { RepeatOptions, SchedulerTemplate } from "./scheduler-options.ts";
 import { readSchedulerPage } from "./stored-schedulers.ts";
 
@@ -49,10 +51,11 @@ const ENTRY_TABLE = {
   example: '{ id: "daily", repeat: { pattern: "0 6 * * *" }, name: "report" }',
 };
 
-/** Checks the form of a group's list. Throws `invalid_name`, `invalid_option` and `unknown_option`. */
+/** Checks the form of a group's list. Throws `full`, `invalid_name`, `invalid_option` and `unknown_option`. */
 export function assertGroupList(group: string, entries: readonly SchedulerEntry[]): void {
   assertName(group, "scheduler group", { mayBeEmpty: false });
   if (!Array.isArray(entries)) throw invalidOption("The list of schedulers", "an array", entries);
+  if (entries.length > SCHEDULERS_MAX) throw tooManySchedulers(`the list of ${entries.length} has changed nothing`);
   const ids = new Set<string>();
   for (const entry of entries as readonly SchedulerEntry[]) {
     if (entry === undefined) throw invalidOption("A scheduler in the list", ENTRY_TABLE.example, entry);

@@ -46,3 +46,27 @@ it("echomq jobs lists 1,000 jobs of 100 KB", async () => {
   const list = [bin.echomq, "jobs", "large", "pending", "--limit", "1000"];
   expect((JSON.parse(await node(...list, "--json")) as { jobs: unknown[] }).jobs.length).toBe(1000);
 });
+
+// At the limit of 100,000, this takes minutes, so by default a tenth of them get a quarter of the heap.
+it("schedulers with their own patterns, in every time zone, are synced, listed and fired", async () => {
+  const count = Number(process.env["ECHOMQ_SCHEDULERS"] ?? 10_000);
+  const program = `import { Queue, Worker } from "echomq";
+    const [queue, zones] = [new Queue("reports"), Intl.supportedValuesOf("timeZone")];
+    const patternOf = (at) => [at % 60, Math.floor(at / 60) % 60, Math.floor(at / 3600) % 24, 1 + (at % 7), 2, "*"];
+    const list = Array.from({ length: ${count} }, (_, at) => ({
+      id: "tenant-" + at,
+      repeat: { pattern: patternOf(at).join(" "), tz: zones[at % zones.length], immediately: true },
+    }));
+    const { added } = await queue.syncJobSchedulers("app", list);
+    const [listed, fired] = [[], new Set()];
+    for (let page; page === undefined || page.cursor !== undefined; listed.push(...page.schedulers))
+      page = await queue.getJobSchedulers({ cursor: page?.cursor, limit: 1000 });
+    await new Promise((resolve) => {
+      const handler = ({ name }) => void (fired.add(name).size === ${count} && resolve());
+      new Worker("reports", handler, { concurrency: 100 });
+    });
+    console.log(added.length, listed.length);
+    process.exit()`;
+  const heap = `--max-old-space-size=${count > 10_000 ? 256 : 64}`;
+  expect(await node(heap, "--input-type=module", "--eval", program)).toBe(`${count} ${count}\n`);
+}, 600_000);

@@ -7,6 +7,7 @@
 import { nearestName } from "../../../core/support/option-check.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { sharedByText } from "./shared-by-text.ts";
 
 /** A time range with a constant offset, from `fromMs` (inclusive) to `toMs` (exclusive). */
 export interface ZoneSegment {
@@ -30,16 +31,24 @@ const BLOCKS_KEPT_MAX = 256;
 
 const OFFSET = /GMT(?:([+-])(\d{1,2}):(\d{2})(?::(\d{2}))?)?$/;
 
+/** A format takes tens of KB outside the heap. There are about 600 zone names. */
+const zoneDataOf = sharedByText(1000, (name) => ({
+  format: name === "UTC" ? undefined : formatOf(name),
+  blocks: new Map<number, readonly ZoneSegment[]>(),
+}));
+
 /** A time zone backed by the platform's zone data. */
 export class TimeZone {
   readonly name: string;
   readonly #format: Intl.DateTimeFormat | undefined;
-  readonly #blocks: Map<number, readonly ZoneSegment[]> = new Map();
+  readonly #blocks: Map<number, readonly ZoneSegment[]>;
 
   /** @throws EchoMQError `invalid_time_zone` for a name that the platform does not know. */
   constructor(name: string) {
     this.name = name;
-    this.#format = name === "UTC" ? undefined : formatOf(name);
+    const { format, blocks } = zoneDataOf(name);
+    this.#format = format;
+    this.#blocks = blocks;
   }
 
   /** Local time minus UTC at a timestamp, in ms. */
