@@ -20,9 +20,13 @@ export interface Reading<Data> {
 }
 
 const POLL_MS = 2000;
-/** Until the server has read every queue. */
-const PARTIAL_POLL_MS = 100;
 const TIMEOUT_MS = 20_000;
+
+/** The reads that the server completes bit by bit, and how soon to ask again until it has. */
+const UNFINISHED_POLL_MS: { [Name in keyof Reads]?: (data: Output<Name>) => number | undefined } = {
+  overview: ({ isPartial }) => (isPartial ? 100 : undefined),
+  failures: ({ isCounting }) => (isCounting ? POLL_MS : undefined),
+};
 
 /** The mount path as the browser sees it, including any proxy prefix. */
 export const BASE = location.origin + location.pathname.replace(/\/?$/, "/");
@@ -131,8 +135,8 @@ export function useRead<Name extends keyof Reads>(
       );
       if (!isCurrent) return;
       setState((old) => ({ ...(old.key === key ? old : {}), ...result, key }));
-      if ("data" in result && (result.data as { isPartial?: boolean }).isPartial) schedule(PARTIAL_POLL_MS);
-      else if (pollMs > 0 || result.error) schedule();
+      const soonMs = "data" in result ? UNFINISHED_POLL_MS[name]?.(result.data) : undefined;
+      if (soonMs !== undefined || pollMs > 0 || result.error) schedule(soonMs);
     }
     void load();
     return () => {

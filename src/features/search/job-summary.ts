@@ -1,7 +1,7 @@
 /** Reads what a list shows of a job, without its payload, result or history. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { headlineOf } from "../../core/support/error-headline.ts";
+import { detailOf, headlineOf } from "../../core/support/error-headline.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
 import { NAME_DEFAULT, PARKED_AT } from "../../protocol/shared-values.ts";
@@ -77,6 +77,8 @@ export interface JobSummary {
   readonly worker: string | undefined;
   /** The first line of the last error, up to 500 characters. */
   readonly error: string | undefined;
+  /** The later lines of that error's message, as one line of up to 500 characters, unless `error` has them already. */
+  readonly errorDetail?: string;
   /** The first line of that error's innermost cause, unless `error` has its message already. */
   readonly errorCause?: string;
   /** The first `code` in that error or its causes, if there is one. */
@@ -167,12 +169,14 @@ function pendingTimes(id: string, row: ReadonlyMap<string, Bytes>, now: number):
 }
 
 /** Returns what a summary shows of an error's text. */
-export function errorFields(text: string | undefined): Pick<JobSummary, "error" | "errorCause" | "errorCode"> {
+export function errorFields(text: string | undefined): Pick<JobSummary, "error" | "errorDetail" | "errorCause" | "errorCode"> {
   if (text === undefined) return { error: undefined };
+  const errorDetail = detailOf(text);
   const errorCause = innermostHeadline(text);
   const errorCode = CODE_LINE.exec(text)?.[1];
   return {
     error: headlineOf(text),
+    ...(errorDetail !== "" && { errorDetail }),
     ...(errorCause !== undefined && { errorCause }),
     ...(errorCode !== undefined && { errorCode }),
   };

@@ -76,13 +76,14 @@ export class TextRedactor {
   }
 
   /** The error includes its innermost cause. A redacted one has its code instead, to tell its causes apart. */
-  summary({ errorCode = "", errorCause, tags, ...job }: JobSummary): ShownJob {
+  summary({ errorCode = "", errorCause, errorDetail, tags, ...job }: JobSummary): ShownJob {
     const code = this.isActive && ERROR_CODE.test(errorCode) ? ` (code ${errorCode})` : "";
     const blocked = job.blocked && { blocked: this.mismatch(job.blocked) };
     const error = job.error && (this.isActive ? this.errorText(job.error) + code : withCause(job.error, errorCause));
     return {
       ...job,
       ...blocked,
+      ...(errorDetail !== undefined && !this.isActive && !this.hidesChild(job.blocked) && { errorDetail }),
       ...(tags !== undefined && !this.hidesTags && { tags }),
       error: this.hidesChild(job.blocked) ? HIDDEN_ERROR.message : error,
       activity: activityText(job, false),

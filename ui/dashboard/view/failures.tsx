@@ -35,13 +35,15 @@ function When({ group: { nextAttemptAt, stoppedCount, latest }, kind }: { group:
 }
 
 function Entry({ group, kind, examined }: { group: Group; kind: Kind; examined: number }) {
-  const { queue, cause, count, names, steps, codes, latest } = group;
+  const { queue, cause, count, mayHaveMore, names, steps, codes, latest } = group;
   const facts = [queue, names.join(", "), steps.length > 0 && `step ${steps.join(", ")}`, codes.join(", ")];
   const filter = filterOf(group, kind);
   return (
     <div class="entry row">
       <div class={`tally ${kind === "blocked" ? "dead" : kind}`}>
-        <b>{number(count)}</b>
+        <b title={mayHaveMore ? "More jobs may have this cause. An action counts them all before it runs." : undefined}>
+          {number(count) + (mayHaveMore ? "+" : "")}
+        </b>
         <progress aria-label={`Share of ${kind} jobs`} max={examined} value={count} />
       </div>
       <div class="grow">
@@ -80,22 +82,30 @@ function Entry({ group, kind, examined }: { group: Group; kind: Kind; examined: 
   );
 }
 
-function GroupCard(props: Groups & { title: string; kind: Kind; empty?: ComponentChildren }) {
-  const { groups, groupCount, examined, total, kind } = props;
-  const tools = (
-    <small>
-      {examined < total && `${kind === "blocked" ? "A sample of" : "The latest"} ${number(examined)} of `}
-      {plural(total, "job")}
-    </small>
-  );
+type CardProps = Groups & { title: string; kind: Kind; isCounting?: boolean; empty?: ComponentChildren };
+
+/** Says which of the jobs the groups cover. */
+function coverageOf({ examined, total, kind, isCounting }: CardProps): string {
+  const all = plural(total, "job");
+  if (isCounting) return `Still counting: ${number(examined)} of ${all} so far`;
+  if (examined === total) return all;
+  if (kind === "dead") return `${all}, of which ${number(total - examined)} have causes too rare to group`;
+  return `${kind === "blocked" ? "A sample of" : "The latest"} ${number(examined)} of ${all}`;
+}
+
+function GroupCard(props: CardProps) {
+  const { groups, groupCount, examined, kind, isCounting } = props;
+  const unlisted = groups.reduce((left, { count }) => left - count, examined);
   return (
-    <Card title={props.title} tools={tools}>
-      {groups.length === 0 && props.empty}
+    <Card title={props.title} tools={<small>{coverageOf(props)}</small>}>
+      {groups.length === 0 && !isCounting && props.empty}
       {groups.map((group) => (
         <Entry key={group.queue + group.cause} group={group} kind={kind} examined={examined} />
       ))}
       {groupCount > groups.length && (
-        <p class="card-foot muted">{plural(groupCount - groups.length, "smaller group")} not shown</p>
+        <p class="card-foot muted">
+          {plural(groupCount - groups.length, "smaller group")} with {plural(unlisted, "job")} not shown
+        </p>
       )}
     </Card>
   );

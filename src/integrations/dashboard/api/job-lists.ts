@@ -5,6 +5,7 @@
 
 import * as v from "valibot";
 import { findId } from "../../../features/command/id-lookup.ts";
+import { readEach } from "../../../features/command/job-place.ts";
 import { CLEANED_STATES } from "../../../features/command/operator-commands.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
@@ -26,6 +27,7 @@ import { countWaits } from "../../../features/search/wait-counts.ts";
 import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { BATCH_JOBS } from "../batch-jobs.ts";
+import { isFailure } from "../dead-census.ts";
 import { failureOf, hasCause } from "../failure-cause.ts";
 import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
 import { WorkTimeReader } from "../work-time.ts";
@@ -93,8 +95,19 @@ async function search(
 ) {
   assertSearchable(filter, services);
   const page = await searchShown(queue, filter, { limit, cursor, from: end });
-  const found = page.jobs.filter(hasShownError(services, { cause, error: filter.error }));
+  const matches = page.jobs.filter(hasShownError(services, { cause, error: filter.error }));
+  const found = cause === undefined ? matches : await withoutCancellations(queue, matches);
   return { ...page, jobs: found.map((job) => services.redactor.summary(job)) };
+}
+
+/** The Failures page counts no job that died of a cancellation, whose reason can read like any error. */
+async function withoutCancellations(queue: QueueCore, found: readonly JobSummary[]): Promise<JobSummary[]> {
+  const { engine, keys } = queue[CONTEXT];
+  const kept = await readEach(found, async (job) => {
+    const cancelled = job.state === "dead" && job.isCancelled ? await readCandidate(engine, keys, job.id) : undefined;
+    return cancelled === undefined || isFailure(cancelled) ? [job] : [];
+  });
+  return kept.flat();
 }
 
 /** One page. Finished jobs are listed newest first, others in queue order. */

@@ -8,7 +8,6 @@ import { activityText, stepAttemptsOf } from "../../../../src/features/search/ac
 import { cancelJobs } from "../../../../src/features/search/cancel-jobs.ts";
 import type { JobFilter } from "../../../../src/features/search/job-filter.ts";
 import type { JobSummary } from "../../../../src/features/search/job-summary.ts";
-import { readLatestFailures } from "../../../../src/features/search/latest-failures.ts";
 import { searchRetryIndex } from "../../../../src/features/search/search-jobs.ts";
 import { UnfinishedJobs } from "../../../../src/features/search/unfinished-jobs.ts";
 import { countWaits } from "../../../../src/features/search/wait-counts.ts";
@@ -295,21 +294,6 @@ it("counts scheduled jobs by what they wait for, up to a limit", async () => {
     isPartial: false,
   });
   expect(await countWaits(source, 3)).toEqual({ delay: 2, permit: 1, blocked: 0, job: 0, message: 0, isPartial: true });
-});
-
-it("lists the latest failures without the cancellations that left nothing to undo", async () => {
-  const { source, store, put } = setup();
-  await put("dead", 1, { name: "a" });
-  await put("dead", 2, { name: "b", cancel: "deadline exceeded" });
-  await put("dead", 3, { name: "c", cancel: "enough", clean_up: "failed" });
-  await put("dead", 4, { name: "d", cancel: "enough" });
-  await store.put("gindex:cancelled", 5, await put("dead", 5, { name: "e", cancel: "enough" }));
-  const read = async (limit: number) => {
-    const { jobs, ...rest } = await readLatestFailures(source, limit);
-    return { names: jobs.map(({ name }) => name).join(""), ...rest };
-  };
-  expect(await read(4)).toEqual({ names: "cba", hasMore: false, cancelledCount: 2 });
-  expect(await read(3)).toEqual({ names: "cb", hasMore: true, cancelledCount: 2 });
 });
 
 it.each([

@@ -4,12 +4,11 @@
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
 import { expect, it, onTestFinished } from "vitest";
-import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
-import { readLatestFailures } from "../../../../src/features/search/latest-failures.ts";
 import { failingPeriod } from "../../../../src/features/stats/recent-attempts.ts";
 import type { Handler } from "../../../../src/index.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { failing, stepWorld } from "../../features/steps/step-world.ts";
+import { clientOf } from "./client.ts";
 
 function failedFetch(cause: unknown): never {
   throw new TypeError("fetch failed", { cause: new Error(String(cause)) });
@@ -42,15 +41,11 @@ function setup(options: Partial<DashboardOptions> = {}) {
   const { connection } = site.world;
   const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
   onTestFinished(() => dashboard.close());
-  const call = async (path: string, init?: RequestInit) =>
-    await (await dashboard.fetch(new Request(`http://localhost/_api/${path}`, init))).json();
-  const headers = { "Content-Type": "application/vnd.echomq+json" };
-  const get = (name: string, input: object = { queue: "q" }) =>
-    call(`${name}?input=${encodeURIComponent(JSON.stringify(input))}`);
+  const { get, post } = clientOf(dashboard);
   return {
     ...site,
-    get,
-    post: (name: string, input: object) => call(name, { method: "POST", headers, body: JSON.stringify(input) }),
+    get: (name: string, input: object = { queue: "q" }) => get(name, input),
+    post,
     /** Runs jobs, and waits until the worker has reported their statistics. */
     async run(...names: string[]) {
       await site.queue.addBulk(names.map((name) => ({ name, data: {} })));
@@ -201,13 +196,11 @@ it("a cause is not shown while errors are redacted", async () => {
   expect(JSON.stringify(failures)).not.toContain("secret");
 });
 
-it("looks past cancelled jobs, with or without their index, but lists one that was cancelled after its death", async () => {
-  const { queue, world, run, get } = setup();
+it("looks past cancelled jobs, but lists one that was cancelled after its death", async () => {
+  const { queue, run, get } = setup();
   const { id } = await queue.add("mail", {}, { attempts: 1 });
   await run(...times(3, "sleeper"));
   await queue.cancelJobs({ since: new Date(0) });
   await run();
-  expect(await readLatestFailures(queue[CONTEXT], 1)).toMatchObject({ jobs: [{ id }], cancelledCount: 3 });
-  await world.connection.command(["DEL", "emq:{q}:gindex:cancelled"]);
   expect(await get("failures")).toMatchObject({ total: 1, groups: [{ latest: { id, isCancelled: true } }] });
 });

@@ -62,11 +62,11 @@ describe("the cause of a failure", () => {
     [undefined, "No error was recorded"],
     ["", "No error was recorded"],
     ["status: 503 from 10.20.30.40", "status: 503 from …"],
-    ["HTTP 200, code 4040, code 1404", "HTTP …, code …, code …"],
-    ["status of order 404", "status of order …"],
+    ["HTTP 200, code 4040, code 1404", "HTTP 200, code 4040, code 1404"],
+    ["order 4041 took 404 ms at db:5432", "order … took … ms at db:5432"],
     ["S3Error: EC2 lost S33 and aB1", "S3Error: EC2 lost … and …"],
     ["mail to ada.l+x@example.test bounced", "mail to … bounced"],
-    ["x ".repeat(151), "x ".repeat(150)],
+    ["x ".repeat(251), "x ".repeat(250)],
   ])("is found in %j", (error, cause) => {
     expect(causeOf(error)).toBe(cause);
   });
