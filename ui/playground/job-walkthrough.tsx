@@ -12,6 +12,17 @@ const start = () => ({
   before: [] as StoredKey[],
 });
 
+/** The fields of a new job: the value that each starts with, and its role. */
+const FIELDS = new Map([
+  [
+    "state",
+    'Starts as "pending". It is the job\'s place in its life cycle, and each command that moves the job rewrites it.',
+  ],
+  ["attempts", 'Starts as "0". Each claim adds one, and the new value is that worker\'s fencing token.'],
+  ["payload", "Starts as the bytes that you enqueue. The server does not interpret them."],
+  ["data", "There is no such field. Your data is stored as payload, so this read returns nothing."],
+]);
+
 function FieldReader({ sandbox, done }: { sandbox: Sandbox; done: number }) {
   const [field, setField] = useState("payload");
   const [value, setValue] = useState("");
@@ -19,17 +30,15 @@ function FieldReader({ sandbox, done }: { sandbox: Sandbox; done: number }) {
   return (
     <Card title="Read a field">
       <div class="pad stack">
-        <p class="muted">
-          Every client uses the same field names. Your data is stored as <code>payload</code>, so reading{" "}
-          <code>data</code> returns nothing.
-        </p>
+        <p class="muted">Every client uses the same field names. Pick a field to read about it.</p>
         <div class="row">
-          {["state", "attempts", "payload", "data"].map((name) => (
+          {[...FIELDS.keys()].map((name) => (
             <button type="button" key={name} aria-pressed={name === field} onClick={() => setField(name)}>
               {name}
             </button>
           ))}
         </div>
+        <p aria-live="polite">{FIELDS.get(field) ?? "A new job has only state, attempts and payload."}</p>
         <label class="field">
           Field name
           <input value={field} onInput={(event) => setField(event.currentTarget.value)} />

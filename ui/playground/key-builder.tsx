@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { causeText } from "../../src/protocol/cause-text.ts";
 import { checkLayout, hashtag, isValidQueue, jobKey, queueFromKey, queueKey, slot } from "../../src/protocol/index.ts";
+import { NO_JOB_ID } from "../../src/transition/store/jobs/job.ts";
 import { Card, ExplainState, Notice } from "../component/surfaces.tsx";
 import { SAMPLE_ID } from "./sandbox.ts";
 
@@ -14,8 +15,20 @@ const PRESETS = {
   "a}b": { queue: "a}b" },
   "With a colon": { queue: "eu:orders" },
   "Job key": { type: "job:" },
+  "ID without JOB": { type: "job:", id: SAMPLE_ID.replace("JOB", "USR") },
 };
 
+const SEGMENTS = {
+  prefix:
+    "The fixed start of every key. The client writes it, and the server's layout check requires it byte for byte.",
+  queue:
+    "The queue's name in braces is the hash tag. It puts all keys of the queue in one cluster slot, so one atomic command can move a job between them.",
+  type: "The key's role in its queue: pending lists the ready jobs, active the claimed ones and schedule the delayed ones. job: is the hash of one job.",
+  "job ID":
+    "14 bytes: the prefix JOB and 11 Base62 digits, which sort by creation time. The client checks all 14. The command checks the prefix again.",
+};
+
+type Segment = keyof typeof SEGMENTS;
 type Parts = typeof START;
 
 function clientError({ queue, type, id }: Parts): string | undefined {
@@ -29,7 +42,11 @@ function clientError({ queue, type, id }: Parts): string | undefined {
 }
 
 function serverError({ queue, type, id }: Parts, key: string): string | undefined {
-  if (type === "job:") return checkLayout("ENQUEUE", [key, queueKey(queue, "pending")], [id, "{}"]);
+  if (type === "job:") {
+    const layoutError = checkLayout("ENQUEUE", [key, queueKey(queue, "pending")], [id, "{}"]);
+    if (layoutError !== undefined || id.startsWith("JOB")) return layoutError;
+    return `The layout matches, but ENQUEUE takes only IDs that start with JOB. It replies "${NO_JOB_ID}".`;
+  }
   if (queueFromKey(key, type) !== undefined) return undefined;
   return queue === ""
     ? "Empty braces are not a hash tag, so this queue's keys would be spread over several slots."
@@ -47,7 +64,9 @@ function Verdict({ side, error, children }: { side: string; error: string | unde
 function Anatomy(parts: Parts) {
   const { queue, type, id } = parts;
   const key = queueKey(queue, type === "job:" ? type + id : type);
-  const segments = [
+  const [wanted, pick] = useState<Segment>("prefix");
+  const picked = wanted === "job ID" && type !== "job:" ? "type" : wanted;
+  const segments: [label: Segment, text: string, tone: string][] = [
     ["prefix", "emq:", "active"],
     ["queue", `{${queue}}`, "pending"],
     ["type", `:${type}`, "good"],
@@ -58,12 +77,21 @@ function Anatomy(parts: Parts) {
       <div>
         <div class="segments canvas">
           {segments.map(([label, text, tone]) => (
-            <div key={label} class={`segment ${tone}`}>
+            <button
+              type="button"
+              key={label}
+              class={`segment ${tone}`}
+              aria-pressed={label === picked}
+              onClick={() => pick(label)}
+            >
               <code>{text}</code>
               <small>{label}</small>
-            </div>
+            </button>
           ))}
         </div>
+        <p class="explanation">
+          <strong>{picked}:</strong> {SEGMENTS[picked]} <span class="muted">Pick a segment to read about it.</span>
+        </p>
         <ExplainState
           of={{
             Key: <code>{key}</code>,

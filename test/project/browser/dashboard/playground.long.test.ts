@@ -24,12 +24,15 @@ describe.skipIf(whyNoChromium())(withReason("the playground", whyNoChromium()), 
       ["Empty name", "emq:{}:pending", "accepted", "rejected"],
       ["a}b", "emq:{a}b}:pending", "rejected", "rejected"],
       ["With a colon", "emq:{eu:orders}:pending", "accepted", "accepted"],
+      ["ID without JOB", "emq:{orders}:job:USR0Nb1VTbfnu4", "accepted", "rejected"],
       ["Job key", "emq:{orders}:job:JOB0Nb1VTbfnu4", "accepted", "accepted"],
     ] as const) {
       await press(preset);
       for (const text of [key, String(slot(key)), `Client check: ${client}`, `Server check: ${server}`])
         await see(text);
     }
+    await page.locator(".segment", { hasText: "{orders}" }).click();
+    await see("in braces is the hash tag");
     await press("Enqueue");
     await page.locator("output", { hasText: '{"order":1042}' }).waitFor();
     expect(await page.locator(".card .card", { hasText: "hash" }).first().locator("dt").allTextContents()).toEqual([
@@ -37,6 +40,8 @@ describe.skipIf(whyNoChromium())(withReason("the playground", whyNoChromium()), 
       "attempts",
       "payload",
     ]);
+    await press("attempts");
+    await see('Starts as "0"');
     await press("data");
     await page.locator("output", { hasText: "(nil)" }).waitFor();
     if (kind === "served") await expectAccessible(page);
