@@ -1,6 +1,7 @@
-/** A table defined by its columns. */
+/** A table defined by its columns. Long names are shortened as far as it takes to keep every column in view. */
 
 import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
 
 export type Column<Row> = [heading: ComponentChildren, cell: (row: Row) => ComponentChildren, classes?: string];
 
@@ -13,12 +14,36 @@ interface Props<Row> {
   stacks?: boolean;
 }
 
+/** The widths to which long names are cut, tried in turn. A table that fits with none of them scrolls. */
+const NAME_WIDTHS_PX = [340, 280, 230, 190, 160, 135, 115, 95];
+
+/** CSS alone would shrink short names along with long ones. */
+function fitNames(frame: HTMLElement): void {
+  for (const width of NAME_WIDTHS_PX) {
+    frame.style.setProperty("--name-width", `${width}px`);
+    if (frame.scrollWidth <= frame.clientWidth) return;
+  }
+}
+
+/** Gives a shortened name its whole text as a tooltip. */
+function revealName({ target }: Event): void {
+  const name = (target as Element).closest<HTMLElement>(".clip");
+  if (name && name.title === "" && name.scrollWidth > name.clientWidth) name.title = name.textContent;
+}
+
 export function Table<Row>({ rows, keyOf, columns, empty, stacks }: Props<Row>) {
+  const frame = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const refit = () => frame.current && fitNames(frame.current);
+    refit();
+    addEventListener("resize", refit);
+    return () => removeEventListener("resize", refit);
+  });
   if (rows.length === 0) return <div>{empty}</div>;
   const shown = columns.filter((column) => column !== false);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: Keyboard users need focus to scroll.
-    <div class="scroll" tabIndex={0}>
+    <div ref={frame} class="scroll" tabIndex={0} onPointerOver={revealName}>
       <table class={stacks ? "stacks" : ""}>
         <thead>
           <tr>

@@ -6,15 +6,21 @@ import { dialog, Modal } from "./dialog.tsx";
 import { number } from "./format.ts";
 import { go, href } from "./route.ts";
 
+const QUEUES_MAX = 8;
+
 function Switcher() {
   const [text, setText] = useState("");
   const search = text.trim();
   const queues = useRead("overview", { search }, 0).data?.queues;
   async function openFirst(event: Event) {
     event.preventDefault();
-    const [first] = (await read("overview", { search }).catch(() => undefined))?.queues ?? [];
+    const found = (await read("overview", { search }).catch(() => undefined))?.queues ?? [];
+    const first = found.find(({ name }) => name === search) ?? found[0];
     if (first === undefined && search === "") return;
-    go(first ? href("jobs", { queue: first.name }) : href("job", { id: search }));
+    // A custom ID can be part of a queue's name.
+    const mayBeId = first !== undefined && search !== "" && first.name !== search;
+    const jobs = mayBeId ? await read("findJob", { id: search, skipsHistory: true }).catch(() => []) : [];
+    go(first && jobs.length === 0 ? href("jobs", { queue: first.name }) : href("job", { id: search }));
     dialog.set(undefined);
   }
   return (
@@ -28,12 +34,13 @@ function Switcher() {
         />
       </form>
       <div>
-        {queues?.slice(0, 8).map(({ name, counts }) => (
+        {queues?.slice(0, QUEUES_MAX).map(({ name, counts }) => (
           <a key={name} class="nav-link" data-row href={href("jobs", { queue: name })}>
             <span class="clip">{name}</span>
             <small>{number(counts.pending)} pending</small>
           </a>
         ))}
+        {queues && queues.length > QUEUES_MAX && <small class="nav-link">More queues match. Keep typing.</small>}
         {search !== "" && (
           <a class="nav-link" data-row href={href("job", { id: search })}>
             <span class="clip">Find the job {search}</span>

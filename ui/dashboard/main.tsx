@@ -6,6 +6,7 @@ import { Route, Router, Switch } from "wouter-preact";
 import { Empty, Heading, Notice } from "../component/surfaces.tsx";
 import { type Output, type Reading, SignedOutError, useRead, viewer } from "./api.ts";
 import { closeDialog, ignoreSecondClick, Overlays } from "./dialog.tsx";
+import { plural } from "./format.ts";
 import { onKeyDown } from "./keyboard.tsx";
 import { skewMs } from "./parts.tsx";
 import { isJobId, useView, useViewPath } from "./route.ts";
@@ -35,6 +36,15 @@ const VIEWS: Record<string, FunctionComponent<{ queue?: string }>> = {
 
 const focusContent = () => document.querySelector("main")?.focus({ preventScroll: true });
 
+function UnreadQueues({ count }: { count: number }) {
+  if (count === 0) return null;
+  return (
+    <Notice tone="warn" title={`This view leaves out ${plural(count, "queue")} that cannot be read`}>
+      The overview says why.
+    </Notice>
+  );
+}
+
 function View({ overview }: { overview: Reading<Output<"overview">> }) {
   const { queue, id } = useView().params;
   const [error] = useErrorBoundary() as [Error | undefined, unknown];
@@ -58,6 +68,7 @@ function View({ overview }: { overview: Reading<Output<"overview">> }) {
       {Object.entries(VIEWS).map(([title, Content]) => (
         <Route key={title} path={`/${title.toLowerCase()}`}>
           <Heading title={title} />
+          {title !== "Activity" && <UnreadQueues count={overview.data?.errorCount ?? 0} />}
           <Content />
         </Route>
       ))}

@@ -6,7 +6,7 @@ import { Store } from "../component/store.ts";
 import { Badge, Notice } from "../component/surfaces.tsx";
 import type { Reading } from "./api.ts";
 import { dateTime, relative, STATES, type State } from "./format.ts";
-import { go, href, hrefWith, useView } from "./route.ts";
+import { href, hrefWith, useView } from "./route.ts";
 
 /** Server time minus browser time. */
 export const skewMs = new Store(0);
@@ -138,6 +138,7 @@ export function Pager({ next }: { next: string | undefined }) {
   if (isFirst && next === undefined) return null;
   return (
     <div class="card-foot row end">
+      {next !== undefined && <small class="grow">This page does not cover everything.</small>}
       {!isFirst && (
         <a class="button" href={hrefWith({})}>
           First page
@@ -149,19 +150,6 @@ export function Pager({ next }: { next: string | undefined }) {
         </a>
       )}
     </div>
-  );
-}
-
-/** Sets one URL parameter on Enter. */
-export function SearchBox({ name, label }: { name: string; label: string }) {
-  return (
-    <input
-      type="search"
-      aria-label={label}
-      placeholder={label}
-      defaultValue={useView().params[name] ?? ""}
-      onChange={(event) => go(hrefWith({ [name]: event.currentTarget.value }))}
-    />
   );
 }
 

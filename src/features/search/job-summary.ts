@@ -169,7 +169,9 @@ function pendingTimes(id: string, row: ReadonlyMap<string, Bytes>, now: number):
 }
 
 /** Returns what a summary shows of an error's text. */
-export function errorFields(text: string | undefined): Pick<JobSummary, "error" | "errorDetail" | "errorCause" | "errorCode"> {
+export function errorFields(
+  text: string | undefined,
+): Pick<JobSummary, "error" | "errorDetail" | "errorCause" | "errorCode"> {
   if (text === undefined) return { error: undefined };
   const errorDetail = detailOf(text);
   const errorCause = innermostHeadline(text);

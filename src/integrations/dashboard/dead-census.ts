@@ -11,6 +11,7 @@ import { cursorAfter, readScoredPage } from "../../features/command/id-page.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import { type Candidate, readCandidate } from "../../features/search/job-summary.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
 import { jobCountOf, mergeTallies, type Tally, tallyOf } from "./failure-tally.ts";
 import type { TextRedactor } from "./text-redactor.ts";
 
@@ -146,7 +147,7 @@ export class DeadCensus {
     const read = await Promise.all(page.map(({ id }) => readCandidate(engine, keys, id)));
     const dead = read.flatMap((each) => (each?.job.state === "dead" ? each : []));
     this.#budget.jobs -= PAGE_COST + page.length;
-    this.#budget.bytes -= dead.reduce((sum, { lastError = "" }) => sum + Buffer.byteLength(lastError), 0);
+    this.#budget.bytes -= dead.reduce((sum, { lastError = "" }) => sum + bytesOf(lastError).length, 0);
     const tallies = dead.filter(isFailure).map(({ job }) => tallyOf(job, this.#redactor));
     range.tallies = mergeTallies([...range.tallies, ...tallies]);
     range.size += page.length;

@@ -32,7 +32,9 @@ export function failureOf(job: Pick<JobSummary, "error" | "errorDetail" | "block
   return errorDetail === undefined ? error : `${error} — ${errorDetail}`;
 }
 
-/** Masks addresses, IDs and quantities. Numbers that may be codes stay: those of three digits, ports and named codes. */
+/**
+ * Masks addresses, IDs and quantities. Numbers that may be codes stay: those of three digits, ports and named codes.
+ */
 export function causeOf(error: string | undefined): string {
   if (!error) return "No error was recorded";
   const words = /[\w.+-]+@[\w.-]+|[\w-]+(?:\.\d+)*/g;
@@ -92,7 +94,9 @@ function maskVariants(causes: readonly string[]): string[] {
 /** Masks a number if the same message has many others in its place, or one that cannot be a code. */
 function maskNumbers(causes: readonly string[]): string[] {
   const placeOf = (cause: string, at: number) => `${at} ${shapeOf(cause)}`;
-  const seen = setsOf(causes.flatMap((cause) => valuesOf(cause).map((value, at) => [placeOf(cause, at), value] as const)));
+  const seen = setsOf(
+    causes.flatMap((cause) => valuesOf(cause).map((value, at) => [placeOf(cause, at), value] as const)),
+  );
   return causes.map((cause) => {
     let at = 0;
     return cause.replace(VALUE, (value) => {

@@ -10,6 +10,7 @@ import { lossOfJson } from "../../features/payload/loss-record.ts";
 import { type Loss, lossOf } from "../../features/payload/lost-parts.ts";
 import { json, type PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { HEADER_MARK, readHeader } from "../../features/payload/payload-header.ts";
+import { shownJson } from "../../features/search/payload-match.ts";
 import { arrayOf, type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -37,7 +38,7 @@ export async function decodeText(stored: Bytes, codec: PayloadCodec): Promise<st
   }
   const data = await codec.decodeResult(stored, PAYLOAD_BYTES_MAX);
   assertKept(lossOf(data));
-  return JSON.stringify(data, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value)) ?? "";
+  return shownJson(data);
 }
 
 /** Formats, redacts and truncates a stored value. Text has no fields to select, so redaction hides all of it. */

@@ -63,6 +63,7 @@ function Mailbox({ messages, messageCount, state }: Run) {
           </small>
         </p>
       ))}
+      {messageCount > messages.length && <p class="muted">and {messageCount - messages.length} more</p>}
     </div>
   );
 }

@@ -5,13 +5,14 @@ import { Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
 import { useRead, viewer } from "../api.ts";
 import { SHOWN_STATES, type ShownState } from "../format.ts";
-import { JobLink, Loaded, Pager, SearchBox, StateBadge, Time } from "../parts.tsx";
+import { JobLink, Loaded, Pager, StateBadge, Time } from "../parts.tsx";
 import { go, href, hrefWith, useView } from "../route.ts";
+import { SearchBox } from "../search-box.tsx";
 
 const ALL = Object.keys(SHOWN_STATES) as ShownState[];
 
-/** Finding a lane's jobs examines those of other lanes too. */
-const LANE_POLL_MS = 10_000;
+/** A search examines many more jobs than it lists. */
+const SEARCH_POLL_MS = 10_000;
 
 /** Choosing no state shows all of them. */
 function StateChoice({ chosen }: { chosen: readonly ShownState[] }) {
@@ -40,11 +41,12 @@ export function AllJobs() {
   const chosen = ALL.filter((one) => state.split(",").includes(one));
   const states = chosen.length > 0 ? chosen : ALL;
   const scope = [tag && `Tag ${tag}`, lane && `Lane ${lane}`].filter(Boolean).join(", ");
+  const pollMs = scope || search ? SEARCH_POLL_MS : undefined;
   const { isRedacted, isTextRedacted } = useStore(viewer);
   const tools = (
     <>
-      {!isRedacted && !isTextRedacted && <SearchBox key={`tag ${tag}`} name="tag" label="Tag" />}
-      <SearchBox key={lane} name="lane" label="Lane" />
+      {!isRedacted && !isTextRedacted && <SearchBox name="tag" label="Tag" />}
+      <SearchBox name="lane" label="Lane" />
       <SearchBox name="search" label="Queue, name or ID" />
     </>
   );
@@ -52,7 +54,7 @@ export function AllJobs() {
     <>
       <StateChoice chosen={chosen} />
       <Card title={scope === "" ? "All queues" : `${scope} in all queues`} tools={tools}>
-        <Loaded of={useRead("allJobs", { states, search, lane, tag, cursor }, scope === "" ? undefined : LANE_POLL_MS)}>
+        <Loaded of={useRead("allJobs", { states, search, lane, tag, cursor }, pollMs)}>
           {({ rows, cursor: next }) => (
             <>
               <Table
@@ -75,7 +77,7 @@ export function AllJobs() {
                       </a>
                     ),
                   ],
-                  states.length > 1 && ["State", (job) => <StateBadge {...job} />],
+                  (states.length > 1 || search !== undefined) && ["State", (job) => <StateBadge {...job} />],
                   rows.some((job) => job.lane) && [
                     "Lane",
                     (job) =>

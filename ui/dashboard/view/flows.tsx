@@ -3,8 +3,9 @@
 import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
 import { type Output, useRead } from "../api.ts";
-import { FilterTabs, JobLink, Loaded, Pager, QueueLink, SearchBox, Time } from "../parts.tsx";
+import { FilterTabs, JobLink, Loaded, Pager, QueueLink, Time } from "../parts.tsx";
 import { href, useView } from "../route.ts";
+import { SearchBox } from "../search-box.tsx";
 import { FlowGraph } from "./flow-graph.tsx";
 
 type Flow = Output<"flows">["rows"][number];
@@ -18,19 +19,23 @@ const TONES = { dead: "dead", stuck: "warn", running: "awaiting_children" };
 const PROBLEMS = {
   dead: "is dead",
   missing: "was removed",
+  blocked: "is blocked",
   paused: "is in a paused queue",
+  "lane-paused": "is in a paused lane",
   "no-workers": "has no worker",
+  "no-handler": "has no handler",
 };
 
-function Cause({ cause, error }: Flow) {
+function Cause({ cause, error, isPartial }: Flow) {
   if (cause === undefined) return <span class="clip muted">{error ?? "–"}</span>;
-  const { id, queueName, name, problem } = cause;
+  const { id, queueName, name, problem, isRetrying } = cause;
   return (
     <a href={href("job", { queue: queueName, id })}>
       <span class={problem ? "lines toned bad" : "lines"}>
-        {name || id} {problem && PROBLEMS[problem]}
+        {name || id} {problem ? PROBLEMS[problem] : isRetrying && "is retrying"}
       </span>
       <small class="clip">{queueName}</small>
+      {isPartial && <small class="lines">Only its oldest unfinished children were examined</small>}
     </a>
   );
 }
@@ -51,7 +56,7 @@ export function Flows() {
                 keyOf={({ id, queue }) => id + queue}
                 empty={
                   <Empty title={next === undefined ? "No flows found" : "No flows on this page"}>
-                    Jobs with children appear here while they wait, and when they are dead.
+                    Jobs and workflows appear here while they wait for children, and when they are dead.
                   </Empty>
                 }
                 columns={[

@@ -2,10 +2,10 @@
 
 import { X } from "lucide-preact";
 import { useStore } from "../../component/store.ts";
-import { type Input, viewer } from "../api.ts";
+import { type Input, read, viewer } from "../api.ts";
 import { Field, submitted } from "../dialog.tsx";
 import { dateTime, WAIT_KINDS, type WaitKind } from "../format.ts";
-import { go, hrefWith, isJobId, type Params } from "../route.ts";
+import { go, href, hrefWith, isJobId, type Params } from "../route.ts";
 
 const TEXT_FIELDS = {
   payload: "Payload contains",
@@ -65,18 +65,34 @@ export function filterOf({
   };
 }
 
-function onSubmit(event: Event): void {
-  const { field = "", text, since, until, retrying, blocked, cleanUp } = submitted(event);
+/** The field Until names a whole minute. */
+const MINUTE_END_MS = 59_999;
+
+/** The parameters that a submitted form changes. */
+function changesOf({ field = "", text, since, until, retrying, blocked, cleanUp }: Params): Params {
   const changes: Params = retrying ? { retrying } : {};
   if (blocked) Object.assign(changes, { blocked, waitKind: undefined, state: "scheduled" });
   if (cleanUp) Object.assign(changes, { cleanUp, state: cleanUp === "running" ? "all" : "dead" });
-  // A pasted job ID needs neither a field nor a state.
-  if (text && (field === "id" || isJobId(text.trim()))) Object.assign(changes, { id: text.trim(), state: "all" });
-  else if (text) changes[field] = text;
-  for (const [name, time] of Object.entries({ since, until }))
-    if (time) changes[name] = String(new Date(time).getTime());
-  (event.currentTarget as HTMLFormElement).reset();
-  go(hrefWith(changes));
+  if (text) Object.assign(changes, { id: undefined, [field]: text });
+  if (since) changes["since"] = String(new Date(since).getTime());
+  if (until) changes["until"] = String(new Date(until).getTime() + MINUTE_END_MS);
+  return changes;
+}
+
+/** An ID needs no field, and replaces all other filters. So does a custom ID, unless a field was chosen for it. */
+async function search(event: Event, queue: string): Promise<void> {
+  const form = event.currentTarget as HTMLFormElement;
+  const { field, text: typed = "", ...values } = submitted(event);
+  const text = typed.trim();
+  const select = form.elements.namedItem("field") as HTMLSelectElement;
+  const { selectedIndex } = select;
+  form.reset();
+  select.selectedIndex = selectedIndex;
+  const link = hrefWith(changesOf({ ...values, field, text }));
+  if (text === "") return go(link);
+  const isId = field === "id" || isJobId(text);
+  const jobs = isId || selectedIndex > 0 ? [] : await read("findJob", { queue, id: text }).catch(() => []);
+  go(isId || jobs.length > 0 ? href("jobs", { queue, state: "all", id: text }) : link);
 }
 
 /** The text fields, without those whose values are redacted. */
@@ -90,11 +106,40 @@ function useTextFields() {
   return Object.entries(TEXT_FIELDS).filter(([name]) => !hidden[name]);
 }
 
-export function JobSearch({ params }: { params: Params }) {
-  const fields = useTextFields();
+function AppliedFilters({ params }: { params: Params }) {
+  const [firstField = "", firstLabel] = useTextFields()[0] ?? [];
+  const { id } = params;
   const applied = Object.entries(LABELS).filter(([name]) => params[name]);
+  if (applied.length === 0) return null;
   return (
-    <form class="row" onSubmit={onSubmit}>
+    <div class="row chips">
+      {applied.map(([name, label]) => (
+        <a key={name} class="button" title="Remove this filter" href={hrefWith({ [name]: undefined })}>
+          <span class="muted">{label}</span>
+          <span class="clip">
+            {name === "since" || name === "until" ? dateTime(Number(params[name])) : params[name]}
+          </span>
+          <X />
+        </a>
+      ))}
+      {id !== undefined && (
+        <a class="link" href={hrefWith({ id: undefined, [firstField]: id })}>
+          Use “{firstLabel}” instead
+        </a>
+      )}
+      {params["state"] !== "all" && (
+        <a class="link" href={hrefWith({ state: "all" })}>
+          Search all states
+        </a>
+      )}
+    </div>
+  );
+}
+
+export function JobSearch({ queue, params }: { queue: string; params: Params }) {
+  const fields = useTextFields();
+  return (
+    <form class="row" onSubmit={(event) => void search(event, queue)}>
       <select name="field" aria-label="Search in">
         {fields.map(([name, label]) => (
           <option key={name} value={name}>
@@ -135,24 +180,7 @@ export function JobSearch({ params }: { params: Params }) {
           </label>
         </div>
       </details>
-      {applied.length > 0 && (
-        <div class="row chips">
-          {applied.map(([name, label]) => (
-            <a key={name} class="button" title="Remove this filter" href={hrefWith({ [name]: undefined })}>
-              <span class="muted">{label}</span>
-              <span class="clip">
-                {name === "since" || name === "until" ? dateTime(Number(params[name])) : params[name]}
-              </span>
-              <X />
-            </a>
-          ))}
-          {params["state"] !== "all" && (
-            <a class="link" href={hrefWith({ state: "all" })}>
-              Search all states
-            </a>
-          )}
-        </div>
-      )}
+      <AppliedFilters params={params} />
     </form>
   );
 }

@@ -251,7 +251,7 @@ export function Jobs({ queue, status }: { queue: string; status: Output<"queue">
       </nav>
       {state === "completed" && <NotKeptNotice status={status} />}
       {state === "scheduled" && <WaitTabs queue={queue} />}
-      <JobSearch params={params} />
+      <JobSearch queue={queue} params={params} />
       <JobList
         key={JSON.stringify([filter, params["cursor"]])}
         filter={filter}

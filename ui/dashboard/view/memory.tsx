@@ -22,17 +22,24 @@ function Sizes(input: Input<"sizes">) {
   return (
     <Loaded of={useRead("sizes", input, POLL_MS)}>
       {(sizes) => (
-        <Table
-          rows={sizes.slice(0, ROWS_MAX)}
-          keyOf={({ queue, state }) => `${state} ${queue}`}
-          empty={<Empty title="No jobs to measure">Only jobs are counted here.</Empty>}
-          columns={[
-            input.queue === undefined && ["Queue", ({ queue }) => <QueueLink queue={queue} />],
-            ["State", ({ state }) => <StateBadge state={state} />],
-            ["Jobs", ({ queue, state, jobs }) => <a href={href("jobs", { queue, state })}>{number(jobs)}</a>, "number"],
-            ["Estimated size", ({ bytes }) => byteSize(bytes), "number"],
-          ]}
-        />
+        <>
+          <Table
+            rows={sizes.slice(0, ROWS_MAX)}
+            keyOf={({ queue, state }) => `${state} ${queue}`}
+            empty={<Empty title="No jobs to measure">Only jobs are counted here.</Empty>}
+            columns={[
+              input.queue === undefined && ["Queue", ({ queue }) => <QueueLink queue={queue} />],
+              ["State", ({ state }) => <StateBadge state={state} />],
+              [
+                "Jobs",
+                ({ queue, state, jobs }) => <a href={href("jobs", { queue, state })}>{number(jobs)}</a>,
+                "number",
+              ],
+              ["Estimated size", ({ bytes }) => byteSize(bytes), "number"],
+            ]}
+          />
+          {sizes.length > ROWS_MAX && <p class="card-foot muted">Only the {ROWS_MAX} largest are shown.</p>}
+        </>
       )}
     </Loaded>
   );

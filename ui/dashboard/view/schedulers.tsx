@@ -1,5 +1,6 @@
 /** Job schedulers and their next runs. */
 
+import { useStore } from "../../component/store.ts";
 import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
 import { type Input, type Output, perform, useRead, viewer } from "../api.ts";
@@ -7,6 +8,7 @@ import { Action, FormDialog, PauseAction } from "../dialog.tsx";
 import { dateTime, exactDuration, number } from "../format.ts";
 import { Loaded, Pager, QueueLink, StateBadge, Time } from "../parts.tsx";
 import { href, useView } from "../route.ts";
+import { SearchBox } from "../search-box.tsx";
 
 function Actions({ queue, id, isPaused, next: [nextAt], seen }: Output<"schedulers">["rows"][number]) {
   const run = (change: Input<"changeScheduler">["change"]) => () =>
@@ -56,9 +58,9 @@ function NextRuns({ next }: { next: number[] }) {
         <Time at={next[0]} />
       </strong>
       {next.map((at) => (
-        <small key={at} class="clip">
-          {dateTime(at)}
-        </small>
+        <div key={at}>
+          <small>{dateTime(at)}</small>
+        </div>
       ))}
     </>
   );
@@ -91,61 +93,69 @@ function LastRun({ queue, lastJobId, lastAt, lastJob, skippedAt, skipReason }: O
 }
 
 export function Schedulers({ queue }: { queue?: string }) {
+  const { isReadOnly } = useStore(viewer);
+  const { search, cursor: start } = useView().params;
   return (
-    <Loaded of={useRead("schedulers", { queue, cursor: useView().params["cursor"] }, 10_000)}>
-      {({ rows, cursor, isTruncated }) => (
-        <Card
-          title="Recurring jobs"
-          tools={
-            !queue && isTruncated && <small>This list is incomplete. Open a queue to see all of its schedulers.</small>
-          }
-        >
-          <Table
-            stacks
-            rows={rows}
-            keyOf={(row) => row.queue + row.id}
-            empty={<Empty title="No schedulers">Create one with queue.upsertJobScheduler().</Empty>}
-            columns={[
-              [
-                "Scheduler",
-                ({ id, name }) => (
-                  <>
-                    <strong class="clip">{id}</strong>
-                    <small class="clip">{name}</small>
-                  </>
-                ),
-              ],
-              !queue && ["Queue", (row) => <QueueLink queue={row.queue} view="schedulers" />],
-              [
-                "Schedule",
-                ({ pattern, every, tz }) => (
-                  <>
-                    <code>{pattern ?? `every ${typeof every === "string" ? every : exactDuration(every ?? 0)}`}</code>
-                    <small class="clip">{tz}</small>
-                  </>
-                ),
-              ],
-              [
-                "Next runs, in your time zone",
-                ({ next, isPaused }) => (isPaused ? <Badge tone="pending">Paused</Badge> : <NextRuns next={next} />),
-              ],
-              ["Last run", (row) => <LastRun {...row} />, "wrap whole"],
-              [
-                "Runs",
-                ({ fired, skipped }) => (
-                  <>
-                    {number(fired)}
-                    {skipped > 0 && <small class="clip">{number(skipped)} skipped</small>}
-                  </>
-                ),
-                "number",
-              ],
-              !viewer.value.isReadOnly && ["Actions", (row) => <Actions {...row} />, "number"],
-            ]}
-          />
-          {queue && <Pager next={cursor} />}
-        </Card>
-      )}
-    </Loaded>
+    <Card title="Recurring jobs" tools={<SearchBox name="search" label="Scheduler ID or job name" />}>
+      <Loaded of={useRead("schedulers", { queue, search, cursor: start }, 10_000)}>
+        {({ rows, cursor }) => (
+          <>
+            <Table
+              stacks
+              rows={rows}
+              keyOf={(row) => row.queue + row.id}
+              empty={
+                search ? (
+                  <Empty title={cursor ? "No matches on this page" : "No matching schedulers"} />
+                ) : (
+                  <Empty title="No schedulers">Create one with queue.upsertJobScheduler().</Empty>
+                )
+              }
+              columns={[
+                [
+                  queue ? "Scheduler" : "Scheduler and queue",
+                  (row) => (
+                    <>
+                      <strong>{row.id}</strong>
+                      <small class="clip">{row.name}</small>
+                      {!queue && <QueueLink queue={row.queue} view="schedulers" />}
+                    </>
+                  ),
+                  "wrap",
+                ],
+                [
+                  "Schedule",
+                  ({ pattern, every, tz }) => (
+                    <>
+                      <code class="rule">
+                        {pattern ?? `every ${typeof every === "string" ? every : exactDuration(every ?? 0)}`}
+                      </code>
+                      <small class="clip">{tz}</small>
+                    </>
+                  ),
+                ],
+                [
+                  "Next runs, in your time zone",
+                  ({ next, isPaused }) => (isPaused ? <Badge tone="pending">Paused</Badge> : <NextRuns next={next} />),
+                ],
+                ["Last run", (row) => <LastRun {...row} />, "wrap whole"],
+                [
+                  "Runs",
+                  ({ fired, skipped }) => (
+                    <>
+                      {number(fired)}
+                      {skipped > 0 && <small class="clip">{number(skipped)} skipped</small>}
+                    </>
+                  ),
+                  "number",
+                ],
+                !isReadOnly && ["Actions", (row) => <Actions {...row} />, "number"],
+              ]}
+            />
+            <Pager next={cursor} />
+          </>
+        )}
+      </Loaded>
+    </Card>
   );
 }

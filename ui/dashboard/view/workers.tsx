@@ -1,5 +1,6 @@
 /** Registered workers and their load. */
 
+import { useStore } from "../../component/store.ts";
 import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
 import { perform, useRead, viewer } from "../api.ts";
@@ -13,6 +14,7 @@ function Status({ isSilent, isPaused }: { isSilent: boolean; isPaused: boolean }
 }
 
 export function Workers({ queue }: { queue?: string }) {
+  const { isReadOnly } = useStore(viewer);
   return (
     <Loaded of={useRead("workers", { queue })}>
       {({ rows, total }) => (
@@ -52,7 +54,7 @@ export function Workers({ queue }: { queue?: string }) {
               ["Version", (row) => row.version, "desktop"],
               ["Started", (row) => <Time at={row.startedAt} />, "desktop"],
               ["Last seen", (row) => <Time at={row.askedAt} />],
-              !viewer.value.isReadOnly && [
+              !isReadOnly && [
                 "Actions",
                 (row) =>
                   row.isPausedLocally ? (

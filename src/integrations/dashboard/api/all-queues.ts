@@ -1,82 +1,105 @@
 /** Pages through the jobs of all queues: state by state, and within a state by queue name. */
 
 import * as v from "valibot";
+import { isJobId } from "../../../features/deduplication/dedup-name.ts";
+import type { QueueCore } from "../../../features/queue/queue.ts";
+import type { JobSummary } from "../../../features/search/job-summary.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { SHOWN_STATES, type ShownState, searchShown, shownCounts } from "../shown-states.ts";
-import type { ShownJob } from "../text-redactor.ts";
 import { assertTagSearchable, endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
+import { lookUpJob, type QueuedJob } from "./find-job.ts";
 import { samplesOf } from "./overview.ts";
 
 const PAGE_JOBS = 50;
 
-/** A request ends after this many reads of a page, even if it has found nothing. */
-const READS_MAX = 20;
+/** A request ends once it has examined this many jobs, even if it has found nothing. */
+const BUDGET = 10_000;
 
-/**
- * A lane or tag has few jobs in most queues, so a request for one ends only after it has used this much search budget.
- */
-const LANE_BUDGET = 10_000;
+/** A request that has found the job with the exact ID only looks briefly for others. */
+const BUDGET_AFTER_EXACT = 500;
 
-/** What each read of a lane or tag costs at least. */
-const LANE_READ_COST = 25;
+/** What each read of a page costs at least. */
+const READ_COST = 25;
 
 /** Where the next page starts: a state, a queue, and the cursor of that queue's search. */
-const PLACE = v.pipe(v.string(), v.parseJson(), v.tuple([v.picklist(SHOWN_STATES), v.string(), v.nullish(v.string())]));
+const PLACE = v.tuple([v.picklist(SHOWN_STATES), v.string(), v.nullish(v.string())]);
 
-export type QueuedJob = ShownJob & { readonly queue: string };
-
-interface Scan<Row> {
-  readonly states: readonly ShownState[];
-  /** An exact lane name. */
-  readonly lane?: string | undefined;
-  /** An exact tag. */
-  readonly tag?: string | undefined;
-  /** Text in the queue's name, the job's name or one of its IDs. Ignores case. */
-  readonly search?: string | undefined;
-  readonly cursor?: string | undefined;
-  /** Returns a job's row, or `undefined` to leave it out. */
-  readonly rowOf: (job: QueuedJob) => Promise<Row | undefined>;
+/** The part of one queue's state that a scan reads next. */
+export interface PageRequest<State> {
+  readonly queue: QueueCore;
+  readonly state: State;
+  readonly cursor: string | undefined;
+  /** How many more jobs the request may examine. */
+  readonly budget: number;
+  /** Redacts jobs, and keeps those that match the search text. */
+  readonly select: (jobs: readonly JobSummary[]) => QueuedJob[];
 }
 
-function placeOf(cursor: string): v.InferOutput<typeof PLACE> {
-  const parsed = v.safeParse(PLACE, cursor);
+interface Scan<State, Row> {
+  readonly states: readonly State[];
+  /** Text in the queue's name, the job's name or one of its IDs. Ignores case, unless it is a whole generated ID. */
+  readonly search?: string | undefined;
+  readonly cursor?: string | undefined;
+  readonly readPage: (
+    request: PageRequest<State>,
+  ) => Promise<{ rows: Row[]; cursor: string | undefined; scanned: number }>;
+  /** The rows for the jobs whose ID or custom ID is the search text. They come first, whatever their state. */
+  readonly exactRows: (jobs: QueuedJob[]) => Promise<Row[]>;
+}
+
+/** Reads a cursor that is a JSON array. @throws EchoMQError `invalid_option`. */
+export function parsePlace<Place>(schema: v.GenericSchema<unknown, Place>, cursor: string): Place {
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), schema), cursor);
   if (parsed.success) return parsed.output;
   throw new EchoMQError("invalid_option", "This page's address is not valid. Go back to the first page.");
 }
 
-export async function scanQueues<Row>(
+/** Reads one page. It has a `cursor` while any job is unexamined, and can then be empty. */
+export async function scanQueues<State extends ShownState, Row>(
   services: Services,
-  { states, lane, tag, search = "", cursor, rowOf }: Scan<Row>,
-) {
-  assertTagSearchable(services, tag);
-  const [firstState, firstQueue, firstCursor] = cursor === undefined ? [states[0], ""] : placeOf(cursor);
-  const samples = (await samplesOf(services, undefined)).sort((a, b) => (a.name < b.name ? -1 : 1));
-  const sets = states
-    .slice(firstState === undefined ? 0 : states.indexOf(firstState))
-    .flatMap((state) => samples.filter((sample) => shownCounts(sample)[state] > 0).map(({ name }) => ({ state, name })))
-    .filter(({ state, name }) => state !== firstState || name >= firstQueue);
-  const text = search.trim().toLowerCase();
+  { states, search = "", cursor, readPage, exactRows }: Scan<State, Row>,
+): Promise<{ rows: Row[]; cursor: string | undefined }> {
+  const text = search.trim();
+  const part = text.toLowerCase();
+  const exact = text === "" ? [] : await lookUpJob(services, { id: text, skipsHistory: true });
+  const rows = cursor === undefined ? await exactRows(exact) : [];
+  if (isJobId(text)) return { rows, cursor: undefined };
+  const exactIds = new Set(exact.map(({ id, queue }) => id + queue));
   const matches = ({ queue, name, id, jobId = "" }: QueuedJob) =>
-    [queue, name, id, jobId].some((field) => field.toLowerCase().includes(text));
-  const rows: Row[] = [];
-  let [reads, scanned] = [0, 0];
-  for (const { state, name } of sets) {
-    let next = (state === firstState && name === firstQueue && firstCursor) || undefined;
+    !exactIds.has(id + queue) && [queue, name, id, jobId].some((field) => field.toLowerCase().includes(part));
+  let budget = rows.length > 0 ? BUDGET_AFTER_EXACT : BUDGET;
+  for (const { state, name, start } of await setsFrom(services, states, cursor)) {
+    const queue = await services.directory.get(name);
+    const select = (jobs: readonly JobSummary[]) =>
+      jobs.map((job) => ({ ...services.redactor.summary(job), queue: name })).filter(matches);
+    let next = start;
     do {
-      const isSpent = (lane ?? tag) === undefined ? reads === READS_MAX : scanned >= LANE_BUDGET;
-      if (rows.length >= PAGE_JOBS || isSpent) return { rows, cursor: JSON.stringify([state, name, next]) };
-      const filter = { state, ...(lane !== undefined && { lane }), ...(tag !== undefined && { tag }) };
-      const page = await searchShown(await services.directory.get(name), filter, { limit: PAGE_JOBS, cursor: next });
-      reads += 1;
-      scanned += Math.max(LANE_READ_COST, page.scanned);
-      // If a retrying job's own state is shown too, it is listed there.
-      const own = page.jobs.filter((job) => state !== "retrying" || !states.includes(job.state));
-      const jobs = own.map((job) => ({ ...services.redactor.summary(job), queue: name })).filter(matches);
-      rows.push(...(await Promise.all(jobs.map(rowOf))).filter((row) => row !== undefined));
+      if (rows.length >= PAGE_JOBS || budget <= 0) return { rows, cursor: JSON.stringify([state, name, next]) };
+      const page = await readPage({ queue, state, cursor: next, budget, select });
+      budget -= Math.max(READ_COST, page.scanned);
+      rows.push(...page.rows);
       next = page.cursor;
     } while (next !== undefined);
   }
   return { rows, cursor: undefined };
+}
+
+/** The states of each queue that have jobs and are not before the cursor. */
+async function setsFrom<State extends ShownState>(
+  services: Services,
+  states: readonly State[],
+  cursor: string | undefined,
+) {
+  const [firstState, firstQueue, firstCursor] = cursor === undefined ? [states[0], ""] : parsePlace(PLACE, cursor);
+  const samples = (await samplesOf(services, undefined)).sort((a, b) => (a.name < b.name ? -1 : 1));
+  return states
+    .slice(states.indexOf(firstState as State))
+    .flatMap((state) => samples.filter((sample) => shownCounts(sample)[state] > 0).map(({ name }) => ({ state, name })))
+    .filter(({ state, name }) => state !== firstState || name >= firstQueue)
+    .map((set) => ({
+      ...set,
+      start: (set.state === firstState && set.name === firstQueue && firstCursor) || undefined,
+    }));
 }
 
 /** One page of the jobs in `state`, or in any of `states`. */
@@ -89,9 +112,15 @@ export const allJobs = endpoint(
     search: OPTIONAL_TEXT,
     cursor: OPTIONAL_TEXT,
   },
-  (services, { state, states = state === undefined ? SHOWN_STATES : [state], ...input }) => {
+  (services, { state: only, states = only === undefined ? SHOWN_STATES : [only], search, cursor, ...filter }) => {
+    assertTagSearchable(services, filter.tag);
     const isCovered = states.includes("pending") && states.includes("scheduled");
     const chosen = SHOWN_STATES.filter((one) => states.includes(one) && !(one === "retrying" && isCovered));
-    return scanQueues(services, { ...input, states: chosen, rowOf: async (job) => job });
+    const readPage = async ({ queue, state, cursor: next, select }: PageRequest<ShownState>) => {
+      const { jobs, ...page } = await searchShown(queue, { ...filter, state }, { limit: PAGE_JOBS, cursor: next });
+      // If a retrying job's own state is shown too, it is listed there.
+      return { ...page, rows: select(jobs.filter((job) => state !== "retrying" || !chosen.includes(job.state))) };
+    };
+    return scanQueues(services, { states: chosen, search, cursor, readPage, exactRows: async (jobs) => jobs });
   },
 );

@@ -1,101 +1,116 @@
-/** Lists the flows that are unfinished or dead, each with the job that holds it up. */
+/** Lists the flows and workflows that wait for children or have died, each with the job that holds it up. */
 
 import * as v from "valibot";
-import { type JobPlace, readFields } from "../../../features/command/job-place.ts";
-import { readBlockersFirst } from "../../../features/flow/read/flow-blockers.ts";
-import { placeOf } from "../../../features/flow/read/flow-children.ts";
-import { readParents } from "../../../features/flow/read/flow-parents.ts";
-import { bytesOf, textOf } from "../../../protocol/bytes.ts";
-import { jobKey } from "../../../protocol/key.ts";
+import { listKey } from "../../../features/admin/list-key.ts";
+import { cursorAfter, readScoredPage } from "../../../features/command/id-page.ts";
+import { type JobPlace, readEach } from "../../../features/command/job-place.ts";
+import { QueueKeys } from "../../../features/command/queue-keys.ts";
+import { openChildren } from "../../../features/flow/read/flow-children.ts";
+import { readParents, rowState } from "../../../features/flow/read/flow-parents.ts";
+import { readCandidate } from "../../../features/search/job-summary.ts";
+import { isValidId } from "../../../protocol/id.ts";
 import { childrenKey } from "../../../transition/store/keys.ts";
-import { type QueuedJob, scanQueues } from "./all-queues.ts";
+import { type PageRequest, scanQueues } from "./all-queues.ts";
 import { endpoint, ignoreDenied, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
-import { concernOfWorkers } from "./overview.ts";
-
-/** A search for the cause examines this many children of each parent, and this many jobs in all. */
-const CHILDREN_MAX = 4;
-const JOBS_MAX = 16;
+import type { QueuedJob } from "./find-job.ts";
+import { CauseSearch } from "./flow-cause.ts";
 
 /** Most urgent first. */
 const STATUSES = ["dead", "stuck", "running"] as const;
 
-/** A job that a flow waits for or died of. With a `problem`, it cannot proceed by itself. */
-export interface Cause extends JobPlace {
-  readonly name: string | undefined;
-  readonly problem: "dead" | "missing" | "paused" | "no-workers" | undefined;
-}
+/** A workflow that waits for a child is `scheduled`. */
+const STATES = ["awaiting_children", "scheduled", "dead"] as const;
 
-/** Follows a parent's blockers down to one with a problem, or else to the first that it waits for. */
-export async function findCause(
-  services: Services,
-  parent: JobPlace,
-  budget = { jobs: JOBS_MAX },
-): Promise<Cause | undefined> {
-  const limits = { blockers: CHILDREN_MAX, completed: 0 };
-  const children = (await readBlockersFirst(services.engine, parent, limits).catch(ignoreDenied))?.children ?? [];
-  let first: Cause | undefined;
-  for (const child of children) {
-    const place = placeOf(child);
-    const isBlocker = child.state === "failed" || child.state === "open";
-    if (!isBlocker || !services.directory.isShown(place.queueName) || budget.jobs-- <= 0) continue;
-    const fields = await readFields(services.engine, place, "state", "name").catch(ignoreDenied);
-    if (fields === undefined) continue;
-    const [state, name] = fields;
-    const isParent = state === "awaiting_children" || state === "dead";
-    const below = isParent ? await findCause(services, place, budget) : undefined;
-    const problem = problemOf(services, place, { state, hasFailed: child.state === "failed" });
-    // A dead job's unfinished children did not cause its death.
-    const isBelow = below !== undefined && (state !== "dead" || below.problem === "dead");
-    const cause = isBelow ? below : { ...place, name: name === undefined ? child.key : textOf(name), problem };
-    if (cause.problem !== undefined) return cause;
-    first ??= cause;
-  }
-  return first;
-}
+/** Most scheduled and dead jobs have no children, which one small command for each shows. */
+const PROBED_AT_ONCE = 250;
+const PAGE_FLOWS = 50;
 
-function problemOf(
-  { sampler }: Services,
-  { queueName }: JobPlace,
-  { state, hasFailed }: { state: string | undefined; hasFailed: boolean },
-): Cause["problem"] {
-  if (state === "dead") return "dead";
-  // An unfinished child that is not stored has just completed, and its result is on the way.
-  if (state === undefined) return hasFailed ? "missing" : undefined;
-  const sample = sampler.samples.get(queueName);
-  return state === "pending" && sample !== undefined ? concernOfWorkers(sample) : undefined;
-}
+/** How far up the search for a job's flow goes. */
+const DEPTH_MAX = 100;
 
-async function readFlow(services: Services, job: QueuedJob) {
-  const { engine } = services;
-  const hasChildren = async () =>
-    Number(await engine.command(["HLEN", childrenKey(jobKey(bytesOf(job.queue), job.id))])) > 0;
-  if (job.state === "dead" && !(await hasChildren())) return undefined;
-  if ((await readParents(engine, job.queue, job.id)).length > 0) return undefined;
-  const place = { id: job.id, queueName: job.queue };
-  const cause = await findCause(services, place);
-  if (job.state === "dead") {
-    const hasFailedChild = cause?.problem === "dead" || cause?.problem === "missing";
-    return { ...job, status: "dead" as const, cause: hasFailedChild ? cause : undefined };
-  }
-  const status: (typeof STATUSES)[number] = cause?.problem ? "stuck" : "running";
-  return { ...job, status, cause };
-}
+type Status = (typeof STATUSES)[number];
+type State = (typeof STATES)[number];
+type Flow = Awaited<ReturnType<typeof flowOf>>;
 
-/** One page of top-level jobs. */
+/** One page of top-level jobs. The ID of any job finds the flow that it is in. */
 export const flows = endpoint(
   { status: v.exactOptional(v.picklist(STATUSES)), search: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT },
   async (services, { status, ...input }) => {
-    const only = status === "dead" ? "dead" : "awaiting_children";
-    const states = status === undefined ? (["awaiting_children", "dead"] as const) : ([only] as const);
-    const rowOf = async (job: QueuedJob) => {
-      const row = await readFlow(services, job);
-      return status === undefined || row?.status === status ? row : undefined;
-    };
-    const page = await scanQueues(services, { ...input, states, rowOf });
-    const rank = (row: (typeof page.rows)[number]) => STATUSES.indexOf(row.status);
-    page.rows.sort((a, b) => rank(a) - rank(b) || (a.createdAt - b.createdAt) * (a.status === "dead" ? -1 : 1));
+    const page = await scanQueues(services, {
+      ...input,
+      states: STATES.filter((state) => status === undefined || (status === "dead") === (state === "dead")),
+      readPage: (request) => readFlows(services, request, status),
+      exactRows: async (jobs) => (await readEach(jobs, (job) => flowAround(services, job))).flat(),
+    });
+    const rows = [...new Map(page.rows.map((row) => [row.id + row.queue, row])).values()];
+    const rank = (row: Flow) => STATUSES.indexOf(row.status);
+    rows.sort((a, b) => rank(a) - rank(b) || (a.createdAt - b.createdAt) * (a.status === "dead" ? -1 : 1));
     // The released fields of this route.
-    const roots = page.rows.filter((row) => row.status !== "dead").sort((a, b) => a.createdAt - b.createdAt);
-    return { ...page, roots, isTruncated: page.cursor !== undefined };
+    const roots = rows.filter((row) => row.status !== "dead").sort((a, b) => a.createdAt - b.createdAt);
+    return { ...page, rows, roots, isTruncated: page.cursor !== undefined };
   },
 );
+
+/** Scheduled jobs are read from the end, where those are that wait without a time limit. */
+async function readFlows(services: Services, request: PageRequest<State>, status: Status | undefined) {
+  const { queue, state, cursor, budget, select } = request;
+  const [{ engine }, keys] = [services, new QueueKeys(queue.name)];
+  const [key, ascending] = [listKey(keys, state, undefined), state === "awaiting_children"];
+  const page = await readScoredPage(engine, { key, cursor, limit: PROBED_AT_ONCE, ascending });
+  const members = await readEach(page, async (member) => {
+    const place = { id: member.id, queueName: queue.name };
+    const found = (await hasChildren(services, place, state)) && (await readCandidate(engine, keys, member.id));
+    const [job] = select(found && found.job.state === state ? [found.job] : []);
+    return job !== undefined && (await readShownParent(services, place)) === undefined ? [{ member, job }] : [];
+  });
+  const rows: Flow[] = [];
+  let scanned = page.length;
+  for (const { member, job } of members.flat()) {
+    const search = new CauseSearch(services);
+    const flow = await flowOf(job, search);
+    scanned += search.scanned;
+    if (flow.status === (status ?? flow.status)) rows.push(flow);
+    const isFull = rows.length === PAGE_FLOWS || scanned >= budget;
+    if (isFull && member !== page.at(-1)) return { rows, cursor: cursorAfter(member), scanned };
+  }
+  const last = page[PROBED_AT_ONCE - 1];
+  return { rows, cursor: last && cursorAfter(last), scanned };
+}
+
+/** The row of the flow that a job is in, if it has one. */
+async function flowAround(services: Services, { id, queue }: QueuedJob): Promise<Flow[]> {
+  let root: JobPlace = { id, queueName: queue };
+  for (let depth = 0; depth < DEPTH_MAX; depth++) {
+    const parent = await readShownParent(services, root);
+    if (parent === undefined) break;
+    root = parent;
+  }
+  const job = (await readCandidate(services.engine, new QueueKeys(root.queueName), root.id))?.job;
+  if (job === undefined || !(await hasChildren(services, root, job.state))) return [];
+  return [await flowOf({ ...services.redactor.summary(job), queue: root.queueName }, new CauseSearch(services))];
+}
+
+/** For an unfinished job, only the children that it waits for count. */
+async function hasChildren({ engine }: Services, { id, queueName }: JobPlace, state: string): Promise<boolean> {
+  if (!isValidId(id) || state === "completed") return false;
+  if (state !== "dead") return state === "awaiting_children" || (await openChildren(engine, queueName, id)) > 0;
+  return Number(await engine.command(["HLEN", childrenKey(new QueueKeys(queueName).row(id))])) > 0;
+}
+
+/** A job whose parents are hidden or deleted is at the top of what the page can show. */
+async function readShownParent({ engine, directory }: Services, job: JobPlace): Promise<JobPlace | undefined> {
+  for (const parent of await readParents(engine, job.queueName, job.id))
+    if (directory.isShown(parent.queueName) && (await rowState(engine, parent).catch(ignoreDenied))) return parent;
+  return undefined;
+}
+
+/** With `isPartial`, a job that was not examined may hold the flow up. */
+async function flowOf(job: QueuedJob, search: CauseSearch) {
+  const cause = await search.find({ id: job.id, queueName: job.queue });
+  if (job.state === "dead") {
+    const hasFailedChild = cause?.problem === "dead" || cause?.problem === "missing";
+    return { ...job, status: "dead" as Status, cause: hasFailedChild ? cause : undefined, isPartial: false };
+  }
+  const status: Status = cause?.problem !== undefined || job.blocked !== undefined ? "stuck" : "running";
+  return { ...job, status, cause, isPartial: status === "running" && search.isPartial };
+}

@@ -1,33 +1,71 @@
 /** Job schedulers and their next runs. */
 
 import * as v from "valibot";
+import { readEach } from "../../../features/command/job-place.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import type { JobScheduler } from "../../../features/scheduler/job-scheduler.ts";
+import { containsText } from "../../../features/search/job-filter.ts";
 import { readLastJob, skipText } from "../../../features/search/scheduler-activity.ts";
 import { digest } from "../facts.ts";
-import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+import { parsePlace } from "./all-queues.ts";
+import {
+  assertApplied,
+  endpoint,
+  type InputOf,
+  OPTIONAL_TEXT,
+  queueEndpoint,
+  type Services,
+  TEXT,
+} from "./endpoint.ts";
+import { ignoreInvalidId } from "./find-job.ts";
 import { namesOf } from "./overview.ts";
 
 const PAGE_SCHEDULERS = 50;
-const QUEUES_AT_ONCE = 20;
 
-/** A page of one queue's schedulers, or the first schedulers of all queues. */
-export const schedulers = endpoint({ queue: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT }, async (services, input) => {
-  const names = await namesOf(services, input.queue);
-  const readPage = async (queue: string) => ({
-    queue,
-    ...(await (await services.directory.get(queue)).getJobSchedulers({ cursor: input.cursor, limit: PAGE_SCHEDULERS })),
-  });
-  const rows = [];
-  let cursor: string | undefined;
-  while (names.length > 0 && rows.length < PAGE_SCHEDULERS) {
-    for (const page of await Promise.all(names.splice(0, QUEUES_AT_ONCE).map(readPage))) {
-      rows.push(...(await Promise.all(page.schedulers.map((scheduler) => rowOf(services, page.queue, scheduler)))));
-      cursor ??= page.cursor;
-    }
-  }
-  return { rows, cursor, isTruncated: names.length > 0 || cursor !== undefined };
+/** A request ends after this many reads of a page, even if it has found nothing. */
+const READS_MAX = 100;
+
+/** Where the next page starts: a queue, and the cursor of its schedulers. */
+const PLACE = v.tuple([v.string(), v.nullish(v.string())]);
+
+const LIST = { queue: OPTIONAL_TEXT, search: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT };
+
+/** A page of the schedulers of one queue or of all. `search` is text in an ID, a job name or the name of a queue. */
+export const schedulers = endpoint(LIST, async (services, input) => {
+  const { found, cursor } = await findSchedulers(services, input);
+  const rows = await readEach(found, ({ queue, scheduler }) => rowOf(services, queue, scheduler));
+  return { rows, cursor, isTruncated: cursor !== undefined };
 });
+
+/** The schedulers whose ID is the search text come first. */
+async function findSchedulers(services: Services, { queue: only, search = "", cursor }: InputOf<typeof LIST>) {
+  const [firstQueue, firstCursor] = cursor === undefined ? [""] : parsePlace(PLACE, cursor);
+  const text = search.trim();
+  const names = (await namesOf(services, only)).filter((name) => name >= firstQueue);
+  const queues = await readEach(names, async (name) => {
+    const queue = await services.directory.get(name);
+    return (await queue.getJobSchedulers({ limit: 1 })).schedulers.length > 0 ? [queue] : [];
+  });
+  const exact = await readEach(text === "" || cursor !== undefined ? [] : queues.flat(), async (queue) => {
+    const scheduler = await queue.getJobScheduler(text).catch(ignoreInvalidId);
+    return scheduler === undefined ? [] : [{ queue: queue.name, scheduler }];
+  });
+  const found = exact.flat();
+  let reads = 0;
+  for (const queue of queues.flat()) {
+    const matches = ({ info: { id, name } }: JobScheduler) =>
+      id !== text && [id, name, only === undefined ? queue.name : ""].some((field) => containsText(field, text));
+    let next = (queue.name === firstQueue && firstCursor) || undefined;
+    do {
+      if (found.length >= PAGE_SCHEDULERS || reads++ === READS_MAX)
+        return { found, cursor: JSON.stringify([queue.name, next]) };
+      const page = await queue.getJobSchedulers({ cursor: next, limit: PAGE_SCHEDULERS });
+      found.push(...page.schedulers.filter(matches).map((scheduler) => ({ queue: queue.name, scheduler })));
+      next = page.cursor;
+    } while (next !== undefined);
+  }
+  return { found, cursor: undefined };
+}
 
 /** Runs a scheduler now, skips its next run, or pauses, resumes or removes it. */
 export const changeScheduler = queueEndpoint(

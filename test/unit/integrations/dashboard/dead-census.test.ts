@@ -3,23 +3,20 @@
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { type CensusLimits, DeadCensus } from "../../../../src/integrations/dashboard/dead-census.ts";
-import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import type { DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { TextRedactor } from "../../../../src/integrations/dashboard/text-redactor.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { Patient } from "../../features/doctor/damage.ts";
-import { clientOf } from "./client.ts";
+import { pageOf } from "./page-of.ts";
 
 const NOW = Date.parse("2030-03-01T00:00:00.000Z");
 
 function setup(options: Partial<DashboardOptions> = {}) {
   const ports = createTestPorts({ now: NOW });
   const engine = new EmbeddedEngine({ ports });
-  const settings = { connection: engine, authorize: () => true, queues: ["q", "r"], onAction() {}, ...options };
-  const dashboard = createDashboard(settings);
-  onTestFinished(() => dashboard.close());
   const stores = { q: new Patient(engine, "q"), r: new Patient(engine, "r") };
   let count = 0;
   /** Three jobs die in each millisecond. */
@@ -35,7 +32,7 @@ function setup(options: Partial<DashboardOptions> = {}) {
     await stores[queue].put("dead", at, id);
     return id;
   }
-  const { get, post } = clientOf(dashboard);
+  const { get, post } = pageOf({ connection: engine }, undefined, { queues: ["q", "r"], ...options });
   return {
     engine,
     kill,
@@ -43,7 +40,12 @@ function setup(options: Partial<DashboardOptions> = {}) {
     post,
     clock: ports.clock,
     censusOf: (limits: Partial<CensusLimits>) =>
-      new DeadCensus(engine, new TextRedactor(settings), { jobs: 1e6, bytes: 1e9, tallies: 1000, ...limits }),
+      new DeadCensus(engine, new TextRedactor({ authorize: () => true }), {
+        jobs: 1e6,
+        bytes: 1e9,
+        tallies: 1000,
+        ...limits,
+      }),
     async killMany(length: number, errorOf: (n: number) => string, queue: "q" | "r" = "q") {
       for (let n = 0; n < length; n++) await kill(errorOf(n), {}, queue);
     },

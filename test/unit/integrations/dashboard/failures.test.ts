@@ -3,12 +3,12 @@
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { failingPeriod } from "../../../../src/features/stats/recent-attempts.ts";
 import type { Handler } from "../../../../src/index.ts";
-import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import type { DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { failing, stepWorld } from "../../features/steps/step-world.ts";
-import { clientOf } from "./client.ts";
+import { pageOf } from "./page-of.ts";
 
 function failedFetch(cause: unknown): never {
   throw new TypeError("fetch failed", { cause: new Error(String(cause)) });
@@ -38,14 +38,9 @@ function setup(options: Partial<DashboardOptions> = {}) {
     queue: { defaultJobOptions: { attempts: 50, backoff: "1h" } },
     worker: { concurrency: 20 },
   });
-  const { connection } = site.world;
-  const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
-  onTestFinished(() => dashboard.close());
-  const { get, post } = clientOf(dashboard);
   return {
     ...site,
-    get: (name: string, input: object = { queue: "q" }) => get(name, input),
-    post,
+    ...pageOf(site.world, "q", options),
     /** Runs jobs, and waits until the worker has reported their statistics. */
     async run(...names: string[]) {
       await site.queue.addBulk(names.map((name) => ({ name, data: {} })));
@@ -125,7 +120,11 @@ it("groups retrying jobs and steps by error, and retries only that group", async
 it("redacts the error of a retrying step", async () => {
   const { get, run } = setup({ redact: true });
   await run("flow", "other");
-  const pages = [await get("failures"), await get("jobs", { queue: "q", state: "retrying" }), await get("allJobs", {})];
+  const pages = [
+    await get("failures"),
+    await get("jobs", { queue: "q", state: "retrying" }),
+    await get("allJobs", { queue: undefined }),
+  ];
   pages.push(await get("job", { queue: "q", id: pages[1].jobs.find(({ name }) => name === "flow").id }));
   expect(pages[3]).toMatchObject({ isRetrying: true, stepError: "Error: [redacted]" });
   expect([pages[0].retrying.total, pages[1].jobs.length, pages[2].rows.length]).toEqual([2, 2, 2]);
@@ -141,7 +140,7 @@ it("lists one lane across queues, in several states, with each job once", async 
   }
   await world.clock.advance(10);
   const list = async (...states: string[]) => {
-    const { rows } = await get("allJobs", { lane: "acme", ...(states.length > 0 && { states }) });
+    const { rows } = await get("allJobs", { queue: undefined, lane: "acme", ...(states.length > 0 && { states }) });
     return rows.map((row: Record<string, string>) => `${row["queue"]} ${row["name"]} ${row["lane"]}`).sort();
   };
   expect(await list()).toEqual(["idle report acme", "q fine acme", "q mail acme", "q sleeper acme"]);

@@ -6,7 +6,11 @@ import { onTestFinished } from "vitest";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import type { TestWorld } from "../../../../src/integrations/testing/index.ts";
 
-export function pageOf({ connection }: TestWorld, queue: string, options: Partial<DashboardOptions> = {}) {
+export function pageOf(
+  { connection }: Pick<TestWorld, "connection">,
+  queue: string | undefined,
+  options: Partial<DashboardOptions> = {},
+) {
   const dashboard = createDashboard({ connection, authorize: () => true, onAction() {}, ...options });
   onTestFinished(() => dashboard.close());
   const open = (path: string, init?: RequestInit) => dashboard.fetch(new Request(`http://localhost/${path}`, init));
