@@ -33,7 +33,7 @@ function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and 
 function(a,b)if S("SISMEMBER",a.."paused",b)==1 then return false end local c=S("HGET",a.."glimit",b)if not c then return true end local d=S("HGET",a.."gactive",b)return(not d and 0 or tonumber(d))<tonumber(c)end,
 __index=function(s,k)local f if k<=18 then if k<=13 then if k<=10 then if k<=9 then
 f=function(a,b,c)if c and S("EXISTS",a.."meta",a.."rate")==0 then return end if (
-function(a,b)return S("HEXISTS",a.."meta","max")==1 or b and(S("HEXISTS",a.."meta","lane_max")==1 or redis.call("TYPE",a.."rate").ok=="hash"and S("HEXISTS",a.."rate","d"..b)==1)end)(a,c)then local d=S("HMGET",a.."job:"..b,"state","steps","attempts")if d[1]=="pending"then c=d[2]if not c or c~=d[3]then return end else return end else return end S("ZADD",a.."resumed",T or s[3](),b)b=false if S("ZCARD",a.."rest")>0 then b=true end if b then (
+function(a,b)return S("HEXISTS",a.."meta","max")==1 or b and(S("HEXISTS",a.."meta","lane_max")==1 or redis.call("TYPE",a.."rate").ok=="hash"and(S("HEXISTS",a.."rate","d"..b)==1 or S("HEXISTS",a.."rate","n")==1))end)(a,c)then local d=S("HMGET",a.."job:"..b,"state","steps","attempts")if d[1]=="pending"then c=d[2]if not c or c~=d[3]then return end else return end else return end S("ZADD",a.."resumed",T or s[3](),b)b=false if S("ZCARD",a.."rest")>0 then b=true end if b then (
 function(a)a=a.."wake"if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(a)end end else
 f=function(a,b,c)S("HDEL",a..":steps",b)if c~=""then S("HSET",a..":steps",b,c)end end end else if k<=11 then
 f=function(a)return redis.call("TYPE",a.."gindex:depths").ok=="zset"and redis.call("TYPE",a.."gindex:names").ok=="zset"end else if k<=12 then

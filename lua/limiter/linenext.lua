@@ -18,7 +18,7 @@ function(a,b)if b and redis.call("TYPE",a.."gordered").ok=="set"and S("SISMEMBER
 function(a,b,c,d,e)if e~=0 then (
 function(a,b,c,d,e)local f=not c and a.."pending"or a.."g:"..c..":pending"local g=c and S("ZCARD",f)==0;(
 function(a,b,c,d)if d==2 and#b==1 then b=b[1]S("ZADD",a,c,b)if S("ZRANGE",a,"-1","-1")[1]~=b then s[26](s[27](a,c),{b})end elseif d==2 then local e=s[27](a,c);s[28](e,b,0,0);s[26](e,b)elseif d==1 then local e=s[27](a,c);s[28](e,b,s[29](e,-e[4],-1,-(e[1]/4))-1,-1)else for e,f in ipairs(b)do local g=s[27](a,c);s[28](g,{f},s[29](g,g[4],0,-1)+1,0)end end end)(f,b,d,e)if c and s[22](a)then s[23](a,c)end if c and g and s[15](a,c)then s[16](a,c,S("LLEN",a.."ring"))end end)(a,{b},c,d,e)elseif c then s[14](a,c,b,d)else S("ZADD",a.."pending",d,b)end end,
-function(a,b)return S("HEXISTS",a.."meta","max")==1 or b and(S("HEXISTS",a.."meta","lane_max")==1 or redis.call("TYPE",a.."rate").ok=="hash"and S("HEXISTS",a.."rate","d"..b)==1)end,
+function(a,b)return S("HEXISTS",a.."meta","max")==1 or b and(S("HEXISTS",a.."meta","lane_max")==1 or redis.call("TYPE",a.."rate").ok=="hash"and(S("HEXISTS",a.."rate","d"..b)==1 or S("HEXISTS",a.."rate","n")==1))end,
 function(a)a=a.."wake"if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end,
 function(a,b,c,d)local e=not c and a.."limited:started:"..b or a.."limited:jobs:"..b..":"..c d=-S("ZREM",e,d)if d~=0 then S("ZADD",a.."limited",math.max(0,s[12](a,b)+d),b)end if c and S("ZCARD",e)==0 then S("ZREM",a.."limited:lanes:"..b,c)end end,
 function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (

@@ -92,6 +92,7 @@ export type Verb =
   | "PTAKE"
   | "CLEAN"
   | "DRAIN"
+  | "HALT"
   | "LIMITS"
   | "OBLITERATE"
   | "PRIORITY"
@@ -936,6 +937,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "g:<group>:pending",
       "gactive",
       "gordered",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -1082,6 +1084,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "g:<group>:pending",
       "gactive",
       "gordered",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -1238,6 +1241,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gactive",
       "gordered",
       "gweight",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -2579,6 +2583,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gactive",
       "gordered",
       "gweight",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -2674,6 +2679,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gactive",
       "gordered",
       "gweight",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -2762,6 +2768,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gactive",
       "gordered",
       "gweight",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -2848,6 +2855,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gactive",
       "gordered",
       "gweight",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -3386,6 +3394,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gactive",
       "gordered",
       "gweight",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",
@@ -3909,6 +3918,24 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gindex:<part>",
     ],
   },
+  HALT: {
+    plane: "operator",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "halts", type: "halts" },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "holder", kind: "name" },
+      { name: "group", kind: "name", empty: true },
+      { name: "tag", kind: "name", empty: true },
+      { name: "halted", kind: "word", words: ["on", "off"] },
+    ],
+    optional: [],
+    uses: ["gbackoff", "halts", "meta", "pending", "rest", "wake"],
+  },
   LIMITS: {
     plane: "operator",
     access: "write",
@@ -4089,6 +4116,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
           "workers",
           "repeat",
           "key",
+          "halts",
         ],
       },
       { name: "name", kind: "bytes" },
@@ -4123,6 +4151,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gactive",
       "gordered",
       "gweight",
+      "halts",
       "job:<id>",
       "job:<id>:children",
       "job:<id>:dependencies",

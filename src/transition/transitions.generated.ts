@@ -88,6 +88,7 @@ import { pstatus } from "./limiter/pstatus.ts";
 import { ptake } from "./limiter/ptake.ts";
 import { clean } from "./operator/clean.ts";
 import { drain } from "./operator/drain.ts";
+import { halt } from "./operator/halt.ts";
 import { limits } from "./operator/limits.ts";
 import { obliterate } from "./operator/obliterate.ts";
 import { priority } from "./operator/priority.ts";
@@ -219,6 +220,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   PTAKE: ptake,
   CLEAN: clean,
   DRAIN: drain,
+  HALT: halt,
   LIMITS: limits,
   OBLITERATE: obliterate,
   PRIORITY: priority,

@@ -1,7 +1,8 @@
-/** `GRATE` argument bounds. See rule/limits.ts for rate enforcement. */
+/** `GRATE` argument bounds, and a name's rate in other lanes. See rule/limits.ts for the rest of rate enforcement. */
 
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
+import { LEASE_MS } from "../trial.ts";
 
 export const grateScenarios: readonly ScenarioDraft[] = [
   {
@@ -16,6 +17,28 @@ export const grateScenarios: readonly ScenarioDraft[] = [
       same(await t.rejectionOf("GRATE", ["x", ...rate]), "EMQFULL settings of lanes", "one more lane");
       same(await t.act("GRATE", ["l7", ...rate]), 1, "a lane that has a rate");
       same(await t.act("GRATE", ["x", "0", "1", "window", "0"]), 1, "removing a rate that is not set");
+    },
+  },
+  {
+    name: "name_rate_in_lanes",
+    contract: "A name's rate counts its jobs in every lane. A lane stops at such a job, and the others go on.",
+    async run(t) {
+      const add = async (name: string, lane: string, count: number) => {
+        const rows = t.ids(count).map((id) => ({ id, payload: "p", name, lane }));
+        await t.jobs.admit(t.queue, rows);
+      };
+      const claim = async () => {
+        const { jobs } = await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 30 });
+        return ["sms", "mail"].map((name) => jobs.filter((job) => job.name === name).length);
+      };
+      await t.act("GRATE", ["@sms", "3", "600000", "window", "0"]);
+      for (const lane of ["a", "b", "@sms"]) await add("sms", lane, 4);
+      await add("mail", "c", 2);
+      same(await claim(), [3, 2], "the claims of each name");
+      same([await claim(), await t.list("ring")], [[0, 0], []], "the next claim, and the ring");
+      await t.takeTokens();
+      await t.act("GRATE", ["@sms", "0", "1", "window", "0"]);
+      same([await t.tokens(), await claim()], [1, [9, 0]], "wake-up signals and claims once the rate is removed");
     },
   },
 ];

@@ -165,6 +165,7 @@ export const repairScenarios: readonly ScenarioDraft[] = [
       await t.command("HSET", t.key("meta"), "max", "all", "concurrency", "3");
       await t.command("SET", t.key("de:order:1"), t.id());
       await t.command("ZADD", t.key("tokens"), "1", t.id());
+      await t.command("ZADD", t.key("halts"), "1", "h\0a\0");
       await t.command("HSET", t.key("workers"), ...Array.from({ length: 1002 }, (_, at) => [`w${at}`, "{}"]).flat());
       const calls = [
         ["wake", ""],
@@ -175,6 +176,7 @@ export const repairScenarios: readonly ScenarioDraft[] = [
         ["dedup", "order:1"],
         ["tokens", ""],
         ["workers", ""],
+        ["halts", ""],
       ] as const;
       for (const [subject, name] of calls) {
         const destroys = subject === "counter" || subject === "setting";

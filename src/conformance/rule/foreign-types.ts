@@ -130,6 +130,8 @@ const PROBES: readonly Probe[] = [
   ["GINDEX", "", () => []],
   ["GDRAIN", "", () => [LANE, "9"]],
   ["GREAP", "", () => [LANE, "9"]],
+  ["HALT", "", () => ["h", LANE, "", "on"]],
+  ["HALT", "", () => ["h", LANE, "", "off"]],
   ["QPAUSE", "", () => []],
   ["QRESUME", "", () => []],
 ];

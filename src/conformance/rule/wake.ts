@@ -69,6 +69,10 @@ const MAKES_WORK: Readonly<Record<string, WakeCase>> = {
     act: async (t, id) => await t.jobs.delay(t.queue, id, 1, LEASE_MS),
   },
   "REMOVE of a lane at its limit": { prepare: laneAtLimit, act: async (t, id) => await t.jobs.removeJob(t.queue, id) },
+  "the end of a HALT": {
+    prepare: async (t) => await t.enqueued(),
+    act: async (t) => await t.act("HALT", ["h", "", "a", "off"]),
+  },
   "a TURN that leaves work": {
     prepare: async (t) => (await t.enqueuedMany(2))[0] ?? "",
     act: async (t) => await turn(t, 1),

@@ -16,6 +16,7 @@ import type { ParentName } from "../flow/read/flow-parents.ts";
 import type { DeathReason } from "../job/death-cause.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
 import type { StoredTexts } from "../payload/stored-texts.ts";
+import { type LaneStop, readIsHalted, readLaneStop } from "./explain-stops.ts";
 import { laneHolderSearch } from "./lane-holder.ts";
 
 /** Maximum names, children or parents listed in an explanation. */
@@ -64,6 +65,8 @@ export interface LaneState {
   readonly due: number;
   /** The job that holds an ordered lane without waiting for children. */
   readonly holder: string | undefined;
+  /** What holds its next job in place. */
+  readonly stop?: LaneStop | undefined;
 }
 
 /** The children that a parent is waiting for. */
@@ -83,6 +86,8 @@ export interface Holds {
   readonly otherLanes: number;
   /** When an active job was claimed. */
   readonly startedAt: number | undefined;
+  /** Whether a bulk action keeps this ready job from starting. */
+  readonly isHalted?: boolean;
 }
 
 /** The queue to read from. */
@@ -113,14 +118,15 @@ async function readWait(
 /** Reads the queue and lane conditions that may block a waiting job. */
 export async function readHolds(source: ExplainSource, id: string, info: ExplainState): Promise<Holds> {
   const isBesideLanes = info.state === "pending" && info.lane === undefined;
-  const [lane, limits, wait, ring, started] = await Promise.all([
+  const [lane, limits, wait, ring, started, isHalted] = await Promise.all([
     readLane(source, id, info),
     readLimits(source, id, info),
     readWait(source, id, info),
     isBesideLanes ? source.engine.command(["LLEN", ringKey(source.keys.base)]) : 0,
     info.state === "active" ? source.engine.command(["HGET", source.keys.row(id), "started_at"]) : null,
+    info.state === "pending" && readIsHalted(source.engine, { id, queueName: source.keys.queue }, info.now),
   ]);
-  return { lane, limits, wait, otherLanes: numberReply(ring), startedAt: Number(started) || undefined };
+  return { lane, limits, wait, otherLanes: numberReply(ring), startedAt: Number(started) || undefined, isHalted };
 }
 
 /** Reads the queue's limits, only for a waiting job. */
@@ -165,6 +171,7 @@ async function readLane(
   return {
     counts,
     holder: holder === id ? undefined : holder,
+    stop: await readLaneStop(engine, keys, counts, info.now),
     sharesSlots: fairness === "slots",
     turns: turns ?? 0,
     due: due === null ? 0 : numberReply(due),

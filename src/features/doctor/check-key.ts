@@ -1,7 +1,7 @@
 /** Checks singleton and deduplication keys. Each check uses one atomic read, so it never sees a partial update. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { TOKENS_KEPT_MAX, WORKER_ENTRIES_MAX } from "../../protocol/shared-values.ts";
+import { HALTS_KEY_MS, TOKENS_KEPT_MAX, WORKER_ENTRIES_MAX } from "../../protocol/shared-values.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { ShowScheduler } from "../command/reply/repeat/show.generated.ts";
 import type { DedupEvidence } from "./evidence.ts";
@@ -73,6 +73,14 @@ export function judgeLimiter(count: Bytes | undefined, lifeMs: number): Fault[] 
   if (isWhole(count) && lifeMs !== -1) return [];
   const subject = { kind: "limiter", name: "" } as const;
   return [{ code: "limiter-stuck", suffix: "limiter", member: "", detail, destroys: false, subject }];
+}
+
+/** Checks the expiry of the halts. `lifeMs` is -1 if they never expire. */
+export function judgeHalts(lifeMs: number): Fault[] {
+  if (lifeMs !== -1 && lifeMs <= HALTS_KEY_MS) return [];
+  const detail = lifeMs === -1 ? "never expires" : `expires in more than ${HALTS_KEY_MS} ms`;
+  const subject = { kind: "halts", name: "" } as const;
+  return [{ code: "halt-stuck", suffix: "halts", member: "", detail, destroys: false, subject }];
 }
 
 /** Checks a bounded key's size and, where required, its expiry. `lifeMs` is -1 if it never expires. */

@@ -9,6 +9,7 @@ import { isValidId } from "../../protocol/id.ts";
 import { baseKey } from "../../protocol/key.ts";
 import {
   activeKey,
+  haltsKey,
   heldLanesKey,
   metaKey,
   pendingKey,
@@ -27,6 +28,7 @@ import {
   judgeCounter,
   judgeCursor,
   judgeDedup,
+  judgeHalts,
   judgeKeyKind,
   judgeLimiter,
   judgeRepeat,
@@ -337,6 +339,7 @@ export class Examination {
     const count = textIn(await this.#engine.command(["GET", rateWindowKey(this.#base)]));
     const lifeMs = Number(await this.#engine.command(["PTTL", rateWindowKey(this.#base)]));
     await this.#takeAll(judgeLimiter(count, lifeMs));
+    await this.#takeAll(judgeHalts(Number(await this.#engine.command(["PTTL", haltsKey(this.#base)]))));
     const tokens = Number(await this.#engine.command(["ZCARD", tokensKey(this.#base)]));
     const tokensMs = Number(await this.#engine.command(["PTTL", tokensKey(this.#base)]));
     await this.#takeAll(judgeSize("tokens", tokens, tokensMs));
@@ -367,14 +370,14 @@ export class Examination {
     return Number(await this.#engine.command(["EXISTS", ...keys])) > 0;
   }
 
-  /** Whether work is waiting and no pause, concurrency limit or rate limit blocks it. */
+  /** Whether work is waiting and no pause, halt, concurrency limit or rate limit blocks it. */
   async #isClaimable(): Promise<boolean> {
     const base = this.#base;
     const meta = listOf(await this.#engine.command(["HMGET", metaKey(base), "paused", "concurrency", "max"]));
     const [paused, concurrency, max] = meta.map(textIn);
     const active = Number(await this.#engine.command(["ZCARD", activeKey(base)]));
     const claims = textIn(await this.#engine.command(["GET", rateWindowKey(base)]));
-    if (paused !== undefined) return false;
+    if (paused !== undefined || (await this.#engine.command(["EXISTS", haltsKey(base)])) === 1) return false;
     if (concurrency !== undefined && active >= Number(concurrency)) return false;
     if (claims !== undefined && max !== undefined && Number(claims) >= Number(max)) return false;
     const rateLimitedUntil = textIn(await this.#engine.command(["ZSCORE", restKey(base), ""]));

@@ -5,6 +5,7 @@ import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
 import { backoffKey, laneKey, restKey } from "../../transition/store/keys.ts";
 import { explainJob } from "../admin/explain.ts";
+import type { Reason } from "../admin/explain-reasons.ts";
 import { laneHolderSearch } from "../admin/lane-holder.ts";
 import { readEach } from "../command/job-place.ts";
 import { type LaneCounts, Lanes } from "../command/lane-commands.ts";
@@ -102,6 +103,13 @@ async function describeWait(
   return { message: `${wait} ${cause} ${action}`, jobId: holder.id };
 }
 
+/** Names the limit of the queue, or of a job name, that a reason is about. */
+function limitText(reason: Reason): string | undefined {
+  if (reason.kind === "rate") return "The queue is at its rate limit.";
+  if (reason.kind === "name-rate") return `The name ${quote(reason.name)} is at its rate limit.`;
+  return reason.kind === "queue-full" ? "The queue is at its concurrency limit." : undefined;
+}
+
 /** The text of `explain` can quote an error, and names no action. */
 async function causeText(check: QueueCheck, id: string, lane: string | undefined): Promise<string> {
   if (check.isPaused) return `The queue is paused. To end the pause, run ${commandText(check, "resume")}.`;
@@ -122,8 +130,8 @@ async function causeText(check: QueueCheck, id: string, lane: string | undefined
     if (reason.kind === "unknown-name") return `No worker handles ${quote(reason.name)}. Deploy the handler.`;
     if (reason.kind === "lane-backoff") return await backoff(reason.lane);
     if (reason.kind === "limiter") return limiterText(reason, limits);
-    if (reason.kind === "rate") return `The queue is at its rate limit. ${limits}`;
-    if (reason.kind === "queue-full") return `The queue is at its concurrency limit. ${limits}`;
+    const limit = limitText(reason);
+    if (limit !== undefined) return `${limit} ${limits}`;
     if (reason.kind === "lane-full" && reason.isOrdered)
       return `The lane is ordered, and an earlier job is slow. Find it with ${commandText(check, "search", "--lane", reason.lane)}, and fix or cancel it.`;
     if (reason.kind === "lane-full" || reason.kind === "lane-rate")

@@ -36,7 +36,7 @@ async function jobsOfName(core: QueueCore, lane: string, filter: JobFilter = {})
   return (await searchJobs(core[CONTEXT], { ...filter, name: lane.slice(NAME_LANE_PREFIX.length) }, SAMPLE)).jobs;
 }
 
-/** A setting of the lane `@name` misses the jobs of that name that have another lane. */
+/** Apart from a rate, a setting of the lane `@name` misses the jobs of that name that have another lane. */
 export const nameLaneWarnings: Warnings<[lane: string]> = orNone(async (core, lane) => {
   const job = (await jobsOfName(core, lane)).find((each) => (each.lane ?? lane) !== lane);
   if (job === undefined) return [];

@@ -1,6 +1,6 @@
 /**
  * Refuses a setting on a job name whose jobs get a lane from a lane function. The lane `@name` receives only jobs
- * without a lane, so the setting would miss them.
+ * without a lane, so the setting would miss them. A rate is not refused, because it counts jobs in every lane.
  *
  * A queue by name, like that of the CLI or the dashboard, has no such function, and asks the running workers instead.
  */
@@ -28,7 +28,7 @@ export async function assertNotLaned(source: NameSource, names: readonly string[
   const name = await findLaned(source, names);
   if (name === undefined) return;
   const message =
-    `Settings of the lane ${quote(NAME_LANE_PREFIX + name)} skip jobs that have a lane, and this queue's definition ` +
+    `Only a rate on the lane ${quote(NAME_LANE_PREFIX + name)} applies to jobs that have a lane, and this queue's definition ` +
     "derives one. Give the job its own queue, or use a Limiter.";
   throw new EchoMQError("lane_conflict", message, { details: { value: name } });
 }

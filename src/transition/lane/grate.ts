@@ -1,7 +1,8 @@
 /**
  * `GRATE`: sets a lane's rate limit.
  *
- * A lane starting with `@` limits a job name: claims move matching jobs without a lane into it. A change or removal
+ * A lane starting with `@` limits a job name: claims move matching jobs without a lane into it, and charge
+ * those in other lanes to its rate. A change or removal
  * ends the lane's cooldown or back-off, and the next claim re-evaluates it. Writing the same rate again ends neither.
  */
 
@@ -17,7 +18,8 @@ import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../store/lanes/lane-settings.t
 import { typeCheckBackoffs } from "../store/limits/cooldowns.ts";
 import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
 import { countRateFields, countRoutedName, forgetSpent, readLaneRateRule, setLaneRate } from "../store/limits/rates.ts";
-import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
+import { releaseNameRatedLanes } from "../store/limits/stopped-lanes.ts";
+import { beginChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/states/change.ts";
 
 /** Maximum fields in `rate`. A lane needs three before any usage, and six in a sliding window. */
 const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;
@@ -45,10 +47,14 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const change = beginChange(s, base);
   readLanes(s, base, [lane], 1);
   const isAnew = !isWanted || changesCounting(before, args[GRATE_ARG.duration], burst);
-  if (isAnew || before[MAX] !== args[GRATE_ARG.max]) endLaneCooldown(s, base, lane);
+  const isOfName = s.char(lane, 0) === NAME_LANE_PREFIX;
+  if (isAnew || before[MAX] !== args[GRATE_ARG.max]) {
+    endLaneCooldown(s, base, lane);
+    if (isOfName && releaseNameRatedLanes(s, base)) noteWorkerNeeded(change);
+  }
   if (isAnew) forgetSpent(s, base, lane);
   setLaneRate(s, base, lane, args[GRATE_ARG.max], args[GRATE_ARG.duration], burst);
-  if (s.char(lane, 0) === NAME_LANE_PREFIX && isWanted !== (before[DURATION] !== false)) {
+  if (isOfName && isWanted !== (before[DURATION] !== false)) {
     countRoutedName(s, base, isWanted ? 1 : -1);
   }
   setFlag(s, base, lane, EXEMPT_RATE, isExempt);

@@ -9,6 +9,7 @@ import {
   repairCounter,
   repairCursor,
   repairDedup,
+  repairHalts,
   repairLimiter,
   repairRepeat,
   repairSetting,
@@ -48,6 +49,7 @@ function repairSubject(s: Server, base: Bytes, args: Bytes[], more: Bytes[], ope
   if (subject === "counter") return repairCounter(s, base, name, mayDestroy);
   if (subject === "limiter") return repairLimiter(s, base);
   if (subject === "tokens") return repairTokens(s, base);
+  if (subject === "halts") return repairHalts(s, base);
   if (subject === "workers") return repairWorkers(s, base);
   if (subject === "repeat") return repairRepeat(s, base, args[REPAIR_ARG.lane], name);
   return repairSetting(s, base, name, mayDestroy);

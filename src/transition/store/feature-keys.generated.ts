@@ -21,6 +21,11 @@ export function hasTokensKey(s: Server, base: Bytes): boolean {
   return s.call("ZCARD", queueKey(base, "tokens")) > 0;
 }
 
+/** Whether `halts` exists. Reading its length also type-checks it. */
+export function hasHaltsKey(s: Server, base: Bytes): boolean {
+  return s.call("ZCARD", queueKey(base, "halts")) > 0;
+}
+
 /** Counts `meta` and the features' keys. `EXISTS` counts a repeated key each time, which gives a key its weight. */
 export function countFeatureKeys(s: Server, base: Bytes): number {
   const key0 = queueKey(base, "ring");
@@ -41,5 +46,6 @@ export function countFeatureKeys(s: Server, base: Bytes): number {
     queueKey(base, "rest"),
     queueKey(base, "rate"),
     queueKey(base, "tokens"),
+    queueKey(base, "halts"),
   );
 }

@@ -345,6 +345,11 @@ export function outputNameKey(base: Bytes, alias: Bytes): Bytes {
   return `${base}de:%op:${alias}`;
 }
 
+/** The lanes and tags whose jobs a bulk action keeps from starting. */
+export function haltsKey(base: Bytes): Bytes {
+  return `${base}halts`;
+}
+
 /** The last fencing tokens of removed jobs. */
 export function tokensKey(base: Bytes): Bytes {
   return `${base}tokens`;

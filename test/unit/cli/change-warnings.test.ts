@@ -227,14 +227,9 @@ describe("resume", () => {
 });
 
 describe("a setting for a job name", () => {
-  const SETTINGS = [
-    "pause --lane @refund",
-    "limits --job-name refund --rate 1/1h",
-    "limits --lane @refund --rate 1/1h",
-    "limit @refund 1",
-    "weight @refund 2",
-    "order @refund on",
-  ].map((line) => line.split(" ") as [string, ...string[]]);
+  const SETTINGS = ["pause --lane @refund", "limit @refund 1", "weight @refund 2", "order @refund on"].map(
+    (line) => line.split(" ") as [string, ...string[]],
+  );
 
   it.each(SETTINGS.flatMap((args) => ["acme", "@ada"].map((lane) => ({ args, lane }))))(
     "misses the jobs in the lane $lane: $args",
@@ -251,6 +246,18 @@ describe("a setting for a job name", () => {
       expect(ledger).toHaveLength(3);
     },
   );
+
+  it.each([
+    ["--job-name", "refund"],
+    ["--lane", "@refund"],
+  ])("counts the jobs in a lane against a rate, and does not warn: %s %s", async (...flag) => {
+    const { ledger, start, add, advance, warningsOf } = setup();
+    for (let count = 0; count < 3; count++) await add("refund", { lane: "acme" });
+    expect(await warningsOf("limits", ...flag, "--rate", "1/1h")).toBe("");
+    start();
+    await advance("1s");
+    expect(ledger).toHaveLength(1);
+  });
 
   it.each(SETTINGS.map((args) => ({ args })))(
     "does not warn if only other jobs have a lane: $args",

@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import * as protocol from "../../../src/protocol/index.ts";
 
-const KEY_TYPES = `gindex:<part>
+const KEY_TYPES = `gindex:<part> halts
   permits permits:waiting permits:deferred permits:lanes permits:usage limited limited:<part>
   pending active schedule dead completed job:<id> job:<id>:logs job:<id>:lock job:<id>:dependencies
   job:<id>:processed job:<id>:failed job:<id>:unsuccessful job:<id>:parents job:<id>:result job:<id>:sent

@@ -63,27 +63,30 @@ async function openPair(title: string) {
   return { clock: ports.clock, both, close };
 }
 
-it.each(SAMPLES)("matches the general code on a queue with $name", async ({ name, setup, claimed, only }) => {
-  const { clock, both, close } = await openPair(name);
-  const generateId = createIdGenerator({ node: 1, clock: () => clock.now() });
-  const ids = [generateId("JOB"), generateId("JOB"), generateId("JOB")];
-  const now = String(clock.now());
-  const send = async (command: "PUT" | "CYCLE", args: string[]) => {
-    const reply = await both((engine) => engine.act(command, [BASE, `${BASE}pending`], [now, ...args]), command);
-    expect(reply).toBeInstanceOf(Array);
-    await both(takeChanges, "changes");
-    await both(keysOf, "keys");
-  };
-  const put = (id: string) => send("PUT", ["job", "", "add", id, "", "sms", "p", "{}", "0", now, "0", "back"]);
-  for (const id of ids) await put(id);
-  for (const command of commandsOf(setup, ids)) await both((engine) => engine.command(command), command);
-  await send("CYCLE", "w 1000 0 1000 0 take a take b take c".split(" "));
-  expect(await both((engine) => engine.command(["ZCARD", `${BASE}active`]), "leases")).toBe(
-    only === "lane" ? 3 : claimed,
-  );
-  await put(generateId("JOB"));
-  await close();
-});
+it.each(SAMPLES)(
+  "matches the general code on a queue with $name",
+  async ({ name, setup, claimed, only, claimedWithoutLane = 3 }) => {
+    const { clock, both, close } = await openPair(name);
+    const generateId = createIdGenerator({ node: 1, clock: () => clock.now() });
+    const ids = [generateId("JOB"), generateId("JOB"), generateId("JOB")];
+    const now = String(clock.now());
+    const send = async (command: "PUT" | "CYCLE", args: string[]) => {
+      const reply = await both((engine) => engine.act(command, [BASE, `${BASE}pending`], [now, ...args]), command);
+      expect(reply).toBeInstanceOf(Array);
+      await both(takeChanges, "changes");
+      await both(keysOf, "keys");
+    };
+    const put = (id: string) => send("PUT", ["job", "", "add", id, "", "sms", "p", "{}", "0", now, "0", "back"]);
+    for (const id of ids) await put(id);
+    for (const command of commandsOf(setup, ids)) await both((engine) => engine.command(command), command);
+    await send("CYCLE", "w 1000 0 1000 0 take a take b take c".split(" "));
+    expect(await both((engine) => engine.command(["ZCARD", `${BASE}active`]), "leases")).toBe(
+      only === "lane" ? claimedWithoutLane : claimed,
+    );
+    await put(generateId("JOB"));
+    await close();
+  },
+);
 
 it("matches the general code on random commands", { tags: "slow" }, async () => {
   for (let seed = 1; seed <= 30; seed++) {

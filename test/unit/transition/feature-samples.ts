@@ -14,6 +14,8 @@ export interface Sample {
   readonly claimed: number;
   /** Where the jobs must wait for the feature to act; by default, anywhere. */
   readonly only?: "pending" | "lane";
+  /** For a sample of lanes, how many the first claim takes if the jobs have none; by default, all. */
+  readonly claimedWithoutLane?: number;
   readonly isPrefetched?: true;
   /** Whether it is prefetched only for a worker that sends an `i` run, and how many jobs then. */
   readonly prefetchedOnRequest?: number;
@@ -25,6 +27,8 @@ const meta = (...fields: string[]) => ["HSET", "meta", ...fields];
 const job = (...fields: string[]) => ["HSET", "job:<id>", ...fields];
 const listener = ["SET", "listeners", FAR];
 const expiry = (at: string) => [job("expires", at), ["ZADD", "ttl", at, "<id>"]];
+const halt = (lane: string, tag: string, until = FAR) => ["ZADD", "halts", until, `holder\0${lane}\0${tag}`];
+const nameRate = (max: string) => ["HSET", "rate", "n", "1", "m@sms", max, "d@sms", "90000"];
 
 /** By the name of the entry. */
 export const FEATURE_SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
@@ -88,6 +92,30 @@ export const FEATURE_SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
     { name: "job counters", setup: [job("stalled", "1", "deferred", "1")], claimed: 3, only: "lane" },
   ],
   "saved tokens": [{ name: "saved tokens", setup: [["ZADD", "tokens", "4", "<id>"]], claimed: 3, isPrefetched: true }],
+  halts: [
+    { name: "a halted tag", setup: [halt("", "b"), job("tags", "a\0b\0")], claimed: 0 },
+    { name: "a halted lane", setup: [halt("lane", "")], claimed: 0, only: "lane" },
+    { name: "a halted tag of another lane", setup: [halt("other", "a"), job("tags", "a\0")], claimed: 3 },
+    { name: "a halt and clean-ups", setup: [halt("", "a"), job("tags", "a\0", "clean_up", "running")], claimed: 3 },
+    { name: "an expired halt", setup: [halt("", "a", "1"), job("tags", "a\0")], claimed: 3 },
+  ],
+  "name rates in lanes": [
+    { name: "a name's rate", setup: [nameRate("2")], claimed: 2, only: "lane", claimedWithoutLane: 0 },
+    {
+      name: "a cost under a name's rate",
+      setup: [nameRate("3"), job("cost", "2")],
+      claimed: 1,
+      only: "lane",
+      claimedWithoutLane: 0,
+    },
+    {
+      name: "started workflows under a name's rate",
+      setup: [nameRate("1"), job("attempts", "2", "steps", "1")],
+      claimed: 3,
+      only: "lane",
+      claimedWithoutLane: 0,
+    },
+  ],
 };
 
 export const SAMPLES: readonly Sample[] = [

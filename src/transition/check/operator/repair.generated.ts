@@ -21,7 +21,8 @@ export function checkRepair(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     args[0] !== "tokens" &&
     args[0] !== "workers" &&
     args[0] !== "repeat" &&
-    args[0] !== "key"
+    args[0] !== "key" &&
+    args[0] !== "halts"
   )
     return "ERR EMQ.REPAIR bad argument subject";
   if (args[2] !== "" && !s.name(args[2])) return "ERR EMQ.REPAIR bad argument lane";

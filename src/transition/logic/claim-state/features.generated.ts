@@ -3,6 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Halts } from "../../store/limits/halts.ts";
+import type { Rate } from "../../store/limits/rate-arithmetic.ts";
 
 /** Positions in {@link Features.settings}. */
 export const META_PAUSED = 0;
@@ -51,6 +53,8 @@ export interface Features {
   hasCooldowns: boolean;
   /** Whether "saved tokens" is in use. */
   hasTokens: boolean;
+  /** Whether "halts" is in use. */
+  hasHalts: boolean;
   /** The fields and values of `meta` if it has lane defaults, caps or slot fairness. */
   tenancy: Bytes[] | false;
   /** The number of lanes on the ring. */
@@ -69,4 +73,10 @@ export interface Features {
   firstDueAt: number;
   /** Fields of `rate`, if the queue or a lane has a rate limit. */
   rates: (Bytes | false)[] | false;
+  /** The halts that are in force, once a claim has needed them. */
+  halts: Halts | false;
+  /** Whether the lane being served has stopped at a halted job. */
+  isAtHalt: boolean;
+  /** The rate of a job name at which the lane being served has stopped. */
+  spentNameRate: Rate | false;
 }

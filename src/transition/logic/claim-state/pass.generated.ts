@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Rate } from "../../store/limits/rate-arithmetic.ts";
 import type { Overdue } from "../retry/ttl.ts";
 
 /** The jobs that one read of a waiting set takes out of it. */
@@ -27,6 +28,12 @@ export interface Pass {
   routed: Bytes[] | false;
   /** ID and due time of each lane job that moves to the schedule. */
   delayed: Bytes[] | false;
+  /** The rates of the job names that were read. */
+  nameRates: Rate[] | false;
+  /** The one that the job being checked must pay if it starts. */
+  owedRate: Rate | false;
+  /** How much. */
+  owedPrice: number;
 }
 
 export function startPass(lane: Bytes, from: number): Pass {
@@ -41,5 +48,8 @@ export function startPass(lane: Bytes, from: number): Pass {
     expired: false,
     routed: false,
     delayed: false,
+    nameRates: false,
+    owedRate: false,
+    owedPrice: 0,
   };
 }

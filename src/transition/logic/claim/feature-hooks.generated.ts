@@ -22,10 +22,12 @@ import { chargeJob, roomUnderRate, saveQueueUsage } from "../rate-limit/claim-li
 import { roomUnderCeiling } from "../rate-limit/concurrency-limit.ts";
 import { untilCooldownEnds } from "../rate-limit/lane-cooldown.ts";
 import { noteRouted, routeJobs } from "../rate-limit/name-limit.ts";
+import { chargeNameRate, holdForNameRate, saveNameRates } from "../rate-limit/name-rate.ts";
 import { roomAfterCooldown } from "../rate-limit/queue-cooldown.ts";
 import { emitActive, noteAlias } from "./claim-event.ts";
 import { endTtls, holdExpired, noteStart } from "./claim-ttl.ts";
 import { delayJobs, noteDelayed } from "./delayed-job.ts";
+import { holdHalted, untilHaltEnds } from "./halted-job.ts";
 import { roomWhilePaused } from "./pause.ts";
 import { recallTokens } from "./recall-tokens.ts";
 
@@ -125,7 +127,9 @@ export function allowedJobs(s: Server, claim: Claim, most: number): number {
 /** Whether the jobs of a pass must go through {@link mayStart}. */
 export function checksJobs(claim: Claim, pass: Pass): boolean {
   const features = claim.features;
-  return features.hasExpiry || features.rates !== false || pass.lane !== "" || claim.laneRate !== false;
+  return (
+    features.hasExpiry || features.rates !== false || pass.lane !== "" || features.hasHalts || claim.laneRate !== false
+  );
 }
 
 /** Returns whether a job may start. @cold */
@@ -134,6 +138,8 @@ export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (B
   if (features.hasExpiry && holdExpired(s, claim, pass, id, job)) return false;
   if (features.rates !== false && noteRouted(s, claim, pass, id, job)) return false;
   if (pass.lane !== "" && noteDelayed(s, claim, pass, id, job)) return false;
+  if (features.hasHalts && holdHalted(s, claim, pass, id)) return false;
+  if (features.rates !== false && holdForNameRate(s, claim, pass, id, job)) return false;
   if ((features.rates !== false || claim.laneRate !== false) && !chargeJob(s, claim, id, job)) return false;
   return true;
 }
@@ -143,6 +149,7 @@ export function startJob(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (B
   const features = claim.features;
   if (features.audience !== 0) noteAlias(claim, pass, job);
   if (features.hasExpiry) noteStart(s, claim, pass, id, job);
+  if (features.rates !== false) chargeNameRate(pass);
 }
 
 /** Runs before jobs leave their set. */
@@ -160,6 +167,7 @@ export function beforeLease(s: Server, claim: Claim, pass: Pass): void {
 /** Writes what the job hooks recorded. */
 export function endPass(s: Server, claim: Claim, pass: Pass): void {
   const features = claim.features;
+  if (features.rates !== false) saveNameRates(s, claim, pass);
   if (pass.lane !== "") delayJobs(s, claim, pass);
   if (features.rates !== false) routeJobs(s, claim, pass);
   if (features.hasExpiry) endTtls(s, claim, pass);
@@ -169,6 +177,10 @@ export function endPass(s: Server, claim: Claim, pass: Pass): void {
 export function endClaim(s: Server, claim: Claim): number {
   const features = claim.features;
   let wait = -1;
+  if (features.hasHalts) {
+    const ms = untilHaltEnds(s, claim);
+    if (ms >= 0 && (wait < 0 || ms < wait)) wait = ms;
+  }
   if (features.rates !== false || claim.laneRate !== false) {
     const ms = saveQueueUsage(s, claim);
     if (ms >= 0 && (wait < 0 || ms < wait)) wait = ms;
@@ -196,7 +208,8 @@ export function deniesLanePrefetch(claim: Claim): boolean {
     features.hasExpiry ||
     (features.settings !== false && features.settings[META_CONCURRENCY] !== false) ||
     features.rates !== false ||
-    claim.laneRate !== false
+    claim.laneRate !== false ||
+    features.hasHalts
   );
 }
 

@@ -4,7 +4,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { countFeatureKeys, hasRestKey, hasTokensKey, hasTtlKey } from "../../store/feature-keys.generated.ts";
+import {
+  countFeatureKeys,
+  hasHaltsKey,
+  hasRestKey,
+  hasTokensKey,
+  hasTtlKey,
+} from "../../store/feature-keys.generated.ts";
 import { readAllSettings } from "../../store/settings.ts";
 import type { Features } from "../claim-state/features.generated.ts";
 import {
@@ -111,7 +117,12 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     features.restrictsClaims = true;
   }
   if (left >= 1 && hasTokensKey(s, base)) {
+    left -= 1;
     features.hasTokens = true;
+  }
+  if (left >= 1 && hasHaltsKey(s, base)) {
+    features.hasHalts = true;
+    features.restrictsClaims = true;
   }
 }
 
@@ -128,6 +139,7 @@ export function readFeatures(s: Server, base: Bytes): Features {
     hasExpiry: false,
     hasCooldowns: false,
     hasTokens: false,
+    hasHalts: false,
     tenancy: false,
     lanes: 0,
     laneKeys: false,
@@ -137,6 +149,9 @@ export function readFeatures(s: Server, base: Bytes): Features {
     firstScheduled: "",
     firstDueAt: 0,
     rates: false,
+    halts: false,
+    isAtHalt: false,
+    spentNameRate: false,
   };
   const found = countFeatureKeys(s, base);
   if (found > 0) readEach(s, base, features, found);

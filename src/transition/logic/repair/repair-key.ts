@@ -13,6 +13,7 @@ import { freeName, nameOwner, nameTtl } from "../../store/jobs/names.ts";
 import { boundTokens } from "../../store/jobs/tokens.ts";
 import { jobKey } from "../../store/keys.ts";
 import { CURSOR_CREDIT, CURSOR_PASSED, CURSOR_SHARE, clearCursor, readCursor } from "../../store/lanes/cursor.ts";
+import { boundHalts } from "../../store/limits/halts.ts";
 import { clearWindowCount, readWindowCount, windowTtl } from "../../store/limits/rates.ts";
 import {
   deleteRecord,
@@ -32,6 +33,11 @@ import { LEFT, REPAIRED, RIGHT } from "./repair-job.ts";
 /** Enforces the size limit and expiry of saved fencing tokens. */
 export function repairTokens(s: Server, base: Bytes): number {
   return boundTokens(s, base) ? REPAIRED : RIGHT;
+}
+
+/** Makes the halts expire unless a holder renews its own. */
+export function repairHalts(s: Server, base: Bytes): number {
+  return boundHalts(s, base) ? REPAIRED : RIGHT;
 }
 
 /** Clears an oversized registry. Live workers register again at their next heartbeat. */

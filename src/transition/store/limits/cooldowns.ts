@@ -3,7 +3,8 @@
  *
  * `rest` scores each lane with the end of its cooldown; the empty name stands for the queue. Such a lane is off the
  * ring. The ring's overflow shares the set, with negative scores (lanes/overflow.ts), and "throttled" covers both. A
- * back-off is a cooldown that a handler requested; `gbackoff` only records that cause.
+ * back-off is a cooldown that a handler requested; `gbackoff` only records that cause, or that of a stopped lane
+ * (stopped-lanes.ts).
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";

@@ -14,7 +14,7 @@ import { hasSetting } from "../settings.ts";
 import { beginSilentChange, endChange, noteWorkerNeeded } from "../states/change.ts";
 import { isSuspended } from "../steps/journal.ts";
 import { countThrottled } from "./cooldowns.ts";
-import { hasOwnRate, typeOfRates } from "./rates.ts";
+import { hasNameLimits, hasOwnRate, typeOfRates } from "./rates.ts";
 
 /** Positions in the fields that {@link isResumed} reads. */
 const STATE = 0;
@@ -27,11 +27,14 @@ function isResumed(s: Server, base: Bytes, id: Bytes): boolean {
   return fields[STATE] === "pending" && isSuspended(fields[STEPS], fields[ATTEMPTS]);
 }
 
-/** Whether the queue has a rate limit or a default for lanes, or the lane has its own. */
+/**
+ * Whether the queue has a rate limit or a default for lanes, or the lane has its own or may stop at that of a job name.
+ */
 function mayBeRated(s: Server, base: Bytes, lane: Bytes | false): boolean {
   if (hasSetting(s, base, "max")) return true;
   if (lane === false) return false;
-  return hasSetting(s, base, "lane_max") || (typeOfRates(s, base) === "hash" && hasOwnRate(s, base, lane));
+  if (hasSetting(s, base, "lane_max")) return true;
+  return typeOfRates(s, base) === "hash" && (hasOwnRate(s, base, lane) || hasNameLimits(s, base));
 }
 
 /** Lists a job that has left the schedule, if it resumes a workflow under a rate limit. @cold */

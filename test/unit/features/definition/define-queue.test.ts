@@ -106,7 +106,7 @@ describe("storing a job", () => {
     const world = openWorld();
     const [queue, rate] = [world.queue(mail), { max: 1, duration: 1000 }];
     await expect(queue.setLimits({ names: { sned: rate } })).rejects.toThrow(thrown("invalid_name", 'mean "send"'));
-    await expect(queue.setLimits({ names: { send: rate } })).rejects.toThrow(thrown("invalid_limit", "have a lane"));
+    await queue.setLimits({ names: { send: rate } });
     await queue.setLimits({ names: { sned: null } });
     for (const name of ["send", "sned", "sned"]) await queue.searchJobs({ name });
     expect(world.logger.messages("warn")).toEqual([expect.stringContaining('no job named "sned"')]);

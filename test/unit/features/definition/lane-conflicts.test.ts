@@ -64,7 +64,6 @@ describe("a setting on the lane of a job name", () => {
   const SETTINGS: [string, (lane: Lane) => Promise<void>][] = [
     ["pause", (lane) => lane.pause()],
     ["limit", (lane) => lane.limit(2)],
-    ["rate", (lane) => lane.rate({ max: 1, duration: "1s" })],
     ["maxWaiting", (lane) => lane.maxWaiting(2)],
     ["weight", (lane) => lane.weight(2)],
     ["ordered", (lane) => lane.ordered(true)],
@@ -93,12 +92,17 @@ describe("a setting on the lane of a job name", () => {
     const worker = world.worker(shop, () => {});
     await world.advance("1s");
     for (const [, set] of SETTINGS) await expect(set(queue.lane("@sync"))).rejects.toMatchObject(CONFLICT);
-    await expect(queue.setLimits({ concurrency: 1, names })).rejects.toMatchObject(CONFLICT);
-    expect((await queue.limits()).concurrency).toBeUndefined();
+    // A rate counts the jobs in every lane.
+    await queue.setLimits({ names });
+    await queue.lane("@sync").rate({ max: 2, duration: "1s" });
+    expect((await queue.limits()).names).toMatchObject({ sync: { max: 2 } });
     await queue.lane("@ada").limit(1);
     await queue.setLimits({ names: { sync: null } });
     // The next deploy has no lane function.
-    await world.queue(defineQueue("shop", { jobs: { sync: {} } })).setLimits({ names });
+    await world
+      .queue(defineQueue("shop", { jobs: { sync: {} } }))
+      .lane("@sync")
+      .limit(2);
 
     await worker.close();
     await queue.lane("@sync").limit(1);

@@ -831,6 +831,15 @@ export const DAMAGE: readonly Damage[] = [
     },
   },
   {
+    code: "halt-stuck",
+    what: "a halt that never expires",
+    suffix: "halts",
+    seed: async (p) => {
+      await p.put("halts", 9_000_000_000_000, "holder\0\0tag");
+      return [];
+    },
+  },
+  {
     code: "size-bound",
     what: "tokens of removed jobs that never end",
     suffix: "tokens",

@@ -227,7 +227,6 @@ it.each([
   [{ lanes: { rate: { max: 1 } } }, "invalid_rate"],
   [{ lanes: { ordered: "yes" } }, "invalid_option"],
   [{ names: { sned: rate } }, "invalid_name"],
-  [{ names: { send: rate } }, "invalid_limit"],
 ])("defineQueue refuses the limits %j", (limits, code) => {
   expect(() => defineQueue("mail", { jobs: { send: {} }, lane: () => "acme", limits: limits as never })).toThrow(
     expect.objectContaining({ code }),

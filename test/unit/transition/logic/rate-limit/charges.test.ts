@@ -190,14 +190,19 @@ describe("three workflows that resume under a used-up rate", () => {
 });
 
 describe("a limit by job name", () => {
-  it("covers jobs without a name as `default`, by priority, and no job with a lane", async () => {
-    const q = await claimScene({ names: { default: ONE } }, "1 a1 a2");
+  it("covers jobs without a name as `default`, by priority", async () => {
+    const q = await claimScene({ names: { default: ONE } }, "1");
     await q.add("2", { priority: 7 });
-    expect([await q.claim(), await q.claim()]).toEqual(["a1 a2", "1"]);
+    expect([await q.claim(), await q.claim()]).toEqual(["", "1"]);
     await q.add("3", { priority: 2 });
     await q.claim();
     q.clock.shift(1000);
     expect(await q.claim()).toBe("3");
+  });
+
+  it("is shared by the jobs with a lane and those without", async () => {
+    const q = await claimScene({ names: { default: ONE } }, "1 a1 a2");
+    expect([await q.claim(), await q.claim()]).toEqual(["a1", ""]);
   });
 
   it.each(["rate", "limit"] as const)(

@@ -1,0 +1,116 @@
+/**
+ * Halts: the lanes and tags whose jobs must not start while a bulk action cancels or removes them.
+ *
+ * `halts` has one member for each caller, `<holder>\0<lane>\0<tag>`, scored by its end. The key expires soon after the
+ * last of them. The member with score 0 is the bookmark: the ID in `pending` up to which claims have found only halted
+ * jobs.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { HALT_MS, HALTS_KEY_MS } from "../../../protocol/shared-values.ts";
+import type { Server } from "../../server.ts";
+import { removeMembers } from "../bulk.ts";
+import { orEmpty, readFields } from "../jobs/job.ts";
+import { splitTags } from "../jobs/tags.ts";
+import { haltsKey, jobKey, pendingKey } from "../keys.ts";
+
+/** The most halts of one queue. Each claim reads them all. */
+export const HALTS_MAX = 1000;
+
+/** The halts that are in force during one call. */
+export interface Halts {
+  /** By NUL, the lane, NUL and the tag. */
+  readonly subjects: Record<Bytes, boolean>;
+  /** When the first of them ends; 0 if there is none. */
+  readonly firstEndsAt: number;
+}
+
+/** Positions in the fields that {@link isHalted} reads. */
+const LANE = 0;
+const TAGS = 1;
+const CANCEL = 2;
+const CLEAN_UP = 3;
+
+/** @cold */
+export function readHalts(s: Server, base: Bytes): Halts {
+  const entries = s.call("ZRANGE", haltsKey(base), s.now() + 1, "+inf", "BYSCORE", "LIMIT", 0, HALTS_MAX, "WITHSCORES");
+  const subjects: Record<Bytes, boolean> = {};
+  const stop = entries.length;
+  for (let i = 0; i < stop; i += 2) {
+    const member = entries[i];
+    const subjectAt = member.indexOf("\0");
+    if (subjectAt >= 0) subjects[s.between(member, subjectAt, member.length)] = true;
+  }
+  const firstEndsAt = stop === 0 ? 0 : s.scaled(entries[1], 1);
+  return { subjects, firstEndsAt };
+}
+
+/** Whether a halt covers a job. One that is cancelled or cleaning up must still run its undos. @cold */
+export function isHalted(s: Server, base: Bytes, halts: Halts, id: Bytes): boolean {
+  const job = readFields(s, jobKey(base, id), ["group", "tags", "cancel", "clean_up"]);
+  if (job[CANCEL] !== false || job[CLEAN_UP] === "running") return false;
+  const subjects = halts.subjects;
+  const ofLane = `\0${orEmpty(job[LANE])}\0`;
+  if (subjects[ofLane] === true) return true;
+  for (const tag of splitTags(s, orEmpty(job[TAGS]))) {
+    if (subjects[`\0\0${tag}`] === true || subjects[`${ofLane}${tag}`] === true) return true;
+  }
+  return false;
+}
+
+/** Counts the halts that are in force, apart from `member`. */
+export function countOtherHalts(s: Server, base: Bytes, member: Bytes): number {
+  const own = s.call("ZSCORE", haltsKey(base), member);
+  const count = s.call("ZCOUNT", haltsKey(base), s.now() + 1, "+inf");
+  return own !== false && s.scaled(own, 1) > s.now() ? count - 1 : count;
+}
+
+/** As a deletion, it allows the rest of a call at `maxmemory`. */
+export function endHalt(s: Server, base: Bytes, member: Bytes): void {
+  s.call("ZREM", haltsKey(base), member);
+}
+
+/** Deletes the halts that have expired, and then the bookmark too. Returns whether there were any. */
+export function dropExpiredHalts(s: Server, base: Bytes): boolean {
+  const expired = s.call("ZRANGEBYSCORE", haltsKey(base), 1, s.now(), "LIMIT", 0, HALTS_MAX);
+  if (expired.length === 0) return false;
+  removeMembers(s, haltsKey(base), expired);
+  clearBookmark(s, base);
+  return true;
+}
+
+export function startHalt(s: Server, base: Bytes, member: Bytes): void {
+  s.call("ZADD", haltsKey(base), s.now() + HALT_MS, member);
+  s.call("PEXPIRE", haltsKey(base), HALTS_KEY_MS);
+}
+
+/** Makes the key expire as if a halt had just been renewed, unless it does. Returns whether it had to. */
+export function boundHalts(s: Server, base: Bytes): boolean {
+  const lifeMs = s.call("PTTL", haltsKey(base));
+  if (lifeMs !== -1 && lifeMs <= HALTS_KEY_MS) return false;
+  s.call("PEXPIRE", haltsKey(base), HALTS_KEY_MS);
+  return true;
+}
+
+function findBookmark(s: Server, base: Bytes): Bytes[] {
+  return s.call("ZRANGEBYSCORE", haltsKey(base), 0, 0, "LIMIT", 0, 1);
+}
+
+/** Counts the jobs of `pending` up to the bookmark; 0 if there is none, or if its job has left. */
+export function countBookmarked(s: Server, base: Bytes): number {
+  const found = findBookmark(s, base);
+  const rank = found.length === 0 ? false : s.call("ZRANK", pendingKey(base), found[0]);
+  return rank === false ? 0 : rank + 1;
+}
+
+/** Deletes the bookmark, if there is one. The `ZREM` is always sent, so that a write may follow at `maxmemory`. */
+export function clearBookmark(s: Server, base: Bytes): void {
+  const found = findBookmark(s, base);
+  s.call("ZREM", haltsKey(base), found.length === 0 ? "" : found[0]);
+}
+
+/** Call it only while a halt is in force, so that the key keeps its expiry. */
+export function moveBookmark(s: Server, base: Bytes, id: Bytes): void {
+  clearBookmark(s, base);
+  s.call("ZADD", haltsKey(base), 0, id);
+}
