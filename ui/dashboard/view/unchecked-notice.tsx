@@ -8,8 +8,8 @@ export function UncheckedNotice({ queue, children }: { queue: string; children?:
   return (
     <p class="full notice" role="note">
       <span>
-        Nothing is checked, because the dashboard has no definition of this queue. {children} If your application has
-        one, pass it with <code>--definitions</code>, or in the option <code>queues</code>.
+        Nothing is checked against a schema, because the dashboard has no definition of this queue. {children} If your
+        application has one, pass it with <code>--definitions</code>, or in the option <code>queues</code>.
       </span>
     </p>
   );
