@@ -20,10 +20,7 @@ export function hasSameLocalTimes(old: RecurrenceRule, rule: RecurrenceRule): bo
 export function movedOccurrence(atMs: number, from: Recurrence, to: Recurrence): number | undefined {
   const { offset = 0, start: _, ...unbounded } = to.rule;
   const oldMs = atMs - offset;
-  const oldLocalMs = localTimeOf(oldMs, from.rule);
-  // An interval in ms has no local time of its own to keep, so its nth occurrence stays the nth.
-  const isInterval = to.rule.every !== undefined || to.rule.local !== undefined;
-  const localMs = oldLocalMs + (isInterval ? localStart(to.rule) - localStart(from.rule) : 0);
+  const localMs = localTimeOf(oldMs, from.rule) + startShiftMs(from.rule, to.rule);
   if (to.rule.every !== undefined) return to.next(localMs + offset - 1);
   const zone = zoneOf(to.rule);
   // If both readings of a repeated time run, the first of them may have done so already.
@@ -40,6 +37,13 @@ function localTimeOf(atMs: number, rule: RecurrenceRule): number {
   const skippedMs = atMs + beforeMs;
   const isInGap = skippedMs < fromMs + offsetMs && rule.missing !== "skip";
   return isInGap && new Recurrence(localRule).next(skippedMs - 1) === skippedMs ? skippedMs : atMs + offsetMs;
+}
+
+/** The same start can have another local time in the new rule. An interval's nth occurrence then stays the nth. */
+function startShiftMs(old: RecurrenceRule, rule: RecurrenceRule): number {
+  const shiftMs = rule.every === undefined && rule.local === undefined ? 0 : localStart(rule) - localStart(old);
+  // A short month can end up to three days before the shifted day.
+  return shiftMs !== 0 && calendarInterval(calendarText(rule.pattern))?.months ? shiftMs - 4 * DAY_MS : shiftMs;
 }
 
 function localStart(rule: RecurrenceRule): number {

@@ -307,11 +307,14 @@ sentence("Producers, workers and operators need access to every queue in a flow"
 
 sentence("A worker without these permissions logs a warning", ["Cron jobs"], async (admin) => {
   const producer = queueOf("producer");
+  // No worker runs yet, so the producer fires what the first schedule owes.
+  await producer.upsertJobScheduler("owed", { every: "1d", immediately: true, overlap: "queue" }, { name: "done" });
+  await producer.upsertJobScheduler("owed", { pattern: "0 6 1 1 *" }, { name: "done" });
   workerOf("worker");
   for (const overlap of ["allow", "skip", "queue"] as const) {
     await producer.upsertJobScheduler(overlap, { every: 50, limit: 1, overlap }, { name: "done" });
   }
-  await until(async () => (await admin.getJobCounts("completed")).completed === 3);
+  await until(async () => (await admin.getJobCounts("completed")).completed === 4);
   await producer.upsertJobScheduler("yearly", { pattern: "0 6 1 1 *" }, { name: "done" });
   await producer.runJobScheduler("yearly");
   for (const { id } of (await producer.getJobSchedulers()).schedulers) await producer.removeJobScheduler(id);

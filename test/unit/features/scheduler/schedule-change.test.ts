@@ -107,6 +107,13 @@ describe("a change of only tz", () => {
     expect(runs).toEqual(expected);
   });
 
+  it("keeps February when the same start is written as a local time on another day", async () => {
+    const { set } = setup("2027-02-10T00:00Z");
+    await set({ every: "1 month", startDate: "2027-01-30 20:00", tz: BERLIN });
+    const moved = await set({ every: "1 month", startDate: "2027-01-31 04:00", tz: TOKYO });
+    expect(moved.nextAt).toEqual(new Date("2027-02-28T04:00+09:00"));
+  });
+
   it("leaves a pattern ended that has no occurrence left", async () => {
     const { set } = setup();
     for (const tz of [BERLIN, TOKYO, TOKYO])
