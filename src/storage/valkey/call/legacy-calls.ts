@@ -65,11 +65,11 @@ function unconditional(rewrite: Downgrade): Downgrade {
  * The released server checks no conditions, and restarts the count of jobs, so it must not move a limited scheduler.
  */
 function releasedRepeat(args: readonly Bytes[]): readonly Bytes[] | undefined {
-  const at = (word: Bytes) =>
-    args.findIndex((arg, i) => arg === word && i >= REPEAT_ARG.rest && (i - REPEAT_ARG.rest) % 2 === 0);
-  const plain = at("if_rev") < 0 ? args : args.slice(0, at("if_rev"));
+  const words = args.slice(REPEAT_ARG.rest).filter((_, at) => at % 2 === 0);
+  // The conditions are the last pairs.
+  const plain = args.slice(0, args.length - 2 * words.filter((word) => word.startsWith("if_")).length);
   if (args[REPEAT_ARG.mode] !== "move") return plain;
-  return at("limit") < 0 ? plain.with(REPEAT_ARG.mode, "replace") : undefined;
+  return words.includes("limit") ? undefined : plain.with(REPEAT_ARG.mode, "replace");
 }
 
 /** The released server cannot record when a called job's retries stop, so they go on. */
