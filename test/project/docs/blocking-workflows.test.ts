@@ -16,7 +16,9 @@ const GIVES_UP = [
 ];
 
 /** The scheduled workflows. The next run redoes all the work of one, and every run of the other must happen. */
-const SETTINGS = ['refreshPrices: { ifExhausted: "dead" }', 'billMonth: { ifExhausted: "block" }'];
+const BILLING = 'month: { messages: { paid: typed() }, ifExhausted: "block" }';
+/** Billing is in its recipe and in its example. */
+const SETTINGS = ['refreshPrices: { ifExhausted: "dead" }', BILLING, BILLING];
 
 /** Each example, and each block of code in a page. */
 const samples = trackedFiles()
