@@ -1,9 +1,13 @@
-/** Cancelling a large campaign on a real server lets only the jobs finish that a worker already holds. */
+/**
+ * Cancelling a large campaign on a real server lets only the jobs finish that a worker already holds,
+ * also if the server is full.
+ */
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Queue, Worker } from "../../../../src/index.ts";
+import { SILENT } from "../../../checkers/guarantees/target.ts";
 import { useServer } from "../../../support/server/use-server.ts";
 
 const server = useServer();
@@ -46,4 +50,27 @@ it("cancelling 200,000 jobs lets only running and prefetched ones finish", { tim
   expect(started.other).toBe(2);
   expect(started.spring + cancelled).toBeGreaterThanOrEqual(MAILS);
   expect((await queue.getOverview()).counts.pending).toBe(0);
+});
+
+it("a full server starts, honours and ends a halt", async () => {
+  const warnings: string[] = [];
+  const queue = new Queue(randomUUID(), {
+    connection: server().url,
+    logger: { ...SILENT, warn: (line) => warnings.push(line) },
+  });
+  onTestFinished(() => queue.close());
+  const [, , other] = await queue.addBulk([
+    { name: "spring", data: {}, opts: { tags: ["spring"], lane: "acme" } },
+    { name: "spring", data: {}, opts: { tags: ["spring"] } },
+    { name: "other", data: {} },
+  ]);
+  await server().command("CONFIG", "SET", "maxmemory", "1");
+  onTestFinished(async () => void (await server().command("CONFIG", "SET", "maxmemory", "0")));
+  let claim: ReturnType<typeof queue.jobs.turn> | undefined;
+  const onProgress = () => {
+    claim ??= queue.jobs.turn(queue.name, { worker: "w", leaseMs: 30_000, want: 3 });
+  };
+  expect(await queue.cancelJobs({ tag: "spring" }, { onProgress })).toBe(2);
+  expect((await claim)?.jobs.map(({ id }) => id)).toEqual([other.id]);
+  expect([await server().command("EXISTS", `emq:{${queue.name}}:halts`), warnings]).toEqual([0, []]);
 });

@@ -68,6 +68,25 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
       const isReplaced = (child: string) => child in before && child in current && released[child] === before[child];
       return parent?.["steps"] !== undefined && parent["state"] !== "dead" && changed.some(isReplaced);
     }),
+  "A name's rate counts the jobs in other lanes, and gets back the claim of one that moves there": (difference) => {
+    const { command, stored, lastSeen } = difference;
+    const rates = Object.keys(lastSeen.get(`${BASE}rate`) ?? {});
+    if (!/CLAIM$|^(?:TURN|TAKE|CYCLE)$/.test(command) || !rates.some((field) => field.startsWith("d@"))) return false;
+    return stored.some(({ name, changed, current }) =>
+      name === "rate"
+        ? changed.some((field) => field[1] === "@")
+        : name === "gbackoff" && changed.some((lane) => Number(current[lane]) < 0),
+    );
+  },
+  "A workflow in a lane is listed to pass the rate of a name": ({ outcomes, stored, lastSeen }) =>
+    lastSeen.get(`${BASE}rate`)?.["n"] !== undefined &&
+    outcomes.length === 0 &&
+    stored.some(({ name }) => name === "resumed") &&
+    stored.every(({ name }) => name === "resumed" || name === "wake"),
+  "REPEAT accepts the condition `if_next`": ({ command, args, releasedReply }) =>
+    command === "REPEAT" &&
+    args.includes("if_next") &&
+    isDeepStrictEqual(releasedReply, { refused: "ERR EMQ.REPEAT bad argument word" }),
   "A PARK that sends a parent to its clean-up counts as an interruption": ({ command, args, outcomes, stored }) =>
     command === "PARK" &&
     outcomes.length === 0 &&
