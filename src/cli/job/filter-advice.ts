@@ -13,8 +13,8 @@ export function withFilterAdvice(error: unknown, queue: string): never {
     retry: "To retry dead jobs, use --retry with the same filter",
     resume: "To try them again now, use --promote with the same filter",
     promote: "To run them now, use --promote, with --suspended if it may end sleeps, and the same filter",
-    send: `To end a wait for a message, use echomq send ${shellWord(queue)} ID NAME for each job that matches the filter`,
-    cleanUp: `To repeat a failed clean-up, use echomq retry ${shellWord(queue)} ID --clean-up for each job`,
+    send: `To end a wait for a message, run \`echomq send ${shellWord(queue)} <id> <name>\` for each job that matches the filter`,
+    cleanUp: `To repeat a failed clean-up, run \`echomq retry ${shellWord(queue)} <id> --clean-up\` for each job`,
     suspended: "To include them, add --suspended",
     search: "To list its matches, search with only the filter",
   };

@@ -89,7 +89,7 @@ export class StartBuffer {
         continue;
       }
       leased.move(attempt, "running");
-      attempt.startedAt = now;
+      markStarted(attempt, now);
       started += 1;
       onStart(attempt);
     }
@@ -156,4 +156,9 @@ export class StartBuffer {
     this.#options.prefetchSizer.tooSlow();
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) this.requeue(next);
   }
+}
+
+/** Makes a run count from `now`. A job that has waited for its batch is marked again when that starts. */
+export function markStarted(attempt: Attempt, now: number): void {
+  attempt.startedAt = now;
 }

@@ -5,26 +5,17 @@
  * heartbeats, which costs short jobs nothing.
  */
 
-import type { Clock } from "../../../core/engine/ports.ts";
 import { LongRunWatch, type LongRunWatchOptions } from "../../../core/support/long-run-watch.ts";
 import { LONG_RUN_MS } from "../../command/turn-call.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 
 /** Watches the long runs of one worker. */
 export class LongRuns extends LongRunWatch<Attempt> {
-  readonly #clock: Clock;
   readonly #changes = new WeakMap<Attempt, { readonly text: string | undefined; readonly at: number }>();
 
   constructor(options: Omit<LongRunWatchOptions<Attempt>, "running">, leased: () => Iterable<Attempt>) {
     const running = () => [...leased()].filter(({ phase, run }) => phase === "running" && run.limit === undefined);
     super({ ...options, running });
-    this.#clock = options.clock;
-  }
-
-  /** Makes a run count from now. */
-  restart(attempt: Attempt): void {
-    attempt.startedAt = this.#clock.now();
-    this.noteStart();
   }
 
   /** The reported runs in which no call within {@link LONG_RUN_MS}, including this one, has seen new progress. */

@@ -114,7 +114,7 @@ export const BLOCKED: Scenario[] = [
     covers: [
       "Its automatic retries have stopped",
       "Once you have checked",
-      "search … --blocked --promote",
+      "`echomq search … --blocked --promote`",
       "waits for a retry, a cancellation",
     ],
     async run({ world, ledger, down, start, add, advance, status, follow }) {
@@ -133,6 +133,26 @@ export const BLOCKED: Scenario[] = [
       expect(ledger).toEqual(["charge", "charge", "ship"]);
       await follow(alert.slice(alert.indexOf("Once you")), "--promote");
       expect(ledger).toEqual(["charge", "charge", "ship", "ship"]);
+    },
+  },
+  {
+    name: "a bulk retry names the commands for the workflows that it cannot reach",
+    covers: ["run echomq search … --blocked", "To end a wait for a message", "To repeat a failed clean-up"],
+    async run({ ledger, down, work, start, add, cli, follow }) {
+      down.add("ship").add("refund");
+      start({
+        trial: (_, { step }) => step.wait("paid").then(() => step.run("mail", work("mail"))),
+        async sale(_, { step }) {
+          await step.run("charge", work("charge"), { undo: work("refund"), undoAttempts: 1 });
+          await step.run(SHIP, work("ship"));
+        },
+      });
+      const [, sale, trial] = [await add("order"), await add("sale"), await add("trial")];
+      down.clear();
+      await follow(await cli("retry", "--all"), "--blocked");
+      await follow(await cli("search", "--clean-up", "failed", "--retry"), "--clean-up", { values: [sale] });
+      await follow(await cli("search", "--waits-for", "paid", "--promote"), "send", { values: [trial, "paid"] });
+      expect(ledger).toEqual(["charge", "charge", "ship", "refund", "mail"]);
     },
   },
   {

@@ -142,10 +142,10 @@ it("echomq retry --all does not say ok beside blocked workflows, and its command
 it.each([
   ["--blocked --retry", 2, "use --promote with the same filter."],
   ["--error 503 --retry", 1, "use --blocked --promote with the same filter"],
-  ["--clean-up failed --retry", 2, "echomq retry q ID --clean-up"],
+  ["--clean-up failed --retry", 2, "echomq retry q <id> --clean-up"],
   ["dead --promote", 2, "use --retry"],
   ["scheduled --blocked --remove --yes", 2, "add --suspended"],
-  ["--waits-for paid --promote", 2, "echomq send q ID NAME"],
+  ["--waits-for paid --promote", 2, "echomq send q <id> <name>"],
 ])("echomq search %s gives its advice as flags", async (flags, code, words) => {
   const { cli } = await setup("blocked", "waits");
   expect(await cli(`search q ${flags}`)).toMatchObject({ code, err: expect.stringContaining(words) });
