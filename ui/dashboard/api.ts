@@ -52,7 +52,10 @@ export function urlOf(name: string, input: object): string {
 export class SignedOutError extends Error {}
 
 /** The dashboard has replied that it has not applied a request. */
-export class RefusedError extends Error {}
+export class RefusedError extends Error {
+  /** The reason is the state of the queue, and the message says all about it. */
+  isConflict = false;
+}
 
 async function request<Result>(url: string, init: RequestInit, action?: string): Promise<Result> {
   const send = (more?: RequestInit) => fetch(url, { ...init, ...more, redirect: "manual" });
@@ -69,7 +72,8 @@ async function request<Result>(url: string, init: RequestInit, action?: string):
     (response.status === 403 && code !== "permission")
   )
     throw new SignedOutError(message ?? "Your sign-in has expired. Reload the page.");
-  if (code !== undefined && response.status < 500) throw new RefusedError(message);
+  if (code !== undefined && response.status < 500)
+    throw Object.assign(new RefusedError(message), { isConflict: code === "state" });
   throw new Error(message ?? `Unexpected response (HTTP ${response.status}). You may need to reload and sign in.`);
 }
 

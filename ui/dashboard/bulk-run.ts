@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { BATCH_JOBS } from "../../src/integrations/dashboard/batch-jobs.ts";
-import { type Input, type Output, perform } from "./api.ts";
+import { type Facts, type Input, type Output, perform, RefusedError } from "./api.ts";
 import { closeDialog, report, withWarnings } from "./dialog.tsx";
 import { countOutOf, number, plural } from "./format.ts";
 
@@ -29,7 +29,7 @@ export function useBulkRun(total: number, past: string) {
     },
     [],
   );
-  async function start(input: Omit<Input<"bulk">, "limit">) {
+  async function start(input: Omit<Input<"bulk">, "limit">, seen: Facts) {
     const { done = 0, skipped = {}, batch, isUncertain } = state ?? {};
     let progress: Progress = { done, skipped, batch, isUncertain };
     // If only its reply was lost, the server replays that, and the count is exact again.
@@ -38,12 +38,15 @@ export function useBulkRun(total: number, past: string) {
       do {
         setState({ ...progress, isRunning: true });
         const { cursor, beganAt } = progress.batch ?? {};
-        const reply = await perform("bulk", { ...input, cursor, beganAt, limit: total - progress.done });
+        const reply = await perform("bulk", { ...input, cursor, beganAt, limit: total - progress.done }, seen);
         progress = withBatch(progress, reply, hasFailed && !("isReplay" in reply));
         hasFailed = false;
       } while (progress.batch?.cursor !== undefined && progress.done < total && isOpen.current);
     } catch (cause) {
-      const error = new Error(`${failureText(progress, total, past)} ${(cause as Error).message}`);
+      const isUntouched = cause instanceof RefusedError && cause.isConflict && progress.done === 0;
+      const error = isUntouched
+        ? cause
+        : new Error(`${failureText(progress, total, past)} ${(cause as Error).message}`);
       setState({ ...progress, isRunning: false, error });
       return isOpen.current ? undefined : report(error.message);
     }

@@ -1,21 +1,26 @@
 /** Cancels the selected jobs or all matches, after it has counted them and asked for confirmation. */
 
 import { useEffect, useState } from "preact/hooks";
+import { finishedFacts, type SelectedJob } from "../../src/integrations/dashboard/selection-facts.ts";
 import { Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
 import { Scope } from "./bulk-dialog.tsx";
 import { Action, closeDialog, Modal, report, useClose, withWarnings } from "./dialog.tsx";
 import { countOutOf, plural } from "./format.ts";
 
-export function CancelAction({ everything, ...input }: Input<"cancelJobs"> & { everything: string }) {
+/** Without `selected`, it cancels every match. */
+type Props = Omit<Input<"cancelJobs">, "ids"> & { selected?: readonly SelectedJob[] };
+
+export function CancelAction({ everything, ...input }: Props & { everything: string }) {
   return (
     <Action class="danger" opens={<CancelDialog {...input} />}>
-      Cancel {input.ids ? `${input.ids.length} selected` : everything}
+      Cancel {input.selected ? `${input.selected.length} selected` : everything}
     </Action>
   );
 }
 
-export function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
+export function CancelDialog({ selected, ...filter }: Props) {
+  const ids = selected?.map(({ id }) => id);
   const [target, setTarget] = useState<{ count: number; marked?: number; until?: number } | undefined>(
     ids && { count: ids.length },
   );
@@ -28,7 +33,7 @@ export function CancelDialog({ ids, ...filter }: Input<"cancelJobs">) {
   const total = (target?.count ?? 0) + marked;
   async function run() {
     setStatus("busy");
-    const reply = await perform("cancelJobs", { ...filter, ids, until: target?.until });
+    const reply = await perform("cancelJobs", { ...filter, ids, until: target?.until }, finishedFacts(selected ?? []));
     close();
     const rest = reply.count < total ? " The others had finished, or were cancelled already." : "";
     report(withWarnings(`Cancelled ${countOutOf(reply.count, total)}.${rest}`, reply));

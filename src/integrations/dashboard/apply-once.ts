@@ -65,7 +65,8 @@ export async function applyOnce(services: Services, attempt: Attempt): Promise<o
   if (earlier !== undefined) return { ...(JSON.parse(textOf(earlier)) as object), isReplay: true };
 
   const { basis } = action;
-  const turn = basis && { key: `${prefix}turn:${digest(basis.subject(input))}`, value: id, ms: TURN_MS };
+  const subject = basis?.subject(input);
+  const turn = subject === undefined ? undefined : { key: `${prefix}turn:${digest(subject)}`, value: id, ms: TURN_MS };
   let isRunning = false;
   let reply: object | undefined;
   try {
@@ -73,7 +74,8 @@ export async function applyOnce(services: Services, attempt: Attempt): Promise<o
       throw new EchoMQError("state", "Another change is still being applied, so nothing was changed. Try again.");
     for (let tries = 0; reply === undefined; tries += 1) {
       const guarded = tries < GUARDED_TRIES_MAX ? await basis?.guard?.(queue, input, services) : undefined;
-      if (basis !== undefined) assertUnchanged(seen, await basis.read(queue, input, services), basis.describe);
+      if (basis !== undefined)
+        assertUnchanged(seen, await basis.read(queue, input, { ...services, seen }), basis.describe);
       isRunning = true;
       reply = await action.run({ ...services, engine: guarded ?? engine, seen }, input).then(orEmpty, ifJobChanged);
       isRunning = false;

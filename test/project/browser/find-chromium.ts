@@ -10,8 +10,13 @@ const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "googl
 export function findChromium(): string | undefined {
   const named = process.env["ECHOMQ_CHROMIUM"];
   if (named !== undefined && named !== "") return named;
+  return findProgram(NAMES);
+}
+
+/** The first program on the `PATH` that has one of these names. */
+export function findProgram(names: readonly string[]): string | undefined {
   const folders = (process.env["PATH"] ?? "").split(delimiter);
-  return folders.flatMap((folder) => NAMES.map((name) => join(folder, name))).find((path) => isProgram(path));
+  return folders.flatMap((folder) => names.map((name) => join(folder, name))).find((path) => isProgram(path));
 }
 
 /**

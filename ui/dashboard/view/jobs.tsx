@@ -163,6 +163,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   const changes = canChange && state !== undefined ? VIEWS[state].changes : [];
   const canCancel = canChange && state !== "dead" && state !== "completed";
   const everything = isFiltered ? "all matching" : "all";
+  const selected = ids && jobs.filter(({ id }) => ids.includes(id));
   const bulkTools =
     state &&
     state !== "active" &&
@@ -170,14 +171,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
       <Action
         key={change}
         class={change === "remove" ? "danger" : ""}
-        opens={
-          <BulkDialog
-            {...filter}
-            state={state}
-            change={change}
-            selected={ids && jobs.filter(({ id }) => ids.includes(id))}
-          />
-        }
+        opens={<BulkDialog {...filter} state={state} change={change} selected={selected} />}
       >
         {wordsFor(change, filter).verb} {ids ? `${ids.length} selected` : everything}
       </Action>
@@ -186,7 +180,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   const tools = hasTools && (
     <>
       {bulkTools}
-      {canCancel && <CancelAction {...filter} ids={ids} everything={everything} />}
+      {canCancel && <CancelAction {...filter} selected={selected} everything={everything} />}
     </>
   );
   const empty = isFiltered ? (

@@ -1,7 +1,7 @@
 /** The API between the page and its server. It is not a public interface. */
 
 import { allJobs } from "./all-queues.ts";
-import { ON_JOB, ON_QUEUE, ON_SCHEDULER, ON_WORKER } from "./bases.ts";
+import { ON_JOB, ON_QUEUE, ON_SCHEDULER, ON_SELECTION, ON_WORKER } from "./bases.ts";
 import { definition } from "./definition.ts";
 import { basedOn, endpoint, withCachedSteps } from "./endpoint.ts";
 import { failures } from "./failures.ts";
@@ -90,8 +90,8 @@ export const ACTIONS = {
   completeStep: basedOn(withPauseWarnings(completeStep), ON_JOB.completeStep),
   completeUndo: basedOn(withPauseWarnings(completeUndo), ON_JOB.completeUndo),
   retryFromStep: basedOn(withPauseWarnings(retryFromStep), ON_JOB.retry),
-  bulk,
-  cancelJobs,
+  bulk: basedOn(bulk, ON_SELECTION),
+  cancelJobs: basedOn(cancelJobs, ON_SELECTION),
   changeQueue: basedOn(changeQueue, ON_QUEUE),
   keepCompleted,
   setLimits,

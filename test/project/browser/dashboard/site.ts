@@ -31,17 +31,25 @@ export async function behindProxy(target: string): Promise<string> {
   return origin + prefix;
 }
 
-export function useBrowser(): () => Promise<Page> {
+/** The hash of `body {}`, which Playwright adds for a screenshot in Firefox. */
+const SCREENSHOT_STYLE = "sha256-YjaKGiklmzC6wjXA513HAMmzus8VE61XCOT+SmwNZWA=";
+
+const launchChromium = () => chromium.launch({ executablePath: findChromium()! });
+
+export function useBrowser(launch = launchChromium): () => Promise<Page> {
   let browser: Browser;
   beforeAll(async () => {
-    browser = await chromium.launch({ executablePath: findChromium()! });
+    browser = await launch();
   });
   afterAll(() => browser?.close());
   return async () => {
     const page = await browser.newPage({ reducedMotion: "reduce" });
     const problems: string[] = [];
     page.on("pageerror", (error) => problems.push(error.message));
-    page.on("console", (message) => /Content Security|Trusted/.test(message.text()) && problems.push(message.text()));
+    page.on("console", (message) => {
+      const text = message.text();
+      if (/Content Security|Trusted/.test(text) && !text.includes(SCREENSHOT_STYLE)) problems.push(text);
+    });
     page.on(
       "request",
       (sent) => /^(?:http:\/\/127\.0\.0\.1:|file:|data:)/.test(sent.url()) || problems.push(sent.url()),

@@ -4,12 +4,14 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { Engine } from "../../../../src/core/engine/engine.ts";
 import { isTransient } from "../../../../src/features/admin/transfer/queue-reader.ts";
 import { EchoMQError, type Handler } from "../../../../src/index.ts";
+import { ACTIONS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
 import type { Facts } from "../../../../src/integrations/dashboard/facts.ts";
 import {
   createDashboard,
   type DashboardAction,
   type DashboardOptions,
 } from "../../../../src/integrations/dashboard/index.ts";
+import { SCENES } from "../../../project/browser/dashboard/action-scenes.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { stepWorld } from "../../features/steps/step-world.ts";
 
@@ -23,7 +25,7 @@ function setup(handler?: Handler, options: Partial<DashboardOptions> = {}) {
     await step.run("charge", note("charge"), { undo: note("refund") });
     await step.wait("approve");
     await step.run("ship", note("ship"), { commit: true });
-    await step.wait("approve");
+    await step.wait("next payment", { for: "approve" });
   };
   const site = stepWorld(handler ?? order);
   const { connection } = site.world;
@@ -70,6 +72,11 @@ function setup(handler?: Handler, options: Partial<DashboardOptions> = {}) {
   }
   return { ...site, connection, ledger, log, post: one!.post, other: other!, see, intent, approve, beforeWrite };
 }
+
+it("has a browser scene for every action of the server", () => {
+  const played = Object.entries(SCENES).filter(([, scenes]) => Object.keys(scenes).length > 0);
+  expect(played.map(([action]) => action).sort()).toEqual(Object.keys(ACTIONS).sort());
+});
 
 describe("a repeated request", () => {
   const JOB = { name: "mail", payload: "{}", delay: "7d" };
