@@ -1,14 +1,14 @@
 /** Keeps workers from starting the jobs of a tag or lane while a bulk action cancels or removes them. */
 
-import type { Timer } from "../../core/engine/ports.ts";
+import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { HALT_MS } from "../../protocol/shared-values.ts";
 import { haltsKey } from "../../transition/store/keys.ts";
 import { requestRecall } from "../command/prefetch-recall.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import type { BulkSource } from "./bulk-actions.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
+import type { ScanSource } from "./job-scan.ts";
 
 /** A halt outlasts three late renewals. */
 const RENEWAL_MS = HALT_MS / 4;
@@ -20,7 +20,7 @@ const RENEWAL_MS = HALT_MS / 4;
  * @throws EchoMQError `unsupported` from an older `echomq serve`, before the action begins.
  */
 export async function whileHalted<Result>(
-  { engine, queue, logger }: BulkSource,
+  { engine, queue, logger }: ScanSource & { readonly logger: Logger },
   filter: JobFilter,
   action: () => Promise<Result>,
 ): Promise<Result> {

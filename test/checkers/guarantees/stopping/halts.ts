@@ -70,7 +70,7 @@ export async function haltViolations(seed: number, { api, testing }: Build): Pro
       await wait(program.runMs);
     },
     probe: ({ id }: Api.WorkerJob) => void starts.set(id, clock.now()),
-    async order({ id }: Api.WorkerJob, { step }: Api.HandlerContext) {
+    async order({ id }: Api.WorkerJob, { step }: Api.Context) {
       await step.run("hold", () => void held.add(id), { undo: () => void held.delete(id) });
       await step.sleep("wait", "1d");
     },

@@ -30,7 +30,7 @@ export async function nameRateViolations(seed: number, { testing }: Build): Prom
   const done = new Set<string>();
   const handlers = {
     mail: () => void done.add("mail"),
-    async sms({ data }: Api.WorkerJob, { step }: Api.HandlerContext) {
+    async sms({ data }: Api.WorkerJob, { step }: Api.Context) {
       if (data !== "workflow") return void starts.push({ at: world.clock.now(), lane: data });
       await step.run("charge", () => {}, { undo: () => void done.add("refund") });
       await step.wait("approve");

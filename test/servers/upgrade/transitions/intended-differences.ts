@@ -83,10 +83,6 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     outcomes.length === 0 &&
     stored.some(({ name }) => name === "resumed") &&
     stored.every(({ name }) => name === "resumed" || name === "wake"),
-  "REPEAT accepts the condition `if_next`": ({ command, args, releasedReply }) =>
-    command === "REPEAT" &&
-    args.includes("if_next") &&
-    isDeepStrictEqual(releasedReply, { refused: "ERR EMQ.REPEAT bad argument word" }),
   "A PARK that sends a parent to its clean-up counts as an interruption": ({ command, args, outcomes, stored }) =>
     command === "PARK" &&
     outcomes.length === 0 &&

@@ -59,7 +59,7 @@ it.each(["its definition", "its name"])("counts once each job of a queue with la
   let count = 0;
   world.worker(texts, texts.handlers({ sms: () => void count++ }));
   await world.drain();
-  const queue = world.queue((producer === "its name" ? "texts" : texts) as string);
+  const queue = producer === "its name" ? world.queue("texts") : world.queue(texts);
   for (const tenant of ["a", "b", "c"]) await queue.add("sms", tenant);
   await world.advance("5s");
   expect(count).toBe(2);
