@@ -5,7 +5,7 @@
  */
 
 import type { Engine, Handler, JobOptions, Queue } from "echomq";
-import type { Page } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 import { expect } from "vitest";
 import type { ACTIONS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
 
@@ -76,6 +76,11 @@ async function jobIn({ queue }: Shop, [name, state]: [string, string], options: 
   return { id, getState, at: ["job", { id }] as const };
 }
 
+/** In Firefox, `fill` can append to what a number field has. */
+async function type(field: Locator, text: string): Promise<void> {
+  await expect.poll(() => field.fill(text).then(() => field.inputValue()), PATIENCE).toBe(text);
+}
+
 /** The steps before the last click: buttons to press, fields to fill, and rows or boxes to click. */
 function by(...steps: (string | Record<string, string> | RegExp)[]) {
   return async (page: Page) => {
@@ -87,7 +92,7 @@ function by(...steps: (string | Record<string, string> | RegExp)[]) {
           .or(page.getByRole("checkbox", { name: step }))
           .last()
           .click();
-      else for (const [name, text] of Object.entries(step)) await page.locator(`dialog [name=${name}]`).fill(text);
+      else for (const [name, text] of Object.entries(step)) await type(page.locator(`dialog [name=${name}]`), text);
     }
   };
 }

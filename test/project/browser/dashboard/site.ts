@@ -45,11 +45,8 @@ export function useBrowser(launch = launchChromium): () => Promise<Page> {
   return async () => {
     const page = await browser.newPage({ reducedMotion: "reduce" });
     const problems: string[] = [];
-    page.on("pageerror", (error) => problems.push(error.message));
-    page.on("console", (message) => {
-      const text = message.text();
-      if (/Content Security|Trusted/.test(text) && !text.includes(SCREENSHOT_STYLE)) problems.push(text);
-    });
+    page.on("pageerror", ({ message }) => message.includes(SCREENSHOT_STYLE) || problems.push(message));
+    page.on("console", (message) => /Content Security|Trusted/.test(message.text()) && problems.push(message.text()));
     page.on(
       "request",
       (sent) => /^(?:http:\/\/127\.0\.0\.1:|file:|data:)/.test(sent.url()) || problems.push(sent.url()),
