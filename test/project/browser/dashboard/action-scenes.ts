@@ -76,9 +76,12 @@ async function jobIn({ queue }: Shop, [name, state]: [string, string], options: 
   return { id, getState, at: ["job", { id }] as const };
 }
 
-/** In Firefox, `fill` can append to what a number field has. */
+/** In Firefox, `fill` appends to what a number field has. */
 async function type(field: Locator, text: string): Promise<void> {
-  await expect.poll(() => field.fill(text).then(() => field.inputValue()), PATIENCE).toBe(text);
+  await field.click();
+  await field.press("ControlOrMeta+a");
+  await field.pressSequentially(text);
+  expect(await field.inputValue()).toBe(text);
 }
 
 /** The steps before the last click: buttons to press, fields to fill, and rows or boxes to click. */
