@@ -5,6 +5,7 @@ import type { ACTIONS, READS } from "../../src/integrations/dashboard/api/endpoi
 import type { Facts } from "../../src/integrations/dashboard/facts.ts";
 import type { Viewer } from "../../src/integrations/dashboard/http/guard.ts";
 import { Store, useStore } from "../component/store.ts";
+import { dateTime } from "./format.ts";
 import { postAction } from "./post-action.ts";
 
 type Reads = typeof READS & { viewer: { parse(): object; run(): Viewer } };
@@ -21,6 +22,9 @@ export interface Reading<Data> {
 
 const POLL_MS = 2000;
 const TIMEOUT_MS = 20_000;
+
+/** For so long after a lost reply, pressing the same button counts as trying again. */
+const BUTTON_RETRY_MS = 60_000;
 
 /** The reads that the server completes bit by bit, and how soon to ask again until it has. */
 const UNFINISHED_POLL_MS: { [Name in keyof Reads]?: (data: Output<Name>) => number | undefined } = {
@@ -57,10 +61,13 @@ export class RefusedError extends Error {
   isConflict = false;
 }
 
+/** The dashboard's reply has not arrived, so an action may have been applied. */
+export class NoReplyError extends Error {}
+
 async function request<Result>(url: string, init: RequestInit, action?: string): Promise<Result> {
   const send = (more?: RequestInit) => fetch(url, { ...init, ...more, redirect: "manual" });
   const response = await (action === undefined ? send() : postAction(send, action)).catch((cause: unknown) => {
-    throw new Error("The dashboard server is not responding.", { cause });
+    throw new NoReplyError("The dashboard server is not responding.", { cause });
   });
   const body: unknown = await response.json().catch(() => undefined);
   if (response.ok && body !== undefined) return body as Result;
@@ -74,6 +81,8 @@ async function request<Result>(url: string, init: RequestInit, action?: string):
     throw new SignedOutError(message ?? "Your sign-in has expired. Reload the page.");
   if (code !== undefined && response.status < 500)
     throw Object.assign(new RefusedError(message), { isConflict: code === "state" });
+  if (message === undefined && response.status >= 500)
+    throw new NoReplyError(`The dashboard server is not responding (HTTP ${response.status}).`);
   throw new Error(message ?? `Unexpected response (HTTP ${response.status}). You may need to reload and sign in.`);
 }
 
@@ -84,13 +93,26 @@ export function read<Name extends keyof Reads>(name: Name, input: Input<Name>): 
 
 export type { Facts };
 
-/** The IDs of the requests that have got no reply, by their content. */
-const unanswered = new Map<string, string>();
+/** A request, and the dialog that has sent it. A button outside a dialog has none. */
+interface Sent {
+  readonly id: string;
+  readonly at: number;
+  readonly form: Element | null;
+}
+
+/** The requests that have got no reply, by their content. */
+const unanswered = new Map<string, Sent>();
+
+/** Whether the operator is trying again, as opposed to deciding on the same action anew. */
+const isRetry = (first: Sent, again: Sent) =>
+  first.form === again.form && (again.form !== null || again.at - first.at < BUTTON_RETRY_MS);
 
 /**
  * Applies an action once. If its reply is lost, the same input is later sent with the same ID.
  *
  * @param seen the facts of the read that the operator has decided on.
+ * @throws RefusedError also if a new decision gets the reply to an earlier one, which may no longer be true. The
+ *   operator may not know that the earlier one was applied, so it is not repeated unasked.
  */
 export async function perform<Name extends keyof typeof ACTIONS>(
   name: Name,
@@ -99,12 +121,20 @@ export async function perform<Name extends keyof typeof ACTIONS>(
 ): Promise<Output<Name>> {
   const key = name + JSON.stringify(input);
   // `randomUUID` needs HTTPS.
-  const id = unanswered.get(key) ?? `id-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
+  const id = `id-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
+  const now = { id, at: Date.now(), form: document.querySelector("dialog[open]") };
+  const first = unanswered.get(key) ?? now;
   // The facts of a switch say whether it has been applied, and the same input is meant anew after a switch back.
-  if (!("change" in input && (input.change === "pause" || input.change === "resume"))) unanswered.set(key, id);
+  if (!("change" in input && (input.change === "pause" || input.change === "resume"))) unanswered.set(key, first);
   try {
-    const body = JSON.stringify({ ...input, intent: { id, seen } });
+    const body = JSON.stringify({ ...input, intent: { id: first.id, seen } });
     const reply = await request<Output<Name>>(`${BASE}_api/${name}`, {}, body);
+    if ("isReplay" in Object(reply) && !isRetry(first, now)) {
+      const earlier = `You sent the same request on ${dateTime(first.at)}, and that one was applied.`;
+      throw Object.assign(new RefusedError(`Nothing was changed now. ${earlier} To repeat it, try again.`), {
+        isConflict: true,
+      });
+    }
     unanswered.delete(key);
     return reply;
   } catch (error) {

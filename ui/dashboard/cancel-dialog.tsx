@@ -5,7 +5,7 @@ import { finishedFacts, type SelectedJob } from "../../src/integrations/dashboar
 import { Notice } from "../component/surfaces.tsx";
 import { type Input, perform, read } from "./api.ts";
 import { Scope } from "./bulk-dialog.tsx";
-import { Action, closeDialog, Modal, report, useClose, withWarnings } from "./dialog.tsx";
+import { Action, closeDialog, errorText, Modal, report, useClose, withWarnings } from "./dialog.tsx";
 import { countOutOf, plural } from "./format.ts";
 
 /** Without `selected`, it cancels every match. */
@@ -52,7 +52,7 @@ export function CancelDialog({ selected, ...filter }: Props) {
       )}
       {status instanceof Error && (
         <div role="alert">
-          <Notice tone="bad" title={status.message} />
+          <Notice tone="bad" title={target ? errorText(status) : status.message} />
         </div>
       )}
       <div class="row end">

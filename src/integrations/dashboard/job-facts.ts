@@ -9,6 +9,7 @@ import { FIELD } from "../../features/steps/journal/journal-fields.ts";
 import { StepCommands } from "../../features/steps/journal/step-commands.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { type Describe, digest, type Facts } from "./facts.ts";
+import { namePattern } from "./short-names.ts";
 
 /** Only so many of the oldest undos are compared, or a workflow that keeps adding more could never be cancelled. */
 const UNDOS_MAX = 20;
@@ -23,6 +24,8 @@ const PHASES: Readonly<Record<string, string>> = {
   undoing: "has failed, and is cleaning up",
 };
 
+const OTHER_UNDOS = "The job has moved on, and a cancellation now runs other undos than those that were listed.";
+
 /** By the part of a fact's name before any colon. */
 const CHANGES: Readonly<Record<string, string>> = {
   retries: "The job has been retried since this was shown.",
@@ -30,7 +33,8 @@ const CHANGES: Readonly<Record<string, string>> = {
   hasSteps: "The job has started its steps since this was shown.",
   runs: "The job has run since this was shown.",
   payload: "The payload has been changed since this form was opened.",
-  undos: "The job has moved on, and a cancellation now runs other undos than those that were listed.",
+  undos: OTHER_UNDOS,
+  undo: OTHER_UNDOS,
   wait: "The job has received a message of this name since this was shown, or its wait has changed.",
   step: "The step has been completed or has changed since this was shown.",
 };
@@ -70,13 +74,23 @@ export function stepFacts(journal: StepJournal): Facts {
   return Object.fromEntries([...parts].map(([name, values]) => [name, digest(values)]));
 }
 
-/** The steps whose undo or hook a cancellation would run, latest first, and the fact that stands for them. */
+/**
+ * The steps whose undo or hook a cancellation would run, latest first, and their facts: `undo:NAME` for each, and
+ * `undos` for their kinds. A loop adds undos faster than an operator can confirm, so one more of a listed kind changes
+ * neither.
+ */
 export function owedUndos(journal: StepJournal): { names: string[]; seen: Facts } {
   const names = [...journal.entries]
     .filter(([name, entry]) => needsUndo(entry) && owesUndo(journal, name))
     .sort(([, a], [, b]) => byStart(b, a))
     .map(([name]) => name);
-  return { names, seen: names.length === 0 ? {} : { undos: digest(names.slice(-UNDOS_MAX)) } };
+  if (names.length === 0) return { names, seen: {} };
+  const oldest = names.slice(-UNDOS_MAX);
+  const kinds = [...new Set(oldest.map(namePattern))].sort();
+  return {
+    names,
+    seen: { undos: digest(kinds), ...Object.fromEntries(oldest.map((name) => [`undo:${name}`, "owed"])) },
+  };
 }
 
 export function payloadFacts(stored: Bytes | undefined): Facts {

@@ -8,6 +8,12 @@
 /** A UUID, a long word that mixes letters and digits, or a number. Steps that differ only in these form a group. */
 export const VARIABLE: RegExp = /[\da-f]{8}-[\da-f-]{27}|(?<![a-z\d])(?=[a-z]*\d+[a-z])[a-z\d]{8,}|\{0\}|\d+/gi;
 
+/** `chunk-7` gives `chunk-*`, and `notify:ada` gives `notify:*`. */
+export function namePattern(name: string): string {
+  const pattern = name.replace(VARIABLE, "*");
+  return pattern === name ? name.replace(/([:/])[^:/]+$/, "$1*") : pattern;
+}
+
 /** Takes the place of an ID. A step's own name cannot have braces. */
 export const OMITTED_ID = "{0}";
 

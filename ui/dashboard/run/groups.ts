@@ -1,6 +1,6 @@
 /** Groups neighbouring lines: the turns of a loop, and steps whose names differ only in a number or an ID. */
 
-import { VARIABLE } from "../../../src/integrations/dashboard/short-names.ts";
+import { namePattern } from "../../../src/integrations/dashboard/short-names.ts";
 import { type Line, parentOf } from "./line.ts";
 import { NOISE_MS } from "./segments.ts";
 
@@ -10,11 +10,7 @@ const TURNS_MIN = 3;
 /** About as many characters as fit in a member's row. */
 const LABEL_MAX = 18;
 
-/** `chunk-7` gives `chunk-*`, and `notify:ada` gives `notify:*`. */
-function patternOf({ label }: Line): string {
-  const pattern = label.replace(VARIABLE, "*");
-  return pattern === label ? label.replace(/([:/])[^:/]+$/, "$1*") : pattern;
-}
+const patternOf = ({ label }: Line) => namePattern(label);
 
 /** Leaves out the start of a long name, which its group shows. Otherwise its row would cut off the part that differs. */
 export function memberLabel(line: Line): string {

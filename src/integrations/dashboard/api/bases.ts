@@ -25,7 +25,9 @@ function ofJob<Input extends { id: string }>(more: (input: Input) => string[]): 
     guard: async (queue, input, { engine }) =>
       await whileUnchanged(engine, await queue[CONTEXT].placeOf(input.id), ...more(input).filter(isPayload)),
     async read(queue, input, services) {
-      const names = [...UNTOUCHED, ...more(input)];
+      // Only the dialog that cancels a workflow sends these.
+      const listedUndos = Object.keys(services.seen ?? {}).filter((name) => name.startsWith("undo:"));
+      const names = [...UNTOUCHED, ...more(input), ...listedUndos];
       const facts = await readNamed(queue, input.id, { names, services });
       return Object.fromEntries(names.map((name) => [name, facts[name] ?? ""]));
     },

@@ -212,6 +212,46 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's forms", whyNoChromi
     expect(await page.getByRole("button", { name: "Send message" }).count()).toBe(0);
   });
 
+  it("do not pass off the lost reply to an earlier request as the result of a new one", async () => {
+    const { page, open, press, submit, see, field, modal, queue, count } = await setup();
+    async function loseReply(route: Route) {
+      await route.fetch();
+      await route.abort("connectionreset");
+    }
+    const concurrency = async () => (await queue.limits()).concurrency;
+    async function save() {
+      await press("Edit limits");
+      await field("concurrency").fill("20");
+      await press("Save");
+    }
+    await open("lanes");
+    await page.route("**/_api/setLimits", loseReply, { times: 1 });
+    await save();
+    await modal.getByRole("alert").waitFor();
+    expect(await modal.textContent()).toContain("Your change may have been applied");
+    await press("Close");
+    await queue.setLimits({ concurrency: 137 });
+    await see("137");
+    await save();
+    await page.locator(".toast:not(:empty), dialog [role=alert]").waitFor();
+    expect(await page.locator(".toast").textContent()).toBe("");
+    await see("Nothing was changed now");
+    expect(await concurrency()).toBe(137);
+    await submit("Save");
+    expect(await concurrency()).toBe(20);
+
+    await queue.upsertJobScheduler("yearly", { pattern: "0 9 1 1 *" });
+    await open("schedulers");
+    await page.route("**/_api/changeScheduler", loseReply, { times: 1 });
+    await press("Run now");
+    await see(/^The dashboard server is not responding. Your change may have been applied/);
+    await page.clock.setFixedTime(Date.now() + 3_600_000);
+    await press("Run now");
+    await see("Nothing was changed now");
+    await press("Run now");
+    await eventually(() => count("pending")).toBe(2);
+  });
+
   it("show that a scheduler has ended, and offer no Skip", async () => {
     const { page, open, see, queue } = await setup();
     await (

@@ -235,6 +235,39 @@ it("keeps a payload that the application changes just before the write", async (
   expect([await edit(await see(job.id, "content")), (await queue.getJob(job.id))?.data]).toEqual([{}, 3]);
 });
 
+describe("cancelling a workflow that keeps working", () => {
+  const billing: Handler = async (_, { step }) => {
+    for (let customer = 1; ; customer += 1) {
+      await step.run(`charge-${customer}`, () => {}, { undo() {} });
+      if (customer === 4) await step.run("book", () => {}, { commit: true });
+      if (customer === 6) await step.run("ship", () => {}, { undo() {} });
+      await step.wait(`next-${customer}`, { for: "approve" });
+    }
+  };
+
+  it.each([
+    ["applies if it has only added undos like the listed ones", 1, 3, {}],
+    ["is refused if it has added another kind of undo", 5, 6, refused("other undos")],
+    ["is refused if a commit has covered the listed undos, although it has similar ones", 3, 5, refused("other undos")],
+  ])("%s", async (_, shown, reached, reply) => {
+    const { post, intent, see, started, approve } = setup(billing);
+    const { id } = await started();
+    for (let turn = 1; turn < shown; turn += 1) await approve(id);
+    const seen = await see(id, "cancelPreview");
+    for (let turn = shown; turn < reached; turn += 1) await approve(id);
+    expect(await post("changeJob", { id, change: "cancel", ...intent(seen) })).toEqual(reply);
+  });
+});
+
+it("refuses the actions of a page that an earlier release has served", async () => {
+  const { other, queue, log } = setup();
+  await queue.setLimits({ rate: { max: 5, duration: "1s" } });
+  const headers = { "Content-Type": "application/vnd.echomq+json", Origin: "http://localhost" };
+  const body = JSON.stringify({ queue: "q", concurrency: 7, rate: null });
+  expect(await other.call("setLimits", { method: "POST", headers, body })).toEqual(refused("Reload this page"));
+  expect([(await queue.limits()).rate?.max, log]).toMatchObject([5, [{ action: "setLimits", outcome: "state" }]]);
+});
+
 describe("the log", () => {
   it("has a stale, an invalid and an oversized request, and no payload", async () => {
     const { post, intent, started, log } = setup();

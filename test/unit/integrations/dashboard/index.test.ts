@@ -118,7 +118,8 @@ describe("access", () => {
     [{ "Content-Type": "application/json", Origin: "http://localhost:81" }, false],
   ])("applies a write with %j: %s", async (headers, applies) => {
     const { post, queue } = await setup();
-    expect((await post("changeQueue", { change: "pause" }, headers)).ok).toBe(applies);
+    const intent = { id: "request-1", seen: { queue: "false" } };
+    expect((await post("changeQueue", { change: "pause", intent }, headers)).ok).toBe(applies);
     expect(await queue.isPaused()).toBe(applies);
   });
 
