@@ -17,7 +17,7 @@ export type Output<Name extends keyof Endpoints> = Awaited<ReturnType<Endpoints[
 /** After a failure, `data` holds the last successful result. */
 export interface Reading<Data> {
   data?: Data;
-  error?: Error;
+  error?: Error | undefined;
 }
 
 const POLL_MS = 2000;

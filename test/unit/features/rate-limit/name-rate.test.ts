@@ -49,6 +49,17 @@ it("applies a raised rate at once", async () => {
   expect(ran).toEqual([1, 2, 3]);
 });
 
+it("charges a job in a lane its cost, and holds one that costs more than is left", async () => {
+  const ran: unknown[] = [];
+  const { world, queue } = stepWorld(({ data }) => void ran.push(data), { worker: { concurrency: 10 } });
+  await queue.setLimits({ names: { sms: { max: 5, duration: "1m" } } });
+  await queue.addBulk([1, 2, 3].map((data) => ({ name: "sms", data, opts: { lane: "acme", cost: 2 } })));
+  await world.advance(59_000);
+  expect(ran).toEqual([1, 2]);
+  await world.advance(2000);
+  expect(ran).toEqual([1, 2, 3]);
+});
+
 it.each(["its definition", "its name"])("counts once each job of a queue with lanes, added by %s", async (producer) => {
   await using world = createTestWorld();
   const texts = defineQueue("texts", {

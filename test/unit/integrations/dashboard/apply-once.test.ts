@@ -106,6 +106,8 @@ describe("a repeated request", () => {
 
   it.each([
     ["timeout", refused("may have been applied"), 0],
+    ["disconnected", refused("may have been applied"), 0],
+    ["not_durable", refused("may have been applied"), 0],
     ["overloaded", { id: expect.any(String) as unknown }, 1],
   ] as const)("after %s is applied only if the first surely was not", async (code, reply, count) => {
     const { post, intent, queue, world, connection } = setup();
@@ -152,6 +154,18 @@ describe("two operators", () => {
     await Promise.race(replies);
     await world.clock.advance("1s");
     expect(await Promise.all(replies)).toEqual(expect.arrayContaining([{}, refused("its wait has changed")]));
+    expect(await queue.getState(id)).toBe("scheduled");
+  });
+
+  it("approve one payment if no worker has read the first approval yet", async () => {
+    const { post, other, intent, see, started, world, queue } = setup();
+    const { id } = await started();
+    const [seen, input] = [await see(id), { id, name: "approve" }];
+    await queue.pause();
+    await post("sendMessage", { ...input, ...intent(seen) });
+    expect(await other.post("sendMessage", { ...input, ...intent(seen) })).toEqual(refused("has received a message"));
+    await queue.resume();
+    await world.drain();
     expect(await queue.getState(id)).toBe("scheduled");
   });
 

@@ -73,6 +73,14 @@ it("counts every dead job once, and then reads only what has changed", async () 
   expect(jobReads()).toBe(0);
 });
 
+it("counts a job that dies in the same millisecond as the last one counted, or in the next", async () => {
+  const { kill, groups } = setup();
+  for (const count of [1, 2, 3, 4]) {
+    await kill("Error: down");
+    expect(await groups()).toEqual({ "Error: down": count });
+  }
+});
+
 it("a group's actions reach the jobs that it counts, and no cancelled job", async () => {
   const { kill, groups, get, post } = setup();
   for (const line of ["card declined", "card declined", "key revoked"])
