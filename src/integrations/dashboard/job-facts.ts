@@ -31,6 +31,7 @@ const CHANGES: Readonly<Record<string, string>> = {
   retries: "The job has been retried since this was shown.",
   cancelled: "The job has been cancelled since this was shown.",
   hasSteps: "The job has started its steps since this was shown.",
+  active: "The job is running now.",
   runs: "The job has run since this was shown.",
   payload: "The payload has been changed since this form was opened.",
   undos: OTHER_UNDOS,
@@ -57,6 +58,7 @@ export async function readJobFacts(engine: Engine, job: JobPlace) {
     retries: digest([retriedAfter, isFinished && marks.finished_at, isBlocked && rewind]),
     cancelled: String(marks.userReason !== undefined),
     hasSteps: String(marks.hasSteps),
+    active: state === "active" ? "true" : "",
     runs: marks.attempts ?? "",
   };
 }

@@ -57,7 +57,7 @@ const BY_CHANGE: Readonly<Record<string, string[]>> = {
   promote: ["runs"],
   tryBlocked: ["runs"],
   cancel: ["hasSteps", "undos"],
-  remove: ["hasSteps"],
+  remove: ["hasSteps", "active"],
 };
 
 interface Step {

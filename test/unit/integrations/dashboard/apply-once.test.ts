@@ -214,6 +214,23 @@ describe("a worker that gets in between the comparison and the write", () => {
     expect([await states(job), (await queue.getJob(job.id))?.data]).toEqual([["nap waiting"], {}]);
   });
 
+  it("is not aborted by a removal, which applies once the job waits again", async () => {
+    let fail = (_: Error) => {};
+    const { post, intent, see, queue, world, beforeWrite } = setup(() => new Promise((_, reject) => (fail = reject)));
+    const { id } = await queue.add("mail", {}, { delay: "1h", attempts: 2, backoff: { type: "fixed", delay: "1h" } });
+    const seen = await see(id);
+    const remove = () => post("changeJob", { id, change: "remove", ...intent(seen) });
+    beforeWrite(async () => {
+      await world.clock.advance("1h");
+      await world.waitForState(id, "active");
+    });
+    const first = await remove();
+    fail(new Error("HTTP 503"));
+    expect(first).toEqual(refused("is running now"));
+    await world.drain();
+    expect([await remove(), await queue.getState(id)]).toEqual([{}, "absent"]);
+  });
+
   it("does not lose its next sleep", async () => {
     const { post, intent, see, started, world, beforeWrite, states } = setup(async (_, { step }) => {
       await step.sleep("short", "1h");
