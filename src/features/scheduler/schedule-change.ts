@@ -8,6 +8,7 @@
  * These functions only compute. scheduler-writer.ts first fires what the old rule owes, and then stores the result.
  */
 
+import { DAY_MS } from "../../core/support/duration.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -53,11 +54,26 @@ export function scheduleChange(stored: ShownRepeat | undefined, wanted: RepeatPl
   if (stored === undefined || old === undefined || !hasSameLocalTimes(old.rule, recurrence.rule)) {
     // What an unreadable rule owes cannot be fired from here.
     const mode = old === undefined && !isImmediate ? "amend" : "replace";
-    return { mode, isRestart: true, plan, firstAtMs: isImmediate ? nowMs : (recurrence.next(nowMs) ?? ENDED_AT), old };
+    const startMs = stored === undefined ? startInProgress(plan, nowMs) : undefined;
+    const firstAtMs = startMs ?? (isImmediate ? nowMs : (recurrence.next(nowMs) ?? ENDED_AT));
+    return { mode, isRestart: true, plan, firstAtMs, old };
   }
   const isSameRule = stored.record.get("rule") === bytesOf(JSON.stringify(recurrence.rule));
   const { moved, ...next } = (isSameRule ? afterSameRule : afterMove)(stored, plan, { old, nowMs });
   return { ...next, isRestart: false, plan: moved ? { ...plan, policy: { ...policy, moved } } : plan, old };
+}
+
+/**
+ * The first run of a new calendar interval, if it is meant as the run for now. `startDate: new Date()` and today's date
+ * have passed when the server reads them, and a subscription must not lose its first month to that. With `immediately`,
+ * a start that the caller's clock has put just ahead must not add a second job.
+ */
+function startInProgress({ recurrence, isImmediate }: RepeatPlan, nowMs: number): number | undefined {
+  const { start, local } = recurrence.rule;
+  const firstMs = start === undefined || local === undefined ? undefined : recurrence.next(start - DAY_MS);
+  if (firstMs === undefined) return undefined;
+  const [fromMs, toMs] = isImmediate ? [nowMs, nowMs + LATE_MS_MAX] : [nowMs - DAY_MS, nowMs];
+  return firstMs > fromMs && firstMs <= toMs ? firstMs : undefined;
 }
 
 function afterSameRule(stored: ShownRepeat, plan: RepeatPlan, { old, nowMs }: Before): Continuation {

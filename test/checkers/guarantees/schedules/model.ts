@@ -37,7 +37,10 @@ export class Model {
 
   constructor(schedule: Schedule) {
     this.schedule = schedule;
-    this.#upcoming = occurrences(schedule).filter(({ atMs }) => atMs > START_MS);
+    // A new interval still owes a first run of the last 24 hours.
+    const isOwed = (atMs: number, index: number) =>
+      schedule.rule.kind === "interval" && index === 0 && atMs > START_MS - DAY;
+    this.#upcoming = occurrences(schedule).filter(({ atMs }, index) => atMs > START_MS || isOwed(atMs, index));
   }
 
   get #left(): number {

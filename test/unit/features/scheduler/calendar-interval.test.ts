@@ -65,6 +65,40 @@ it("fires on the calendar, and shows the interval as it was written", async () =
   expect((await queue.upsertJobScheduler("ada", repeat)).outcome).toBe("unchanged");
 });
 
+it.each<[Partial<RepeatOptions>, string]>([
+  [{ startDate: new Date("2027-01-04T05:59:59.990Z") }, "2027-01-04T05:59 2027-02-04T05:59"],
+  [{ startDate: new Date("2027-01-04T06:00Z") }, "2027-01-04T06:00 2027-02-04T06:00"],
+  [{ startDate: "2027-01-04" }, "2027-01-03T23:00 2027-02-03T23:00"],
+  [{ startDate: "2027-01-04", immediately: true }, "2027-01-04T06:00 2027-02-03T23:00"],
+  // The caller's clock is ahead of the server's.
+  [{ startDate: new Date("2027-01-04T06:00:02Z"), immediately: true }, "2027-01-04T06:00 2027-02-04T06:00"],
+  // Customers who are imported have been billed for their past months.
+  [{ startDate: "2027-01-03" }, "2027-02-02T23:00"],
+  [{ startDate: "2026-12-04" }, "2027-02-03T23:00"],
+])("a subscription that is stored at 06:00 UTC with %j is billed at %s", async (start, expected) => {
+  const { world, queue } = setup();
+  const runs: Date[] = [];
+  const subscribe = () => queue.upsertJobScheduler("ada", { every: "1 month", tz, missed: { all: 12 }, ...start });
+  await subscribe();
+  const worker = world.worker("billing", (job) => void runs.push(job.scheduledAt ?? new Date(0)));
+  await world.advance("1m");
+  await subscribe();
+  await worker.close();
+  await world.advance("32d");
+  world.worker("billing", (job) => void runs.push(job.scheduledAt ?? new Date(0)));
+  await world.advance("1m");
+  expect(minutes(runs)).toBe(expected);
+});
+
+it("does not bill again when a later upsert has a start that has just passed", async () => {
+  const { world, queue } = setup();
+  for (let restarts = 0; restarts < 3; restarts++) {
+    await queue.upsertJobScheduler("ada", { every: "1 month", startDate: world.clock.now() - 5 });
+    await world.advance("1h");
+  }
+  expect(await world.added(queue)).toHaveLength(1);
+});
+
 it("refuses to sleep for a month, and its advice keeps the 31st", async () => {
   const { world, queue } = setup();
   const woken: Date[] = [];
