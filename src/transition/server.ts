@@ -135,7 +135,11 @@ export interface Server {
    * Raises `NOPERM` if the caller's ACL forbids a command on a key. Only Lua checks: the embedded engine has no users,
    * and the server judges a module's command as a whole.
    */
-  readonly demand: (this: void, command: "DEL" | "HDEL" | "HSET" | "SADD" | "SET" | "ZREM", key: Bytes) => void;
+  readonly demand: (
+    this: void,
+    command: "DEL" | "HDEL" | "HSET" | "PEXPIRE" | "SADD" | "SET" | "ZREM",
+    key: Bytes,
+  ) => void;
   /** Whether protocol 3 clients may serve the queues. Their connections support neither Cluster nor `echomq serve`. */
   readonly shared: (this: void) => boolean;
   /** The text as a JSON string with its quotes. Control characters are escaped, invalid UTF-8 becomes U+FFFD. */

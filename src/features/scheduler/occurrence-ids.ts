@@ -26,6 +26,9 @@ const SUFFIXES = (NODE_MAX + 1) * PER_NODE;
 /** Schedulers that are created at once get such low counts before a new counter has jumped, so they ask again. */
 const BEFORE_JUMP_MAX = 1000;
 
+type SchedulerKey = Pick<DueRepeat, "set" | "name">;
+type SuffixMode = "create" | "replace";
+
 /** The job IDs of one queue's schedulers. */
 export class OccurrenceIds {
   readonly #engine: Engine;
@@ -59,19 +62,28 @@ export class OccurrenceIds {
     const fields = await this.#engine.command(["HMGET", `${set}:${entry.name}`, "id_suffix", "last_slot"]);
     const [stored, lastSlot] = listOf(fields).map((field) => (field === null ? undefined : bytesReply(field)));
     const suffix = suffixOf(stored);
-    if (suffix === undefined) return await this.#assign(entry, "create");
+    if (suffix === undefined) return await this.#assignNow(entry, "create");
     if (slotAtMs > (wholeOf(lastSlot) ?? -1)) return suffix;
     // Either another worker has just fired it, or the time recurs after a clock correction and needs new IDs.
     const isStillDue = Number(await this.#engine.command(["ZSCORE", set, entry.name])) === entry.dueAtMs;
-    return isStillDue ? await this.#assign(entry, "replace") : suffix;
+    return isStillDue ? await this.#assignNow(entry, "replace") : suffix;
   }
 
-  async #assign(
-    { set, name }: Pick<DueRepeat, "set" | "name">,
-    mode: "create" | "replace",
-  ): Promise<number | undefined> {
+  /** An operator who changes a schedule must fire what it owes, and may not use the counter. */
+  async #assignNow(entry: DueRepeat, mode: SuffixMode): Promise<number | undefined> {
+    return await this.#assign(entry, mode).catch((error: unknown) => {
+      if (!isEchoMQError(error, "permission")) throw error;
+      return this.#store(entry, mode, this.#randomSuffix());
+    });
+  }
+
+  async #assign(scheduler: SchedulerKey, mode: SuffixMode): Promise<number | undefined> {
     // A scheduler must not wait for the counter's cluster primary, which its queue does not depend on.
     const count = (await unlessCountersAway(this.#engine, () => this.#nextCount())) ?? this.#randomSuffix();
+    return await this.#store(scheduler, mode, count);
+  }
+
+  async #store({ set, name }: SchedulerKey, mode: SuffixMode, count: number): Promise<number | undefined> {
     return await new Repeats(this.#engine).storeSuffix(
       this.#queue,
       textOf(name),

@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkHalt } from "../check/operator/halt.generated.ts";
 import { HALT_ARG, HALT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { pendingKey } from "../store/keys.ts";
 import { typeCheckBackoffs, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
 import {
   clearBookmark,
@@ -15,10 +16,12 @@ import {
   countOtherHalts,
   dropExpiredHalts,
   endHalt,
+  findBookmark,
   HALTS_MAX,
   startHalt,
 } from "../store/limits/halts.ts";
 import { releaseHaltedLanes } from "../store/limits/stopped-lanes.ts";
+import { demandHalt } from "../store/permissions.ts";
 import { beginChange, endChange, noteWorkerNeeded } from "../store/states/change.ts";
 
 /**
@@ -36,14 +39,16 @@ export function halt(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const member = `${args[HALT_ARG.holder]}\0${args[HALT_ARG.group]}\0${args[HALT_ARG.tag]}`;
   const isOn = args[HALT_ARG.halted] === "on";
   if (isOn && countOtherHalts(s, base, member) >= HALTS_MAX) return s.error("EMQFULL halts");
-  const passed = countBookmarked(s, base);
+  const bookmark = findBookmark(s, base);
+  const passed = bookmark === "" ? 0 : countBookmarked(s, pendingKey(base), bookmark);
   typeCheckCooldowns(s, base);
   typeCheckBackoffs(s, base);
+  demandHalt(s, base);
 
   const change = beginChange(s, base);
   endHalt(s, base, member);
   dropExpiredHalts(s, base);
-  if (!isOn || passed <= RESCAN_MAX) clearBookmark(s, base);
+  if (!isOn || passed <= RESCAN_MAX) clearBookmark(s, base, bookmark);
   if (isOn) startHalt(s, base, member);
   else releaseHaltedLanes(s, base);
   if (change.isQueueOpen) noteWorkerNeeded(change);

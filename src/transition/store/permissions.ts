@@ -11,6 +11,7 @@ import type { Server } from "../server.ts";
 import {
   activeKey,
   dependenciesKey,
+  haltsKey,
   laneLimitsKey,
   pausedLanesKey,
   pendingKey,
@@ -56,6 +57,10 @@ export function demandLaneLimit(s: Server, base: Bytes): void {
 
 export function demandLanePause(s: Server, base: Bytes): void {
   s.demand("SADD", pausedLanesKey(base));
+}
+
+export function demandHalt(s: Server, base: Bytes): void {
+  s.demand("PEXPIRE", haltsKey(base));
 }
 
 export function demandScheduler(s: Server, record: Bytes): void {

@@ -101,6 +101,22 @@ function sentence(words: string, sections: readonly string[], test: (admin: Queu
 
 const untested = new Set(accessHeadings());
 
+/** While `user` cancels a tag, a restricted worker must take the jobs behind its halted ones, in two claims. */
+async function cancelUnderHalt(admin: Queue, user: string): Promise<void> {
+  // A halt of the test's own keeps the jobs in place for as long as the claims take.
+  const halts = "emq:{mail}:halts";
+  await server().command("ZADD", halts, String(Date.now() + 600_000), "test\0\0sale");
+  for (const place of [{}, {}, {}, ...PLACES]) await admin.add("done", 1, { ...place, tags: ["sale"] });
+  const worker = workerOf("worker");
+  for (let claims = 0; claims < 2; claims++) {
+    const { id } = await admin.add("done", 1);
+    await until(async () => (await admin.getState(id)) === "completed" || (await denials()).length > 0);
+  }
+  expect(await queueOf(user).cancelJobs({ tag: "sale" })).toBe(6);
+  expect(await server().command("ZCARD", halts)).toBe(1);
+  await worker.close();
+}
+
 describe("a producer", () => {
   sentence(
     "adds jobs (also with `jobId` or `deduplication`), updates their data and writes their logs",
@@ -202,6 +218,10 @@ describe("a producer", () => {
     },
   );
 
+  sentence("To cancel or remove jobs by tag or lane", ["Replacing jobs", "Waiting for results", "Halts"], (admin) =>
+    cancelUnderHalt(admin, "producer"),
+  );
+
   sentence("Grant this before starting any `QueueEvents` listener", ["Publishing events"], async () => {
     const events = closing(new QueueEvents("mail", as("default")));
     let added = 0;
@@ -225,6 +245,10 @@ describe("a worker", () => {
       expect(await own.remove(await reaches(admin, (await own.add("fails", 1, place)).id, "dead"))).toBe("ok");
       expect(await own.remove((await own.add("done", 1, { ...place, delay: "1h" })).id)).toBe("ok");
     }
+  });
+
+  sentence("Workers and operators need no further rule", [], async (admin) => {
+    for (const user of ["worker", "operator"]) await cancelUnderHalt(admin, user);
   });
 
   sentence("This optional rule lets a reconnecting worker kill them", ["Worker"], async (admin) => {
@@ -441,6 +465,17 @@ describe("an operator", () => {
     await operator.lane("free").rate({ max: 1, duration: "1s" });
     await server().command("ZREM", "emq:{mail}:pending", ids.pending[0]!);
     expect(await operator.doctor({ repair: true })).toMatchObject({ isClean: true, findings: [{ repaired: true }] });
+  });
+
+  sentence("pauses, configures", ["Operator"], async (admin) => {
+    // The operator cannot use the counter that IDs come from, and must still add the job that is owed.
+    const operator = queueOf("operator");
+    await operator.upsertJobScheduler("owed", { every: "1d", immediately: true }, { name: "done" });
+    await operator.upsertJobScheduler("owed", { pattern: "0 6 1 1 *" }, { name: "done" });
+    expect(await admin.getJobCounts("pending")).toEqual({ pending: 1 });
+    // It has asked for that counter, and tried to list the queue.
+    expect((await denials()).sort()).toEqual(["operator {emq}:ids", "operator {emq}:queues"]);
+    await server().command("ACL", "LOG", "RESET");
   });
 
   sentence("and retries, promotes, cancels and removes jobs", ["Operator"], async (admin) => {

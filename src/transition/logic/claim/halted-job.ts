@@ -10,6 +10,7 @@ import type { Server } from "../../server.ts";
 import {
   countBookmarked,
   dropExpiredHalts,
+  findBookmark,
   type Halts,
   isHalted,
   moveBookmark,
@@ -42,7 +43,8 @@ export function holdHalted(s: Server, claim: Claim, pass: Pass, id: Bytes): bool
 function listBehind(s: Server, claim: Claim, key: Bytes, passed: number, ids: Bytes[], most: number): void {
   const base = claim.base;
   const halts = haltsOf(s, claim);
-  const from = Math.max(passed, countBookmarked(s, base));
+  const stored = findBookmark(s, base);
+  const from = Math.max(passed, countBookmarked(s, key, stored));
   const page = listReady(s, key, from, from + PASSED_MAX + most - 1);
   const before = ids.length;
   let bookmark = "";
@@ -57,7 +59,7 @@ function listBehind(s: Server, claim: Claim, key: Bytes, passed: number, ids: By
     }
   }
   claim.scans += count;
-  if (bookmark !== "") moveBookmark(s, base, bookmark);
+  if (bookmark !== "") moveBookmark(s, base, stored, bookmark);
   // Another claim must read on.
   if (count >= PASSED_MAX) claim.needsWorker = true;
 }

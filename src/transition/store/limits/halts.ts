@@ -10,9 +10,10 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { HALT_MS, HALTS_KEY_MS } from "../../../protocol/shared-values.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
+import { isIdBefore } from "../jobs/id-digits.ts";
 import { orEmpty, readFields } from "../jobs/job.ts";
 import { splitTags } from "../jobs/tags.ts";
-import { haltsKey, jobKey, pendingKey } from "../keys.ts";
+import { haltsKey, jobKey } from "../keys.ts";
 
 /** The most halts of one queue. Each claim reads them all. */
 export const HALTS_MAX = 1000;
@@ -72,10 +73,10 @@ export function endHalt(s: Server, base: Bytes, member: Bytes): void {
 
 /** Deletes the halts that have expired, and then the bookmark too. Returns whether there were any. */
 export function dropExpiredHalts(s: Server, base: Bytes): boolean {
-  const expired = s.call("ZRANGEBYSCORE", haltsKey(base), 1, s.now(), "LIMIT", 0, HALTS_MAX);
-  if (expired.length === 0) return false;
-  removeMembers(s, haltsKey(base), expired);
-  clearBookmark(s, base);
+  const key = haltsKey(base);
+  const now = s.now();
+  if (s.call("ZCOUNT", key, 1, now) === 0) return false;
+  removeMembers(s, key, s.call("ZRANGEBYSCORE", key, 0, now, "LIMIT", 0, HALTS_MAX + 1));
   return true;
 }
 
@@ -92,25 +93,36 @@ export function boundHalts(s: Server, base: Bytes): boolean {
   return true;
 }
 
-function findBookmark(s: Server, base: Bytes): Bytes[] {
-  return s.call("ZRANGEBYSCORE", haltsKey(base), 0, 0, "LIMIT", 0, 1);
+/** Returns the bookmark, or the empty string. */
+export function findBookmark(s: Server, base: Bytes): Bytes {
+  const found = s.call("ZRANGEBYSCORE", haltsKey(base), 0, 0, "LIMIT", 0, 1);
+  return found.length === 0 ? "" : found[0];
 }
 
-/** Counts the jobs of `pending` up to the bookmark; 0 if there is none, or if its job has left. */
-export function countBookmarked(s: Server, base: Bytes): number {
-  const found = findBookmark(s, base);
-  const rank = found.length === 0 ? false : s.call("ZRANK", pendingKey(base), found[0]);
-  return rank === false ? 0 : rank + 1;
+/**
+ * Counts the jobs of `pending` up to the bookmark; 0 if there is none, or if its job has left. A worker's ACL has no
+ * `ZRANK`, so this is a binary search among the jobs with the bookmark's score.
+ */
+export function countBookmarked(s: Server, pending: Bytes, bookmark: Bytes): number {
+  const score = s.call("ZSCORE", pending, bookmark);
+  if (score === false) return 0;
+  let high = s.call("ZCOUNT", pending, "-inf", score);
+  let low = high - s.call("ZCOUNT", pending, score, score);
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (isIdBefore(s, bookmark, s.call("ZRANGE", pending, middle, middle)[0])) high = middle;
+    else low = middle;
+  }
+  return high;
 }
 
-/** Deletes the bookmark, if there is one. The `ZREM` is always sent, so that a write may follow at `maxmemory`. */
-export function clearBookmark(s: Server, base: Bytes): void {
-  const found = findBookmark(s, base);
-  s.call("ZREM", haltsKey(base), found.length === 0 ? "" : found[0]);
+/** The `ZREM` is sent even if there is no bookmark, so that a write may follow at `maxmemory`. */
+export function clearBookmark(s: Server, base: Bytes, bookmark: Bytes): void {
+  s.call("ZREM", haltsKey(base), bookmark);
 }
 
 /** Call it only while a halt is in force, so that the key keeps its expiry. */
-export function moveBookmark(s: Server, base: Bytes, id: Bytes): void {
-  clearBookmark(s, base);
+export function moveBookmark(s: Server, base: Bytes, bookmark: Bytes, id: Bytes): void {
+  clearBookmark(s, base, bookmark);
   s.call("ZADD", haltsKey(base), 0, id);
 }

@@ -67,6 +67,19 @@ it.each([{ lane: "acme" }, {}])("holds a tag's jobs with %o until the call ends,
   expect(ran.at(-1)).toBe("halted");
 });
 
+it("finds the jobs behind thousands of halted ones of the same priority", async () => {
+  const { world, queue, ran, hold, add } = setup();
+  const end = await hold({ tag: "sale" });
+  for (const name of ["first", "second", "third"]) {
+    await queue.addBulk(Array.from({ length: 700 }, () => ({ name: "mail", data: "halted", opts: SALE })));
+    await add(name, {});
+    await world.clock.advance(7);
+  }
+  expect(ran).toEqual(["first", "second", "third"]);
+  await queue.pause();
+  await end();
+});
+
 it.each([{ lane: "acme" }, {}])("wakes a worker for jobs with %o two seconds after the caller dies", async (place) => {
   const { world, ran, hold, add } = setup();
   // The halt must not expire just as the worker polls.
