@@ -244,7 +244,10 @@ it("the dashboard and the command line say that an undone workflow is over", asy
   });
   const isOver = expect.stringMatching(/cannot continue.*step/);
   expect(await get("retryPreview", { id })).toMatchObject({ message: isOver });
-  expect(await get("retryPreview", { id, fromStep: "charge" })).toMatchObject([{ kind: "repeats_undone" }]);
+  expect(await get("retryPreview", { id, fromStep: "charge" })).toMatchObject([
+    { kind: "overrides_cancel" },
+    { kind: "repeats_undone" },
+  ]);
   const edit = { id, payload: '{"new":1}', retry: true, keepResults: true };
   expect(await post("editJob", edit)).toMatchObject({ message: isOver });
   expect((await read(id)).data).toEqual({});

@@ -44,7 +44,6 @@ it("groups that were merged batch by batch still have exactly the jobs that an a
       expect(batches.flat().filter((text) => hasCause(text, cause))).toHaveLength(members.flat().length);
   };
   fc.assert(fc.property(fc.array(fc.array(error, { size: "medium" }), { maxLength: 3 }), check), {
-    seed: 1,
     numRuns: 10,
   });
 });
