@@ -82,7 +82,8 @@ export async function applyOnce(services: Services, attempt: Attempt): Promise<o
     }
   } catch (error) {
     // A write that has timed out may still arrive, so its keys stay.
-    if (!isRunning || !isInDoubt(error)) await Promise.all([release(engine, receipt), release(engine, turn)]);
+    if (isRunning && isInDoubt(error)) throw withDoubt(error);
+    await Promise.all([release(engine, receipt), release(engine, turn)]);
     throw error;
   }
   const stored = engine.command(["SET", receipt.key, bytesOf(JSON.stringify(reply)), "PX", String(RECEIPT_MS)]);
@@ -131,6 +132,13 @@ function ifJobChanged(error: unknown): undefined {
 function ifFull(error: unknown): "full" {
   if (isEchoMQError(error, "out_of_memory")) return "full";
   throw error;
+}
+
+/** Says that the outcome is unknown, unless the action has said how far it got. */
+function withDoubt(error: unknown): unknown {
+  if (!isEchoMQError(error) || "applied" in error.details) return error;
+  const { code, message, details } = error;
+  return new EchoMQError(code, `The change may have been applied. ${message}`, { cause: error, details });
 }
 
 /** Whether an action that has failed with this error may have been applied. */

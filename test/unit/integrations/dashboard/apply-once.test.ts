@@ -1,77 +1,15 @@
 /** An action applies once, and only to what its page saw. The browser tests do the same through every button. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
-import type { Engine } from "../../../../src/core/engine/engine.ts";
+import { describe, expect, it } from "vitest";
 import { isTransient } from "../../../../src/features/admin/transfer/queue-reader.ts";
 import { EchoMQError, type Handler } from "../../../../src/index.ts";
 import { ACTIONS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
 import type { Facts } from "../../../../src/integrations/dashboard/facts.ts";
-import {
-  createDashboard,
-  type DashboardAction,
-  type DashboardOptions,
-} from "../../../../src/integrations/dashboard/index.ts";
 import { SCENES } from "../../../project/browser/dashboard/action-scenes.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
-import { stepWorld } from "../../features/steps/step-world.ts";
+import { actionWorld } from "./action-world.ts";
 
 const refused = (text: string) => ({ code: "state", message: expect.stringContaining(text) as unknown });
-
-/** An order that is charged, waits for two payments' approvals, and ships after the first. */
-function setup(handler?: Handler, options: Partial<DashboardOptions> = {}) {
-  const ledger: string[] = [];
-  const note = (text: string) => () => void ledger.push(text);
-  const order: Handler = async (_, { step }) => {
-    await step.run("charge", note("charge"), { undo: note("refund") });
-    await step.wait("approve");
-    await step.run("ship", note("ship"), { commit: true });
-    await step.wait("next payment", { for: "approve" });
-  };
-  const site = stepWorld(handler ?? order);
-  const { connection } = site.world;
-  const log: DashboardAction[] = [];
-  const [one, other] = [0, 1].map(() => {
-    const onAction = (action: DashboardAction) => log.push(action);
-    const dashboard = createDashboard({ connection, queues: ["q"], authorize: () => true, onAction, ...options });
-    onTestFinished(() => dashboard.close());
-    const call = async (path: string, init?: RequestInit): Promise<unknown> =>
-      await (await dashboard.fetch(new Request(`http://localhost/_api/${path}`, init))).json();
-    const post = (name: string, body: object) =>
-      call(name, {
-        method: "POST",
-        headers: { "Content-Type": "application/json" },
-        body: JSON.stringify({ queue: "q", ...body }),
-      });
-    return { call, post };
-  });
-  /** The facts of some reads of a job. */
-  async function see(id: string, ...reads: string[]): Promise<Facts> {
-    const seen = {};
-    for (const name of ["run", ...reads]) {
-      const input = JSON.stringify({ queue: "q", id, ...(name === "content" && { field: "payload" }) });
-      const reply = (await one!.call(`${name}?input=${encodeURIComponent(input)}`)) as { run?: object };
-      Object.assign(seen, ((reply.run ?? reply) as { seen: Facts }).seen);
-    }
-    return seen;
-  }
-  let requests = 0;
-  const intent = (seen: Facts = {}) => ({ intent: { id: `request-${++requests}`, seen } });
-  async function approve(id: string) {
-    await site.queue.send(id, "approve");
-    await site.world.drain();
-  }
-  /** Runs `meanwhile` after the dashboard has compared the facts, and before its write arrives. */
-  function beforeWrite(meanwhile: () => Promise<unknown>, times = 1) {
-    const act = connection.act.bind(connection);
-    let left = times;
-    const late: Engine["act"] = async (command, keys, args) => {
-      if ((args[0] === "if" || command === "EDIT") && left-- > 0) await meanwhile();
-      return await act(command, keys, args);
-    };
-    Object.assign(connection, { act: late });
-  }
-  return { ...site, connection, ledger, log, post: one!.post, other: other!, see, intent, approve, beforeWrite };
-}
 
 it("has a browser scene for every action of the server", () => {
   const played = Object.entries(SCENES).filter(([, scenes]) => Object.keys(scenes).length > 0);
@@ -82,7 +20,7 @@ describe("a repeated request", () => {
   const JOB = { name: "mail", payload: "{}", delay: "7d" };
 
   it("gets the first reply from any process for a day, and leaves only keys that expire", async () => {
-    const { post, other, intent, queue, world, log, connection } = setup();
+    const { post, other, intent, queue, world, log, connection } = actionWorld();
     const request = { ...JOB, ...intent() };
     const reply = (await post("addJob", request)) as object;
     await world.clock.advance("23h");
@@ -95,7 +33,7 @@ describe("a repeated request", () => {
   });
 
   it("waits for the first one if that is still running", async () => {
-    const { post, other, intent, queue, world } = setup();
+    const { post, other, intent, queue, world } = actionWorld();
     const request = { ...JOB, ...intent() };
     const replies = [post("addJob", request), other.post("addJob", request)];
     await Promise.race(replies);
@@ -110,13 +48,14 @@ describe("a repeated request", () => {
     ["not_durable", refused("may have been applied"), 0],
     ["overloaded", { id: expect.any(String) as unknown }, 1],
   ] as const)("after %s is applied only if the first surely was not", async (code, reply, count) => {
-    const { post, intent, queue, world, connection } = setup();
+    const { post, intent, queue, world, connection } = actionWorld();
     const request = { ...JOB, ...intent() };
     const restore = failCalls(connection, "act", {
       error: new EchoMQError(code, "No"),
       only: (name) => name === "ADMIT",
     });
-    expect(await post("addJob", request)).toMatchObject({ code });
+    const message = count === 0 ? "The change may have been applied. No" : "No";
+    expect(await post("addJob", request)).toMatchObject({ code, message });
     restore();
     const repeated = post("addJob", request);
     await world.drain();
@@ -131,7 +70,7 @@ describe("two operators", () => {
     ["has room", false],
     ["is full", true],
   ])("rerun an order once if the server %s", async (_, isFull) => {
-    const { post, other, intent, see, started, world, connection } = setup(async (_job, { step }) => {
+    const { post, other, intent, see, started, world, connection } = actionWorld(async (_job, { step }) => {
       await step.run("charge", () => void charges++);
     });
     let charges = 0;
@@ -147,7 +86,7 @@ describe("two operators", () => {
   });
 
   it("take turns if they confirm at the same time", async () => {
-    const { post, other, intent, see, started, world, queue } = setup();
+    const { post, other, intent, see, started, world, queue } = actionWorld();
     const { id } = await started();
     const [seen, input] = [await see(id), { id, name: "approve" }];
     const replies = [post, other.post].map((send) => send("sendMessage", { ...input, ...intent(seen) }));
@@ -158,7 +97,7 @@ describe("two operators", () => {
   });
 
   it("approve one payment if no worker has read the first approval yet", async () => {
-    const { post, other, intent, see, started, world, queue } = setup();
+    const { post, other, intent, see, started, world, queue } = actionWorld();
     const { id } = await started();
     const [seen, input] = [await see(id), { id, name: "approve" }];
     await queue.pause();
@@ -170,7 +109,7 @@ describe("two operators", () => {
   });
 
   it("do not override each other's cancellation of a dead job", async () => {
-    const { post, intent, see, queue, finished } = setup(() => Promise.reject(new Error("no")));
+    const { post, intent, see, queue, finished } = actionWorld(() => Promise.reject(new Error("no")));
     const { id } = await finished(await queue.add("mail", {}, { attempts: 1 }), "dead");
     const seen = await see(id);
     await queue.cancel(id);
@@ -180,7 +119,7 @@ describe("two operators", () => {
 
 describe("a worker that gets in between the comparison and the write", () => {
   it("does not turn a cancellation with a refund into one without", async () => {
-    const { post, intent, see, started, ledger, approve, beforeWrite, queue } = setup();
+    const { post, intent, see, started, ledger, approve, beforeWrite, queue } = actionWorld();
     const { id } = await started();
     const seen = await see(id, "cancelPreview");
     beforeWrite(() => approve(id));
@@ -189,7 +128,7 @@ describe("a worker that gets in between the comparison and the write", () => {
   });
 
   it("does not pass a message on to a later wait", async () => {
-    const { post, intent, see, started, approve, beforeWrite, queue, world } = setup();
+    const { post, intent, see, started, approve, beforeWrite, queue, world } = actionWorld();
     const { id } = await started();
     const seen = await see(id);
     beforeWrite(() => approve(id));
@@ -205,7 +144,9 @@ describe("a worker that gets in between the comparison and the write", () => {
     ["changeJob", { change: "remove" }, "has started its steps"],
     ["editJob", { payload: "1", retry: false }, "has started its steps"],
   ])("keeps its first step safe from %s %j", async (action, input, text) => {
-    const { post, intent, see, queue, world, beforeWrite, states } = setup((_, { step }) => step.sleep("nap", "1d"));
+    const { post, intent, see, queue, world, beforeWrite, states } = actionWorld((_, { step }) =>
+      step.sleep("nap", "1d"),
+    );
     const job = await queue.add("flow", {}, { delay: "1h" });
     const seen = await see(job.id, "content");
     beforeWrite(() => world.clock.advance("1h"));
@@ -216,7 +157,9 @@ describe("a worker that gets in between the comparison and the write", () => {
 
   it("is not aborted by a removal, which applies once the job waits again", async () => {
     let fail = (_: Error) => {};
-    const { post, intent, see, queue, world, beforeWrite } = setup(() => new Promise((_, reject) => (fail = reject)));
+    const { post, intent, see, queue, world, beforeWrite } = actionWorld(
+      () => new Promise((_, reject) => (fail = reject)),
+    );
     const { id } = await queue.add("mail", {}, { delay: "1h", attempts: 2, backoff: { type: "fixed", delay: "1h" } });
     const seen = await see(id);
     const remove = () => post("changeJob", { id, change: "remove", ...intent(seen) });
@@ -232,7 +175,7 @@ describe("a worker that gets in between the comparison and the write", () => {
   });
 
   it("does not lose its next sleep", async () => {
-    const { post, intent, see, started, world, beforeWrite, states } = setup(async (_, { step }) => {
+    const { post, intent, see, started, world, beforeWrite, states } = actionWorld(async (_, { step }) => {
       await step.sleep("short", "1h");
       await step.sleep("long", "1d");
     });
@@ -245,7 +188,7 @@ describe("a worker that gets in between the comparison and the write", () => {
   });
 
   it.each([1, 100])("is no obstacle if it changes no fact, up to %i times", async (times) => {
-    const { post, intent, see, started, ledger, beforeWrite, queue, world } = setup();
+    const { post, intent, see, started, ledger, beforeWrite, queue, world } = actionWorld();
     const { id } = await started();
     const seen = await see(id, "cancelPreview");
     beforeWrite(() => queue.send(id, "note"), times);
@@ -256,7 +199,7 @@ describe("a worker that gets in between the comparison and the write", () => {
 });
 
 it("keeps a payload that the application changes just before the write", async () => {
-  const { post, intent, see, queue, beforeWrite } = setup();
+  const { post, intent, see, queue, beforeWrite } = actionWorld();
   const job = await queue.add("flow", 1, { delay: "1h" });
   const edit = async (seen: Facts) =>
     await post("editJob", { id: job.id, payload: "3", retry: false, ...intent(seen) });
@@ -281,7 +224,7 @@ describe("cancelling a workflow that keeps working", () => {
     ["is refused if it has added another kind of undo", 5, 6, refused("other undos")],
     ["is refused if a commit has covered the listed undos, although it has similar ones", 3, 5, refused("other undos")],
   ])("%s", async (_, shown, reached, reply) => {
-    const { post, intent, see, started, approve } = setup(billing);
+    const { post, intent, see, started, approve } = actionWorld(billing);
     const { id } = await started();
     for (let turn = 1; turn < shown; turn += 1) await approve(id);
     const seen = await see(id, "cancelPreview");
@@ -291,7 +234,7 @@ describe("cancelling a workflow that keeps working", () => {
 });
 
 it("refuses the actions of a page that an earlier release has served", async () => {
-  const { other, queue, log } = setup();
+  const { other, queue, log } = actionWorld();
   await queue.setLimits({ rate: { max: 5, duration: "1s" } });
   const headers = { "Content-Type": "application/vnd.echomq+json", Origin: "http://localhost" };
   const body = JSON.stringify({ queue: "q", concurrency: 7, rate: null });
@@ -301,7 +244,7 @@ it("refuses the actions of a page that an earlier release has served", async () 
 
 describe("the log", () => {
   it("has a stale, an invalid and an oversized request, and no payload", async () => {
-    const { post, intent, started, log } = setup();
+    const { post, intent, started, log } = actionWorld();
     const { id } = await started();
     await post("changeJob", { id, change: "remove", ...intent({ phase: "dead" }) });
     await post("addJob", { name: "mail", payload: "{secret", lane: 1 });
@@ -317,7 +260,7 @@ describe("the log", () => {
   });
 
   it("has the attempt of a read-only user", async () => {
-    const { post, log } = setup(undefined, { authorize: () => ({ user: "ada", readOnly: true }) });
+    const { post, log } = actionWorld(undefined, { authorize: () => ({ user: "ada", readOnly: true }) });
     await post("changeQueue", { change: "pause" });
     expect(log).toMatchObject([{ user: "ada", outcome: "forbidden", input: { queue: "q", change: "pause" } }]);
   });
