@@ -8,12 +8,11 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkHalt } from "../check/operator/halt.generated.ts";
 import { HALT_ARG, HALT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { pendingKey } from "../store/keys.ts";
 import { typeCheckBackoffs, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
 import {
   clearBookmark,
-  countBookmarked,
   countOtherHalts,
+  countPassed,
   dropExpiredHalts,
   endHalt,
   findBookmark,
@@ -40,7 +39,7 @@ export function halt(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const isOn = args[HALT_ARG.halted] === "on";
   if (isOn && countOtherHalts(s, base, member) >= HALTS_MAX) return s.error("EMQFULL halts");
   const bookmark = findBookmark(s, base);
-  const passed = bookmark === "" ? 0 : countBookmarked(s, pendingKey(base), bookmark);
+  const passed = countPassed(s, base, bookmark);
   typeCheckCooldowns(s, base);
   typeCheckBackoffs(s, base);
   demandHalt(s, base);

@@ -13,7 +13,7 @@ import { removeMembers } from "../bulk.ts";
 import { isIdBefore } from "../jobs/id-digits.ts";
 import { orEmpty, readFields } from "../jobs/job.ts";
 import { splitTags } from "../jobs/tags.ts";
-import { haltsKey, jobKey } from "../keys.ts";
+import { haltsKey, jobKey, pendingKey } from "../keys.ts";
 
 /** The most halts of one queue. Each claim reads them all. */
 export const HALTS_MAX = 1000;
@@ -114,6 +114,11 @@ export function countBookmarked(s: Server, pending: Bytes, bookmark: Bytes): num
     else low = middle;
   }
   return high;
+}
+
+/** Like {@link countBookmarked}, for a caller that has no key of `pending`. */
+export function countPassed(s: Server, base: Bytes, bookmark: Bytes): number {
+  return bookmark === "" ? 0 : countBookmarked(s, pendingKey(base), bookmark);
 }
 
 /** The `ZREM` is sent even if there is no bookmark, so that a write may follow at `maxmemory`. */
