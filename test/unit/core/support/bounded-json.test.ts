@@ -56,6 +56,8 @@ it("keeps a worker with a small heap alive, whatever is thrown", { tags: "slow",
   const program = `
     import { Queue, Worker } from "echomq";
     const file = Buffer.alloc(50e6, 200);
+    // Made once, or the garbage of this program would decide whether it fits. It also leaves no room to copy the file.
+    const huge = 1n << 100_000_000n;
     const doubled = (levels) => { const half = levels && doubled(levels - 1); return { a: half, b: half }; };
     const VALUES = [
       () => file,
@@ -68,7 +70,7 @@ it("keeps a worker with a small heap alive, whatever is thrown", { tags: "slow",
       () => ({ text: file.toString("latin1") }),
       () => file.toString("latin1"),
       () => new Error(file.toString("latin1")),
-      () => 1n << 100_000_000n,
+      () => huge,
       () => doubled(100),
     ];
     const fail = ({ data: { at, isCause } }) => {
