@@ -105,6 +105,8 @@ class Run {
   readonly #history: string[] = [];
   readonly #received = { embedded: [] as string[], server: [] as string[] };
   #ttlDifference: string | undefined;
+  /** The time to live that the driver has last removed from the halts, which an invariant requires. */
+  #haltsTtl: readonly [key: string, ms: number] | undefined;
 
   constructor(side: ServerSide, options: RunOptions) {
     const { transitions, faults } = watchedTransitions();
@@ -194,6 +196,7 @@ class Run {
       const ms = Number(await this.#embedded.command(["PTTL", key]));
       if (ms !== serverMs) this.#ttlDifference ??= `times to live differ\n${key}: embedded ${ms}, server ${serverMs}`;
       await this.#embedded.command(["PERSIST", key]);
+      if (key.endsWith("}:halts")) this.#haltsTtl = [key, ms];
     }
     return [embedded, await comparable(reply instanceof Error ? Promise.reject(reply) : Promise.resolve(reply))];
   }
@@ -207,7 +210,10 @@ class Run {
     const different = differenceOf(embedded, server);
     if (different !== undefined) return different;
     if (this.#options.mode === "clean") {
+      const [halts, ms] = this.#haltsTtl ?? [];
+      if (halts !== undefined) await this.#embedded.command(["PEXPIRE", halts, String(ms)]);
       const violations = await checkInvariants(this.#embedded, QUEUE);
+      if (halts !== undefined) await this.#embedded.command(["PERSIST", halts]);
       if (violations.length > 0) return `an invariant is broken\n${violationText(violations)}`;
     }
     return await this.#compareMessages();
