@@ -43,11 +43,22 @@ export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
       ? facts.hasLostReplies || !facts.history.isVirtual
       : /^invalid_(?:step|payload)$/.test(error.code) ||
         protectsWorkflow(facts, error.details["reason"]) ||
+        (error.code === "clean_up_failed" && hasCommitInDoubt(facts, call)) ||
         (method === "retryFlow" && error.details["reason"] === "parent_gave_up") ||
         (error.code === "lane_conflict" && isUndecidedRemoval(call)) ||
         (error.code === "backlog_full" && (method === "runJobScheduler" || method === "reassign"));
     if (!isExpected) yield `${method} threw ${error.code}: ${error.message}`;
   }
+}
+
+/** The step "work" has no undo. If it is a commit and has only failed, it may have had an effect that nothing undoes. */
+function hasCommitInDoubt(facts: Facts, { id = "" }: Call): boolean {
+  const runs = facts.runsOf(id);
+  const isCommit = runs.some(({ label }) => facts.jobs.get(label)?.workflow?.run?.commit === true);
+  const ends = facts
+    .eventsOf("step ended")
+    .filter((end) => end.step === "work" && runs.some(({ run }) => run === end.run));
+  return isCommit && ends.length > 0 && ends.every(({ outcome }) => outcome !== "completed");
 }
 
 /** Whether the program has what a refusal protects. `lost-work/` checks exactly which calls are refused. */
