@@ -51,7 +51,7 @@ export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
   }
 }
 
-/** The step "work" has no undo. If it is a commit and has only failed, it may have had an effect that nothing undoes. */
+/** The step "work" has no undo. If it is a commit and has only failed, it may have had a lasting effect. */
 function hasCommitInDoubt(facts: Facts, { id = "" }: Call): boolean {
   const runs = facts.runsOf(id);
   const isCommit = runs.some(({ label }) => facts.jobs.get(label)?.workflow?.run?.commit === true);
