@@ -1,5 +1,6 @@
 /** Words for a recorded action: what was asked for, with which arguments, and how it ended. */
 
+import { isInDoubt } from "../../src/integrations/dashboard/in-doubt.ts";
 import { laneTexts, limitTexts, retentionTexts } from "../../src/integrations/dashboard/settings.ts";
 import type { ActionName, Output } from "./api.ts";
 import { dateTime, plural, SHOWN_STATES, WAIT_KINDS } from "./format.ts";
@@ -86,7 +87,7 @@ export function outcomeOf({ action, input, outcome, applied }: Entry): [text: st
   if (outcome === "ok") return ["Applied", "good"];
   if (outcome === "replayed") return ["Not repeated", ""];
   if (applied !== undefined) return ["Incomplete", "warn"];
-  if (/^(?:timeout|disconnected|not_durable|closed|internal)$/.test(outcome)) return ["Not confirmed", "warn"];
+  if (isInDoubt(outcome)) return ["Not confirmed", "warn"];
   return [/^(?:state|forbidden|invalid_.*)$/.test(outcome) ? "Refused" : "Failed", "bad"];
 }
 

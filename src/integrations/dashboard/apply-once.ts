@@ -16,6 +16,7 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { ACTION_PREFIX } from "../../protocol/key-names.ts";
 import type { Endpoint, Services } from "./api/endpoint.ts";
 import { assertUnchanged, digest, type Facts } from "./facts.ts";
+import { isInDoubt } from "./in-doubt.ts";
 import { JobChangedError } from "./job-condition.ts";
 
 /** How long a form can stay open after a lost reply. */
@@ -82,7 +83,7 @@ export async function applyOnce(services: Services, attempt: Attempt): Promise<o
     }
   } catch (error) {
     // A write that has timed out may still arrive, so its keys stay.
-    if (isRunning && isInDoubt(error)) throw withDoubt(error);
+    if (isRunning && isInDoubt(isEchoMQError(error) ? error.code : "internal")) throw withDoubt(error);
     await Promise.all([release(engine, receipt), release(engine, turn)]);
     throw error;
   }
@@ -139,9 +140,4 @@ function withDoubt(error: unknown): unknown {
   if (!isEchoMQError(error) || "applied" in error.details) return error;
   const { code, message, details } = error;
   return new EchoMQError(code, `The change may have been applied. ${message}`, { cause: error, details });
-}
-
-/** Whether an action that has failed with this error may have been applied. */
-function isInDoubt(error: unknown): boolean {
-  return !isEchoMQError(error) || ["timeout", "disconnected", "not_durable", "closed"].includes(error.code);
 }
