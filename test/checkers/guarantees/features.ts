@@ -611,6 +611,11 @@ const OPERATOR: Record<string, Feature> = {
       ),
     ],
   },
+  "act by due time": {
+    since: "0.13.0",
+    covers: "JobFilter.dueBy",
+    acts: (t) => [t.call(t.oneOf("cancelJobs", "promoteJobs"), { dueBy: t.oneOf(0, 8e12) })],
+  },
   drain: {
     covers: "DrainOptions.lanes DrainOptions.schedule",
     acts: (t) => [t.call("drain", { lanes: t.chance(), schedule: t.chance() })],
@@ -621,19 +626,10 @@ const OPERATOR: Record<string, Feature> = {
     acts: (t) => [t.call("drain", { lanes: t.chance(), scheduled: true })],
   },
   "undecided drain": { since: "0.13.0", acts: (t) => [t.call("drain", {})] },
-  "clean lanes or act by due time": {
+  "clean lanes": {
     since: "0.13.0",
-    covers: "CleanOptions.lanes JobFilter.dueBy",
-    acts: (t) => [
-      t.call(
-        ...t.oneOf<[string, Options]>(
-          ["clean", { state: "pending", lanes: true }],
-          ["cancelJobs", { dueBy: 8e12 }],
-          ["promoteJobs", { dueBy: 8e12 }],
-          ["clean", { state: "pending", lanes: false }],
-        ),
-      ),
-    ],
+    covers: "CleanOptions.lanes",
+    acts: (t) => [t.call("clean", { state: "pending", lanes: t.chance() })],
   },
   "drain lane": { acts: (t) => [{ ...t.call("drain"), lane: t.oneOf(...LANES) }] },
   clean: {

@@ -83,6 +83,10 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     outcomes.length === 0 &&
     stored.some(({ name }) => name === "resumed") &&
     stored.every(({ name }) => name === "resumed" || name === "wake"),
+  "A claim that has paid for a step's retry counts in any later run": ({ command, args, reply, lastSeen }) => {
+    const refusedRun = lastSeen.get(`${BASE}job:${args[0]!}`)?.["retry_wait"];
+    return command === "SCHARGE" && reply === 0 && Number(refusedRun) < Number(args[1]) - 1;
+  },
   "A PARK that sends a parent to its clean-up counts as an interruption": ({ command, args, outcomes, stored }) =>
     command === "PARK" &&
     outcomes.length === 0 &&

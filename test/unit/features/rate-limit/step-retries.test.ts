@@ -92,3 +92,23 @@ it("retries that the rate has held back lose a race against an earlier deadline"
   await world.advance(1500);
   expect([seconds(), seen.completed]).toEqual(["a0 b0 c0", 1]);
 });
+
+it("a retry keeps its turn when a worker of an earlier deploy claims the job and gives it back", async () => {
+  const { world, work, flaky, texts, seen, seconds } = outage();
+  await texts.setLimits({ rate: { max: 1, duration: 1000 } });
+  await texts.add("a", {});
+  const handlerOf =
+    (version: number): Parameters<typeof work>[1] =>
+    async (_, { step }) => {
+      await step.version(version);
+      await step.run("send", flaky("a"), RETRY);
+    };
+  let worker = work("texts", handlerOf(2));
+  for (const version of [1, 2]) {
+    await world.advance(600);
+    await worker.close();
+    worker = work("texts", handlerOf(version));
+  }
+  await world.advance(1700);
+  expect([seconds(), seen.completed]).toEqual(["a0 a1 a2", 1]);
+});
