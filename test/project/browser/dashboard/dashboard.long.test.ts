@@ -304,6 +304,7 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       await press("Pause scheduler");
       await see("Paused");
       await press("Resume scheduler");
+      await page.getByRole("button", { name: "Pause scheduler" }).waitFor();
       await press("Run now");
       await eventually(() => count("pending")).toBe(2);
       await press("Skip");

@@ -488,7 +488,12 @@ describe("a user with the documented ACL rules", () => {
       (await inspector.getJobSchedulers()).schedulers.every(({ nextAt }) => nextAt === undefined),
     );
     await until(() => overlaps.every((id) => fired.includes(id)));
-    const later = await queue.upsertJobScheduler("queue", { pattern: "0 6 1 1 *", overlap: "queue" });
+    const yearly = { pattern: "0 6 1 1 *", overlap: "queue" } as const;
+    await expect(queue.upsertJobScheduler("queue", yearly)).rejects.toMatchObject({ code: "invalid_schedule" });
+    await queue.removeJobScheduler("queue");
+    await queue.upsertJobScheduler("queue", { every: "1h", overlap: "queue" });
+    const later = await queue.upsertJobScheduler("queue", yearly);
+    expect(later.outcome).toBe("replaced");
     expect(await later.skipNext()).toBeInstanceOf(Date);
     expect([await later.pause(), await later.resume()]).toEqual([true, true]);
     expect((await later.runNow()).outcome).toBe("added");
