@@ -116,7 +116,7 @@ f=function(a,b,c)if b and(c or a=="lifo")then return 1 end return a==""and 0 or 
 f=function(a,b)return a and s[7](a,0,9007199254740991)and tonumber(a)or b end end end else if k<=81 then if k<=80 then
 f=function(a,b)local c=#b if c>0 and c<=400 then S("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then S("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end else
 f=function(a,b,c)local d=a.."g:"..b..":pending"if S("ZREM",d,c)==0 then return 0 end if S("ZCARD",d)>0 then if s[10](a)then s[17](a,b)end return 1 end if s[10](a)then s[34](a,b)if s[83](a,b)then return 1 end end if s[25](a,b)then s[70](a,b,1)end return 1 end end else if k<=82 then
-f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end else
+f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end else
 f=function(a,b)local c=S("ZSCORE",a.."rest",b)return c and string.sub(c,1,1)=="-"and S("ZREM",a.."rest",b)==1 end end end end end end else if k<=96 then if k<=89 then if k<=86 then if k<=84 then
 f=function(a,b,c)local d=S("HMGET",a.."job:"..b,"watch","output","alias")local e=d[1]if not e then return d[2]and d end S("PUBLISH",a.."watch:"..b,"s "..string.format("%.0f",s[79](e,0)+1).." "..c)return d end else if k<=85 then
 f=function(a,b,c)if S("ZREM",a..b,c)==1 and b=="dead"then S("ZREM",a.."gindex:cancelled",c)end end else

@@ -91,7 +91,7 @@ f=function(a,b)local c=S("HGET",a,"stalled")if S("HDEL",a,"stalled")==1 then loc
 function(a,b,c)S("HDEL",a..":steps",b)if c~=""then S("HSET",a..":steps",b,c)end end)(a,"dying",b==""and"unknown error"or b)end else
 f=function(a)local b=S("HMGET",a,"cancel","cancel_cause","withdrawn")a=b[1]return not a and""or (
 function(a,b,c)for d,e in ipairs({"requested","deadline","call_deadline"})do if b==e.." "..a then return e end end local d=s[48](a)return(d=="deadline"or d=="call_deadline")and c~=a and d or"requested"end)(a,b[2],b[3])end end end else if k<=58 then if k<=57 then
-f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end else
+f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end else
 f=function(a,b,c)b=a.."job:"..b local d=(
 function(a,b)return b and string.sub(b,1,4)=="%id:"and a.."de:%rs:"..string.sub(b,5)or""end)(a,S("HGET",b,"alias"))a=d~=""if a then c=c>0 and c if not c then local e=S("HGET",b,"opts")c=math.max(0,s[70](e or"","keepResult",86400000,0))end a={[2]=d,["until"]=s[10](false,c)}end return a end end else if k<=59 then
 f=function(a,b,c)local d=S("HMGET",a.."job:"..b,"watch","output","alias")local e=d[1]if not e then return d[2]and d end S("PUBLISH",a.."watch:"..b,"s "..string.format("%.0f",s[71](e,0)+1).." "..c)return d end else

@@ -39,7 +39,7 @@ function(a)a=a.."wake"if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")
 f=function(a)return redis.call("TYPE",a.."gindex:depths").ok=="zset"and redis.call("TYPE",a.."gindex:names").ok=="zset"end else
 f=function(a,b)local c=S("ZCARD",a.."g:"..b..":pending")if c==0 then (
 function(a,b)local c=a.."gindex:depths"local d=S("ZSCORE",c,b)if not d then return end S("ZREM",c,b)S("ZREM",a.."gindex:names",b)if s[2](d,1,9007199254740991)then S("ZADD",c,"INCR","-"..d,"{total}")end if redis.call("TYPE",a.."gindex:ages").ok=="zset"then S("ZREM",a.."gindex:ages",b)end end)(a,b)return end local d=s[16](a,b)if c==d then return end S("ZADD",a.."gindex:depths",c,b,s[16](a,"{total}")+c-d,"{total}")if d==0 then S("ZADD",a.."gindex:names",0,b)end if(d==0 or c<d)and redis.call("TYPE",a.."gindex:ages").ok=="zset"then s[17](a,b)end end end end else if k<=15 then if k<=14 then
-f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end else
+f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end else
 f=function(a,b)if s[9](a,b)then s[14](a,b)end if S("ZCARD",a.."g:"..b..":pending")==0 or not s[7](a,b)then return end;(
 function(a,b,c)local d=a.."ring"local e=S("LLEN",d)if e>=1024 and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return c and string.sub(c,1,1)=="-"and S("ZREM",a.."rest",b)==1 end)(a,b)and c>0 then return end local f=S("LREM",d,c,b)if e==1024 then (

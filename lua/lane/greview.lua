@@ -6,7 +6,7 @@ function(a,b,c)if b=="rest"then local d=tonumber(c)local e=S("ZRANGE",a.."rest",
 function(a,b,c)local d=a.."ring"local e=S("LLEN",d)if e>=1024 and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return c and string.sub(c,1,1)=="-"and S("ZREM",a.."rest",b)==1 end)(a,b)and c>0 then return end local f=S("LREM",d,c,b)if e==1024 then (
 function(a,b)local c=a.."rest"local d={nil,nil,nil,nil}local e={nil,nil,nil,nil}local f=true while f and#e<b and#d-#e<100 do local g=b-#e local h=S("ZRANGE",c,"-inf","-1","BYSCORE","LIMIT",#d,g)local i=#h>0 and S("EXISTS",a.."paused",a.."glimit")>0 for j,k in ipairs(h)do d[#d+1]=k if S("EXISTS",a.."g:"..k..":pending")==1 and(not i or s[4](a,k))then e[#e+1]=k end end f=#h==g end;s[7](c,d)if#e>0 then s[10](a,e,0,#e)end return#e end)(a,f)end end)(a,i,0)end;(
-function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end)(a,i)if b and s[5](a,i)then s[6](a,i,S("LLEN",a.."ring"))end end if S("ZSCORE",a.."gheld",i)then b=false e=a.."g:"..i..":hold"local j if (
+function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end)(a,i)if b and s[5](a,i)then s[6](a,i,S("LLEN",a.."ring"))end end if S("ZSCORE",a.."gheld",i)then b=false e=a.."g:"..i..":hold"local j if (
 function(a,b)return b and(S("SISMEMBER",a.."gordered",b)==1 or S("HEXISTS",a.."meta","lane_ordered")==1 and (
 function(a,b)local c=(
 function(a,b,c)if (

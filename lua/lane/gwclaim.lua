@@ -116,7 +116,7 @@ f=function(a,b,c)if b and(c or a=="lifo")then return 1 end return a==""and 0 or 
 f=function(a,b,c,d,e)if e~=0 then (
 function(a,b,c,d,e)local f=not c and a.."pending"or a.."g:"..c..":pending"local g=c and S("ZCARD",f)==0;(
 function(a,b,c,d)if d==2 and#b==1 then b=b[1]S("ZADD",a,c,b)if S("ZRANGE",a,"-1","-1")[1]~=b then s[90](s[58](a,c),{b})end elseif d==2 then local e=s[58](a,c);s[60](e,b,0,0);s[90](e,b)elseif d==1 then local e=s[58](a,c);s[60](e,b,s[91](e,-e[4],-1,-(e[1]/4))-1,-1)else for e,f in ipairs(b)do local g=s[58](a,c);s[60](g,{f},s[91](g,g[4],0,-1)+1,0)end end end)(f,b,d,e)if c and s[7](a)then s[9](a,c)end if c and g and s[63](a,c)then s[64](a,c,S("LLEN",a.."ring"))end end)(a,{b},c,d,e)elseif c then s[42](a,c,b,d)else S("ZADD",a.."pending",d,b)end end else
-f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end end end end end end else if k<=82 then if k<=76 then if k<=73 then if k<=72 then
+f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end end end end end end else if k<=82 then if k<=76 then if k<=73 then if k<=72 then
 f=function(a,b,c)b=a.."job:"..b local d=(
 function(a,b)return b and string.sub(b,1,4)=="%id:"and a.."de:%rs:"..string.sub(b,5)or""end)(a,S("HGET",b,"alias"))a=d~=""if a then c=c>0 and c if not c then local e=S("HGET",b,"opts")c=math.max(0,(
 function(a,b,c,d)local e=(

@@ -41,7 +41,7 @@ f=function(a,b)return s[19](a,b)and not S("ZSCORE",a.."rest",b)end else
 f=function(a,b,c)if c<1024 then S("RPUSH",a.."ring",b)else (
 function(a,b,c)local d=S("ZRANGE",a.."rest","-1","-inf","BYSCORE","REV","LIMIT","0","1","WITHSCORES")d=#d==0 and 0 or tonumber(d[2])+1 if d~=0 then s[23](a,b,c,d)elseif (
 function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and string.sub(a,1,9)=="echomq:3."end)()then s[24](a,b,c,#b)else if not(S("EXISTS",a.."gindex:depths",a.."gindex:names")>0)and S("LLEN",a.."ring")<=1024 then S("ZADD",a.."gindex:depths",0,"{total}")S("ZADD",a.."gindex:names",0,"")S("ZADD",a.."gindex:depths",2,"{stage}",1024,"{cursor}")end;s[23](a,b,c,-99999999999999)end end)(a,{b},0)end end end end else if k<=15 then if k<=14 then
-f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end else
+f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end else
 f=function(a,b)if s[19](a,b)then s[14](a,b)end if S("ZCARD",a.."g:"..b..":pending")==0 or not s[12](a,b)then return end;(
 function(a,b,c)local d=a.."ring"local e=S("LLEN",d)if e>=1024 and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return c and string.sub(c,1,1)=="-"and S("ZREM",a.."rest",b)==1 end)(a,b)and c>0 then return end local f=S("LREM",d,c,b)if e==1024 then (

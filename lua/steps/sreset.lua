@@ -60,7 +60,7 @@ function(a,b)return S("HEXISTS",a.."meta","max")==1 or b and(S("HEXISTS",a.."met
 function(a)a=a.."wake"if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end)(a)end end end end end else if k<=19 then if k<=17 then
 f=function(a,b,c,d)local e=a.."g:"..b..":pending"local f=S("ZADD",e,d,c)if s[9](a)then s[20](a,b)end if f~=1 or S("ZCARD",e)~=1 then return end if not(S("EXISTS",a.."paused",a.."glimit",a.."rest")>0)or s[21](a,b)then s[8](a,b,S("LLEN",a.."ring"))end end else if k<=18 then
 f=function(a,b)local c=S("ZSCORE",a.."rest",b)return c and string.sub(c,1,1)=="-"and S("ZREM",a.."rest",b)==1 end else
-f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)S("HDEL",a.."ginherited",b)if c then S("HDEL",a.."glimit",b)end end end end else if k<=21 then if k<=20 then
+f=function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end end end else if k<=21 then if k<=20 then
 f=function(a,b)local c=S("ZCARD",a.."g:"..b..":pending")if c==0 then s[23](a,b)return end local d=s[27](a,b)if c==d then return end S("ZADD",a.."gindex:depths",c,b,s[27](a,"{total}")+c-d,"{total}")if d==0 then S("ZADD",a.."gindex:names",0,b)end if(d==0 or c<d)and redis.call("TYPE",a.."gindex:ages").ok=="zset"then s[28](a,b)end end else
 f=function(a,b)return s[10](a,b)and not S("ZSCORE",a.."rest",b)end end else if k<=22 then
 f=function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end else

@@ -129,6 +129,8 @@ export interface Server {
   readonly listed: (this: void, key: Bytes) => Bytes[];
   /** Like `ZREM`, but does nothing if the key holds something else. */
   readonly discard: (this: void, key: Bytes, member: Bytes) => void;
+  /** Like `HDEL`, but returns false instead of raising, as when the caller's ACL forbids it. */
+  readonly unset: (this: void, key: Bytes, field: Bytes) => boolean;
   /** Like `RENAME`, but returns false instead of raising, as when the ACL of an earlier release forbids it. */
   readonly rename: (this: void, from: Bytes, to: Bytes) => boolean;
   /**

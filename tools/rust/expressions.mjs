@@ -29,6 +29,7 @@ const PRIMITIVES = {
   peek: { type: TEXT },
   listed: { type: list(TEXT) },
   discard: { type: UNIT },
+  unset: { type: BOOL },
   rename: { type: BOOL },
   demand: { type: UNIT },
   shared: { type: BOOL },

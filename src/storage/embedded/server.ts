@@ -52,6 +52,7 @@ export function createServer(table: CommandTable, keyspace: Keyspace): Server {
     peek: (key, field) => (tryCommand(table, "HGET", [key, field]) || "") as Bytes,
     listed: (key) => (tryCommand(table, "HKEYS", [key]) ?? []) as Bytes[],
     discard: (key, member) => void tryCommand(table, "ZREM", [key, member]),
+    unset: (key, field) => tryCommand(table, "HDEL", [key, field]) !== undefined,
     rename: (from, to) => tryCommand(table, "RENAME", [from, to]) !== undefined,
     demand: () => {},
     shared: () => false,

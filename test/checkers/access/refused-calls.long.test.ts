@@ -73,7 +73,9 @@ const KINDS: Readonly<Record<string, readonly [name: string, opts: JobOptions, s
 /** A parent cannot have a `jobId`. */
 const PARENT_ID = "JOB00000000001";
 
-const PLACES = ["plain", "ordered"];
+/** The lanes of the last are ordered by the queue's default, which a claim copies to a lane that is full. */
+const PLACES = ["plain", "ordered", "inherited"];
+const FILLING_KINDS = ["active", "suspended", "cancelled"];
 const JOB_IDS = [
   ...PLACES.flatMap((place) => [...Object.keys(KINDS), "pending"].map((kind) => `${kind} ${place}`)),
   PARENT_ID,
@@ -100,12 +102,16 @@ async function fill(audience: string): Promise<void> {
     removeOnComplete: false,
     lease: "1h",
   });
+  await admin.setLimits({ lanes: { ordered: true } });
   for (const place of PLACES) {
     for (const [kind, [name, opts, state]] of Object.entries(KINDS)) {
       const jobId = `${kind} ${place}`;
       if (place === "ordered") await admin.lane(jobId).ordered(true);
       await admin.add(name, 1, { ...optionsOf(jobId), ...opts });
       await until(async () => (await admin.getState(jobId)) === state);
+      if (place !== "inherited" || !FILLING_KINDS.includes(kind)) continue;
+      await admin.add("completed", 1, { lane: jobId });
+      await until(async () => (await server().command("HEXISTS", "emq:{mail}:ginherited", jobId)) === 1);
     }
   }
   await worker.pause({ waitForActive: false });

@@ -134,6 +134,7 @@ export class RoleRecorder {
         ...noting("peek", "HGET"),
         ...noting("listed", "HKEYS"),
         ...noting("discard", "ZREM"),
+        ...noting("unset", "HDEL"),
         ...noting("rename", "RENAME"),
         ...noting("holds", "TYPE"),
       };

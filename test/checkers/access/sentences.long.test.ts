@@ -295,6 +295,26 @@ describe("a worker", () => {
     workerOf("worker");
     for (const place of PLACES) await reaches(admin, (await queueOf("producer").add("done", 1, place)).id, "completed");
   });
+
+  async function reopenByMessage(admin: Queue): Promise<void> {
+    await admin.setLimits({ lanes: { ordered: true } });
+    workerOf("worker");
+    const holder = await reaches(admin, (await admin.add("waits", 1, { lane: "acme" })).id, "scheduled");
+    const { id } = await admin.add("done", 1, { lane: "acme" });
+    await until(async () => (await server().command("HEXISTS", "emq:{mail}:ginherited", "acme")) === 1);
+    await queueOf("sender").send(holder, "go", 1);
+    await reaches(admin, id, "completed");
+    expect(await server().command("EXISTS", "emq:{mail}:ginherited")).toBe(0);
+  }
+
+  sentence("A message can reopen an ordered lane", ["Tenants", "Steps"], reopenByMessage);
+
+  sentence("which a worker makes later", ["Tenants", "Steps"], async (admin) => {
+    for (const rule of rulesWith(["Steps"])) if (rule[2] === "sender") await server().command(...rule);
+    await reopenByMessage(admin);
+    expect(await denials()).toEqual(["sender emq:{mail}:ginherited"]);
+    await server().command("ACL", "LOG", "RESET");
+  });
 });
 
 sentence("lets workers store and change the `limits`", ["Declared limits", "Tenants"], async (admin) => {

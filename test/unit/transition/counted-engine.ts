@@ -39,7 +39,12 @@ function counted(calls: Call[]): Readonly<Record<Verb, Transition>> {
         calls.push({ command: "ZREM", parts });
         server.discard(...parts);
       };
-      return transition({ ...server, call: call as Server["call"], increment, peek, listed, discard }, keys, args);
+      const unset: Server["unset"] = (...parts) => {
+        calls.push({ command: "HDEL", parts });
+        return server.unset(...parts);
+      };
+      const counted = { call: call as Server["call"], increment, peek, listed, discard, unset };
+      return transition({ ...server, ...counted }, keys, args);
     };
   const names = Object.keys(TRANSITIONS) as Verb[];
   return Object.fromEntries(names.map((name) => [name, wrap(TRANSITIONS[name])])) as Record<Verb, Transition>;

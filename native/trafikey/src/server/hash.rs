@@ -223,6 +223,11 @@ impl<'a> Server<'a> {
         self.hincrby(&[Arg::Text(key), field.into(), Arg::Int(amount)]).unwrap_or(0)
     }
 
+    /// Like `hdel`, but returns false if the server rejects it.
+    pub fn unset(&self, key: Text<'a>, field: Text<'a>) -> bool {
+        self.hdel(&[Arg::Text(key), Arg::Text(field)]).is_ok()
+    }
+
     /// Returns the incremented value, or `None` unless both operands are canonical integers.
     fn sum(&self, open: Open, args: &[Arg<'a>]) -> Option<i64> {
         let before = match self.field(open, &args[1]) {

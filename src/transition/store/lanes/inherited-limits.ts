@@ -21,13 +21,19 @@ export function inheritLimit(s: Server, base: Bytes, lane: Bytes, limit: number,
   writeLaneLimit(s, base, lane, limit);
 }
 
-/** Deletes a lane's limit if it is a copy. An older client may have replaced the copy with a setting. @cold */
+/**
+ * Deletes a lane's limit if it is a copy. An older client may have replaced the copy with a setting.
+ *
+ * This comes late in a call, where an ACL's refusal would leave a job half moved. The copy equals the default, so such
+ * a caller leaves it for the next one.
+ *
+ * @cold
+ */
 export function dropInheritedLimit(s: Server, base: Bytes, lane: Bytes): void {
   const copy = s.call("HGET", inheritedLimitsKey(base), lane);
   if (copy === false) return;
   const isCurrent = copy === storedLaneLimit(s, base, lane);
-  s.call("HDEL", inheritedLimitsKey(base), lane);
-  if (isCurrent) clearLaneLimit(s, base, lane);
+  if (s.unset(inheritedLimitsKey(base), lane) && isCurrent) clearLaneLimit(s, base, lane);
 }
 
 /** Returns the default limit that was copied to a lane, or `false`. */
