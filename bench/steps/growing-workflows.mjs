@@ -138,6 +138,9 @@ export function startWorkflows({ queue, startWorker, createLimiter, pause }) {
   const provider = createLimiter("provider", { concurrency: PROVIDER.concurrency });
   const callProvider = (context) => provider.run(context, () => pause(PROVIDER.callMs));
   let current;
+  let sentCount = 0;
+  // A key is remembered after its job has completed, so no run can use those of another.
+  const nextKey = () => `key-${sentCount++}`;
   const handlers = {
     page: ({ data }) => pause(data.ms).then(() => PAGE),
     async flow(_job, context) {
@@ -159,6 +162,7 @@ export function startWorkflows({ queue, startWorker, createLimiter, pause }) {
       : sendBacklog(
           queue,
           times(size, (at) => message(at, size)),
+          nextKey,
         ));
     const cause = await current.heard;
     if (cause !== undefined) throw new Error("The workflow failed.", { cause });
@@ -166,11 +170,11 @@ export function startWorkflows({ queue, startWorker, createLimiter, pause }) {
   };
 }
 
-async function sendBacklog(queue, names) {
+async function sendBacklog(queue, names, nextKey) {
   await queue.pause();
   for (const [at, name] of names.entries()) {
     const data = { text: PAGE, isLast: at === names.length - 1 };
-    await queue.send("mailbox", name, data, { key: `key-${at}`, add: { name: "flow", data: {} } });
+    await queue.send("mailbox", name, data, { key: nextKey(), add: { name: "flow", data: {} } });
   }
   await queue.resume();
 }

@@ -15,6 +15,8 @@ import { startBenchServer } from "../bench-server.mjs";
 const JOBS = Number(process.argv[2] ?? 1_000_000);
 if (!Number.isSafeInteger(JOBS) || JOBS < 10) throw new Error("The job count must be an integer of at least 10.");
 const HEAP_MIB = 64;
+/** Node.js would shrink the young generation along with the heap, and the time would then measure the cap. */
+const YOUNG_GENERATION = "--max-semi-space-size=16";
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 const PROBE =
   'data:text/javascript,process.on("exit", () => process.stderr.write(String(process.resourceUsage().maxRSS)))';
@@ -41,7 +43,7 @@ try {
   for (const count of [Math.floor(JOBS / 10), JOBS]) {
     await server.flush();
     await fill(server.url, count);
-    const node = [`--max-old-space-size=${HEAP_MIB}`, "--import", PROBE, MAIN];
+    const node = [`--max-old-space-size=${HEAP_MIB}`, YOUNG_GENERATION, "--import", PROBE, MAIN];
     const start = performance.now();
     const { stderr } = await promisify(execFile)(process.execPath, [
       ...node,
