@@ -59,7 +59,6 @@ export function loadNow(): { readonly load: number; readonly isBusy: boolean };
 export function loadBetween(before: readonly object[], after: readonly object[]): ReturnType<typeof loadNow>;
 export function versionsOf(machine: Versions & { readonly node: string }): string;
 export function placeOf(machine: Pick<Machine, "cores" | "processor" | "memoryGiB" | "system">): string;
-export function headOf(machine: Machine): string[];
 export function tableOf(machine: Machine, results: readonly RowResult[], lacks?: readonly string[]): string;
 export function labelOf(result: RowHead, figure: string): string;
 export function shown(value: number): string;

@@ -81,7 +81,7 @@ export function placeOf({ cores, processor, memoryGiB, system }) {
 }
 
 /** The lines that state versions, hardware and conditions. */
-export function headOf(machine) {
+function headOf(machine) {
   return [`${versionsOf(machine)}.`, `${placeOf(machine)}.`, ...conditionsOf(machine)];
 }
 

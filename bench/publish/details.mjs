@@ -6,7 +6,7 @@ import { COLUMNS } from "../columns.mjs";
 import { conditionsOf, shown } from "../report.mjs";
 import { ROWS } from "../rows.mjs";
 import { table } from "../steps/table.mjs";
-import { figureOf, groupBy, hasRow, readRow, readSuite, readSuites } from "./results.mjs";
+import { groupBy, hasRow, readRow, readSuites } from "./results.mjs";
 
 /** The title of each published count, with the keys of the baseline that add up to it. */
 const FOOTPRINT = {
@@ -71,12 +71,10 @@ function runNotes(mainRun, results) {
   const markOf = (run) => `Run ${String.fromCharCode("B".charCodeAt(0) + others.indexOf(run))}`;
   const list = others.map((run) => `- *${markOf(run)}:* ${run}.`).join("\n");
   return {
-    legend: [
-      `Figures without a mark are for ${mainRun}.`,
-      ...(others.length === 0
-        ? []
-        : ["The others are marked with their run. Compare figures only within one run.", list]),
-    ],
+    legend:
+      others.length === 0
+        ? [`All figures are for ${mainRun}.`]
+        : [`Figures without a mark are for ${mainRun}. Compare figures only within one run.`, list],
     noteOn: ({ run }) => (run === mainRun ? [] : [`*[${markOf(run)}](#measured).*`]),
   };
 }
@@ -96,16 +94,13 @@ export function details(mainRun) {
     ...result,
     method: [...noteOn(result), ...conditionsOf(result.machine)].join("\n"),
   }));
-  const steps = readSuite("steps");
-  const sleepingBytes = figureOf(steps, "1,000,000", "Bytes per job");
   return [
     ...legend,
     "### Jobs",
     ...Object.entries(groupBy(timed, "method")).flatMap(([method, results]) => [method, tableOf(results)]),
     "### Memory",
     ...memory.flatMap((result) => [...noteOn(result), tableOf([result])]),
-    ...noteOn(steps),
-    `A sleeping workflow with an empty payload and one step takes ${shown(sleepingBytes)} bytes, in the suite \`steps\`.\n[Capacity planning](../docs/operate/sizing.md) has estimates for other jobs.`,
+    "The suite `steps` measures a sleeping workflow.\n[Memory and capacity](../docs/operate/sizing.md) has estimates for other jobs.",
     "### Footprint",
     "These counts are the baseline of `guard --commands`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
     footprintTable(),

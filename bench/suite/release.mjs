@@ -8,7 +8,7 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { buildRelease, COMMITS } from "../../scripts/release/build-release.mjs";
 import { startBenchServer } from "../bench-server.mjs";
-import { headOf, shown, spread } from "../report.mjs";
+import { conditionsOf, shown, spread } from "../report.mjs";
 import { ROWS } from "../rows.mjs";
 import { selectRows } from "../runner/options.mjs";
 import { runCell } from "../runner/run-cell.mjs";
@@ -63,7 +63,7 @@ const rows = [
   ["Server CPU", ...cellsOf(costs, "serverUs"), bullmq.title],
   ["Add to start, median", ...cellsOf(latencies, "startUs"), beeQueue.title],
 ];
-console.log(`${headOf(machine).join("\n")}
+console.log(`${conditionsOf(machine).join("\n")}
 CPU times are for the row \`${row.name}\` with Lua. A ratio is the other's cost over this build's in the same round,
 so above 1 means that this build is ahead. Ranges run from the lowest round to the highest.
 For latency, the three alternate every 20 jobs from one producer process, and each round has new workers.
