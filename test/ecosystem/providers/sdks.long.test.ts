@@ -53,7 +53,7 @@ it.each([
   [503, undefined],
 ])("the manual's function for Slack turns a %i into %j", async (status, control) => {
   const name = "rethrowSlackError";
-  const { code } = blocksOf("docs/reference/tables/libraries.md").find((block) => block.code.includes(name))!;
+  const { code } = blocksOf("docs/guide/calling-services.md").find((block) => block.code.includes(name))!;
   const page = await runInScope<Record<typeof name, () => never>>(code, { RateLimitError }, [name]);
   const port = await serve((_request, response) => response.writeHead(status, { "Retry-After": "120" }).end());
   const options = { slackApiUrl: `${urlAt(port)}/`, rejectRateLimitedCalls: true, retryConfig: { retries: 0 } };

@@ -7,8 +7,7 @@ import { createTestWorld } from "../../../src/integrations/testing/index.ts";
 import { runInScope } from "./load-recipe.ts";
 import { blocksOf } from "./page.ts";
 
-const UUID_OF = blocksOf("docs/reference/tables/libraries.md").filter(({ code }) => code.includes("uuidOf"));
-const CODE = [...blocksOf("docs/guide/calling-services.md"), ...UUID_OF]
+const CODE = blocksOf("docs/guide/calling-services.md")
   .map(({ code }) => code)
   .join("")
   .replace(/^console\.log.*$/m, "")

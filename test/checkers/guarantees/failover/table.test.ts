@@ -16,8 +16,9 @@ it("has a scenario for each row, a deployment for each column, and yes or no in 
 
 it("has a row for each guarantee on the page", () => {
   const covered = Object.values(ROWS).flatMap(({ guarantees }) => guarantees);
-  const numbers = [...readText("docs/guide/guarantees.md").matchAll(/^## (\d+)\. /gm)].map(([, number]) =>
+  const numbers = [...readText("docs/guide/guarantees.md").matchAll(/^(\d+)\. \*\*/gm)].map(([, number]) =>
     Number(number),
   );
+  expect(numbers).toContain(1);
   expect(covered).toEqual(expect.arrayContaining(numbers));
 });
