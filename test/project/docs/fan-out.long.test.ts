@@ -1,14 +1,18 @@
-/** The recipe that starts several workflows from one event, when a record is delivered twice. */
+/** The sample of docs/guide/streams.md, which starts two workflows from one event, when a record comes twice. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { EventStream, type Queue, type StreamConsumer } from "../../../src/index.ts";
-import { loadRecipe } from "./load-recipe.ts";
+import { defineQueue, EventStream, Queue, StreamConsumer, typed } from "../../../src/index.ts";
+import { runInScope } from "./load-recipe.ts";
+import { blocksOf } from "./page.ts";
+
+const [code = ""] = blocksOf("docs/guide/streams.md")[0]!.code.split("const signUps");
 
 it("starts each workflow once, although the first job is gone when its record comes again", async () => {
   vi.stubEnv("ECHOMQ_URL", "memory:fan-out-recipe");
-  const { workflows, onSignUp } = await loadRecipe<{ workflows: Queue; onSignUp(name: string): StreamConsumer }>(
-    "fan-out",
-    { before: "const consumers", names: ["workflows", "onSignUp"] },
+  const { workflows, onSignUp } = await runInScope<{ workflows: Queue; onSignUp(name: string): StreamConsumer }>(
+    code,
+    { defineQueue, Queue, StreamConsumer, typed },
+    ["workflows", "onSignUp"],
   );
   const add = workflows.add.bind(workflows);
   const outcomes: string[] = [];
