@@ -1,9 +1,10 @@
 /** Workflows of 1 MB with default settings, on servers of 64 MB. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { Limiter, Queue, Worker } from "../../../../src/index.ts";
+import { Limiter, Queue, snooze, Worker } from "../../../../src/index.ts";
 import { slot } from "../../../../src/protocol/slot.ts";
-import { loadRecipe } from "../../../project/docs/load-recipe.ts";
+import { runInScope } from "../../../project/docs/load-recipe.ts";
+import { blocksOf } from "../../../project/docs/page.ts";
 import { startCluster } from "../../../support/server/start-cluster.ts";
 import { until } from "../../../support/until.ts";
 import { closing, ownServer } from "../connection/everyday-use.ts";
@@ -72,11 +73,12 @@ it("640 workflows pass a cluster, where each queue reads its own primary", async
   }
 }, 180_000);
 
-it("with the recipe, an outage stays within 130%, and every workflow completes", async () => {
-  const { requireRoom } = await loadRecipe<{ requireRoom: (queue: object) => Promise<void> }>("memory-backpressure", {
-    before: "const documents",
-    names: ["requireRoom"],
-  });
+it("with the manual's memory check, an outage stays within 130%, and every workflow completes", async () => {
+  const { requireRoom } = await runInScope<{ requireRoom: (queue: object) => Promise<void> }>(
+    blocksOf("docs/operate/sizing.md")[0]!.code,
+    { snooze },
+    ["requireRoom"],
+  );
   const server = await ownServer(SMALL);
   const options = { connection: server.url, logger: recordingPorts().logger };
   const queue = closing(new Queue(documents, options));
