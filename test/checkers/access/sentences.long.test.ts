@@ -555,6 +555,7 @@ describe("streams", () => {
 });
 
 describe("a worker does without an optional command", () => {
+  untested.delete("Rules");
   it.each(["info", "sadd", "subscribe", "client|unblock"])("%s", async (command) => {
     expect(PAGE).toContain(`\`${command.replace("|", " ").toUpperCase()}\``);
     await server().command("FLUSHALL");

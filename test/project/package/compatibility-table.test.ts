@@ -70,7 +70,7 @@ const TESTS: readonly (readonly [RegExp, string])[] = [
   [/^Servers: \| (?:Valkey|Redis) \|/, "test/servers/conformance/server-versions.long.test.ts"],
 ];
 
-const rows = readText("docs/reference/tables/tested-versions.md")
+const rows = readText("docs/operate/compatibility.md")
   .split("\n## ")
   .flatMap((section) => {
     const [title, ...lines] = section.split("\n");

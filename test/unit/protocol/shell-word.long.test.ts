@@ -134,8 +134,8 @@ describe.for([
   { row: "Earlier PowerShell", reason: missing("pwsh"), paste: (lines: string[]) => powerShell(lines, "Legacy") },
 ])("the page on Windows", { timeout: 240_000 }, ({ row, reason, paste }) => {
   it.skipIf(reason)(withReason(`quotes JSON for ${row}`, reason), () => {
-    const [, section = ""] = readText("docs/operate/windows.md").split("## JSON arguments");
-    const [, argument = ""] = section.slice(section.indexOf(`| ${row}`)).split("`");
+    const [, section = ""] = readText("docs/operate/compatibility.md").split("Quote JSON arguments");
+    const [, argument = ""] = section.slice(section.indexOf(`- ${row}`)).split("`");
     expect(argumentsIn(paste([argument]))).toEqual([['{"seller":"globex"}']]);
   });
 });
