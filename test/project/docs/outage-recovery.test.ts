@@ -1,4 +1,4 @@
-/** The preview of docs/recipes/outage-recovery.md lets an operator keep a refunded order from shipping. */
+/** The preview of docs/guide/repairing-workflows.md lets an operator keep a refunded order from shipping. */
 
 import { expect, it } from "vitest";
 import { defineQueue, type JobFilter } from "../../../src/index.ts";
@@ -26,7 +26,7 @@ it("the preview runs no job, and the retry skips one that was then cancelled", a
   async function preview() {
     const lines: string[] = [];
     const scope = { queue, outageStartedAt, console: { log: (...parts: string[]) => lines.push(parts.join(" ")) } };
-    const { code } = blocksOf("docs/recipes/outage-recovery.md")[0]!;
+    const { code } = blocksOf("docs/guide/repairing-workflows.md").find((block) => block.code.includes("dryRun"))!;
     const { filter } = await runInScope<{ filter: JobFilter }>(code, scope, ["filter"]);
     await world.drain();
     return { filter, lines };
