@@ -63,7 +63,7 @@ it.each([
 });
 
 it("the guide's preload switches an ES module and its sandboxed processors", async () => {
-  const [preload = ""] = /^require\("bullmq"\).*$/m.exec(readText("docs/start/from-bullmq.md")) ?? [];
+  const [preload = ""] = /^require\("bullmq"\).*$/m.exec(readText("docs/guide/bullmq-backend.md")) ?? [];
   await writeFile(join(folder, "use-echomq.cjs"), preload);
   await server().command("FLUSHALL");
   await run(process.execPath, ["preloaded.mjs", server().url], { NODE_OPTIONS: "--require ./use-echomq.cjs" });

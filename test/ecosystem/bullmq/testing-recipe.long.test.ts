@@ -1,4 +1,4 @@
-/** docs/recipes/testing-bullmq.md, from its own text, in the real test runners and with the built package. */
+/** The guide's setup for testing BullMQ code, from its own text, in the real test runners and with the built package. */
 
 import { execFile } from "node:child_process";
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
@@ -13,8 +13,53 @@ import { installTestingPackages, PACKAGES } from "../testing/run-node.ts";
 const JEST = [join(PACKAGES, "node_modules/jest/bin/jest.js"), "--no-watchman", "--transform={}"];
 const TIMEOUT = "--testTimeout=60000";
 
-/** What the page promises besides its own two tests. These follow them in their file, and share their worker. */
-const MORE_TESTS = `
+/** The application that the page leaves to the reader. */
+const MAIL = `
+import { Queue, Worker } from "bullmq";
+
+const connection = { host: "localhost", port: 6379 };
+
+export const mailer = { send: async () => {} };
+export const queue = new Queue("mail", { connection });
+export const worker = new Worker("mail", (job) => mailer.send(job.data.to), { connection });
+
+export const remind = (to) =>
+  queue.add("remind", { to }, { delay: 60_000, attempts: 3, backoff: { type: "exponential", delay: 10_000 } });
+`;
+
+/** What the page promises. These tests share one worker. */
+const TESTS = `
+import { afterAll, afterEach, expect, test, vi } from "vitest";
+import { advance } from "./advance.js";
+import { mailer, queue, remind, worker } from "./mail.js";
+
+afterEach(async () => {
+  await queue.obliterate({ force: true });
+  vi.restoreAllMocks();
+});
+
+afterAll(async () => {
+  await worker.close();
+  await queue.close();
+});
+
+test("sends the reminder after a minute", async () => {
+  const send = vi.spyOn(mailer, "send").mockResolvedValue();
+  await remind("ada@example.com");
+  await advance(59);
+  expect(send).not.toHaveBeenCalled();
+  await advance(1);
+  expect(send).toHaveBeenCalledWith("ada@example.com");
+});
+
+test("gives up after three attempts", async () => {
+  const send = vi.spyOn(mailer, "send").mockRejectedValue(new Error("HTTP 503"));
+  const job = await remind("ada@example.com");
+  await advance(60 + 10 + 20);
+  expect(send).toHaveBeenCalledTimes(3);
+  expect(await job.getState()).toBe("failed");
+});
+
 function sendTimes() {
   const [start, seconds] = [Date.now(), []];
   vi.spyOn(mailer, "send").mockImplementation(async () => void seconds.push(Math.floor((Date.now() - start) / 1000)));
@@ -69,9 +114,20 @@ test("a delay of days", async () => {
   expect(seconds).toEqual([0]);
 });`;
 
-const FILES = [...readText("docs/recipes/testing-bullmq.md").matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms)].map(
-  ([, name = "", code = ""]) => ({ name, code: name === "mail.test.js" ? code + MORE_TESTS : code }),
+const PAGE = readText("docs/guide/bullmq-backend.md");
+const SAMPLES = new Map(
+  [...PAGE.matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms)].map(([, name, code]) => [name!, code!]),
 );
+const JEST_TIMERS = /`(jest\.useFakeTimers\(.+?\))`/.exec(PAGE)![1]!;
+
+const FILES = new Map([
+  ...SAMPLES,
+  ["mail.js", MAIL],
+  ["mail.test.js", TESTS],
+  ["vitest.config.js", 'export default { test: { setupFiles: ["./vitest.setup.js"] } };'],
+  ["jest.config.cjs", 'module.exports = { setupFilesAfterEnv: ["./jest.setup.js"] };'],
+  ["jest.setup.js", SAMPLES.get("vitest.setup.js")!.replace("vi.useFakeTimers()", JEST_TIMERS)],
+]);
 
 const parent = suiteFolder();
 
@@ -91,7 +147,7 @@ function project(name: string, type: string, edit = (code: string) => code): str
   const folder = join(parent, name);
   mkdirSync(folder);
   writeFileSync(join(folder, "package.json"), JSON.stringify({ type }));
-  for (const file of FILES) writeFileSync(join(folder, file.name), edit(file.code));
+  for (const [file, code] of FILES) writeFileSync(join(folder, file), edit(code));
   return folder;
 }
 

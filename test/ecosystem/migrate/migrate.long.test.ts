@@ -351,7 +351,7 @@ it("recognises Bull's queues, whose jobs the guide's program forwards", async ()
     problems: [{ queue: "bull:orders", reason: expect.stringMatching(/unfinished jobs: 2.*belongs to Bull/) }],
   });
 
-  const [, sample = ""] = /```js\n(import Bull.*?)```/s.exec(readText("docs/start/from-bullmq.md")) ?? [];
+  const [, sample = ""] = /```js\n(import Bull.*?)```/s.exec(readText("docs/operate/migrating-from-bullmq.md")) ?? [];
   expect(sample).toContain("redis://localhost:6379");
   const code = sample
     .replace("redis://localhost:6379", url)

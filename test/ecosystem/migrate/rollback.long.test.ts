@@ -194,7 +194,9 @@ describe("after a migration", () => {
     }
     await forward();
     const ran = await moved.work(4, ["lines", "invoices"]);
-    const { code } = blocksOf("docs/start/from-bullmq.md").find((block) => block.code.includes("obliterate("))!;
+    const { code } = blocksOf("docs/operate/migrating-from-bullmq.md").find((block) =>
+      block.code.includes("obliterate("),
+    )!;
     const address = '{ host: "localhost", port: 6379 }';
     expect(code).toContain(address);
     await node("--input-type=module", "-e", code.replace(address, JSON.stringify(connectionTo(server()))));

@@ -97,7 +97,9 @@ it("runs each occurrence once on the guide's route", async () => {
   for (const [id, repeat] of Object.entries(schedules)) await old.upsertJobScheduler(id, repeat, { data: { id } });
   await expect.poll(() => namesOn("old"), PATIENTLY).toBe(2);
 
-  const { code } = blocksOf("docs/start/from-bullmq.md").find((block) => block.code.includes("getJobSchedulers("))!;
+  const { code } = blocksOf("docs/operate/migrating-from-bullmq.md").find((block) =>
+    block.code.includes("getJobSchedulers("),
+  )!;
   const address = '{ host: "localhost", port: 6379 }';
   expect(code).toContain(address);
   const script = code

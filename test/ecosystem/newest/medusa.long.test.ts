@@ -1,4 +1,4 @@
-/** The newest Medusa on the newest BullMQ, switched to the backend as docs/start/from-bullmq.md says. */
+/** The newest Medusa on the newest BullMQ, switched to the backend as docs/guide/bullmq-backend.md says. */
 
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { readText, root } from "../../project/tidy/repository.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 
-const GUIDE = readText("docs/start/from-bullmq.md");
+const GUIDE = readText("docs/guide/bullmq-backend.md");
 
 const server = useServer({ tcp: true });
 const folder = suiteFolder();

@@ -1,4 +1,4 @@
-/** The override and the start command of docs/start/from-bullmq.md, under the newest npm, pnpm and Yarn. */
+/** The override and the start command of docs/guide/bullmq-backend.md, under the newest npm, pnpm and Yarn. */
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { readText, root } from "../../project/tidy/repository.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder, tempFolder } from "../../support/temp-folder.ts";
 
-const GUIDE = readText("docs/start/from-bullmq.md");
+const GUIDE = readText("docs/guide/bullmq-backend.md");
 const INSTALL_MS_MAX = 600_000;
 
 /** A package that asks for BullMQ 5, and adds a job with the copy that it gets. */
