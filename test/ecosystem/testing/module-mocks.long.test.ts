@@ -7,12 +7,31 @@ import { readText, root } from "../../project/tidy/repository.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { installTestingPackages, JEST, outputOf, VITEST } from "./run-node.ts";
 
-const SAMPLES = readText("docs/guide/fault-scenarios.md").matchAll(/^```js\n\/\/ (\S+)\n([\s\S]*?)^```$/gm);
+const SAMPLES = readText("docs/guide/checking-faults.md").matchAll(/^```js\n\/\/ (\S+)\n([\s\S]*?)^```$/gm);
 const FILES = new Map([...SAMPLES].map(([, name, code]) => [name!, code!]));
 
-// The sample for Jest has only the lines above the test, which is the same as in Vitest.
+/** The module that the page describes. */
+const BILLING = `
+import { defineQueue } from "echomq";
+import { payments } from "./clients.js";
+
+export const shop = defineQueue("shop", { jobs: { bill: {} } });
+export const handlers = shop.handlers({ bill: (job) => payments.charge(30, job.id) });
+`;
+
+// For Jest, only the lines above the test differ.
 const TEST = /^test\([\s\S]+/m.exec(FILES.get("billing.vitest.test.js")!)![0];
-FILES.set("billing.jest.test.js", `${FILES.get("billing.jest.test.js")!}\n${TEST}`);
+FILES.set(
+  "billing.jest.test.js",
+  `
+jest.mock("./clients.js", () => ({ payments: {} }));
+
+const { checkFaults } = require("echomq/testing");
+const { handlers, shop } = require("./billing.js");
+const { payments } = require("./clients.js");
+
+${TEST}`,
+);
 
 beforeAll(installTestingPackages, 600_000);
 
@@ -51,11 +70,11 @@ describe.for(["vitest", "jest"] as const)("the sample for %s", (runner) => {
   }
 
   it("passes", { timeout: 600_000 }, async () => {
-    expect(await run(FILES.get("billing.js")!)).toMatch(/Tests:? +1 passed/);
+    expect(await run(BILLING)).toMatch(/Tests:? +1 passed/);
   });
 
   it("fails without the idempotency key", { timeout: 600_000 }, async () => {
-    const unkeyed = FILES.get("billing.js")!.replace("30, job.id", "30");
+    const unkeyed = BILLING.replace("30, job.id", "30");
     await expect(run(unkeyed)).rejects.toThrow("The scenario fails after: lost-reply at bill/payments.charge");
   });
 });

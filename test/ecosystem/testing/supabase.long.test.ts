@@ -11,7 +11,33 @@ import { readText, root } from "../../project/tidy/repository.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { installTestingPackages, outputOf, PACKAGES } from "./run-node.ts";
 
-const SAMPLE = /^\/\/ orders\.test\.js\n([\s\S]*?)^```$/m.exec(readText("docs/guide/fault-scenarios.md"))![1]!;
+const CLIENT = /^const supabase = [\s\S]*?^\}\);$/m.exec(readText("docs/guide/checking-faults.md"))![0];
+const SAMPLE = `
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createClient } from "@supabase/supabase-js";
+import { defineQueue } from "echomq";
+import { checkFaults } from "echomq/testing";
+
+const shop = defineQueue("shop", { jobs: { record: {} } });
+
+test("an order is recorded", () =>
+  checkFaults(async (world, { service }) => {
+    ${CLIENT}
+    await supabase.from("orders").delete().eq("id", 7).throwOnError();
+    world.worker(shop, shop.handlers({
+      async record({ data }) {
+        const { error } = await supabase.from("orders").upsert(data);
+        if (error) throw new Error(error.message);
+      },
+    }));
+
+    await world.queue(shop).add("record", { id: 7 });
+    await world.drain();
+    const { data } = await supabase.from("orders").select().eq("id", 7);
+    assert.equal(data.length, 1);
+  }));
+`;
 const CARELESS = SAMPLE.replace(/if \(error\).*/, "");
 
 beforeAll(installTestingPackages, 600_000);
@@ -58,7 +84,7 @@ it("a handler that ignores the error fails", { timeout: 600_000 }, async () => {
 
 it("that handler passes if the client itself is wrapped, as the guide warns", { timeout: 600_000 }, async () => {
   const wrapped = CARELESS.replace('service("fetch", fetch)', "fetch").replace(
-    /createClient\(process.*?\n {4}\}\)/s,
+    /createClient\(process.*?\n\}\)/s,
     'service("db", $&)',
   );
   expect(wrapped).toContain('service("db", createClient');

@@ -1,4 +1,4 @@
-/** The guide's scenarios with a lock and with a request, run from their text and with the changes that it describes. */
+/** The guide's advice on a lock, and its scenario with a request, with the changes that it describes. */
 
 import assert from "node:assert/strict";
 import { expect, it } from "vitest";
@@ -7,7 +7,39 @@ import { checkFaults } from "../../../../../src/integrations/testing/index.ts";
 import { runInScope } from "../../../../project/docs/load-recipe.ts";
 import { blocksOf } from "../../../../project/docs/page.ts";
 
-const [lock, request] = blocksOf("docs/guide/fault-scenarios.md");
+const request = blocksOf("docs/guide/checking-faults.md").find(({ code }) => code.includes("requests"));
+
+/** The fake lock that the guide describes. */
+const LOCK = `
+const reports = defineQueue("reports", { jobs: { render: {} } });
+
+await checkFaults(async (world, { service }) => {
+  let lockedUntil = 0;
+  const lock = service("lock", {
+    async acquire(ms: number) {
+      if (Date.now() < lockedUntil) return false;
+      lockedUntil = Date.now() + ms;
+      return true;
+    },
+    release: async () => void (lockedUntil = 0),
+  });
+  const files = service("files", new Set<string>());
+  world.worker(reports, reports.handlers({
+    async render() {
+      if (!(await lock.acquire(30_000))) throw new Error("The report is locked");
+      try {
+        files.add("report.pdf");
+      } finally {
+        await lock.release();
+      }
+    },
+  }));
+
+  await world.queue(reports).add("render", {});
+  await world.drain();
+  assert.ok(files.has("report.pdf"));
+});
+`;
 
 async function outputOf(code: string): Promise<unknown[]> {
   const lines: unknown[] = [];
@@ -20,8 +52,8 @@ async function outputOf(code: string): Promise<unknown[]> {
 }
 
 it("a lock passes if it expires, and otherwise the hint names virtual time", { tags: "slow" }, async () => {
-  await outputOf(lock!.code);
-  await expect(outputOf(lock!.code.replace("Date.now() + ms", "Infinity"))).rejects.toThrow(
+  await outputOf(LOCK);
+  await expect(outputOf(LOCK.replace("Date.now() + ms", "Infinity"))).rejects.toThrow(
     /Hint: Every retry throws.*does not expire on virtual time/,
   );
 });
