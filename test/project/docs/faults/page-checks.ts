@@ -1,7 +1,7 @@
-/** The fault checks of the README, the first pages and the guides on steps. */
+/** The fault checks of the README, the first pages and the guides. */
 
 import { expect } from "vitest";
-import type { Handlers } from "../../../../src/index.ts";
+import type { Handlers, Queue } from "../../../../src/index.ts";
 import { asWorkflow, before, codeOf } from "./run-sample.ts";
 import { orderProviders, type SampleCheck, type SampleTools } from "./sample-check.ts";
 
@@ -115,6 +115,37 @@ export const PAGE_CHECKS: readonly SampleCheck[] = [
       await tools.run(asWorkflow(codeOf(tools.path, "bookSale")), fakes);
       await placeOrder(tools);
       expect([parcels.size, sales.size]).toEqual([1, 1]);
+    },
+  },
+  {
+    path: "docs/guide/repairing-workflows.md",
+    claim: "a held refund is paid once, after it is resumed",
+    async scenario({ world, provider, run, path }) {
+      const paid = provider("refunds");
+      const { tickets, payments } = await run<Record<"tickets" | "payments", Queue>>(
+        before("const held", codeOf(path, "const held")),
+        { paid },
+      );
+      await tickets.add("ticket", { ticket: "t4" });
+      await world.advance("1m");
+      expect(paid.effects).toEqual([]);
+      await payments.lane("t4").resume();
+      await world.drain({ scheduled: true });
+      expect(paid.effects).toEqual(["t4"]);
+    },
+  },
+  {
+    path: "docs/guide/lanes.md",
+    claim: "each event is applied once, in order",
+    async scenario({ world, provider, run, path }) {
+      const applied = provider("database");
+      const { queue } = await run<{ queue: Queue }>(before("for (const type", codeOf(path, "const ledger")), {
+        applied,
+      });
+      const types = ["open", "deposit", "deposit"];
+      for (const type of types) await queue.add("apply", { account: "ada", type });
+      await world.drain({ scheduled: true });
+      expect(applied.effects).toEqual(types);
     },
   },
 ];

@@ -11,7 +11,7 @@ import { FOLDER, startWorld } from "./billing-code.ts";
 const BLOCKS = [...readText("docs/recipes/billing.md").matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms)];
 
 it("each block of the recipe is part of the file that it names", () => {
-  expect(BLOCKS).toHaveLength(6);
+  expect(BLOCKS).toHaveLength(5);
   for (const [, file, code] of BLOCKS) expect(readText(`${FOLDER}/${file}`)).toContain(code);
 });
 

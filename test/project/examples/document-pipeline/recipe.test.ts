@@ -12,7 +12,7 @@ import { FAILING, type Network, pipelineFixture, REJECTED } from "./pipeline-fix
 const BLOCKS = [...readText("docs/recipes/document-pipeline.md").matchAll(/^```\w+\n(?:\/\/|#) (\S+)\n(.*?)^```$/gms)];
 
 it("each block of the recipe is part of the file that it names", () => {
-  expect(BLOCKS.map(([, file]) => file)).toEqual(["pipeline.mjs", "worker.py", "main.mjs", "main.mjs", "check.mjs"]);
+  expect(BLOCKS.map(([, file]) => file)).toEqual(["pipeline.mjs", "worker.py", "main.mjs"]);
   for (const [, file, code] of BLOCKS) expect(readText(`${FOLDER}/${file}`)).toContain(code);
 });
 

@@ -102,7 +102,7 @@ it("covers queues of the BullMQ backend, with their pauses and rate limits", asy
 });
 
 it("scales from zero and back with the recipe's trigger", async () => {
-  const recipe = readFileSync(new URL("../../../../docs/recipes/scale-from-zero.md", import.meta.url), "utf8");
+  const recipe = readFileSync(new URL("../../../../docs/recipes/kubernetes.md", import.meta.url), "utf8");
   const setting = (name: string) => new RegExp(`${name}: "?([^"\\s]+)`).exec(recipe)![1]!;
   const { engine, queue, demand, add } = await setup();
   const target = Number(setting("targetValue"));
