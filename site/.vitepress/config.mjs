@@ -41,7 +41,7 @@ export default {
   themeConfig: {
     nav: [
       { text: "Tutorial", link: "/docs/start/getting-started" },
-      { text: "Guides", link: "/docs/guide/" },
+      { text: "Manual", link: "/docs/" },
       { text: "API", link: "/docs/reference/api/" },
     ],
     sidebar: contentsOf().map(sidebarItem),
@@ -50,7 +50,7 @@ export default {
       provider: "local",
       options: {
         miniSearch: {
-          searchOptions: { boostDocument: (id) => (/\/(?:start|concepts|guide|operate|recipes)\//.test(id) ? 3 : 1) },
+          searchOptions: { boostDocument: (id) => (/\/(?:start|guide|operate|recipes)\//.test(id) ? 3 : 1) },
         },
       },
     },

@@ -31,8 +31,8 @@ const QUESTIONS = [
   ["script never exits", "guide/troubleshooting.html#process-or-script"],
   ["getJob returns undefined", "guide/troubleshooting.html#completed-job-not-found"],
   ["rate limit per tenant", "guide/lanes.html"],
-  ["cancel a running job", "guide/cancellation.html"],
-  ["dead letter queue", "guide/retries-and-backoff.html#dead-jobs"],
+  ["cancel a running job", "guide/managing-queues.html"],
+  ["dead letter queue", "guide/retries-and-timeouts.html#dead-jobs"],
   ["wait for human approval", "guide/workflow-messages.html"],
   ["saga compensation", "guide/undo.html"],
 ] as const;
@@ -164,23 +164,23 @@ describe.skipIf(why !== undefined)(withReason("the site", why), () => {
   it("starts llms.txt with the cheat sheet, lists every page there, and serves it as Markdown", async () => {
     const list = await (await fetch(`${home}llms.txt`)).text();
     expect(list).toMatch(/^# EchoMQ\n\n> .*\n\n## Cheat sheet\n[^#]*\| Instead of \|/);
-    const moved = "docs/recipes/latest-run-wins.md";
-    expect(manual.filter((path) => !list.includes(`(/manual/${path})`))).toEqual(["docs/README.md", moved]);
+    expect(manual.filter((path) => !list.includes(`(/manual/${path})`))).toEqual(["docs/README.md"]);
     expect(await (await fetch(`${home}docs/guide/workers.md`)).text()).toMatch(/^# Workers\n/);
   });
 
-  it.each(manual.filter((path) => path.includes("/concepts/")))("draws %s within a phone's width", async (path) => {
-    expect(readText(path)).toContain("```mermaid");
+  const withDiagram = manual.filter((path) => path.includes("/guide/") && readText(path).includes("```mermaid"));
+
+  it.each(withDiagram)("draws %s within a phone's width", async (path) => {
     const page = await open(path, 375);
     await page.locator(".diagram svg").first().waitFor();
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(375);
   });
 
   it("opens the sidebar on a phone", async () => {
-    const page = await open("docs/concepts/replay.md", 375);
+    const page = await open("docs/guide/steps.md", 375);
     await page.getByRole("button", { name: "Menu" }).click();
-    await page.locator("aside").getByRole("link", { name: "Leases" }).click();
-    await page.getByRole("heading", { name: "Leases", level: 1 }).waitFor();
-    expect(page.url()).toBe(`${home}docs/concepts/leases.html`);
+    await page.locator("aside").getByRole("link", { name: "Undoing work" }).click();
+    await page.getByRole("heading", { name: "Undoing work", level: 1 }).waitFor();
+    expect(page.url()).toBe(`${home}docs/guide/undo.html`);
   });
 });

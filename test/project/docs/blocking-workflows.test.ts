@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { lineAt, readText, trackedFiles } from "../tidy/repository.ts";
 
-const TEACHING = /^(?:README\.md|docs\/(?:start|concepts|guide|recipes|operate)\/.+\.md|examples\/.+\.m?[jt]s)$/;
+const TEACHING = /^(?:README\.md|docs\/(?:start|guide|recipes|operate)\/.+\.md|examples\/.+\.m?[jt]s)$/;
 
 /** The samples that set a step's `attempts` in order to give up. Their text says why. */
 const GIVES_UP = [

@@ -3,8 +3,8 @@
 import { expect, it } from "vitest";
 import { hits, readText, trackedFiles } from "../tidy/repository.ts";
 
-const TEACHING = /^docs\/(?:(?:guide|concepts|recipes)\/.+|start\/getting-started)\.md$/;
-const ABOUT_NAMES = ["docs/guide/queues-by-name.md", "docs/guide/bullmq-backend.md", "docs/recipes/testing-bullmq.md"];
+const TEACHING = /^docs\/(?:(?:guide|recipes)\/.+|start\/getting-started)\.md$/;
+const ABOUT_NAMES = ["docs/guide/queues-by-name.md", "docs/guide/bullmq-backend.md"];
 
 const OPENS = /new (?:Queue|Worker|BatchWorker|QueueEvents|Scheduler|FlowRelay)|world\.(?:queue|worker|batchWorker)/;
 /** A string literal as the queue of a class, of the test world or of a flow's job. */
@@ -12,7 +12,7 @@ const BY_NAME = new RegExp(`(?:(?:${OPENS.source})(?:<.*>)?\\(\\[?|queueName: )[
 
 const namesIn = (page: string) => hits(page, readText(page), BY_NAME);
 
-it("no guide, concept or recipe opens a queue by name", () => {
+it("no guide or recipe opens a queue by name", () => {
   const pages = trackedFiles().filter((path) => TEACHING.test(path) && !ABOUT_NAMES.includes(path));
   expect(pages.flatMap(namesIn)).toEqual([]);
 });

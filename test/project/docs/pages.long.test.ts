@@ -49,8 +49,8 @@ it("TypeScript samples compile", { timeout: 120_000 }, () => {
   expect(compilerErrors(folder, modules)).toBe("");
 });
 
-it("the page on typed workflows shows the compiler's real error", { timeout: 120_000 }, () => {
-  const page = "docs/reference/tables/typed-workflows.md";
+it("the page on definitions shows the compiler's real error", { timeout: 120_000 }, () => {
+  const page = "docs/guide/definitions.md";
   const directive = "// @ts-expect-error";
   const sample = blocksOf(page).find(({ code }) => code.includes(directive));
   const errors = compilerErrors(uniqueFolder(folder), [["mistake", sample!.module.replace(directive, "")]]);
@@ -78,13 +78,13 @@ describe("a runnable sample", () => {
 
   it("exists on every guide page", () => {
     const withRun = new Set(marked.map(({ page }) => page));
-    const guide = pages.filter((page) => /^docs\/guide\/(?!README)/.test(page));
+    const guide = pages.filter((page) => page.startsWith("docs/guide/"));
     expect(guide.filter((page) => !withRun.has(page))).toEqual([]);
   });
 });
 
 describe("pages", () => {
-  const written = pages.filter((page) => /^docs\/(?:start|guide|operate)\//.test(page));
+  const written = pages.filter((page) => /^docs\/(?:start|guide|recipes|operate)\//.test(page));
 
   it("have lines of at most 120 columns, except in tables and commands", () => {
     const long = written.flatMap((page) => {

@@ -28,10 +28,10 @@ export const BLOCK_MS_MAX = 120_000;
 
 /** The pages with a sample in which an attempt fails, and the lines that its worker logs about that. */
 const FAILS_ON_PURPOSE = new Set([
-  "docs/guide/retries-and-backoff.md",
+  "docs/guide/lanes.md",
+  "docs/guide/retries-and-timeouts.md",
   "docs/guide/steps.md",
   "docs/guide/undo.md",
-  "docs/recipes/ordered-events.md",
   "docs/recipes/webhooks.md",
 ]);
 const FAILURE_LINE = /^echomq warn: .*(?:, attempt \d+, and will| failed in the last minute; ).*\n/gm;

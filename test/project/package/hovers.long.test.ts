@@ -13,7 +13,7 @@ const CHEAT_SHEET = "node_modules/echomq/docs/start/cheat-sheet.md";
 
 /** The calls in the table "Other calls", each with the call to prefer. */
 const DISCOURAGED = [
-  ...readText("docs/reference/queues/queue-rules.md")
+  ...readText("docs/guide/queues-by-name.md")
     .split("## Other calls")[1]!
     .matchAll(/^\| (`.+?) \| `(\w+)/gm),
 ].flatMap(([, names, preferred]) => names!.match(/\w+/g)!.map((name) => [name, preferred!] as const));

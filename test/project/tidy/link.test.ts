@@ -8,10 +8,7 @@ import { expect, it } from "vitest";
 import { readText, root, trackedFiles } from "./repository.ts";
 
 const pages = trackedFiles().filter((path) => path.endsWith(".md"));
-const sources = trackedFiles().filter((path) => /^(?:src|test|scripts|tools|spec)\/.+\.(?:ts|mjs|json)$/.test(path));
-
-/** The whole text of a page that only keeps an old address working. */
-const MOVED = /^# .+\n\nThis page has moved to \[.+\]\(.+\)\.\n$/;
+const sources = trackedFiles().filter((path) => /\.(?:tsx?|mjs|json|py|rs|yml)$/.test(path));
 
 /** Text without fenced and inline code, where brackets mean something else. */
 function proseOf(page: string): string {
@@ -60,11 +57,11 @@ it("links in pages resolve", () => {
   expect(faults).toEqual([]);
 });
 
-it("pages that sources point to exist", () => {
+it("pages and headings that messages and comments point to exist", () => {
   const faults = sources.flatMap((path) =>
-    [...readText(path).matchAll(/\b(docs\/[\w/-]+\.md)\b/g)]
-      .filter((match) => !existsSync(join(root, match[1] ?? "")))
-      .map((match) => `${path}: ${match[1]} does not exist`),
+    (readText(path).match(/\bdocs\/[\w/-]+\.md\b(?:#[\w-]+)?/g) ?? []).flatMap(
+      (link) => faultOf(path, posix.relative(posix.dirname(path), link)) ?? [],
+    ),
   );
   expect(faults).toEqual([]);
 });
@@ -75,6 +72,6 @@ it("every page of the manual is in a table of its index, from which the site's s
     .flatMap((index) =>
       [...readText(index).matchAll(/(?<=^\|.*)\]\(([^)]+)\)/gm)].map(([, link]) => posix.join(index, "..", link!)),
     );
-  const manual = pages.filter((page) => /^docs\/(?!internals|README)/.test(page) && !MOVED.test(readText(page)));
+  const manual = pages.filter((page) => /^docs\/(?!internals|README)/.test(page));
   expect(manual.filter((page) => !listed.includes(page))).toEqual([]);
 });
