@@ -1,4 +1,4 @@
-/** A producer's check for missing limits (rule DF38), under the documented ACL rules and in a process of its own. */
+/** A producer's check for missing limits, under the documented ACL rules and in a process of its own. */
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";

@@ -540,7 +540,7 @@ export const anyCall: fc.Arbitrary<string[]> = fc
   )
   .filter((parts) => !isLeftOut(parts));
 
-/** Whether docs/operate/serve.md lists this call as behaving differently. */
+/** Whether docs/protocol/calls.md lists this call as behaving differently. */
 function isLeftOut([name = "", ...args]: readonly string[]): boolean {
   const subcommand = args[0]?.toUpperCase() ?? "";
   if (name === "OBJECT") return ["REFCOUNT", "FREQ", "IDLETIME", "HELP"].includes(subcommand);

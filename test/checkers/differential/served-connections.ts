@@ -75,7 +75,7 @@ const anyCall = fc
   .oneof({ weight: 3, arbitrary: sound }, { weight: 1, arbitrary: bent(sound).filter(([name]) => name !== "COMMAND") })
   .filter((parts) => !isLeftOut(parts));
 
-/** Replies that are kept back, or differ by design; docs/operate/serve.md names the latter. */
+/** Replies that are kept back, or differ by design; docs/protocol/calls.md names the latter. */
 function isLeftOut([name = "", ...args]: Call): boolean {
   const text = args.join(" ").toLowerCase();
   // The server cuts the number of keys to 32 bits.

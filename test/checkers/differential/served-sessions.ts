@@ -38,7 +38,7 @@ const FIELDS = ["flags", "sub", "psub", "multi", "watch", "resp", "cmd"];
 const list = fc.constantFrom("l1", "l2");
 const stream = fc.constantFrom("s1", "s2");
 const key = fc.constantFrom("l1", "l2", "s1", "s2", "k");
-// A stream counts as written to by more than in the server; docs/operate/serve.md names it.
+// A stream counts as written to by more than in the server; docs/protocol/calls.md names it.
 const watched = fc.constantFrom("l1", "l2", "k");
 const item = fc.constantFrom("a", "b", "c");
 const channel = fc.constantFrom("c1", "c2", "d1");

@@ -237,7 +237,7 @@ function runNoted(
   });
 }
 
-/** A job that reads a lost part may no longer fail (rule E26), so the checker reads outside every job. */
+/** A job that reads a lost part may no longer fail, so the checker reads outside every job. */
 const OUTSIDE_JOBS = new AsyncResource("checker");
 
 class Receipt {

@@ -21,9 +21,9 @@ import * as tags from "./rules/tags.ts";
 import * as waits from "./rules/waits.ts";
 
 /**
- * The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, 11 in steps.md, 12 in
- * live-output.md, 13 in stall-rules.md, 14 in file-storage.md, 15 in monitoring.md, and 16 in
- * diagnostics-channels.md.
+ * The rules of each guarantee. 1 to 9 have their numbers on the page, and the other numbers are the checker's own. 10
+ * and 13 are the page's sections on fencing tokens and stalls. 11 is in steps.md, 12 in live-output.md, 14 in
+ * file-storage.md, 15 in monitoring.md, and 16 in telemetry.md.
  */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],

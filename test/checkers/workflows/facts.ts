@@ -214,7 +214,7 @@ export class Facts {
     return this.hasUnguardedEdits(job) && job.runs.some(({ version }) => version !== job.runs[0]!.version);
   }
 
-  /** V7: whether a cancelled job has cleaned up with code that does not match it. */
+  /** Whether a cancelled job has cleaned up with code that does not match it. */
   diedUnmatched(job: Job): boolean {
     const { deathReason, lastError = "" } = job.sighting;
     return deathReason === "cancelled" && lastError.includes("did not reach") && this.hasChangedUnder(job);
@@ -454,7 +454,7 @@ export function hadSteps(job: Job, event: { readonly n: number } | undefined): b
   return job.allSteps.some(({ node, asks }) => isLeaf(node) && asks[0]!.n < limit);
 }
 
-/** V6: whether the job reports a step that it did call outside a shield, and that threw the cancellation. */
+/** Whether the job reports a step that it did call outside a shield, and that threw the cancellation. */
 export function hasRefusedStep({ steps, sighting: { lastError = "" } }: Job): boolean {
   const named = /Steps? (.*?) did not run after the cancellation/.exec(lastError)?.[1] ?? "";
   return steps.some(({ node, place, asks, executions }) => {

@@ -248,7 +248,7 @@ class Generator {
     };
   }
 
-  /** Not with unguarded edits: a rejection in front of stored steps asks for the job's end without them (V4). */
+  /** Not with unguarded edits: a rejection in front of stored steps asks for the job's end without them. */
   #withRejections(versioning: Versioning): Pick<Program, "versioning"> {
     return versioning.isGuarded || this.#editRate === 0 ? { versioning: { ...versioning, rejects: true } } : {};
   }

@@ -47,7 +47,7 @@ export interface Host {
  */
 const REPEATS_MAX = 1000;
 
-/** With one freeze of other code, that makes the three for which a timeout is extended (ST1). */
+/** With one freeze of other code, that makes the three for which a timeout is extended. */
 const OWN_FREEZES_MAX = 2;
 
 /** A worker caches a journal with a `large` value. */

@@ -37,7 +37,7 @@ export const forgottenGuard: Scenario = ({ onBlocked: _, startsOn: __, ...progra
 
 /**
  * The handler awaits a timer of its own before many of its steps. Each pause is shorter than the job's timeout, but
- * together they are longer. The rules forbid slow work in a race (S16), and in parallel clean-up (C11).
+ * together they are longer. Slow work outside a step is not supported in a race, or in parallel clean-up.
  */
 export const pauses: Scenario = (program, { chance, int, ms }) => {
   const page: Node = { kind: "run", name: "run0", pauseMs: ms(8, 12) };

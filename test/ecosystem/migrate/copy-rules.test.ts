@@ -1,4 +1,4 @@
-/** What a migration copies, reports and rejects (docs/reference/bullmq/bullmq-migration-rules.md). */
+/** What a migration copies, reports and rejects (docs/operate/migrating-from-bullmq.md). */
 
 import { describe, expect, it, vi } from "vitest";
 import type { Engine } from "../../../src/core/engine/engine.ts";

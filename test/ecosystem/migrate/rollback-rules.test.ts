@@ -1,4 +1,4 @@
-/** What a rollback moves, keeps and reports (docs/reference/bullmq/bullmq-migration-rules.md). */
+/** What a rollback moves, keeps and reports (docs/operate/migrating-from-bullmq.md). */
 
 import { type FlowJob, Job } from "bullmq";
 import { describe, expect, it, onTestFinished, vi } from "vitest";

@@ -22,7 +22,7 @@ it.each([
   expect((await run(form, kind)).stdout).toMatch(/^survived: .*The database is down/);
 });
 
-// docs/reference/queues/definition-changes.md names this version.
+// docs/guide/changing-a-definition.md names this version.
 it("a plain function under z.compile ends the process only before Zod 4.7", async () => {
   const { version } = JSON.parse(readFileSync(join(cwd, "node_modules/zod/package.json"), "utf8")) as {
     version: string;

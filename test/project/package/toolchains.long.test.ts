@@ -1,7 +1,6 @@
 /**
  * Runs jobs from the packed tarball with real tools in their default settings. Each group of tests is a row in
- * docs/reference/tables/tested-versions.md. Set `ECHOMQ_TOOLS_DIR` to a folder to keep the tools installed between
- * runs.
+ * docs/operate/compatibility.md. Set `ECHOMQ_TOOLS_DIR` to a folder to keep the tools installed between runs.
  */
 
 import { spawn } from "node:child_process";

@@ -6,7 +6,7 @@ import { EchoMQError } from "../../../src/protocol/errors.ts";
 import { failCalls } from "../../support/fail-calls.ts";
 import { hang, problemFixture } from "../features/health/problem-fixture.ts";
 
-const RECIPE = "docs/recipes/hold-work.md";
+const PAGE = "docs/guide/repairing-workflows.md#holding-work";
 
 function setup() {
   const base = problemFixture();
@@ -77,7 +77,7 @@ describe("delay", () => {
         ? { ledger: [], warnings: "" }
         : {
             ledger: ["paid"],
-            warnings: expect.stringMatching(`^warning: this will not hold the job: ${reason}.*${RECIPE}\n$`),
+            warnings: expect.stringMatching(`^warning: this will not hold the job: ${reason}.*${PAGE}\n$`),
           },
     );
   });
@@ -238,7 +238,7 @@ describe("a setting for a job name", () => {
       for (let count = 0; count < 3; count++) await add("refund", { lane });
       expect(await warningsOf(...args)).toMatch(
         new RegExp(
-          `^warning: this will not hold or limit "refund" jobs that have a lane, such as "${lane}".*${RECIPE}\n$`,
+          `^warning: this will not hold or limit "refund" jobs that have a lane, such as "${lane}".*${PAGE}\n$`,
         ),
       );
       start();

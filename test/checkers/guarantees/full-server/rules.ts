@@ -1,4 +1,4 @@
-/** The rules of a full server (docs/reference/processes/memory-rules.md), checked against a ledger. */
+/** The rules of a full server (docs/operate/sizing.md), checked against a ledger. */
 
 import type { Entry, Ledger } from "./player.ts";
 import type { Program, Shape } from "./program.ts";

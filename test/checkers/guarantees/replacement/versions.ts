@@ -35,7 +35,7 @@ function generate(seed: number, unitMs: number) {
   const kind = REPLACING[seed % REPLACING.length]!;
   // A run keeps what it has parsed in a step, or in a child.
   const usesChild = chance(0.3);
-  // A debounce does not pass a `jobId` on from a running job, so an add with it is a duplicate (J20).
+  // A debounce does not pass a `jobId` on from a running job, so an add with it is a duplicate.
   const hasJobId = kind !== "debounce" && chance(0.4);
   return { seed, kind, usesChild, hasJobId, workMs: ms(3, 15), undoMs: ms(0, 4), actions: times(6, 20, action) };
 }

@@ -19,7 +19,7 @@ export function timeoutOf(facts: Facts, run: Run): number {
   return (timeout ?? Number.POSITIVE_INFINITY) as number;
 }
 
-/** How long a run had lasted when its job was cancelled, or 0. That restarts the timeout of a replay (S30). */
+/** How long a run had lasted when its job was cancelled, or 0. That restarts the timeout of a replay. */
 function msUntilCancelled(facts: Facts, run: Run): number {
   const deadlines = facts.adds
     .filter(({ id, job }) => id === run.id && job.opts?.["deadline"] !== undefined)
@@ -54,7 +54,7 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
   }
 }
 
-/** Rule S7 leaves ten reads of children out of a timeout, each of which takes up to three round trips. */
+/** A timeout leaves out ten reads of children, each of which takes up to three round trips. */
 export function* pollingHidesNoHang(facts: Facts): Iterable<string> {
   const excusedMs = 10 * 3 * (facts.program.latencyMs ?? 0);
   for (const event of facts.eventsOf("polled")) {
@@ -116,7 +116,7 @@ export function* jobsGetTheDefaultAttempts(facts: Facts): Iterable<string> {
   }
 }
 
-/** Whether a limiter sent the run back to its queue without a permit. Such a job has not started (LM9). */
+/** Whether a limiter sent the run back to its queue without a permit. Such a job has not started. */
 function wasRefused(facts: Facts, run: Run): boolean {
   const needsPermit = facts.program.limiter !== undefined && facts.jobs.get(run.label)?.permit !== undefined;
   const hadPermit = facts.eventsOf("permit").some((event) => event.run === run.run);

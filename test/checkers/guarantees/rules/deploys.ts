@@ -29,7 +29,7 @@ export function* signalsAreNoCrashes(facts: Facts): Iterable<string> {
   for (const run of facts.runs) if (run.stalled > 0) yield `${nameOf(run)} was counted as crashed after a signal`;
 }
 
-/** Rules DF34 and DF35: a rate that was set by hand stays, and any other is the one that all workers declare. */
+/** A rate that was set by hand stays, and any other is the one that all workers declare. */
 export function* limitsFollowTheDeploy(facts: Facts): Iterable<string> {
   const maxOf = (rate: unknown) => (rate as Options | null | undefined)?.["max"];
   const steps = [...facts.program.setup, ...facts.program.steps];

@@ -33,7 +33,7 @@ function isDrainedDuringAdd(facts: Facts, run: Run): boolean {
 
 export function* tokensAreUnique(facts: Facts): Iterable<string> {
   for (const run of facts.runs) {
-    // A resent add stores a new job if the first has completed and gone, as the guide on errors says.
+    // A resent add stores a new job if the first has completed and gone, as docs/guide/adding-jobs.md says.
     const before = facts.runsOf(run.id).filter(({ start }) => start.order < run.start.order);
     // The late acknowledgement of an earlier copy has the same token, so it can complete a run that is still going.
     const wasCompleted = ({ start }: typeof run) =>

@@ -8,7 +8,7 @@ export function* logsHoldNoSecret(facts: Facts): Iterable<string> {
   for (const { worker, line } of facts.eventsOf("leak")) yield `${worker} logged a secret: ${line}`;
 }
 
-/** Rule DF38: a producer warns of missing limits only if a worker lacks the definition. */
+/** A producer warns of missing limits only if a worker lacks the definition. */
 export function* limitsWarningsAreTrue(facts: Facts): Iterable<string> {
   const steps = [...facts.program.setup, ...facts.program.steps];
   for (const { queue } of facts.eventsOf("limits missing")) {

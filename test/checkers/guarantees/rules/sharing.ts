@@ -10,7 +10,7 @@ export function* limitersHold(facts: Facts): Iterable<string> {
     const run = facts.runs.find((each) => each.run === name);
     const release = facts.eventsOf("release").find((each) => each.run === name);
     if (run === undefined || run.isCutOff || release === undefined) return [];
-    // A permit's lease keeps real time, and survives a freeze of two thirds of it (LM4).
+    // A permit's lease keeps real time, and survives a freeze of two thirds of it.
     const safeMs = (Number(facts.program.limiter?.["lease"]) * 2) / 3 - facts.slackMs;
     const mayHaveExpired = facts.program.freezing && facts.frozenMs(run, run.start.at, release.at) >= safeMs;
     return mayHaveExpired ? [] : [{ run, key, from: order, to: release.order }];

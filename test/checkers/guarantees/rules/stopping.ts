@@ -37,7 +37,7 @@ function msAfter(cancelledAt: number, facts: Facts, run: Run): number {
   return awakeMs(Math.max(cancelledAt, ...replayed.map(({ at }) => at)), (run.abort ?? run.stop).at);
 }
 
-/** Whether the caller added the run's interrupted flow again, which stores a root that is gone anew (F3). */
+/** Whether the caller added the run's interrupted flow again, which stores a root that is gone anew. */
 function wasFlowResumed(facts: Facts, run: Run, since: Moment): boolean {
   const add = facts.calls.find(({ step }) => jobsOf(step).some(({ label }) => label === run.label));
   if (add === undefined || add.end.order < since.order) return false;

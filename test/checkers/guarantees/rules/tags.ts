@@ -1,7 +1,4 @@
-/**
- * The promises of docs/reference/jobs/tag-rules.md: a job keeps its tags, and a call by tag reaches only jobs that have
- * it.
- */
+/** A job keeps its tags, and a call by tag reaches only jobs that have it (docs/guide/managing-queues.md, "Tags"). */
 
 import { type Facts, nameOf, sharedKeyOf } from "../facts.ts";
 import type { JobSpec } from "../program.ts";

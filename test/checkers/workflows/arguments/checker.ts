@@ -1,6 +1,6 @@
 /**
  * Generates workflows that pass one object to their steps and keep changing it. Every job and message must have the
- * rows that the object had at the call (S39 in docs/reference/workflows/step-rules.md).
+ * rows that the object had at the call (docs/guide/steps.md).
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -43,7 +43,7 @@ function generateProgram(seed: number): Program {
     return draw.chance(0.4) ? draw.oneOf(...CALLS) : draw.oneOf(...CHANGES);
   };
   const codec = draw.oneOf("json", "async", "encrypted");
-  // Only a user's own codec knows what it reads of a class instance, so S39 leaves that out.
+  // Only a user's own codec knows what it reads of a class instance, so that case is not promised.
   return { seed, actions: draw.times(3, 20, action), codec, isInstance: codec !== "async" && draw.chance() };
 }
 

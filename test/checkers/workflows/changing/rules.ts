@@ -1,4 +1,4 @@
-/** What must hold while a definition changes. The numbers are those of docs/reference/queues/definition-changes.md. */
+/** What must hold while a definition changes (docs/guide/changing-a-definition.md). */
 
 import { applyRules, type Violation } from "../../runner/checker.ts";
 
@@ -29,7 +29,7 @@ const RULES: Record<string, (history: History) => Iterable<string>> = {
     for (const event of events) if (event.type === "run" && !event.isValid) yield event.job;
   },
 
-  /** DC2 and DC4. A program is far shorter than ten attempts. */
+  /** A schema mismatch retries a job, or blocks a started workflow. A program is far shorter than ten attempts. */
   *mismatchesLeaveTime({ events }) {
     for (const [at, event] of events.entries()) {
       if (event.type !== "rejected") continue;
@@ -40,7 +40,7 @@ const RULES: Record<string, (history: History) => Iterable<string>> = {
     }
   },
 
-  /** DC11. */
+  /** Once a job has started as a workflow, an old worker does not run its plain handler. */
   *workflowsStayWorkflows({ events }) {
     for (const [at, { type, job }] of events.entries())
       if (type === "plain" && count(events.slice(0, at), "charge", job) > 0) yield job;
@@ -68,7 +68,7 @@ const RULES: Record<string, (history: History) => Iterable<string>> = {
     }
   },
 
-  /** DC5 and DC9: one wait takes each message, in the job that received it or in a successor. */
+  /** One wait takes each message, in the job that received it or in a successor. */
   *messagesArriveOnce({ events }) {
     const taken = events.filter((event) => event.type === "took");
     for (const { number } of events.filter((event) => event.type === "sent")) {

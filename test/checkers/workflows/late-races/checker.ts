@@ -1,6 +1,6 @@
 /**
  * Generates races between a payment and branches that sleep and work, while workers come and go. No branch may start
- * work once the payment is stored, and none may be held back before (S15 in docs/reference/workflows/step-rules.md).
+ * work once the payment is stored, and none may be held back before (docs/guide/parallel-steps.md).
  */
 
 import type { Context, Step } from "../../../../src/index.ts";

@@ -1,4 +1,4 @@
-/** The checker of the outage recipe. Its situations are the facts and details of the ledgers. */
+/** The checker of the recovery from an outage. Its situations are the facts and details of the ledgers. */
 
 import { inspect } from "node:util";
 import { runnerOf } from "../../runner/runner.ts";

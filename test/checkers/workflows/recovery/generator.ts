@@ -70,9 +70,9 @@ export function generateProgram(seed: number, isVirtual: boolean): Program {
     approval: oneOf("before the charge", "after the charge", "after the charge"),
     charge: oneOf("run", "run", "call"),
     ship: oneOf("run", "call", "children"),
-    // A crash or a slow machine can outlast its last sleep. It then never suspends, and keeps its failures (V14).
+    // A crash or a slow machine can outlast its last sleep. It then never suspends, and keeps its failures.
     stumbles: chance() && isVirtual && !hasCrashes,
-    // A rollback that fails needs a single retry, which is not part of the recipe.
+    // A rollback that fails needs a single retry, which is not part of the recovery procedure.
     givesUp: chance(0.3) && !outages.some(({ down }) => down.includes("payments") || down.includes("database")),
     fate: oneOf("shipment cancelled", "removed", undefined),
   }));

@@ -1,6 +1,6 @@
 /**
- * Plays a program's outages, its customers, and an operator who follows
- * docs/reference/workflows/blocking-rules.md.
+ * Plays a program's outages, its customers, and an operator who follows the recovery procedure
+ * (docs/guide/repairing-workflows.md, "Recovering from a provider's outage").
  */
 
 import { deepStrictEqual } from "node:assert";
@@ -118,7 +118,7 @@ class Player {
     this.#ledger.record(id, "cancelled", `while ${job?.cleanUp === "running" ? "cleaning up" : job?.state}`);
   }
 
-  /** The recipe. Returns how many jobs it has retried, and those that it leaves to the operator. */
+  /** The recovery procedure. Returns how many jobs it has retried, and those that it leaves to the operator. */
   async #recover(isPaused = false): Promise<{ retried: number; left: Api.RetrySkip[] }> {
     const queue = this.#queue;
     const { messages, repeatsCleanUps, retriesFirst: name } = this.#program;
@@ -191,7 +191,7 @@ class Player {
     );
   }
 
-  /** Repeats the recipe until it finds nothing to do, and gives up on the orders that still wait for an approval. */
+  /** Repeats the procedure until it finds nothing to do, and gives up on the orders that still wait for an approval. */
   async #finish(): Promise<void> {
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const waiting = await this.#rest();

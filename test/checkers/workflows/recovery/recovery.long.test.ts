@@ -1,4 +1,4 @@
-/** The outage recipe harms no customer. */
+/** The manual's procedure for recovering from an outage harms no customer. */
 
 import { expect, it } from "vitest";
 import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";

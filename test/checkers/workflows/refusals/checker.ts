@@ -1,5 +1,6 @@
 /**
- * Runs a program under virtual time, and checks it against E21 and E26 (docs/reference/workflows/blocking-rules.md).
+ * Runs a program under virtual time, and checks that an error that needs a deploy blocks the workflow and undoes
+ * nothing, even if the code catches the error of a lost part (docs/guide/workflow-failures.md).
  */
 
 import type { Queue } from "../../../../src/index.ts";

@@ -11,7 +11,7 @@ const PLACES = [...PACKING_PLACES, "between steps"] as const;
 export interface Program {
   readonly seed: number;
   readonly mistake: (typeof MISTAKES)[number] | "lost part";
-  /** What a workflow throws instead, after it has caught the error of a lost part (E26). */
+  /** What a workflow throws instead, after it has caught the error of a lost part. */
   readonly reaction: (typeof REACTIONS)[number] | undefined;
   /** Where the order does the work that has the mistake, between its charge and its shipment. */
   readonly place: (typeof PLACES)[number];

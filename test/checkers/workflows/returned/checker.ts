@@ -1,6 +1,6 @@
 /**
- * Checks a program against E25 in docs/reference/workflows/blocking-rules.md, by comparing it with its twin, whose
- * function throws the value or succeeds.
+ * Checks that a returned failure counts as thrown, but that an ordinary one runs no undo
+ * (docs/guide/workflow-failures.md). It compares a program with its twin, whose function throws the value or succeeds.
  */
 
 import { isDeepStrictEqual } from "node:util";

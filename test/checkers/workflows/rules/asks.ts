@@ -1,4 +1,4 @@
-/** A caller gets the workflow's first reply to its own message, or learns that none can come (A1 to A5). */
+/** A caller gets the workflow's first reply to its own message, or learns that none can come. */
 
 import type { Facts, Seen } from "../facts.ts";
 import { inline } from "../program-text.ts";

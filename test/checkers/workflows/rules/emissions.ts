@@ -1,4 +1,4 @@
-/** `step.add` and `step.send` act once (S32 to S36). An operator's retry can give a step a new key in each round. */
+/** `step.add` and `step.send` act once. An operator's retry can give a step a new key in each round. */
 
 import type { Rule } from "./rule.ts";
 

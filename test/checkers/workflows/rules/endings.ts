@@ -62,7 +62,7 @@ export function wasKilled(facts: Facts, job: Job): boolean {
     job.origin === undefined
       ? facts.round.retry?.by === "cleanUp"
       : facts.before?.jobs.get(job.id)?.sighting.cleanUp === "failed";
-  // E5 also holds for a child that its parent retries.
+  // A plain retry does not continue a job that was undone. That also holds for a child that its parent retries.
   const wasUndone = facts.before?.jobs.get(job.id)?.steps.some(({ undos }) => undos.length > 0) === true;
   if (wasUndone && job.sighting.lastError?.startsWith("The retry was stopped, because the job was undone")) return true;
   if (facts.isForced(job) || repeatsCleanUp || facts.diedUnmatched(job)) return true;

@@ -153,7 +153,7 @@ export const undosRunLastAndInReverse: Rule = function* (facts) {
   }
 };
 
-/** B1 and B2. */
+/** A rollback undoes every step that has finished, and throws if an undo fails. */
 export const rollbacksUndoEarlierSteps: Rule = function* (facts) {
   for (const rollback of [...facts.jobs.values()].flatMap(rollbacksOf)) {
     const { job, gots, asks } = rollback;
@@ -174,7 +174,7 @@ export const rollbacksUndoEarlierSteps: Rule = function* (facts) {
   }
 };
 
-/** B4. `effectsAreUndone` checks that an undo gets no fewer. */
+/** A rollback's undos get no more attempts than any others. `effectsAreUndone` checks that an undo gets no fewer. */
 export const undoAttemptsAreBounded: Rule = function* (facts) {
   if (!facts.isSteady || facts.before !== undefined) return;
   for (const step of facts.steps) {
@@ -242,7 +242,7 @@ function rollbacksOf({ steps }: Job): Step[] {
   return steps.filter(({ node }) => node.kind === "rollback");
 }
 
-/** B3: whether the job's last run came to a rollback that ended after the step. */
+/** Whether the job's last run came to a rollback that ended after the step. */
 function isRolledBack({ job, gots }: Step): boolean {
   const { run, n } = gots.at(-1)!;
   return rollbacksOf(job).some(

@@ -18,7 +18,7 @@ export const theFirstBranchWins: Rule = function* (facts) {
     for (const branch of branches.filter(({ length }) => length === 1)) {
       const loser = job.find(branch[0]!.name, generation);
       if (loser === undefined || loser === last || wonAt === undefined) continue;
-      // The undo of a child that completed too late runs before the call throws (S19).
+      // The undo of a child that completed too late runs before the call throws.
       if (isPastDeadline(loser.gots[0]) && loser.undos.length > 0) continue;
       // A cancellation ends the branches that wait, but a running function can still return.
       const cancelledAt =

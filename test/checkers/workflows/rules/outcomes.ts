@@ -137,7 +137,7 @@ function isResultOfChild(facts: Facts, { children }: Step, node: NodeOf<"call">,
 }
 
 /**
- * E5: a child that was undone dies again when its parent is retried. Each job above it adds the name of its call to the
+ * A child that was undone dies again when its parent is retried. Each job above it adds the name of its call to the
  * error, so those names must lead to a job that has run an undo.
  */
 function wasUndone({ steps }: Job, cause: string): boolean {

@@ -27,7 +27,7 @@ export const bulkRetriesSkipRollbacks: Rule = function* (facts) {
   if (cleanUp === "failed") yield "a bulk retry ran a workflow whose clean-up had failed";
   if (failure?.isRolledBack && failure.source !== undefined)
     yield "a bulk retry ran a workflow that had rolled back by hand";
-  // V8.
+  // A bulk retry skips a workflow that threw `UnrecoverableError` outside a step and was undone.
   const isRejected = failure?.code === "own" && facts.program.versioning?.rejects && isNumbered(before.root);
   if (isRejected && cleanUp === "done") yield "a bulk retry ran a workflow that was rejected and undone";
 };
@@ -59,7 +59,7 @@ export const retriesRun: Rule = function* (facts) {
     before.root.steps.every(
       ({ asks, gots }) => (asks[0]?.n ?? 0) < failedAt && gots.every((got) => isValue(got) || got.n >= failedAt),
     );
-  // E5.
+  // A plain retry throws if the job ran an undo as it gave up.
   const hasUndone = before.root.steps.some(({ undos }) => undos.length > 0);
   const mustRun = {
     retry: cleanUp !== "failed" && !(hasUndone && facts.callsOn(root, "retry")[0]!.reply!.reply === "invalid_option"),

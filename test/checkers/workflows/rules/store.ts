@@ -1,4 +1,4 @@
-/** A run acts on what the store has now, whatever its worker has cached from before a failover or a retry (S1). */
+/** A run acts on what the store has now, whatever its worker has cached from before a failover or a retry. */
 
 import type { Outcome, Stored } from "../history.ts";
 import { inline } from "../program-text.ts";

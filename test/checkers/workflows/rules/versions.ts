@@ -1,5 +1,5 @@
 /**
- * The rules V1 to V10 of docs/reference/workflows/workflow-rules.md.
+ * What must hold when a deploy changes a workflow (docs/guide/workflow-versions.md).
  *
  * After a guarded deploy, the reference interpreter runs the version on which the job started. After an unguarded one,
  * a job drops no stored step, or is blocked until matching code returns. The ledger checks that it repeats none.
@@ -23,10 +23,10 @@ import { mayBeCancelled } from "./cancellation.ts";
 import { wasKilled } from "./endings.ts";
 import { nameOf, type Rule } from "./rule.ts";
 
-/** How long a worker retries a codec that throws (S6). */
+/** How long a worker retries a codec that throws. */
 const CODEC_RETRIES_MS = 4300;
 
-/** V1 and V2. */
+/** A job keeps the version on which it started, and older code does not run it. */
 export const jobsKeepTheirVersion: Rule = function* (facts) {
   for (const job of facts.jobs.values()) {
     for (const run of facts.recent(job.runs).filter((each) => hasGoneOn(facts, each))) {
@@ -40,7 +40,7 @@ export const jobsKeepTheirVersion: Rule = function* (facts) {
   }
 };
 
-/** V3. */
+/** Nothing starts, and the job does not complete, until the handler has called every stored step. */
 export const storedStepsAreNotDropped: Rule = function* (facts) {
   for (const job of facts.jobs.values()) {
     if (!facts.hasChangedUnder(job)) continue;
@@ -59,10 +59,7 @@ export const storedStepsAreNotDropped: Rule = function* (facts) {
   }
 };
 
-/**
- * V2, V4 and V10. Unchanged, guarded or repaired code is blocked only for its version, or by a fault on the job's last
- * attempt.
- */
+/** Unchanged, guarded or repaired code is blocked only for its version, or by a fault on the job's last attempt. */
 export const onlyChangedCodeBlocks: Rule = function* (facts) {
   const [lower, higher] = (facts.program.versioning?.declares ?? []).map((declared) => declared || 1);
   for (const block of facts.inRound("blocked")) {
@@ -76,7 +73,7 @@ export const onlyChangedCodeBlocks: Rule = function* (facts) {
   }
 };
 
-/** V4. */
+/** A run that ends in a block has started no function and no undo. */
 export const blockedRunsDoNothing: Rule = function* (facts) {
   for (const { ends } of facts.inRound("blocked")) {
     const begun = facts.all("begin").find(({ run }) => run === ends?.run);
@@ -84,7 +81,7 @@ export const blockedRunsDoNothing: Rule = function* (facts) {
   }
 };
 
-/** V5. */
+/** A blocked job is tried again when a worker starts. */
 export const newWorkersTryBlockedJobs: Rule = function* (facts) {
   if (!facts.isSteady || facts.inRound("action").some(({ action }) => action.do === "pause")) return;
   for (const { job, at, ends } of facts.inRound("blocked")) {
@@ -96,7 +93,7 @@ export const newWorkersTryBlockedJobs: Rule = function* (facts) {
   }
 };
 
-/** V5. */
+/** A blocked job is tried again when it is promoted. */
 export const promotedJobsAreTried: Rule = function* (facts) {
   if (!facts.isSteady) return;
   for (const { method, job, at, reply } of facts.recent(facts.calls)) {
@@ -106,7 +103,7 @@ export const promotedJobsAreTried: Rule = function* (facts) {
   }
 };
 
-/** V5. */
+/** A retry with `fromStep` discards the steps that blocked the job. */
 export const overriddenStepsBlockNoMore: Rule = function* (facts) {
   for (const { method, job, n, reply } of facts.recent(facts.calls)) {
     if (method !== "fromStep" || reply?.reply !== "ok") continue;
@@ -116,7 +113,7 @@ export const overriddenStepsBlockNoMore: Rule = function* (facts) {
   }
 };
 
-/** V6. */
+/** After a cancellation, only undos, hooks and shields run. */
 export const cancellationsLast: Rule = function* (facts) {
   for (const job of [...facts.jobs.values()].filter(isNumbered)) {
     for (const step of job.steps.filter(({ place }) => !place.isShielded)) {
@@ -128,7 +125,7 @@ export const cancellationsLast: Rule = function* (facts) {
   }
 };
 
-/** V6. `cleanUpIsReported` checks that no other step is reported. */
+/** A step that a cancellation refuses fails the clean-up. `cleanUpIsReported` checks that no other step is reported. */
 export const refusedStepsAreReported: Rule = function* (facts) {
   for (const job of facts.jobs.values()) {
     const { deathReason, cleanUp, lastError = "" } = job.sighting;
@@ -146,7 +143,10 @@ export const refusedStepsAreReported: Rule = function* (facts) {
   }
 };
 
-/** V7. The engine's word that the code did not match is not enough. `effectsAreUndone` checks that every undo ran. */
+/**
+ * A cancelled job is undone even if its code does not match. The engine's word that the code did not match is not
+ * enough. `effectsAreUndone` checks that every undo ran.
+ */
 export const unmatchedCleanUpsAreJustified: Rule = function* (facts) {
   for (const job of [...facts.jobs.values()].filter((each) => facts.diedUnmatched(each))) {
     // A child that ends during the clean-up can still take the handler to the step.
@@ -162,7 +162,7 @@ export const unmatchedCleanUpsAreJustified: Rule = function* (facts) {
   }
 };
 
-/** V9. Parallel clean-up after the handler's end is not handed over. */
+/** A closing worker hands its jobs over. Parallel clean-up after the handler's end is not handed over. */
 export const closingWorkersStartNothing: Rule = function* (facts) {
   if (!facts.history.hasExactTiming) return;
   for (const { worker, at } of facts.inRound("closing")) {
@@ -176,7 +176,7 @@ export const closingWorkersStartNothing: Rule = function* (facts) {
   }
 };
 
-/** V9 and S15. A branch that had to wait for another's function could lose only because its worker was closing. */
+/** A branch that had to wait for another's function could lose only because its worker was closing. */
 export const closingWorkersLetRacesGoOn: Rule = function* (facts) {
   if (!facts.isSteady) return;
   for (const step of facts.steps.filter(({ node, place }) => node.kind === "run" && place.races.length > 0)) {
@@ -196,7 +196,7 @@ export const closingWorkersLetRacesGoOn: Rule = function* (facts) {
   }
 };
 
-/** V10. `onlyChangedCodeBlocks` notices a stored step that `step.has` denies. */
+/** `step.has` reports only called steps. `onlyChangedCodeBlocks` notices a stored step that `step.has` denies. */
 export const onlyCalledStepsAreStored: Rule = function* (facts) {
   for (const guard of facts.inRound("guard").filter(({ isStored }) => isStored)) {
     const { job, generation } = facts.all("run").find(({ run }) => run === guard.run)!;
@@ -210,7 +210,7 @@ export const onlyCalledStepsAreStored: Rule = function* (facts) {
   }
 };
 
-/** V9: whether a function began beside another of its run, while a race that it may be a part of had no winner. */
+/** Whether a function began beside another of its run, while a race that it may be a part of had no winner. */
 function isInOpenRace(facts: Facts, { job, generation, place }: Step, begun: Execution): boolean {
   const since = begun.at - facts.slackMs;
   const isRunning = (other: Execution) =>
@@ -224,14 +224,14 @@ function isInOpenRace(facts: Facts, { job, generation, place }: Step, begun: Exe
   );
 }
 
-/** When a function has ended and the codec is done with its result. One that throws is retried for a while (S6). */
+/** When a function has ended and the codec is done with its result. One that throws is retried for a while. */
 function busyUntil({ program }: Facts, { finish }: Execution): number {
   if (finish === undefined) return Number.POSITIVE_INFINITY;
   const isRetried = "value" in finish.outcome && finish.outcome.value === "bigint" && hasOwnCodec(program);
   return finish.at + (isRetried ? CODEC_RETRIES_MS : 0);
 }
 
-/** V4: whether an injected fault has failed the replay. In real time, a busy machine can also make it time out. */
+/** Whether an injected fault has failed the replay. In real time, a busy machine can also make it time out. */
 function isFaultOnLastAttempt(facts: Facts, { reason, text, ends, n }: Seen<"blocked">): boolean {
   if (reason !== "error" || (ends?.attempt ?? JOB_ATTEMPTS) < JOB_ATTEMPTS) return false;
   const hasBlip = facts.inRound("action").some((each) => each.action.do === "blip" && each.n < n);

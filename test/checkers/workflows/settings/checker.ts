@@ -1,4 +1,7 @@
-/** Runs a program under virtual time, and checks it against E6 and E22 to E24 of the blocking rules. */
+/**
+ * Runs a program under virtual time, and checks whether and when its workflow gives up
+ * (docs/guide/workflow-failures.md, "When the attempts are used up").
+ */
 
 import type { Queue } from "../../../../src/index.ts";
 import type { Build } from "../../../servers/upgrade/release.ts";
@@ -14,7 +17,7 @@ const ATTEMPTS_DEFAULT = 10;
 function limitOf(program: Program): number | "22 hours" | "never" {
   const { ifExhausted, attempts, place, ownAttempts } = program;
   if (ownAttempts !== undefined) return ownAttempts;
-  // A last try that throws before the stored steps counts as a mismatch (V4).
+  // A last try that throws before the stored steps counts as a mismatch.
   const isMismatch = place === "middleware" && !program.fallsBack;
   if (ifExhausted === "dead" || (ifExhausted === undefined && attempts?.count === 1)) {
     if (place === "called workflow") return "22 hours";

@@ -1,6 +1,4 @@
-/**
- * A called job waits out an outage, or waits for a deploy (E7 and E21 in docs/reference/workflows/blocking-rules.md).
- */
+/** A called job waits out an outage, or waits for a deploy (docs/protocol/build-a-client.md). */
 
 import { ALWAYS, type ClientWorld, HOUR } from "../../../support/worlds/client-world.ts";
 import { startOrder } from "../order.ts";

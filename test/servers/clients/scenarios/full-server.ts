@@ -1,4 +1,4 @@
-/** A full server is not a job's fault (docs/reference/processes/memory-rules.md, "A full server"). */
+/** A full server is not a job's fault (docs/operate/sizing.md, "A full server"). */
 
 import { Queue } from "../../../../src/index.ts";
 import type { TestServer } from "../../../support/server/start-server.ts";

@@ -1,4 +1,4 @@
-/** Finished work is never repeated because of its result (E8 in docs/reference/workflows/blocking-rules.md). */
+/** Finished work is never repeated because of its result (docs/guide/results.md and workflow-failures.md). */
 
 import { defineQueue, FlowProducer, type Handler, Queue, Worker } from "../../../../src/index.ts";
 import { HOUR, KEPT } from "../../../support/worlds/client-world.ts";

@@ -1,4 +1,4 @@
-/** Default retention of failures (docs/reference/jobs/retention-rules.md, "Dead jobs"). */
+/** Default retention of failures (docs/guide/results.md, "Keeping finished jobs"). */
 
 import { addDeadEntries } from "../../../support/dead-entries.ts";
 import { ALWAYS, type ClientWorld, HOUR } from "../../../support/worlds/client-world.ts";

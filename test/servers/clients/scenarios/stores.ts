@@ -1,4 +1,4 @@
-/** A store must be named, and one that evicts keys gets no new jobs (docs/reference/processes/memory-rules.md). */
+/** A store must be named, and one that evicts keys gets no new jobs (docs/operate/sizing.md). */
 
 import { Queue } from "../../../../src/index.ts";
 import type { TestServer } from "../../../support/server/start-server.ts";

@@ -1,4 +1,4 @@
-/** The restrictions in docs/operate/managed-services.md, each imitated on a local server. */
+/** The restrictions of managed services (docs/operate/connections.md), each imitated on a local server. */
 
 import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** A server that evicts keys gets no new jobs (docs/reference/processes/memory-rules.md, "Eviction"). */
+/** A server that evicts keys gets no new jobs (docs/operate/sizing.md, "Eviction"). */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import * as echomq from "../../../../src/index.ts";

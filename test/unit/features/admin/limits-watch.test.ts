@@ -1,4 +1,4 @@
-/** Code that adds jobs with a definition warns if their workers run without its limits (rule DF38). */
+/** Code that adds jobs with a definition warns if their workers run without its limits. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";

@@ -1,4 +1,4 @@
-/** A write of a run that the network delivers late changes nothing (rule F7). */
+/** A write of a run that the network delivers late changes nothing. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";

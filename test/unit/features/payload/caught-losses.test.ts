@@ -1,4 +1,4 @@
-/** A workflow that catches the error of a lost part is not undone because of it (rule E26). */
+/** A workflow that catches the error of a lost part is not undone because of it. */
 
 import { describe, expect, it } from "vitest";
 import { type Handler, UnrecoverableError } from "../../../../src/index.ts";

@@ -1,4 +1,4 @@
-/** Which children a workflow's retry or cancellation removes, stops or leaves alone (rule C17). */
+/** Which children a workflow's retry or cancellation removes, stops or leaves alone. */
 
 import { describe, expect, it } from "vitest";
 import type { JobOptions, RetrySkip } from "../../../../src/index.ts";

@@ -1,4 +1,4 @@
-/** Which steps a retry runs again, and with which attempts, keys and deadlines (rules S21, B3 and C13 to C16). */
+/** Which steps a retry runs again, and with which attempts, keys and deadlines. */
 
 import { expect, it } from "vitest";
 import type { Step, StepContext } from "../../../../src/index.ts";

@@ -1,7 +1,4 @@
-/**
- * Deduplication together with lanes, aliases, TTLs and retries (J14 to J21 in
- * docs/reference/jobs/deduplication-rules.md).
- */
+/** Deduplication together with lanes, aliases, TTLs and retries (docs/guide/deduplication.md). */
 
 import { expect, it } from "vitest";
 import {

@@ -1,4 +1,4 @@
-/** Without `ifExhausted`, an outage runs no undo, and a workflow that has none gives up in the end (E22 to E24). */
+/** Without `ifExhausted`, an outage runs no undo, and a workflow that has none gives up in the end. */
 
 import { describe, expect, it } from "vitest";
 import {

@@ -1,4 +1,4 @@
-/** The replay that collects the undos of a dying job (rule C3). */
+/** The replay that collects the undos of a dying job. */
 
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { EchoMQError, type Handler, snooze, UnrecoverableError } from "../../../../../src/index.ts";

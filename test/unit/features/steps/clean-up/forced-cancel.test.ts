@@ -1,4 +1,4 @@
-/** After a forced cancellation, a retry of the clean-up runs every undo that is owed, at once and with its key (C8). */
+/** After a forced cancellation, a retry of the clean-up runs every undo that is owed, at once and with its key. */
 
 import { describe, expect, it } from "vitest";
 import { type Step, snooze, type UndoContext, UnrecoverableError } from "../../../../../src/index.ts";

@@ -108,7 +108,7 @@ it.each([
   expect((await order.after("2s")).deathReason).toBe(reason);
 });
 
-describe("a retry of a job that threw its own error after a fallback (rule C14)", () => {
+describe("a retry of a job that threw its own error after a fallback", () => {
   it("redoes an undone fallback first, and the next retry reopens the failure", async () => {
     const courier = vi.fn().mockRejectedValueOnce(new Error("no driver"));
     const order = await startOrder(

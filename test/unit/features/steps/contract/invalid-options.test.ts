@@ -1,4 +1,4 @@
-/** Options are computed again in every replay, and can turn invalid after their step has started (rule S37). */
+/** Options are computed again in every replay, and can turn invalid after their step has started. */
 
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../../../../support/errors.ts";

@@ -1,4 +1,4 @@
-/** Backoffs stay within a day, and old failures do not count against a workflow that has gone on (rule V14). */
+/** Backoffs stay within a day, and old failures do not count against a workflow that has gone on. */
 
 import { expect, it } from "vitest";
 import { type Context, defineQueue } from "../../../../../src/index.ts";

@@ -1,4 +1,4 @@
-/** A large journal or mailbox that is read in parts gives what a whole read would (rules S26 and S28). */
+/** A large journal or mailbox that is read in parts gives what a whole read would. */
 
 import { describe, expect, it, vi } from "vitest";
 import { readJournal, readOutline } from "../../../../../src/features/steps/journal/journal-reader.ts";

@@ -1,4 +1,4 @@
-/** When a later job of a `jobId` counts as having overtaken a dead one (docs/reference/workflows/message-rules.md). */
+/** When a later job of a `jobId` counts as having overtaken a dead one (docs/guide/managing-queues.md). */
 
 import { expect, it } from "vitest";
 import { type Code, child, loggedShop } from "../logged-shop.ts";

@@ -1,4 +1,4 @@
-/** A handler that releases its resources at a suspension (S10), and the async context of its callbacks. */
+/** A handler that releases its resources at a suspension, and the async context of its callbacks. */
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, it } from "vitest";

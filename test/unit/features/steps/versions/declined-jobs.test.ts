@@ -1,4 +1,4 @@
-/** A handler that has returned for a blocked job is not called for it again (rule V13). */
+/** A handler that has returned for a blocked job is not called for it again. */
 
 import { expect, it, onTestFinished } from "vitest";
 import { defineQueue, type Step } from "../../../../../src/index.ts";
