@@ -104,6 +104,17 @@ it("obliterate needs force while a refund has failed", async () => {
   expect(await queue.getState(id)).toBe("absent");
 });
 
+it("obliterate finds a failed refund behind any number of other failures", { tags: "slow" }, async () => {
+  const { queue, world, run, down, finished } = outageShop();
+  down.add("refund");
+  await queue.addBulk(Array.from({ length: 21_000 }, () => ({ name: "plain", data: {} })));
+  await world.drain();
+  const { id } = await finished({ id: await run() }, "dead");
+  await queue.pause();
+  await expect(queue.obliterate()).rejects.toMatchObject({ code: "would_lose_work", details: { id } });
+  expect(await queue.getJobCounts("dead")).toEqual({ dead: 21_001 });
+});
+
 it.each([
   [true, 0],
   [false, 1],
