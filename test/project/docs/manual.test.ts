@@ -12,12 +12,11 @@ const RELEASE =
 
 const RELEASE_PAGE = "docs/operate/upgrading.md";
 
-/** A checklist, a procedure, an index of symptoms and a table of versions. */
+/** An index of symptoms, a table of versions and a checklist. */
 const WITHOUT_RULES = [
   "docs/guide/troubleshooting.md",
   "docs/operate/compatibility.md",
   "docs/operate/going-to-production.md",
-  "docs/operate/upgrading.md",
 ];
 
 it("has at most 90 pages and 90,000 words, code included", () => {
