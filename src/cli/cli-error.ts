@@ -7,7 +7,7 @@ export type CliErrorKind = "usage" | "failed";
 
 /** Options of a {@link CliError}. */
 export interface CliErrorOptions {
-  /** The code in `--json` output, listed in docs/reference/processes/cli-rules.md. Defaults to the kind. */
+  /** The code in `--json` output, listed in docs/operate/cli.md. Defaults to the kind. */
   readonly code?: string;
   readonly cause?: unknown;
 }

@@ -1,7 +1,8 @@
 /** The first page of the API reference, and the opening lines of the pages that need an introduction. */
 
 export const INTRODUCTIONS = {
-  "echomq/low-level": "Use these names to [build tools or custom workers](../../guide/low-level-api.md).",
+  "echomq/low-level":
+    "Use these names to [build tools or custom workers](../../guide/queues-by-name.md#low-level-api).",
 };
 
 function rowsOf(sections) {

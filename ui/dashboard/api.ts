@@ -20,6 +20,7 @@ export interface Reading<Data> {
   error?: Error | undefined;
 }
 
+/** How often a visible view refreshes, unless it sets its own interval. */
 const POLL_MS = 2000;
 const TIMEOUT_MS = 20_000;
 

@@ -1,4 +1,4 @@
-"""Keeps new jobs off a server that evicts keys (docs/reference/processes/memory-rules.md#eviction)."""
+"""Keeps new jobs off a server that evicts keys (docs/operate/sizing.md#eviction)."""
 
 import time
 from collections.abc import Callable, Mapping

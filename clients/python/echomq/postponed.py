@@ -1,7 +1,7 @@
 """Keeps handlers from repeating their work while a full or evicting server refuses the jobs that they add.
 
 After ten refused runs of one name in a row, its jobs are postponed without running. One still runs now and then, and
-the first that is not refused ends the postponing (docs/reference/processes/memory-rules.md#a-full-server).
+the first that is not refused ends the postponing (docs/operate/sizing.md#a-full-server).
 """
 
 import random

@@ -1,4 +1,4 @@
-/** `echomq migrate bullmq`: copies BullMQ's queues, or moves them back (docs/start/from-bullmq.md). */
+/** `echomq migrate bullmq`: copies BullMQ's queues, or moves them back (docs/operate/migrating-from-bullmq.md). */
 
 import { Command, Option } from "commander";
 import type { Engine } from "../../core/engine/engine.ts";

@@ -18,6 +18,7 @@ import { withWait } from "../search/scheduled-waits.ts";
 import { ageMsOf, commandText, type Finding, HOUR_MS, type QueueCheck, readEntries } from "./queue-check.ts";
 
 const HELD_MS = 2 * HOUR_MS;
+/** A check examines up to this many schedulers, or the scheduled jobs and waiting parents if those are fewer. */
 const CHECKED_MAX = 20_000;
 
 /** The jobs of this many skipping schedulers are examined, oldest first. */

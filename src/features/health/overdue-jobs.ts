@@ -21,6 +21,7 @@ import { type ReadyTime, readOldestReadyJob } from "../command/ready-time.ts";
 import { readOldestLimitedJobs } from "../permits/limiter-lines.ts";
 import { ageMsOf, type QueueCheck, readEntries } from "./queue-check.ts";
 
+/** With `maxWait`, a check examines up to this many lanes, at one command each. */
 const LANES_MAX = 20_000;
 
 /** Of more lanes than this that only wait for their turn, a few of the next and of the deepest stand for all. */

@@ -27,7 +27,7 @@ export interface AcquireResult {
   readonly isInstant: boolean;
 }
 
-/** A call that has to wait is given up if its handler or step fails meanwhile (LM13). */
+/** A call that has to wait is given up if its handler or step fails meanwhile. */
 export async function acquireFor(
   { run, signal }: Caller,
   scope: { hasGivenUp?: boolean },
@@ -48,7 +48,7 @@ export async function acquireFor(
   let hasSlot: boolean | undefined;
   const takeSlot = async (): Promise<boolean> => {
     // A job that cannot leave may have taken the worker's last slot meanwhile. Asking again before each sleep makes
-    // this one leave instead (LM12).
+    // this one leave instead.
     if (hasSlot === true) run?.host.returnWaitingSlot();
     hasSlot = await run?.host.takeWaitingSlot(request.slotNeed);
     return hasSlot !== false;

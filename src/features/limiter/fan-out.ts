@@ -4,7 +4,7 @@
  *
  * A job can join the line only when none of its functions runs. Until then, its steps could only lose to the line or
  * pass it. Always losing would run a fan-out one call at a time, and always passing would let it take every permit. So
- * they go ahead for a turn of several calls, and then yield if a rival waits (LM24, docs/internals/limiter.md).
+ * they go ahead for a turn of several calls, and then yield if a rival waits (docs/internals/limiter.md).
  */
 
 import type { Clock } from "../../core/engine/ports.ts";

@@ -43,7 +43,7 @@ export async function callWithPermits<Result>(
   let isSuspended = false;
   const end = () => Promise.all(permits.map((permit) => permit.end(wasCalled)));
   // A suspended job's code never continues, so the `finally` block below would not run, and the permit would be renewed
-  // for as long as the process lives. This is also why a limiter around steps is no lock (LM4).
+  // for as long as the process lives. This is also why a limiter around steps is no lock.
   const forget = run?.onSuspend(() => {
     isSuspended = true;
     return wasCalled ? end() : undefined;
@@ -61,8 +61,7 @@ export async function callWithPermits<Result>(
     if (isSuspended) throw new RequeueError();
     wasCalled = true;
     noted?.onGrant();
-    // An aborted function that ignores its signal is abandoned after a grace period, and must not keep its permit
-    // (LM4).
+    // An aborted function that ignores its signal is abandoned after a grace period, and must not keep its permit.
     stopWatching = onAbort(run?.signal, () => {
       const ms = run?.graceMs() ?? 0;
       if (ms === 0) void end();
@@ -73,7 +72,7 @@ export async function callWithPermits<Result>(
     return await job.open(grant, held.length === 0 ? action : nested);
   } catch (error) {
     failure = error;
-    // If a directly nested limiter refused, nothing was sent, so this call counts as not made and is refunded (LM15).
+    // If a directly nested limiter refused, nothing was sent, so this call counts as not made and is refunded.
     if (grant?.innerFailure !== undefined && grant.innerFailure.error === error) wasCalled = false;
     if (outer !== undefined && !wasCalled) outer.innerFailure = { error };
     throw error;

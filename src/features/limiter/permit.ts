@@ -126,8 +126,8 @@ export class Permit {
         if (this.#isListed) this.#renewLater();
         return undefined;
       }
-      // Callers that wait in place go first. If new jobs could always join them, those in the queues would starve
-      // (LM10). A caller that may not wait asks once more without a wait, which takes it off the list of waiters.
+      // Callers that wait in place go first. If new jobs could always join them, those in the queues would starve. A
+      // caller that may not wait asks once more without a wait, which takes it off the list of waiters.
       if ((isNew && (await this.readWaitingQueues()).length > 0) || !(await request.takeSlot())) {
         waitMs = 0;
         continue;
@@ -187,7 +187,7 @@ export class Permit {
     }
     // A freed permit normally makes the worker check the line at once. Not if this job was released for it and another
     // limiter then refused the job: its lane gets its turn back only when it joins that other line, so a check now
-    // would give the permit to the wrong lane. The worker's next regular check finds it (LM14).
+    // would give the permit to the wrong lane. The worker's next regular check finds it.
     await onEnd(this, calls.length > 0 && (wasUsed || granted?.usesOffer !== true));
   }
 

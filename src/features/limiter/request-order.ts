@@ -1,5 +1,5 @@
 /**
- * Makes the parallel requests of code that has had no permit ask one after the other (LM13).
+ * Makes the parallel requests of code that has had no permit ask one after the other.
  *
  * Take `Promise.all` of three calls. If they asked at once, each would ask as a new job. One could get a permit while
  * another is refused, so the job would restart and repeat the first, possibly forever. In order, either the first is

@@ -1,5 +1,5 @@
 /**
- * The refusals that the other calls of a handler or step share (LM16, LM17).
+ * The refusals that the other calls of a handler or step share.
  *
  * Take a loop that catches each call's error. Its first call is refused, so the job will wait and start again. If the
  * second call got a permit meanwhile, the restart would make it twice, so it throws the same error instead.

@@ -6,16 +6,18 @@ import type { Permit, PermitRequest } from "./permit.ts";
 /** From this level on, a job has been restarted after a call. Each further restart multiplies its wait. */
 export const REPEATED_LEVEL = 2;
 const LEVEL_MAX = 8;
+/** Under a concurrency limit, each restart multiplies the wait by this, so that the job finishes. */
 const WAIT_GROWTH = 4;
 const LONG_WAIT_MS_MIN = 1000;
+/** The wait stops growing at an hour. */
 const LONG_WAIT_MS_MAX = 3_600_000;
 
 /** What a call is entitled to, because of what its job has done so far. */
 export interface Standing {
   readonly rank: PermitRequest["rank"];
   /**
-   * Whether it is started work, which also goes first in a line (LM6). A call can have the rank `started` without that,
-   * while other calls keep its job from joining the line.
+   * Whether it is started work, which also goes first in a line. A call can have the rank `started` without that, while
+   * other calls keep its job from joining the line.
    */
   readonly isStartedWork: boolean;
   /** Whether a restart would repeat a call. */
@@ -30,7 +32,7 @@ export function nextLevel({ wouldRepeatCalls, isStartedWork }: Standing, level: 
 }
 
 /**
- * How long a call waits in place (LM10, LM11).
+ * How long a call waits in place.
  *
  * Take a job with two calls under a limit of one a minute. Its second call is refused after 10 s, and the restart
  * spends the next permit on the first call again. It would never finish, so a restarted job is patient: it waits for as

@@ -19,7 +19,7 @@ import { CONTEXT } from "./queue-context.ts";
 
 type Warnings<Args extends unknown[]> = (core: QueueCore, ...args: Args) => Promise<string[]>;
 
-const RECIPE = "To hold work, see node_modules/echomq/docs/recipes/hold-work.md";
+const RECIPE = "To hold work, see node_modules/echomq/docs/guide/repairing-workflows.md#holding-work";
 
 /** The bounds of each search for stored jobs. */
 const SAMPLE = { limit: 1000, budget: 10_000 };

@@ -2,8 +2,7 @@
  * Turns a failure that a user's function has returned into the error that it is treated as having thrown.
  *
  * A control error stands for itself. Any other gets the code `returned_failure`, because the function may have caught
- * it on purpose, as in `catch (error) { return error }`. Such an error is therefore never a reason to run undos (rule
- * E25 in docs/reference/workflows/blocking-rules.md).
+ * it on purpose, as in `catch (error) { return error }`. Such an error is therefore never a reason to run undos.
  */
 
 import { memberOf } from "../../core/support/error-text.ts";

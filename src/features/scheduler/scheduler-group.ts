@@ -35,6 +35,7 @@ export interface SchedulerSync {
   readonly removed: string[];
 }
 
+/** A sync reads every scheduler of the queue, this many at a time. */
 const PAGE_SIZE = 1000;
 
 /** How many schedulers share their round trips. */

@@ -1,4 +1,4 @@
-/** The migration from BullMQ as a function (docs/reference/bullmq/bullmq-migration-rules.md). */
+/** The migration from BullMQ as a function (docs/operate/migrating-from-bullmq.md). */
 
 import type { ConnectionOptions } from "bullmq";
 import type { Logger } from "../../core/engine/ports.ts";

@@ -34,6 +34,7 @@ interface Connection {
 
 /** How long a connection that was opened after `close` waits for the next call. */
 const LINGER_MS = 100;
+/** Reading a job whose ID is cached takes one round trip instead of two. The cache is emptied at this size. */
 const KNOWN_IDS_MAX = 1000;
 
 export class Session {

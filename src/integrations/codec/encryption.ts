@@ -27,7 +27,8 @@ export interface EncryptionKey {
 /** Options of {@link withEncryption}. */
 export interface EncryptionOptions {
   /**
-   * The first key encrypts and all keys decrypt. To rotate, prepend a key and keep the old one while payloads use it.
+   * The first key encrypts and all keys decrypt. To rotate, append the new key and deploy that everywhere. Then move it
+   * to the front and deploy again. Keep the old key while any job uses it, including dead jobs.
    */
   readonly keys: readonly EncryptionKey[];
   /** Rejects unencrypted payloads. Default false, so that existing jobs stay readable. */

@@ -24,6 +24,7 @@ export interface CensusLimits {
   readonly tallies: number;
 }
 
+/** These bound the load of the Failures view. At a million dead jobs, each range can keep 50 causes. */
 const LIMITS: CensusLimits = { jobs: 20_000, bytes: 16 * 2 ** 20, tallies: 25_000 };
 const PERIOD_MS = 2000;
 
@@ -34,6 +35,7 @@ const REQUEST_MS_MAX = 5000;
 const CHECK_EVERY_MS = 10_000;
 
 const PAGE_JOBS = 250;
+/** About how many jobs a range has. Each refresh costs one `ZCOUNT` for each range. */
 const RANGE_JOBS = 2000;
 
 /** Finding a page takes up to this many commands, which are charged like jobs. */

@@ -8,6 +8,7 @@ import { readOutline, withOutlineReader } from "../../features/steps/journal/jou
 import { StepCommands, type StoredJournal } from "../../features/steps/journal/step-commands.ts";
 import { digest } from "./facts.ts";
 
+/** The cache keeps the steps of this many jobs, up to {@link BYTES_MAX} in total. */
 const JOURNALS_MAX = 50;
 const BYTES_MAX = 32 * 2 ** 20;
 

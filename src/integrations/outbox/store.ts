@@ -8,6 +8,7 @@
 
 import type { OutboxRow } from "./row.ts";
 
+/** The most rows in a batch. All relays share one batch at a time, so more relays add no throughput. */
 export const BATCH_ROWS_MAX = 1000;
 
 /** A batch ends with the row that reaches this many payload bytes. */

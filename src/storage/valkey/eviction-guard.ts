@@ -1,5 +1,5 @@
 /**
- * Keeps new jobs off a server that evicts keys (docs/reference/processes/memory-rules.md#eviction).
+ * Keeps new jobs off a server that evicts keys (docs/operate/sizing.md#eviction).
  *
  * It judges commands just before they are sent, so that no producer can bypass it, and each session by itself, because
  * the nodes of a cluster and a promoted replica have their own settings. An add to a safe server never waits for it.

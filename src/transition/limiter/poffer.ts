@@ -163,7 +163,7 @@ export function poffer(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const first = firstNewcomer(s, keys[POFFER_KEY.lanes], newcomers, own, foundNoJob);
   let member: Bytes = "";
   // A permit is free, but the backlog has had all that may pass a newcomer. The permit is kept for that job, though
-  // only briefly, so that the backlog can still use it if the job does not come (LM7).
+  // only briefly, so that the backlog can still use it if the job does not come.
   if (allowed <= 0 && covers(supply, demandOfNext(supply, own, lowest))) {
     const until = s.now() + slackMs(supply.windows, HOLD_MS_MAX);
     for (const newcomer of newcomers.expected) newcomer.expectedUntil = Math.min(newcomer.expectedUntil, until);

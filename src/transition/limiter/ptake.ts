@@ -74,7 +74,7 @@ const LEAD_MAX = 3;
 function addWaitingJobs(supply: PermitSupply, own: WaitingQueue, demand: Demand): void {
   for (const queue of supply.queues.live) {
     addOffers(demand, queue);
-    // A queue whose jobs cannot start, because it is paused for example, must not hold back the others (LM8).
+    // A queue whose jobs cannot start, because it is paused for example, must not hold back the others.
     if (queue.isReady || queue.position === own.position)
       addDemand(demand, Math.min(queue.waitingJobs, RATE_MAX), queue.nextCost);
   }
@@ -181,7 +181,7 @@ export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const isLineLong = demand.calls > 1 + SPARE_PERMITS;
   const lead = numberIn(s, supply.storedLead, LEAD_MAX, 0);
   // Suppose that one tenant's backlog is in the line, and many permits are free. Another tenant's only job would be
-  // next anyway, but many permits would go out while it joined the line and came back. So it may pass the line (LM5).
+  // next anyway, but many permits would go out while it joined the line and came back. So it may pass the line.
   const passes = !isCovered && isFirstOfLane && isLineLong && lead < LEAD_MAX && covers(supply, toPass);
   const isGranted = (isCovered || passes) && isWithinAllowance(newcomers, lane, rank, offers);
   const knownMs = knownWaitMs(s, supply, demand);

@@ -16,6 +16,10 @@ export interface Axis extends Span {
   timeAt(x: number): number;
 }
 
+/**
+ * A longer period without work is folded if it exceeds all the time outside such periods, or if such periods together
+ * take over nine tenths of the view.
+ */
 const FOLD_MS_MIN = 30_000;
 const FOLD_PX_MAX = 72;
 const FOLDS_SHARE_MAX = 0.32;

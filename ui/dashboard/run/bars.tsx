@@ -7,6 +7,7 @@ import type { Line } from "./line.ts";
 import { GROUP_PX, hasLanes } from "./rows.ts";
 import { flattened, isBusy, lanesOf, NOISE_MS, PHASES, type Segment, type Span } from "./segments.ts";
 
+/** A group's bar has a row for each step that worked at the same time, up to this many. */
 const LANES_SHOWN_MAX = 8;
 const LANE_PX_MAX = 11;
 const GAP_PX = 1.5;

@@ -4,7 +4,11 @@ import { namePattern } from "../../../src/integrations/dashboard/short-names.ts"
 import { type Line, parentOf } from "./line.ts";
 import { NOISE_MS } from "./segments.ts";
 
+/**
+ * This many steps of one kind form a group if their names differ only in numbers and IDs, or after the last `:` or `/`.
+ */
 const GROUP_MIN = 4;
+/** A step starts a loop's turn if it occurs this often, most turns have other steps too, and no turns overlap. */
 const TURNS_MIN = 3;
 
 /** About as many characters as fit in a member's row. */

@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useStore } from "../../component/store.ts";
 import { isLive, type Output, type Reading, read, revision } from "../api.ts";
 
+/** How often the run view polls. The server reads no steps while the run is unchanged. */
 const POLL_MS = 2000;
 
 export interface RunReading extends Reading<Output<"run">> {

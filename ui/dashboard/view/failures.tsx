@@ -111,6 +111,7 @@ function GroupCard(props: CardProps) {
   );
 }
 
+/** Refreshes every ten seconds, because each read checks every range of dead jobs and samples the other failures. */
 export function Failures(props: { queue?: string }) {
   return (
     <Loaded of={useRead("failures", { queue: props.queue }, 10_000)}>

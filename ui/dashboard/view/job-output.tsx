@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { Card, Code } from "../../component/surfaces.tsx";
 import { useRead } from "../api.ts";
 
+/** How often the output refreshes while its job runs. */
 const RUNNING_POLL_MS = 500;
 
 /** Within this distance of the end, the view follows new output. */

@@ -3,12 +3,12 @@
  *
  * A parent with children in its own queue is stored atomically. Any other flow takes several calls, because its queues
  * may be on different cluster nodes. Each parent records all its children before any is stored, so it cannot start
- * early (rule F2 in docs/reference/jobs/flow-rules.md).
+ * early.
  *
- * Most of this file is about writing a flow again: after a lost reply, or when a failed add is repeated (F3). The
- * difficulty is that a completed job is deleted. A child without a job hash may never have been stored, or may have
- * finished, and storing a finished one would run it twice. Only its parent can tell which, so a child is sent only
- * while a parent still waits for it.
+ * Most of this file is about writing a flow again: after a lost reply, or when a failed add is repeated. The difficulty
+ * is that a completed job is deleted. A child without a job hash may never have been stored, or may have finished, and
+ * storing a finished one would run it twice. Only its parent can tell which, so a child is sent only while a parent
+ * still waits for it.
  *
  * A generated ID that already exists is ambiguous too. It is either this flow's own job from an earlier try, or a
  * collision with an unrelated job, in which case the new job moves to another ID (flow-ids.ts).
@@ -155,7 +155,7 @@ export class FlowWriter {
     } catch (error) {
       unlessThrown(() => span?.end({ jobs: [], error }));
       // If the last call was never sent, its error says that nothing was stored. After earlier calls that is false, and
-      // a caller that believed it would add a second flow instead of resuming this one (F3).
+      // a caller that believed it would add a second flow instead of resuming this one.
       throw this.#hasBegunWriting || this.#hasLostReply || this.#outcomes.size > 0 ? partlySent(error) : error;
     }
     const added = new Map(plan.items.map((item) => [item, this.#addedOf(item)]));
@@ -195,7 +195,7 @@ export class FlowWriter {
     await this.#writeLevels(plan.items);
   }
 
-  /** Stores one level at a time, parents first (F2). Order within a level does not matter. */
+  /** Stores one level at a time, parents first. Order within a level does not matter. */
   async #writeLevels(items: readonly FlowItem[]): Promise<void> {
     for (const level of levelsOf(items)) await readEach(level, (item) => this.#writeItem(item), FLOW_CALLS_AT_ONCE);
   }
@@ -208,7 +208,7 @@ export class FlowWriter {
       return false;
     }
     // A failed add stored the root and this child, and the root has since been removed. The child is no conflict, and
-    // it may still be waiting for children of its own. No root is marked as wanted, so only those are stored (F3).
+    // it may still be waiting for children of its own. No root is marked as wanted, so only those are stored.
     const isOwn = this.#options.isResumed === true && (await this.#isStoredEarlier(existing));
     if (!isOwn) return await this.#rejectIfChildStillExists(plan, existing, suspects);
     await this.#writeLevels(plan.items);
@@ -216,8 +216,8 @@ export class FlowWriter {
   }
 
   /**
-   * Rejects a flow whose child's ID is in use (F1). In a repeated add, the flow's own child can finish between two
-   * reads, and then looks like a stranger's. So if it is gone now, the check starts again without it (F3).
+   * Rejects a flow whose child's ID is in use. In a repeated add, the flow's own child can finish between two reads,
+   * and then looks like a stranger's. So if it is gone now, the check starts again without it.
    */
   async #rejectIfChildStillExists(plan: FlowPlan, child: FlowItem, suspects = plan.items): Promise<boolean> {
     if (!this.#mayBeStored || (await this.#exists(child))) throw childExists(this.#options.ids.jobId(child), child.at);
@@ -226,7 +226,7 @@ export class FlowWriter {
   }
 
   /**
-   * Finds a child with an explicit ID that exists although no root does (F1). With a root, the add is a repeat (F3).
+   * Finds a child with an explicit ID that exists although no root does. With a root, the add is a repeat.
    */
   async #findChildWithoutRoot(items: readonly FlowItem[]): Promise<FlowItem | undefined> {
     const named = items.filter(({ draft, parents }) => draft.plan.id !== undefined && parents.length > 0);
@@ -244,8 +244,7 @@ export class FlowWriter {
   }
 
   /**
-   * Throws if a backlog cap has no room for a new flow (N6 in docs/reference/queues/lane-rules.md). A flow that was
-   * begun earlier may always be finished (F3).
+   * Throws if a backlog cap has no room for a new flow. A flow that was begun earlier may always be finished.
    */
   async #rejectIfFull({ items, root }: FlowPlan): Promise<void> {
     if (items.length === 1) return;
@@ -261,8 +260,8 @@ export class FlowWriter {
   }
 
   /**
-   * Stores a parent and its children atomically (F2). Returns false if the parent exists, a generated ID is taken, or
-   * the server rejects a request of this size.
+   * Stores a parent and its children atomically. Returns false if the parent exists, a generated ID is taken, or the
+   * server rejects a request of this size.
    */
   async #writeAtomically(plan: FlowPlan): Promise<boolean> {
     const { root } = plan;
@@ -282,8 +281,8 @@ export class FlowWriter {
       const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
       if (child === undefined) throw childExists(id, "");
       // After a lost reply, the first try may have stored the flow, whose parent has since finished and been deleted.
-      // If this retained child links to that parent, the add has succeeded (F3). Otherwise an explicit ID is a conflict
-      // (F1), and a generated one is a collision, which the level-by-level path resolves.
+      // If this retained child links to that parent, the add has succeeded. Otherwise an explicit ID is a conflict, and
+      // a generated one is a collision, which the level-by-level path resolves.
       isNew = await this.#isStoredEarlier(child);
       if (!isNew && !hasGeneratedId(child)) return await this.#rejectIfChildStillExists(plan, child);
     }
@@ -303,8 +302,8 @@ export class FlowWriter {
   async #writeItem(item: FlowItem): Promise<void> {
     const links = this.#wanted.get(item);
     if (links === undefined) {
-      // No parent waits for this job, so it must not be stored (F3). Either it has finished after an earlier try, or
-      // its parents were removed. In that case it may still be waiting for children that the earlier try did not store.
+      // No parent waits for this job, so it must not be stored. Either it has finished after an earlier try, or its
+      // parents were removed. In that case it may still be waiting for children that the earlier try did not store.
       if (this.#mayBeStored) await this.#resume(item);
       else await this.#noteOutcome(item, DUPLICATE);
     } else if (this.#stored.has(item)) await this.#resume(item);
@@ -319,7 +318,7 @@ export class FlowWriter {
     const known = item.children.map((child) => this.#knownOf(child, item));
     const parents = this.#linksOf(item, links);
     const first = known.slice(0, Math.max(1, LINKS_PER_CALL - parents.length));
-    // Unlike a child, a parent can be resent without a check: it cannot finish before its children are stored (F2).
+    // Unlike a child, a parent can be resent without a check: it cannot finish before its children are stored.
     const heldLinks = { children: first, parents };
     const isNew = await this.#withRetries(() =>
       flows.hold(item.queue, this.#rowOf(item), heldLinks, this.#knownAs(item)),
@@ -332,7 +331,7 @@ export class FlowWriter {
     if (!isNew) {
       // The handler found this job missing, and generated new IDs for its children. Then a delayed write of an earlier
       // try stored it, with other IDs. Going on would add every child twice, so the handler retries and reads those
-      // IDs (F4).
+      // IDs.
       if (this.#options.anchor !== undefined && hasGeneratedId(item) && item.children.some(hasGeneratedId)) {
         throw new EchoMQError("server_busy", `An earlier try is still storing the child ${item.at}`);
       }
@@ -395,8 +394,8 @@ export class FlowWriter {
   }
 
   /**
-   * Prevents resending a job that exists, which could finish just before the call arrives and then run again (F3). A
-   * job with an explicit ID is resent anyway: another producer may have stored it, and then it lacks the link to its
+   * Prevents resending a job that exists, which could finish just before the call arrives and then run again. A job
+   * with an explicit ID is resent anyway: another producer may have stored it, and then it lacks the link to its
    * parent.
    */
   #markStored(item: FlowItem): void {
@@ -408,7 +407,7 @@ export class FlowWriter {
    *
    * A child in another queue can be finished and deleted while its outcome is still in that queue's signal list, so its
    * parent still waits for it. Hence the order: read the child's state, deliver the signal list, and ask the parent
-   * again. Only a child that had no hash before and is still pending afterwards was never stored (F3).
+   * again. Only a child that had no hash before and is still pending afterwards was never stored.
    */
   async #childrenToWrite(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
     const { engine, ids } = this.#options;
@@ -437,7 +436,7 @@ export class FlowWriter {
 
   /**
    * Records children in a parent, and returns those that it still waits for. A parent can die of one child's failure
-   * during an interrupted add. Its other children are stored anyway, or a retry of the parent would wait forever (F3).
+   * during an interrupted add. Its other children are stored anyway, or a retry of the parent would wait forever.
    */
   async #registerChildren(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
     const { flows, ids } = this.#options;
@@ -458,13 +457,13 @@ export class FlowWriter {
   async #writeChild(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
     const { flows } = this.#options;
     const parents = this.#linksOf(item, links);
-    // A child with a `jobId` or deduplication ID can join an existing job (F1). If the reply is lost and that job
-    // finishes, only a receipt still says which job it was.
+    // A child with a `jobId` or deduplication ID can join an existing job. If the reply is lost and that job finishes,
+    // only a receipt still says which job it was.
     const retryMs = canJoin(item.draft.plan.shape) ? this.#retryMs() : 0;
     const options = { knownAs: this.#knownAs(item), receiptMs: retryMs === 0 ? 0 : receiptLifetimeMs(retryMs) };
     const reply = await this.#withRetries(
       () => flows.childWithReceipt(item.queue, this.#rowOf(item), parents, options),
-      // After a lost reply it may have finished already, and storing it would rerun it (F3).
+      // After a lost reply it may have finished already, and storing it would rerun it.
       async () => await this.#mustResend(item, links),
     ).catch(async (error: unknown) => {
       // The job that holds the child's name may be one of the child's parents.
@@ -484,15 +483,15 @@ export class FlowWriter {
     await this.#recordSubstitute(item, links, substituteId);
     const { anchor, engine } = this.#options;
     if (anchor === undefined) return;
-    // The substitute may itself be waiting for the running job, which would deadlock (F1). This is checked after
-    // linking: if two jobs adopt each other at the same moment, a check before it would let both pass.
+    // The substitute may itself be waiting for the running job, which would deadlock. This is checked after linking: if
+    // two jobs adopt each other at the same moment, a check before it would let both pass.
     const running = { id: anchor.id, queueName: anchor.queue };
     if (await waitsFor(engine, { id: substituteId, queueName: item.queue }, running))
       await this.#failCycle(item, links);
   }
 
   /**
-   * Fails a child whose substitute waits for it, so that no parent waits even if the handler catches the error (F1).
+   * Fails a child whose substitute waits for it, so that no parent waits even if the handler catches the error.
    */
   async #failCycle(item: FlowItem, links: readonly FlowLink[]): Promise<never> {
     const { flows, ids } = this.#options;
@@ -505,7 +504,7 @@ export class FlowWriter {
 
   /**
    * Whether to resend a job after a lost reply: it has no hash, and a parent still lists it as pending after signal
-   * delivery. If the parent is gone too, the job is assumed to have finished (F3).
+   * delivery. If the parent is gone too, the job is assumed to have finished.
    */
   async #mustResend(item: FlowItem, links: readonly FlowLink[]): Promise<boolean> {
     const { engine, ids } = this.#options;

@@ -62,7 +62,7 @@ export function discardRolledBack(journal: StepJournal, updates: Updates, reopen
  * Stops expecting the steps that followed the failed undo of a rollback, a race or a late call, if the retry repeats
  * that undo. The handler may have caught its error and run steps such as a page to the operator. If the undo succeeds
  * now, the replay never comes to them, and expecting them would block unchanged code. They keep their results, because
- * the replay does come to the others (rule C15).
+ * the replay does come to the others.
  */
 export function releaseFollowersOfUndos({ entries }: StepJournal, updates: Updates): void {
   const isRepeatedUndo = ([name, { kind, state, lostTo }]: Named) =>

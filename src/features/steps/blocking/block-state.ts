@@ -12,10 +12,12 @@ import { type Failing, listedError, messageOf, TRIES_MS } from "./exhausted-step
 
 /**
  * In a rolling deploy, another worker already has the version. Any worker can win a try, so it takes dozens to reach
- * one among several, and they slow down only after those.
+ * one among several, and they slow down only after those. That is about 75 tries in the first 20 seconds.
  */
 const VERSION_TRIES = { firstMs: 20, after: (ms: number) => ms * (ms < 1000 ? 1.05 : 1.3) };
+/** A job whose steps do not match is tried after a second, and then at intervals that double. */
 const OTHER_TRIES = { firstMs: 1000, after: (ms: number) => ms * 2 };
+/** The longest interval between two tries of a job that does not match. */
 const INTERVAL_MS_MAX = 600_000;
 
 /** The fields of the present block, which a retry deletes. The counters outlast it. */

@@ -1,6 +1,6 @@
 /**
  * Decides whether ordinary errors may end a workflow that has no `ifExhausted`, and on which try
- * (docs/reference/workflows/blocking-rules.md, E22).
+ * (docs/guide/workflow-failures.md).
  *
  * An outage must never run an undo, so a job that has one stays blocked. Any other gives up in the end, because one job
  * with bad data would otherwise hold its lane, its schedule and its deduplication ID forever. The answer changes as

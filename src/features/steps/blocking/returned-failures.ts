@@ -1,5 +1,5 @@
 /**
- * Keeps an ordinary returned failure from running undos (docs/reference/workflows/blocking-rules.md, E25).
+ * Keeps an ordinary returned failure from running undos (docs/guide/workflow-failures.md).
  *
  * `attempts` on a step and `ifExhausted: "dead"` are decisions about thrown errors. A webhook's 410 that a last step
  * returns, perhaps by accident, must not refund a shipped order. So where such a failure would end a step or a job that
@@ -40,7 +40,7 @@ export function outlivesReturned(journal: StepJournal): boolean {
 
 /**
  * A child that has missed its deadline also reports its last failure, but the deadline is a decision. One that was
- * rejected because of a lost part counts too (rule E26).
+ * rejected because of a lost part counts too.
  */
 export function diedOfReturned(error: StepError | undefined): boolean {
   if (error !== undefined && isRejection(restoredError(error))) return wrapsLoss(error.cause);

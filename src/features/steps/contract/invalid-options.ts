@@ -1,5 +1,5 @@
 /**
- * Puts off the error of a step's invalid option until the journal shows whether that step is new (rule S37).
+ * Puts off the error of a step's invalid option until the journal shows whether that step is new.
  *
  * Options are computed again in every replay, and one such as the time left until a fixed moment can turn invalid. If
  * that threw, a step which has long ended would stop its workflow, and keep the replay from declaring the undos.

@@ -1,5 +1,5 @@
 /**
- * Recognises the errors that only a deploy can end (docs/reference/workflows/blocking-rules.md, E21).
+ * Recognises the errors that only a deploy can end (docs/guide/workflow-failures.md#errors-that-need-a-deploy).
  *
  * They say nothing about the job that meets them, so a workflow is blocked whatever its `ifExhausted`. If it gave up,
  * it would undo work that is sound.

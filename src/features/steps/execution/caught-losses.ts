@@ -1,6 +1,6 @@
 /**
  * Keeps a workflow from failing or rolling back after it has read a lost part of a value
- * (docs/reference/workflows/blocking-rules.md, E26).
+ * (docs/guide/workflow-failures.md).
  *
  * A `catch` block that was written for a declined card also catches `value_lost`, and may drop it. What the code
  * decides afterwards therefore says nothing against the job's work.

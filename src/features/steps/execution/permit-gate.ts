@@ -1,5 +1,5 @@
 /**
- * Keeps the steps that a limiter has refused from all starting again for a single permit (rule LM25).
+ * Keeps the steps that a limiter has refused from all starting again for a single permit.
  *
  * Under a token bucket, a job is resumed for each permit. If every refused step then entered its function, a fan-out
  * would cost the square of its size. So they start in order: each permit lets two more start, which reaches any

@@ -1,5 +1,5 @@
 /**
- * Keeps a branch of a race from starting work while a stored message may already have beaten it (rule S15).
+ * Keeps a branch of a race from starting work while a stored message may already have beaten it.
  *
  * Suppose that a retry of a charge falls due during a deploy, and that the customer pays before the next worker runs.
  * That worker ends the sleep first, because it ended first. Without this gate, it would then start the charge.

@@ -1,4 +1,4 @@
-/** Which undos a point of no return discards (rule E15). */
+/** Which undos a step with `commit: true`, the point of no return, discards. */
 
 import { internalName, type StepJournal } from "./journal.ts";
 import type { StepEntry } from "./step-entry.ts";

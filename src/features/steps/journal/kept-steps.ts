@@ -1,5 +1,5 @@
 /**
- * The steps that the rerun of a completed workflow has kept (docs/reference/workflows/clean-up-rules.md).
+ * The steps that the rerun of a completed workflow has kept (docs/guide/repairing-workflows.md).
  *
  * They belong to a run that succeeded, so the job's death does not undo them: a delivered order is not refunded because
  * its repeated mail has bounced. Only the handler's own rejection, a rollback or an operator can decide that.

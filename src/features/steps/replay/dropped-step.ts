@@ -1,5 +1,5 @@
 /**
- * Notices a handler that returns just after calling a step, as with `forEach` (rule S38).
+ * Notices a handler that returns just after calling a step, as with `forEach`.
  *
  * Completing the job would drop that step in silence. Only steps that the run has yet to admit count: an earlier one
  * that is still open may be the loser of a `Promise.race`, which the handler has left behind on purpose.

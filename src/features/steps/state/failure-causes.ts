@@ -39,7 +39,7 @@ export class FailureCauses {
   /**
    * Notes that the handler goes on after an await of its own, beside open steps. It may be in any branch. Suppose that
    * one branch runs a refund for the current failure, while another comes back from a database query and throws. If
-   * that counted as a result of the same failure, the refund would be aborted with the job's ordinary work (rule C11).
+   * that counted as a result of the same failure, the refund would be aborted with the job's ordinary work.
    */
   doubt(): void {
     if (this.current.order > 0) this.current = { order: this.current.order, isInDoubt: true };

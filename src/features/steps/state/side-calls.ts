@@ -7,8 +7,8 @@ import type { LoopWaker } from "./loop-waker.ts";
 const WAITS_MAX = 100;
 
 /**
- * How many reads of children between two steps are left out of the job's timeout (rule S7). Further ones count, or a
- * timer that polls would hide a hang. A read that directly follows another comes from a loop, not from a timer.
+ * How many reads of children between two steps are left out of the job's timeout. Further ones count, or a timer that
+ * polls would hide a hang. A read that directly follows another comes from a loop, not from a timer.
  */
 const READS_MAX = 10;
 const LOOP_READS_MAX = 1000;

@@ -1,5 +1,5 @@
 /**
- * Tells the server that a workflow which has failed before is getting further (rule V14).
+ * Tells the server that a workflow which has failed before is getting further.
  *
  * Otherwise failures would add up over a workflow's life, and an early outage would leave it one attempt for
  * the rest. The server resets them only when this run suspends, because the run itself has already been told whether it

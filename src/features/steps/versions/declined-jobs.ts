@@ -1,5 +1,5 @@
 /**
- * The jobs that were blocked after a worker's handler had returned (rule V13).
+ * The jobs that were blocked after a worker's handler had returned.
  *
  * Such a handler has run its last lines, whose effects are outside any step. Each further try of the blocked job would
  * repeat them, so the worker blocks it again without calling the handler. The tries go on, because another worker may

@@ -1,5 +1,5 @@
 /**
- * Remembers the places at which a worker or sandbox has waited in vain for a parallel branch (rule V12).
+ * Remembers the places at which a worker or sandbox has waited in vain for a parallel branch.
  *
  * A bad deploy blocks many jobs at the same place. A job that waits there stays active, so it counts toward its queue's
  * concurrency limit, and in a sandbox it keeps its slot too. Five seconds for each would starve the healthy jobs.

@@ -1,4 +1,4 @@
-/** The time limit for an attempt's writes to other jobs (rule F7 in docs/reference/jobs/flow-rules.md). */
+/** The time limit for an attempt's writes to other jobs. */
 
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { LeaseEnd } from "../../flow/commands/within-lease.ts";

@@ -1,5 +1,5 @@
 /**
- * Slows an idle worker's polling, because some services bill per request (docs/operate/tuning.md, "Idle workers").
+ * Slows an idle worker's polling, because some services bill per request (docs/guide/workers.md#idle-workers).
  *
  * Polling is only a fallback for wake-up signals. The worker polls every heartbeat when signals may be missing or a
  * deadline has passed, and otherwise at the idle interval.

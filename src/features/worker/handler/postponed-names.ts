@@ -22,6 +22,7 @@ import type { Settlement } from "../attempt/settlement.ts";
 import type { RefusalCount } from "../later-parts.ts";
 import type { WorkerBase } from "../worker-base.ts";
 
+/** Refused runs in a row before a name is postponed. One job is then tried at gaps that double from 1 s to 1 min. */
 const REFUSALS_MAX = 10;
 
 /** How many names are remembered, and how many jobs of each. */

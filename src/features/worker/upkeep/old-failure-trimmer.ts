@@ -10,6 +10,7 @@ import { decodeDtrimReply } from "../../command/reply/job/dtrim.generated.ts";
 import type { LoopParts } from "../background-service.ts";
 import { BackgroundService } from "../background-service.ts";
 
+/** A worker trims after its first sweep, and then this often. */
 const ROUND_INTERVAL_MS = 600_000;
 
 /** Work beyond this limit continues after the next sweep. A call deletes up to 100 jobs. */

@@ -19,6 +19,7 @@ import { keyKind } from "../../doctor/key-kind.ts";
 import type { LoopParts } from "../background-service.ts";
 import { BackgroundService } from "../background-service.ts";
 
+/** How often a worker checks one page for each kind of repair. */
 const ROUND_EVERY_MS = 2000;
 
 /** Lanes or jobs per call. */

@@ -5,6 +5,7 @@ import { printable } from "../../../protocol/printable.ts";
 
 /** How many lines are shown on each side of a fault, and at the end. */
 const CONTEXT_LINES = 7;
+/** A story shows this much of each line. */
 const LINE_CHARS_MAX = 240;
 
 const UNITS = [

@@ -15,6 +15,7 @@ type Request = Omit<Call, "emq" | "call">;
 
 /** Progress and log calls are held while this many calls have no reply. */
 const IN_FLIGHT_MAX = 100;
+/** Beyond this many held log lines, the oldest are dropped. */
 const HELD_LINES_MAX = 10_000;
 
 /** A blocked event loop receives no replies, so held calls are also released by time. */

@@ -1,5 +1,5 @@
 /**
- * Decides which sentinel to believe when they disagree (docs/reference/processes/durability-rules.md).
+ * Decides which sentinel to believe when they disagree (docs/operate/durability.md#sentinel-failover).
  *
  * A sentinel whose own answer has just changed is ahead of the others, which name the old primary for a moment longer.
  * At any other time the majority is right, because a sentinel that was cut off can name a former primary for good.
