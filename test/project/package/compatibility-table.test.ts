@@ -27,6 +27,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 const WEB = "test/ecosystem/web/frameworks/package.json";
 const TOOLS = "test/ecosystem/observability/packages/package.json";
 const AI = "test/ecosystem/ai/packages/package.json";
+const BULLMQ = "test/ecosystem/bullmq/ecosystem/package.json";
 
 /** The package of each framework, and the manifests that pin it. */
 const FRAMEWORKS: Readonly<Record<string, readonly [name: string, ...manifests: string[]]>> = {
@@ -45,6 +46,10 @@ const FRAMEWORKS: Readonly<Record<string, readonly [name: string, ...manifests: 
   "`@ai-sdk/openai`": ["@ai-sdk/openai", AI],
   "`@ai-sdk/anthropic`": ["@ai-sdk/anthropic", AI],
   "`@ai-sdk/google`": ["@ai-sdk/google", AI],
+  BullMQ: ["bullmq", BULLMQ],
+  "`@nestjs/bullmq`": ["@nestjs/bullmq", BULLMQ],
+  "`bullmq-otel`": ["bullmq-otel", BULLMQ],
+  "Bull Board": ["@bull-board/api", BULLMQ],
 };
 
 /** The test of each row, by the first pattern that matches `section: row`. */
@@ -62,6 +67,7 @@ const TESTS: readonly (readonly [RegExp, string])[] = [
   [/^Frameworks and clients: \| npm /, "test/ecosystem/newest/npm.long.test.ts"],
   [/^Runtimes and tools: \| Node\.js/, "test/project/package/installed.long.test.ts"],
   [/^Runtimes and tools:/, "test/project/package/toolchains.long.test.ts"],
+  [/^BullMQ backend:/, "test/ecosystem/bullmq/ecosystem.long.test.ts"],
   [/^Outbox:/, "test/ecosystem/outbox/recipes.long.test.ts"],
   [/^Servers: \| Valkey \| the test server/, "test/servers/conformance/valkey.long.test.ts"],
   [/^Servers: \| Redis \| the test server/, "test/servers/conformance/redis.long.test.ts"],
