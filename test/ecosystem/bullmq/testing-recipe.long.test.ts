@@ -1,4 +1,6 @@
-/** The guide's setup for testing BullMQ code, from its own text, in the real test runners and with the built package. */
+/**
+ * The guide's setup for testing BullMQ code, from its own text, in the real test runners and with the built package.
+ */
 
 import { execFile } from "node:child_process";
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
