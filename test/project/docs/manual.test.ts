@@ -27,7 +27,10 @@ it("has at most 90 pages and 90,000 words, code included", () => {
 
 it("a topic's page ends with its rules", () => {
   const topics = pages.filter((page) => /^docs\/(?:guide|operate)\//.test(page));
-  const lastHeadingOf = (page: string) => readText(page).match(/^## .*/gm)!.at(-1);
+  const lastHeadingOf = (page: string) =>
+    readText(page)
+      .match(/^## .*/gm)!
+      .at(-1);
   expect(topics.filter((page) => lastHeadingOf(page) !== "## Rules")).toEqual(WITHOUT_RULES);
 });
 
