@@ -1,7 +1,7 @@
-/** The recipe for reminders with an expiry, through crashes and outages. */
+/** The samples of reminders with an expiry, through crashes and outages. */
 
 import { expect, it } from "vitest";
-import { type Handlers, Worker } from "../../../src/index.ts";
+import { type Handler, type Handlers, Worker } from "../../../src/index.ts";
 import { blocksOf } from "./page.ts";
 import { pageFixture } from "./page-fixture.ts";
 
@@ -114,4 +114,24 @@ it.each([
   await startWorker();
   await untilDay(8);
   expect([mailsTo("ada"), mailsTo("bob")]).toEqual([["7: Days left: 7"], ["7: Welcome"]]);
+});
+
+it.each([
+  { day: 4, expected: "approve" },
+  { day: 6, expected: undefined },
+])("the guide's deadline of five days holds without a worker: an approval on day $day", async ({ day, expected }) => {
+  const sample = blocksOf("docs/guide/workflow-messages.md").find((block) => block.code.includes("function review("))!;
+  const { world, launch } = pageFixture<{ review: Handler }>(sample.code, ["review"]);
+  const { review } = await launch(() => ({ remind: () => {} }));
+  const queue = world.queue("expenses");
+  const job = await queue.add("review", {});
+  const worker = world.worker("expenses", { review });
+  await world.clock.advance("1d");
+  await worker.close();
+  await world.clock.advance((day - 1) * DAY);
+  await queue.send(job.id, "approve", {});
+  await world.clock.advance("3d");
+  world.worker("expenses", { review });
+  await world.drain();
+  expect((await job.result())?.name).toBe(expected);
 });
