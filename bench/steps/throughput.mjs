@@ -1,6 +1,6 @@
 /** Steps per second beside DBOS and OpenWorkflow, with disk syncing on for all and then off for all. */
 
-import pg from "pg";
+import { Client } from "pg";
 import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 import { readPackage } from "../runner/peers.mjs";
@@ -29,7 +29,7 @@ export async function throughput({ rounds, durationMs }) {
   try {
     const postgres = started(await startPostgres());
     const valkey = started(await startBenchServer(["--appendonly", "yes"]));
-    const admin = new pg.Client(postgres.url);
+    const admin = new Client(postgres.url);
     await admin.connect();
     stops.unshift(() => admin.end());
     const servers = { postgresUrl: postgres.url, valkeyUrl: valkey.url };

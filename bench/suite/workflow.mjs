@@ -4,7 +4,7 @@
  */
 
 import { parseArgs } from "node:util";
-import pg from "pg";
+import { Client } from "pg";
 import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 import { processorUs } from "../meter.mjs";
@@ -52,7 +52,7 @@ function started(resource) {
 try {
   const postgres = started(await startPostgres());
   const valkey = started(await startBenchServer(VALKEY_FLAGS));
-  const admin = new pg.Client(postgres.url);
+  const admin = new Client(postgres.url);
   await admin.connect();
   stops.unshift(() => admin.end());
   for (const name of ["fsync", "synchronous_commit"]) await admin.query(`ALTER SYSTEM SET ${name} = off`);

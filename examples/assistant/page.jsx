@@ -65,7 +65,7 @@ function Chat() {
         <button type="submit" disabled={isBusy}>
           Ask
         </button>
-        <button type="button" disabled={!isBusy} onClick={() => act("stop")}>
+        <button type="button" disabled={!isBusy} onClick={() => void act("stop")}>
           Stop
         </button>
       </form>

@@ -1,7 +1,7 @@
 /** A producer or relay for the kill test. Writes a byte whenever it makes progress. */
 
 import { writeSync } from "node:fs";
-import pg from "pg";
+import { Pool } from "pg";
 import { Outbox, OutboxRelay } from "../../../../dist/integrations/outbox/index.js";
 
 async function produce(pool, lane) {
@@ -33,7 +33,7 @@ function relay(pool, connection, diesBeforeDelete) {
 }
 
 const [role, connectionString, connection] = process.argv.slice(-3);
-const pool = new pg.Pool({ connectionString });
+const pool = new Pool({ connectionString });
 process.stdin.resume().on("end", () => process.exit(1));
 if (role === "producer") for (const lane of ["a", "b"]) void produce(pool, lane);
 else relay(pool, connection, role === "doomed-relay");

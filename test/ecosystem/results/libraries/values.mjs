@@ -3,7 +3,7 @@
 import { generateText } from "ai";
 import { MockLanguageModelV3 } from "ai/test";
 import mongoose from "mongoose";
-import pg from "pg";
+import pg, { Pool } from "pg";
 import postgres from "postgres";
 import { DataTypes, Sequelize } from "sequelize";
 
@@ -11,7 +11,7 @@ const FILE = Buffer.from("%PDF");
 
 /** `host` is the folder of PostgreSQL's socket. */
 export async function realValues(host) {
-  const pool = new pg.Pool({ host, user: "postgres" });
+  const pool = new Pool({ host, user: "postgres" });
   const sql = postgres({ host, user: "postgres" });
   const sequelize = new Sequelize({
     dialect: "postgres",

@@ -6,7 +6,7 @@ import { PGlite } from "@electric-sql/pglite";
 import { drizzle as drizzlePg } from "drizzle-orm/node-postgres";
 import { pgTable, text } from "drizzle-orm/pg-core";
 import { drizzle } from "drizzle-orm/pglite";
-import pg from "pg";
+import { Client, Pool } from "pg";
 import { defineQueue } from "../../../../dist/entry/index.js";
 import { checkFaults } from "../../../../dist/entry/testing.js";
 
@@ -16,8 +16,8 @@ const credits = pgTable("credits", { id: text() });
 
 const pglite = new PGlite();
 // With one connection, a leak would stop the next query.
-const pool = new pg.Pool({ connectionString: process.env.POSTGRES_URL, max: 1 });
-const client = new pg.Client({ connectionString: process.env.POSTGRES_URL });
+const pool = new Pool({ connectionString: process.env.POSTGRES_URL, max: 1 });
+const client = new Client({ connectionString: process.env.POSTGRES_URL });
 await client.connect();
 after(() => Promise.all([pglite.close(), pool.end(), client.end()]));
 for (const db of [pglite, pool]) {

@@ -14,7 +14,7 @@ import { pgTable, text } from "drizzle-orm/pg-core";
 import { Redis } from "ioredis";
 import knex from "knex";
 import { Kysely, sql as kyselySql, PostgresDialect } from "kysely";
-import pg from "pg";
+import { Pool } from "pg";
 import postgres from "postgres";
 
 const { POSTGRES_URL, VALKEY_PORT } = process.env;
@@ -26,7 +26,7 @@ const entries = pgTable("entries", { id: text() });
 const users = pgTable("users", { id: text().primaryKey() });
 
 // With two connections, a leak soon stops the next query.
-const openPool = () => new pg.Pool({ connectionString: POSTGRES_URL, max: 2 });
+const openPool = () => new Pool({ connectionString: POSTGRES_URL, max: 2 });
 const closedBy = (client, close) => ({ client, close: () => close(client) });
 
 /** Reads and empties the data without the library under test. */
@@ -182,7 +182,7 @@ export const LIBRARIES = {
     async tour(pool) {
       await pool.query({ name: "add", text: "INSERT INTO entries VALUES ($1)", values: ["a"] });
       const { rows, rowCount } = await pool.query("SELECT id, $1::bytea AS bytes FROM entries", [Buffer.from("b")]);
-      return [rows, rowCount, pool instanceof pg.Pool];
+      return [rows, rowCount, pool instanceof Pool];
     },
   },
 
