@@ -164,7 +164,7 @@ describe.skipIf(why !== undefined)(withReason("the site", why), () => {
   it("starts llms.txt with the cheat sheet, lists every page there, and serves it as Markdown", async () => {
     const list = await (await fetch(`${home}llms.txt`)).text();
     expect(list).toMatch(/^# EchoMQ\n\n> .*\n\n## Cheat sheet\n[^#]*\| Instead of \|/);
-    expect(manual.filter((path) => !list.includes(`(/manual/${path})`))).toEqual(["docs/README.md"]);
+    expect(manual.filter((path) => !list.includes(`(/manual/${path})`))).toEqual([]);
     expect(await (await fetch(`${home}docs/guide/workers.md`)).text()).toMatch(/^# Workers\n/);
   });
 

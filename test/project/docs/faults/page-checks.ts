@@ -118,6 +118,18 @@ export const PAGE_CHECKS: readonly SampleCheck[] = [
     },
   },
   {
+    path: "docs/guide/workflow-messages.md",
+    claim: "a single reminder is sent once",
+    async scenario({ world, provider, run, path }) {
+      const mails = provider("mails");
+      const remind = (key: string) => mails.set(key, "Reminder");
+      await run(asWorkflow(`${codeOf(path, "function review(")}await review(job, { step });`), { remind });
+      await world.queue("shop").add("order", {});
+      await world.drain({ scheduled: true });
+      expect(mails.effects).toEqual(["Reminder"]);
+    },
+  },
+  {
     path: "docs/guide/repairing-workflows.md",
     claim: "a held refund is paid once, after it is resumed",
     async scenario({ world, provider, run, path }) {

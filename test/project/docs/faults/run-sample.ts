@@ -25,7 +25,7 @@ export function before(marker: string, code: string): string {
 
 /** Makes a few steps the workflow `order` of the queue `shop`, with a worker. */
 export function asWorkflow(steps: string): string {
-  return `const order = { ifExhausted: "block", messages: { accept: typed() } };
+  return `const order = { ifExhausted: "block", messages: { approve: typed(), reject: typed() } };
     const shop = defineQueue("shop", { workflows: { order } });
     new Worker(shop, shop.handlers({ async order(job, { step }) {\n${steps}} }));`;
 }
