@@ -1,5 +1,6 @@
 /** A retry or a removal says what it repeats or loses, in one line for each kind. */
 
+import { once } from "node:events";
 import { expect, it } from "vitest";
 import { outageShop } from "../steps/outage-shop.ts";
 import { asUndoneEarlier } from "../steps/undone-earlier.ts";
@@ -102,6 +103,21 @@ it("obliterate needs force while a refund has failed", async () => {
   await expect(queue.obliterate()).rejects.toMatchObject({ code: "would_lose_work", details: { id } });
   await queue.obliterate({ force: true });
   expect(await queue.getState(id)).toBe("absent");
+});
+
+it.each(["scheduled", "pending", "active"])("obliterate needs force while a charged order is %s", async (state) => {
+  const { queue, run } = outageShop((call) => ({
+    async charged(_, { step, signal }) {
+      await step.run("charge", call("charge"), { undo: call("refund") });
+      await (state === "active" ? step.run("ship", () => once(signal, "abort")) : step.wait("go"));
+    },
+  }));
+  const id = await run("charged");
+  await queue.pause();
+  if (state === "pending") await queue.send(id, "go", {});
+  expect(await queue.getState(id)).toBe(state);
+  await expect(queue.obliterate()).rejects.toMatchObject({ code: "would_lose_work", details: { id } });
+  await queue.obliterate({ force: true });
 });
 
 it("obliterate finds a failed refund behind any number of other failures", { tags: "slow" }, async () => {
