@@ -18,25 +18,31 @@ import { readOwnChildren } from "../../steps/journal/step-commands.ts";
 import type { StepEntry } from "../../steps/journal/step-entry.ts";
 import { childrenIn } from "../../steps/operator/current-steps.ts";
 import { applyRetry } from "../journal/retry-changes.ts";
+import { isRequired } from "./retry-plan.ts";
 
 /**
  * For a workflow in a `state` other than `dead`, reads the `unwanted` children, which must not run now, and those whose
- * calls have `failed`. Only the handler knows whether it has replaced the work of the latter.
+ * calls have `failed`. Only the handler knows whether it has replaced the work of the latter. The death of a `fatal`
+ * child starts the workflow's undos, so one that is dead must stay so, even if they have not begun.
  */
 export async function readGivenUpChildren(
   engine: Engine,
   job: JobPlace,
   state?: string,
-): Promise<Record<"unwanted" | "failed", JobPlace[]>> {
+): Promise<Record<"unwanted" | "failed" | "fatal", JobPlace[]>> {
   const journal = await readIntactJournal(engine, job);
-  if (journal === undefined) return { unwanted: [], failed: [] };
+  if (journal === undefined) return { unwanted: [], failed: [], fatal: [] };
   // A pending retry can reopen a failed call.
   const failed = journal.fields.has(FIELD.retry) ? [] : childrenIn(journal, "failed");
+  // A blocked workflow undoes nothing, and a retry of its child is the way to repair it.
+  const isHeld = journal.fields.has(FIELD.retry) || journal.fields.has(FIELD.failing);
+  const mayUndo = state !== "completed" && !isHeld && hasUndos(journal);
+  const fatal = mayUndo ? (await readOwnChildren(engine, job, "open", "failed")).filter(isRequired) : [];
   const calls = abandonedCalls(journal, state === "completed");
   // After a retry that redoes its steps, it retries the children of `context.children` itself when it reaches them.
   const isRedoing = journal.fields.has(FIELD.baseEpoch) && state !== "awaiting_children";
   const own = isRedoing ? await readOwnChildren(engine, job, "open") : [];
-  return { unwanted: [...calls, ...own.map(placeOf)], failed };
+  return { unwanted: [...calls, ...own.map(placeOf)], failed, fatal: fatal.map(placeOf) };
 }
 
 /** Those of its calls. It applies a pending retry to `journal`. */

@@ -81,8 +81,8 @@ async function hasGivenUp(engine: Engine, { job, marks }: Relative, child: Relat
   if (state !== "dead" && child.marks.state !== "dead") return false;
   if (state !== "dead") {
     // The handler may have shipped with another carrier since.
-    const { unwanted, failed } = await readGivenUpChildren(engine, job, state);
-    return [...unwanted, ...failed].some(isChild);
+    const { unwanted, failed, fatal } = await readGivenUpChildren(engine, job, state);
+    return [...unwanted, ...failed, ...fatal].some(isChild);
   }
   const journal = await readIntactJournal(engine, job);
   if (journal === undefined) return false;
