@@ -29,8 +29,8 @@ export interface PageOptions {
   readonly limit?: number | undefined;
   /** `first` lists in queue order and `last` in reverse, within each lane. Default `first`. */
   readonly from?: "first" | "last" | undefined;
-  /** For `pending` only: lists only this lane. */
-  readonly lane?: string | undefined;
+  /** For `pending` only: lists only this lane. `undefined` throws: leave it out for all lanes. */
+  readonly lane?: string;
 }
 
 /** Counts of jobs that finished in one minute. */

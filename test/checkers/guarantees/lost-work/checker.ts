@@ -89,6 +89,8 @@ async function checkFilter(scene: Scene): Promise<void> {
   const code = await codeOf(scene.queue[call]({ state, [member]: undefined }));
   const isUnchanged = String(await statesOf(scene)) === String(before);
   scene.check("a filter with a missing value is refused", code === "invalid_option" && isUnchanged);
+  const isRefused = (await codeOf(scene.queue.searchJobs({ [member]: undefined }))) === "invalid_option";
+  scene.check("a search is refused only for a missing lane", isRefused === (member === "lane"));
 }
 
 async function checkRetries({ program, queue, ledger, ids, advance, check }: Scene): Promise<void> {
