@@ -39,6 +39,12 @@ it("the wheel has py.typed, and the script and spec of each command that its cod
   expect(needed.filter((file) => !files.includes(file))).toEqual([]);
 });
 
+it("the wheel has the project's licence", async () => {
+  const code =
+    "from importlib.metadata import distribution as d; print(d('echomq').read_text('licenses/LICENSE'), end='')";
+  expect((await run(python, ["-I", "-c", code])).stdout).toBe(readText("LICENSE"));
+});
+
 it("every Python block passes mypy --strict", async () => {
   const blocks = blocksIn(README, "python").map((code, at) => [`block_${at + 1}.py`, code] as const);
   expect(blocks).toHaveLength(README.split("```py").length - 1);
