@@ -106,7 +106,7 @@ export class DeathReporter {
       status === "gone"
         ? "It has been deleted, so undo its steps by hand."
         : `The age in removeOnFail deletes it at ${new Date(Number(at)).toJSON()}. Before then, follow what explain advises.`;
-    reporter.warn(` job ${id} has a failed clean-up. ${fate}`, { id });
+    reporter.warn(`job ${id} has a failed clean-up. ${fate}`, { id });
   }
 
   /** The server can know more than the attempt: of a late cancellation, or of the child that began a clean-up. */
@@ -158,7 +158,7 @@ export class DeathReporter {
 
   #log({ id, name }: Pick<Subject, "id" | "name">, error: unknown): void {
     const why = errorText(loggedError(error));
-    this.#worker.reporter.warn(` job ${id} (${quote(name || NAME_DEFAULT)}) is dead: ${printable(errorLine(why))}`);
+    this.#worker.reporter.warn(`job ${id} (${quote(name || NAME_DEFAULT)}) is dead: ${printable(errorLine(why))}`);
   }
 }
 

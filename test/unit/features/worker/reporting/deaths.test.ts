@@ -85,7 +85,7 @@ describe.each<[string, string, Scene]>([
     const { id } = await scene(tools);
     tools.start().on("attempt-failed", () => {});
     await tools.world.advance(10_000);
-    const lines = reason === "cancelled" ? [] : [expect.stringContaining("is dead: ")];
+    const lines = reason === "cancelled" ? [] : [expect.stringMatching(/": job .* is dead: /)];
     expect([await tools.queue.getState(id), tools.warnings(`job ${id} (`)]).toEqual(["dead", lines]);
   });
 });
