@@ -95,6 +95,20 @@ it.each([
   expect([await queue.getState(id), warnings]).toEqual(["completed", []]);
 });
 
+it("a bulk retry without onSkip says how many jobs it has left dead, and why", async () => {
+  const { queue, run, down, warnings, recover } = outageShop();
+  down.add("ship");
+  await run();
+  await run();
+  await queue.cancel(await run("plain"));
+  expect(await queue.retryJobs({}, { messages: "redeliver" })).toBe(0);
+  expect(warnings.splice(0)).toEqual([
+    expect.stringContaining("skips 2 dead job(s) (2 rejected). List them with onSkip"),
+  ]);
+  expect(await recover()).toEqual([0, "rejected", "rejected", "cancelled"]);
+  expect(warnings).toEqual([]);
+});
+
 it("obliterate needs force while a refund has failed", async () => {
   const { queue, run, down, finished } = outageShop();
   down.add("refund");
