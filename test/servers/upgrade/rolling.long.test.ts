@@ -212,7 +212,7 @@ class Fleet {
     for (const name of ["shop", "by-name", "models"]) {
       const queue = this.#queue(build, name);
       if (build === current) expect((await queue.doctor()).findings, name).toEqual([]);
-      else await expectNoDamage(queue, { connection: this.#url, logger });
+      else await expectNoDamage(queue, { connection: this.#url });
     }
   }
 }
