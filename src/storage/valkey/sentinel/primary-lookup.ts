@@ -64,12 +64,11 @@ export class PrimaryLookup {
   /** Records the sentinel's answer, or resolves to the reason why it has none. */
   async #ask(sentinel: Address): Promise<Error | undefined> {
     const { answers, name } = this.#options;
-    const before = answers.namedBy(sentinel);
+    const noteAnswer = answers.expectAnswer(sentinel);
     try {
       const primary = addressOf(await this.#query(sentinel));
       if (primary === undefined) return new Error(`the sentinel ${addressText(sentinel)} knows no primary ${name}`);
-      // An announcement on another socket may have overtaken this answer, which must not count as a switch back.
-      if (answers.namedBy(sentinel) === before) answers.note(sentinel, primary);
+      noteAnswer(primary);
       return undefined;
     } catch (error) {
       const text = isEchoMQError(error, "auth") ? LOGIN_ADVICE : asError(error).message;

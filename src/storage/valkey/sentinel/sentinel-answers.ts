@@ -37,8 +37,15 @@ export class SentinelAnswers {
     return last !== undefined && Math.abs(this.#clock.now() - last.at) < SWITCH_TRUST_MS ? last.primary : undefined;
   }
 
-  namedBy(sentinel: Address): Address | undefined {
-    return this.#named.get(sentinel);
+  /**
+   * Call this before asking a sentinel, and the result with its answer. An announcement may be handled first, even one
+   * that followed on the same socket. The answer is then ignored, because it would count as a switch back.
+   */
+  expectAnswer(sentinel: Address): (primary: Address | undefined) => void {
+    const before = this.#named.get(sentinel);
+    return (primary) => {
+      if (primary !== undefined && this.#named.get(sentinel) === before) this.note(sentinel, primary);
+    };
   }
 
   note(sentinel: Address, primary: Address): void {

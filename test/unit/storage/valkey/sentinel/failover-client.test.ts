@@ -79,6 +79,17 @@ it("notices a switch that happened before it subscribed", async () => {
   expect((await setup(["b", "b"])).ended()).toEqual([1, 1, 1, 1]);
 });
 
+it("does not return to the old primary if it reads a sentinel's answer and its announcement together", async () => {
+  const { ports, answers, sockets, subscribers } = await setup();
+  sockets[0]?.events.onOpen();
+  const renewed = subscribers.at(-1)!;
+  renewed.events.onOpen();
+  renewed.reply([Buffer.from("a"), Buffer.from("1")]);
+  renewed.events.onMessage("+switch-master", "main a 1 b 1");
+  await ports.clock.advance(0);
+  expect(answers.announced).toEqual({ host: "b", port: 1 });
+});
+
 it("stays connected while a lagging sentinel catches up", async () => {
   const { announce, ended } = await setup(["a", "stale"]);
   announce("+switch-master", "main stale 1 a 1");
