@@ -119,15 +119,18 @@ describe("a repeated error", () => {
   // The abbreviation of the first ends inside a character, and the other two have the same abbreviation.
   const [A, B, C] = ["é".repeat(500), `${"x".repeat(999)}b`, `${"x".repeat(999)}c`];
 
+  /** A stack's length would depend on the path of the checkout. */
+  const failWith = (message: string | undefined) => Promise.reject(Object.assign(new Error(message), { stack: "" }));
+
   async function storedBytes({ world }: ReturnType<typeof stepWorld>, key: string): Promise<number> {
     return ((await world.connection.command(["HGETALL", `emq:{q}:job:${key}`])) as string[]).join("").length;
   }
 
   it("is stored once for a job, and shown for each attempt", async () => {
-    const setup = stepWorld(() => Promise.reject(new Error(A)));
+    const setup = stepWorld(() => failWith(A));
     const { id, history } = await setup.finished(await setup.started({ attempts: 8, backoff: "1s" }), "dead");
     expect(history.map(({ error }) => error?.message)).toEqual(Array(8).fill(A));
-    expect(await storedBytes(setup, id)).toBeLessThan(4000);
+    expect(await storedBytes(setup, id)).toBeLessThan(3000);
   });
 
   it("stays in the history when another error, a manual retry or a restart follows", async () => {
@@ -153,11 +156,11 @@ describe("a repeated error", () => {
 
   it("is stored once for a step, and shown for each attempt", async () => {
     const messages = [B, B, B, B, A, A, A, A];
-    const setup = stepWorld((_, { step }) => step.run("send", () => Promise.reject(new Error(messages.shift()))));
+    const setup = stepWorld((_, { step }) => step.run("send", () => failWith(messages.shift())));
     const { id } = await setup.finished(await setup.started({ attempts: 8, backoff: "1s" }), "dead");
     const [step] = (await setup.queue.getSteps(id)) as StepInfo[];
     expect(step?.failures.map(({ error }) => error.message)).toEqual([B, A, A, A, A]);
-    expect(await storedBytes(setup, `${id}:steps`)).toBeLessThan(5000);
+    expect(await storedBytes(setup, `${id}:steps`)).toBeLessThan(4000);
   });
 });
 
