@@ -1464,6 +1464,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "wake",
   ],
   HALT: ["gbackoff", "halts", "meta", "pending", "rest", "wake"],
+  HISTORY: ["meta", "past:list", "past:newest", "past:state"],
   LIMITS: ["active", "gbackoff", "meta", "pending", "rate", "rest", "ring", "wake"],
   OBLITERATE: [
     "active",
@@ -1574,6 +1575,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   EXPLAIN: ["completed", "meta"],
   MAXED: [],
+  PAST: ["meta", "past:list", "past:newest", "past:state"],
   RATETTL: [],
   STATE: ["completed"],
   ADVANCE: [],

@@ -89,6 +89,7 @@ export type ErrorCode =
   | "not_durable"
   | "overloaded"
   | "not_stored"
+  | "history_unavailable"
   | "folder_in_use"
   | "folder_damaged"
   | "folder_format"
@@ -193,6 +194,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   not_durable: { retryable: true },
   overloaded: { retryable: true },
   not_stored: { retryable: true },
+  history_unavailable: { retryable: true },
   folder_in_use: { retryable: false },
   folder_damaged: { retryable: false },
   folder_format: { retryable: false },

@@ -93,6 +93,7 @@ export type Verb =
   | "CLEAN"
   | "DRAIN"
   | "HALT"
+  | "HISTORY"
   | "LIMITS"
   | "OBLITERATE"
   | "PLAINJOBS"
@@ -107,6 +108,7 @@ export type Verb =
   | "EXAMINE"
   | "EXPLAIN"
   | "MAXED"
+  | "PAST"
   | "RATETTL"
   | "STATE"
   | "ADVANCE"
@@ -170,6 +172,7 @@ export interface RestShape {
     | "pairs"
     | "words"
     | "names"
+    | "values"
     | "records"
     | "rates"
     | "repeat"
@@ -3987,6 +3990,20 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     optional: [],
     uses: ["gbackoff", "halts", "meta", "pending", "rest", "wake"],
   },
+  HISTORY: {
+    plane: "operator",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "base", type: "" },
+      { name: "pending", type: "pending" },
+    ],
+    moreKeys: [],
+    args: [{ name: "action", kind: "word", words: ["saved", "lead", "bound", "note", "copy", "restore", "release"] }],
+    optional: [],
+    rest: { kind: "values" },
+    uses: ["job:<id>", "meta", "past:job:<n>", "past:list", "past:newest", "past:state"],
+  },
   LIMITS: {
     plane: "operator",
     access: "write",
@@ -4388,6 +4405,20 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     args: [],
     optional: [],
     uses: [],
+  },
+  PAST: {
+    plane: "read",
+    access: "read",
+    grows: false,
+    keys: [
+      { name: "base", type: "" },
+      { name: "pending", type: "pending" },
+    ],
+    moreKeys: [],
+    args: [{ name: "what", kind: "word", words: ["status", "after", "before", "find"] }],
+    optional: [],
+    rest: { kind: "values" },
+    uses: ["job:<id>", "meta", "past:job:<n>", "past:list", "past:newest", "past:state"],
   },
   RATETTL: {
     plane: "read",

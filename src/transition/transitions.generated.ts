@@ -89,6 +89,7 @@ import { bulk } from "./operator/bulk.ts";
 import { clean } from "./operator/clean.ts";
 import { drain } from "./operator/drain.ts";
 import { halt } from "./operator/halt.ts";
+import { history } from "./operator/history.ts";
 import { limits } from "./operator/limits.ts";
 import { obliterate } from "./operator/obliterate.ts";
 import { plainjobs } from "./operator/plainjobs.ts";
@@ -103,6 +104,7 @@ import { counts } from "./read/counts.ts";
 import { examine } from "./read/examine.ts";
 import { explain } from "./read/explain.ts";
 import { maxed } from "./read/maxed.ts";
+import { past } from "./read/past.ts";
 import { ratettl } from "./read/ratettl.ts";
 import { state } from "./read/state.ts";
 import { advance } from "./repeat/advance.ts";
@@ -221,6 +223,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   CLEAN: clean,
   DRAIN: drain,
   HALT: halt,
+  HISTORY: history,
   LIMITS: limits,
   OBLITERATE: obliterate,
   PLAINJOBS: plainjobs,
@@ -235,6 +238,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   EXAMINE: examine,
   EXPLAIN: explain,
   MAXED: maxed,
+  PAST: past,
   RATETTL: ratettl,
   STATE: state,
   ADVANCE: advance,
