@@ -1,0 +1,79 @@
+/** An operator's changes to a queue's history: erasing, attaching and turning it off. */
+
+import { assertLane, invalidOption } from "../../core/support/option-check.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import type { QueuePlace } from "../command/queue-keys.ts";
+import { aliasName, isJobId } from "../deduplication/dedup-name.ts";
+import { assertTag } from "../job/job-tags.ts";
+import { type History, historyOf } from "./history.ts";
+import { attachRows, hasHistory, readOwner } from "./history-link.ts";
+import type { RowFilter } from "./history-listing.ts";
+import { saveSnapshots } from "./save-snapshots.ts";
+import { SnapshotCommands } from "./snapshot-commands.ts";
+
+/** Whose data to erase. An `id` is a generated one, or a `jobId`, which means all of its runs. */
+export type HistorySubject = { readonly tag: string } | { readonly lane: string } | { readonly id: string };
+
+/** Snapshots become rows first, so there is one place to erase, and a stalled archiver finds their jobs erased. */
+export async function eraseHistory(place: QueuePlace, subject: HistorySubject): Promise<number> {
+  const filter = filterOf(subject);
+  const status = await new SnapshotCommands(place.engine, place.queue).status();
+  if (!hasHistory(status)) {
+    // A server that has lost its data knows of no rows, and that must not pass for an erasure.
+    const own = historyOf(place.engine);
+    if (own === undefined || (await readOwner(place, own, status)) === undefined) return 0;
+  }
+  const history = requireHistory(place);
+  const { owner } = await saveSnapshots(place, history, { status });
+  let count = 0;
+  for (let some = 1; some > 0; count += some) some = await history.tables.eraseSome(owner, filter);
+  await history.tables.purge();
+  return count;
+}
+
+/** `Queue` documents it. */
+export async function setHistory(place: QueuePlace, change: "attach" | "off"): Promise<void> {
+  if (change === "attach") return await attachRows(place, requireHistory(place));
+  if (change !== "off") throw invalidOption("The change", '"attach" or "off"', change);
+  const commands = new SnapshotCommands(place.engine, place.queue);
+  if (!hasHistory(await commands.status())) return;
+  await commands.turnOff();
+  await commands.noteGap("It was turned off.");
+  const status = await commands.status();
+  const history = historyOf(place.engine);
+  // This is the way out when the database is gone, so a failure must not stop it.
+  if (history !== undefined && status.waitingCount > 0) await saveSnapshots(place, history, { status }).catch(() => {});
+  for (;;) {
+    // A worker that starts now turns recording on again, and its endings stay.
+    const page = (await commands.readAfter()).filter(({ sequence }) => sequence <= status.lastSequence);
+    if (page.length === 0) return;
+    await commands.drop(page);
+  }
+}
+
+/** Keeps the policy through `obliterate`, which spares the other keys of history. It needs no database. */
+export async function keepingHistory({ engine, queue }: QueuePlace, obliterate: () => Promise<void>): Promise<void> {
+  const commands = new SnapshotCommands(engine, queue);
+  const status = await commands.status();
+  await obliterate();
+  if (status.policy !== undefined) await commands.declare(status.policy, { ifAbsent: true });
+  if (hasHistory(status)) await commands.noteGap("The queue was obliterated.");
+}
+
+function filterOf(subject: HistorySubject): RowFilter {
+  const [[name, value] = [], ...others] = Object.entries(subject ?? {}) as [string, unknown][];
+  if (others.length > 0 || typeof value !== "string" || !["tag", "lane", "id"].includes(name ?? ""))
+    throw invalidOption("The subject", 'one tag, lane or id, as in { tag: "user:7" }', subject);
+  if (name === "tag") assertTag(value);
+  else if (name === "lane") assertLane(value);
+  else if (!isJobId(value)) aliasName(value);
+  return { [name === "id" && !isJobId(value) ? "jobId" : String(name)]: value };
+}
+
+function requireHistory({ engine, queue }: QueuePlace): History {
+  const history = historyOf(engine);
+  if (history !== undefined) return history;
+  const problem = `This client has no database for the history of queue ${quote(queue)}.`;
+  throw new EchoMQError("history_unavailable", `${problem} Set ECHOMQ_HISTORY or the option history.`);
+}

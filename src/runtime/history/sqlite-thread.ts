@@ -1,0 +1,38 @@
+/**
+ * The script of SQLite's thread. It opens the file for each transaction, which costs about a millisecond. In return the
+ * file is whole and unlocked in between, so it can be copied, or replaced by a backup, and its folder can come later.
+ */
+
+import { existsSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { parentPort, workerData } from "node:worker_threads";
+import type { Results, Transaction } from "../../features/history/sql.ts";
+import { replyOf, transact } from "./sqlite-transaction.ts";
+
+/** How long it waits for a lock. Reads queue behind that wait, so the driver does any longer one. */
+const LOCK_MS = 25;
+
+/** The server drops a job once its row is committed, so a commit must survive a power cut. */
+const FOR_WRITING = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON";
+
+function run(path: string, transaction: Transaction): Results {
+  const isRead = transaction.mode === "read";
+  // A reader creates no file. It finds an empty database instead.
+  using database = new DatabaseSync(isRead && !existsSync(path) ? ":memory:" : path, { timeout: LOCK_MS });
+  if (isRead) return transact(database, transaction);
+  database.exec(FOR_WRITING);
+  if (transaction.mode === "purge") return purge(database);
+  const results = transact(database, transaction);
+  // Closing would do this too, but under a lock that fails other programs' reads.
+  database.exec("PRAGMA wal_checkpoint(PASSIVE)");
+  return results;
+}
+
+function purge(database: DatabaseSync): Results {
+  if (database.prepare("PRAGMA wal_checkpoint(TRUNCATE)").get()?.["busy"] === 0) return [];
+  throw Object.assign(new Error("another program is using the file"), { errcode: 5 });
+}
+
+parentPort?.on("message", ({ id, transaction }: { id: number; transaction: Transaction }) => {
+  parentPort?.postMessage({ id, reply: replyOf(() => run(workerData as string, transaction)) }, []);
+});
