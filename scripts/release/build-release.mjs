@@ -20,6 +20,7 @@ export const COMMITS = {
   "0.10.0": "6dd2d621b6c5ddb36c425f242db66a7f7ef145fa",
   "0.11.0": "4f6415a6b568bddc7c31d460b9a8d7d221def3bc",
   "0.12.0": "4e4f1430e443b7264d4344b50db82826e9084d7b",
+  "0.13.0": "c27a1074eb7a33298d1ae0eea530b1708e2a1322",
 };
 
 const root = fileURLToPath(new URL("../..", import.meta.url));

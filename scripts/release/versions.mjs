@@ -25,7 +25,7 @@ export function checkVersions(read) {
   const [, newest = ""] = read("CHANGELOG.md").split(/^## /m);
   const date = /^\S+ - (\d{4}-\d\d-\d\d|Unreleased)\n/.exec(newest)?.[1];
   if (date === undefined) problems.push(`The changelog's first heading must be "${version} - YYYY-MM-DD"`);
-  if (!/^- /m.test(newest)) problems.push(`The changelog lists no changes for ${version}`);
+  if (date !== "Unreleased" && !/^- /m.test(newest)) problems.push(`The changelog lists no changes for ${version}`);
   const series = version.split(".", 2).join(".");
   const notes = "docs/operate/upgrading.md";
   if (!read(notes).includes(`# Upgrading to ${series}\n`)) problems.push(`${notes} has no steps for ${series}`);

@@ -3,4 +3,4 @@
  */
 
 /** The version of this package, for code that cannot read files. */
-export const PACKAGE_VERSION: string = "0.13.0";
+export const PACKAGE_VERSION: string = "0.14.0";

@@ -1,3 +1,3 @@
 """The release that this client belongs to. Workers report it to the queue."""
 
-VERSION = "0.13.0"
+VERSION = "0.14.0"
