@@ -9,7 +9,6 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { recordGenerated } from "../scripts/test/stale-generated.mjs";
 import { claimModules } from "./claim/modules.mjs";
 import { loadList } from "./claim/read-list.mjs";
 import { checkFile } from "./spec/check.mjs";
@@ -27,6 +26,7 @@ import {
   replyTable,
   transitionTable,
 } from "./spec/tables.mjs";
+import { recordGenerated } from "./test/stale-generated.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 

@@ -69,7 +69,7 @@ jobs:
           BASE: ${{ steps.pages.outputs.base_path }}
       - uses: actions/upload-pages-artifact@v5
         with:
-          path: site/dist
+          path: tools/site/dist
 
   publish-npm:
     if: github.event_name == 'push'

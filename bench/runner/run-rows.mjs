@@ -1,7 +1,7 @@
 /** Measures rows in rounds. The columns take turns, and a different one starts each round. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { findServer } from "../../scripts/server/find-server.mjs";
+import { findServer } from "../../tools/server/find-server.mjs";
 import { skipReason } from "../columns.mjs";
 import { loadNow, machineOf, rowResult, shown } from "../report.mjs";
 import { readPackage } from "./peers.mjs";

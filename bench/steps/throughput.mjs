@@ -1,7 +1,7 @@
 /** Steps per second beside DBOS and OpenWorkflow, with disk syncing on for all and then off for all. */
 
 import { Client } from "pg";
-import { startPostgres } from "../../scripts/server/start-postgres.mjs";
+import { startPostgres } from "../../tools/server/start-postgres.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 import { readPackage } from "../runner/peers.mjs";
 import { ask } from "../wire.mjs";

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { startPostgres } from "../../scripts/server/start-postgres.mjs";
+import { startPostgres } from "../../tools/server/start-postgres.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 import { ROWS } from "../calls/rows.mjs";
 import { SIDES, tablesOf } from "../calls/tables.mjs";

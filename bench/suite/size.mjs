@@ -10,8 +10,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { buildSync } from "esbuild";
-import { packNode } from "../../scripts/release/packages.mjs";
-import { run } from "../../scripts/release/run.mjs";
+import { packNode } from "../../tools/release/packages.mjs";
+import { run } from "../../tools/release/run.mjs";
 import { readPackage } from "../runner/peers.mjs";
 import { table, whole } from "../steps/table.mjs";
 

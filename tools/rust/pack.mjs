@@ -11,8 +11,8 @@ import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { packedOf } from "../../scripts/release/npm-pack.mjs";
-import { repositoryFields, repositoryUrl } from "../../scripts/release/published-page.mjs";
+import { packedOf } from "../release/npm-pack.mjs";
+import { repositoryFields, repositoryUrl } from "../release/published-page.mjs";
 import { MODULE_PATH } from "./module-path.mjs";
 
 const root = join(fileURLToPath(import.meta.url), "../../..");

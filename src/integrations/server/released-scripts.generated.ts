@@ -1,5 +1,5 @@
 /**
- * Generated from release 0.13.0 by `node scripts/release/record-digests.mjs`. Do not edit: a test fails when this
+ * Generated from release 0.13.0 by `node tools/release/record-digests.mjs`. Do not edit: a test fails when this
  * file is stale.
  */
 

@@ -3,8 +3,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
-import { packedOf } from "../../../scripts/release/npm-pack.mjs";
 import { Queue } from "../../../src/index.ts";
+import { packedOf } from "../../../tools/release/npm-pack.mjs";
 import { ConsumerProject } from "../../project/package/consumer-project.ts";
 import { readText, root } from "../../project/tidy/repository.ts";
 import { freePort } from "../../support/server/start-server.ts";

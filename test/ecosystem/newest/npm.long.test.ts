@@ -18,5 +18,5 @@ it("installs from a git URL", async () => {
 });
 
 it("packs a well-formed package", async () => {
-  expect(await emptyProject().run(process.execPath, join(root, "scripts/test/package.mjs"))).toBe("");
+  expect(await emptyProject().run(process.execPath, join(root, "tools/test/package.mjs"))).toBe("");
 });

@@ -4,9 +4,9 @@
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- libraries load untyped */
 
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
-import { startPostgres } from "../../../scripts/server/start-postgres.mjs";
 import { Queue, Worker } from "../../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
+import { startPostgres } from "../../../tools/server/start-postgres.mjs";
 import { closing } from "../../servers/integration/connection/everyday-use.ts";
 import { openEngine, recordingPorts } from "../../servers/integration/valkey/setup-engine.ts";
 import { startLopsidedCluster } from "../../support/server/lopsided-cluster.ts";

@@ -2,9 +2,9 @@
 
 import { join } from "node:path";
 import { describe, expect, it, type TestContext } from "vitest";
-import { startPostgres } from "../../../scripts/server/start-postgres.mjs";
 import { type Handler, isEchoMQError, Worker } from "../../../src/index.ts";
 import { createHttpApi } from "../../../src/integrations/http/index.ts";
+import { startPostgres } from "../../../tools/server/start-postgres.mjs";
 import { CLIENT, openFixture, usePython } from "../../servers/python/python-fixture.ts";
 import { installPackages } from "../../support/install-packages.ts";
 

@@ -144,7 +144,7 @@ describe.skipIf(why !== undefined)(withReason("the site", why), () => {
   });
 
   it("has no link to a missing page or heading", async () => {
-    const files = readdirSync(join(root, "site/dist"), { recursive: true, encoding: "utf8" });
+    const files = readdirSync(join(root, "tools/site/dist"), { recursive: true, encoding: "utf8" });
     const urls = files.filter((file) => file.endsWith(".html")).map((file) => home + file);
     const page = await open("");
     const pages = await page.evaluate<{ url: string; ids: string[]; links: string[] }[]>(`

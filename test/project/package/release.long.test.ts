@@ -11,7 +11,7 @@ const REPOSITORY = "https://example.test/owner/name";
 it("npm run release builds four packages and runs a job with each", async ({ skip }) => {
   skip(whyNoNative() !== undefined, whyNoNative());
   const out = tempFolder();
-  const args = ["scripts/release.mjs", "--as-built", "--out", out, "--repository", REPOSITORY];
+  const args = ["tools/release/main.mjs", "--as-built", "--out", out, "--repository", REPOSITORY];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: root });
   const tried = [...stdout.matchAll(/ran a job with (.+)/g)].map(([, name]) => name!);
   expect(tried).toHaveLength(4);
@@ -29,6 +29,6 @@ it("npm run release builds four packages and runs a job with each", async ({ ski
 });
 
 it("npm run release refuses a tag of another version, and one without a repository", async () => {
-  const release = promisify(execFile)(process.execPath, ["scripts/release.mjs", "--tag", "v0.0.1"], { cwd: root });
+  const release = promisify(execFile)(process.execPath, ["tools/release/main.mjs", "--tag", "v0.0.1"], { cwd: root });
   await expect(release).rejects.toThrow(/Pass --repository.*The tag must be v/s);
 });

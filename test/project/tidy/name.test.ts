@@ -9,13 +9,16 @@ import { root, trackedFiles } from "./repository.ts";
 
 const ENTRY_POINTS = /^(?:src|test\/unit)\/(?:integrations\/)?(?:[a-z]+\/)?index(?:\.test)?\.ts$/;
 
-const code = trackedFiles().filter((path) => /^(?:src|test|scripts|tools|bench)\/.+\.(?:ts|mts|mjs|js)$/.test(path));
+/** VitePress looks for this name. */
+const SITE_THEME = "tools/site/.vitepress/theme/index.mjs";
+
+const code = trackedFiles().filter((path) => /^(?:src|test|tools|bench)\/.+\.(?:ts|mts|mjs|js)$/.test(path));
 
 it("no file has a generic name such as utils", () => {
   const drawer =
     /^(?:utils?|common|helpers?|misc|shared|managers?|base|index)$|(?:^|-)(?:utils?|helpers?|misc|manager)$/;
   const isDrawer = (path: string) => drawer.test(basename(path).replace(/\..*$/, ""));
-  expect(code.filter((path) => isDrawer(path) && !ENTRY_POINTS.test(path))).toEqual([]);
+  expect(code.filter((path) => isDrawer(path) && !ENTRY_POINTS.test(path) && path !== SITE_THEME)).toEqual([]);
 });
 
 it("folders of src have kebab-case names", () => {

@@ -12,7 +12,7 @@ const COLUMNS_MAX = 120;
 const EXEMPT = /^test\/project\/tidy\/text\.test\.ts$|^LICENSE$|package-lock\.json$|Cargo\.lock$/;
 
 const texts = trackedFiles().filter((path) => !EXEMPT.test(path) && isText(path));
-const sources = texts.filter((path) => /^(?:src|test|scripts|tools|bench)\/.+\.(?:ts|mts|mjs)$/.test(path));
+const sources = texts.filter((path) => /^(?:src|test|tools|bench)\/.+\.(?:ts|mts|mjs)$/.test(path));
 
 /** The formatter breaks code and leaves literals whole, so a line of code that is too long has one that must be. */
 function isTooLong(line: string): boolean {

@@ -9,10 +9,10 @@ import { copyFileSync, existsSync, readFileSync, renameSync, writeFileSync } fro
 import { createRequire } from "node:module";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { buildRelease, COMMITS } from "../../../scripts/release/build-release.mjs";
 import type * as Api from "../../../src/index.ts";
 import type * as Codec from "../../../src/integrations/codec/index.ts";
 import type * as Testing from "../../../src/integrations/testing/index.ts";
+import { buildRelease, COMMITS } from "../../../tools/release/build-release.mjs";
 import { MODULE_PATH, TARGET_FOLDER } from "../../../tools/rust/module-path.mjs";
 import { root } from "../../project/tidy/repository.ts";
 

@@ -11,14 +11,14 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { tempFolder } from "../temp-folder.ts";
 
-const scripts = fileURLToPath(new URL("../../../scripts/server", import.meta.url));
+const finder = fileURLToPath(new URL("../../../tools/server", import.meta.url));
 
 function setup() {
   const folder = tempFolder();
   // The finder looks for its cache beside itself, so a linked copy has a cache of its own.
-  mkdirSync(join(folder, "scripts"));
+  mkdirSync(join(folder, "tools"));
   mkdirSync(join(folder, "bin"));
-  symlinkSync(scripts, join(folder, "scripts", "server"));
+  symlinkSync(finder, join(folder, "tools", "server"));
   const program = (name: string, version: string) => {
     const path = join(folder, name);
     writeFileSync(path, `#!/bin/sh\necho "${version} sha=00000000:0 malloc=libc bits=64 build=0"\n`);
@@ -26,7 +26,7 @@ function setup() {
     return path;
   };
   const find = (environment: Record<string, string>) => {
-    const entry = join(folder, "scripts", "server", "find-server.mjs");
+    const entry = join(folder, "tools", "server", "find-server.mjs");
     const args = ["--preserve-symlinks", "--preserve-symlinks-main", entry];
     const env = { PATH: join(folder, "bin"), ...environment };
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });

@@ -1,5 +1,5 @@
 /**
- * Runs the test commands in a small project with this repository's scripts.
+ * Runs the test commands in a small project with this repository's tools.
  *
  * @module-tag slow
  */
@@ -17,7 +17,8 @@ const COPIED = [
   "package.json",
   "package-lock.json",
   "vitest.config.ts",
-  "scripts",
+  "tools/server",
+  "tools/test",
   "test/support/suite",
   "test/support/random",
 ];
@@ -99,15 +100,15 @@ function setup() {
 it("npm test says that it left out the slow tests, which test:slow runs", () => {
   const { run, edit } = setup();
   edit("src/features/lane/count.ts", "n + 1", "n + 2");
-  const quick = run("scripts/test.mjs", "--only=vitest");
+  const quick = run("tools/test/main.mjs", "--only=vitest");
   expect(quick).toMatchObject({ status: 0, lastLine: "2 passed, 0 failed, 1 skipped" });
   expect(quick.stdout).toContain("Left out: 2 slow tests (npm run test:slow)");
-  const slow = run("scripts/test.mjs", "--suite=slow", "--only=vitest");
+  const slow = run("tools/test/main.mjs", "--suite=slow", "--only=vitest");
   expect(slow).toMatchObject({ status: 1, lastLine: "1 passed, 1 failed" });
 });
 
 it("npm test fails if it has left out every test that was asked for", () => {
-  const { status, stdout } = setup().run("scripts/test.mjs", "--only=vitest", "features/queue");
+  const { status, stdout } = setup().run("tools/test/main.mjs", "--only=vitest", "features/queue");
   expect(stdout).toContain("FAIL vitest: no test ran");
   expect(status).toBe(1);
 });
@@ -116,18 +117,21 @@ it.each([
   { suite: "core", lastLine: "2 passed, 0 failed" },
   { suite: "long", lastLine: "3 passed, 0 failed" },
 ])("test:$suite runs each of its files once", ({ suite, lastLine }) => {
-  expect(setup().run("scripts/test.mjs", `--suite=${suite}`, "--only=vitest")).toMatchObject({ status: 0, lastLine });
+  expect(setup().run("tools/test/main.mjs", `--suite=${suite}`, "--only=vitest")).toMatchObject({
+    status: 0,
+    lastLine,
+  });
 });
 
 it("npm test prints its progress into a pipe, and names a file that runs for long", async () => {
   const { cwd, env, edit } = setup();
-  edit("scripts/test/progress-reporter.mjs", "10_000", "50");
-  edit("scripts/test/progress-reporter.mjs", "120_000", "0");
+  edit("tools/test/progress-reporter.mjs", "10_000", "50");
+  edit("tools/test/progress-reporter.mjs", "120_000", "0");
   // The other files can take more than the poll's default second on a busy machine.
   const waiting = 'it("waits", () => expect.poll(() => existsSync("seen"), { timeout: 20_000 }).toBe(true), 30_000)';
   // It goes first, because Vitest's throttle can hold back a file's earlier results until its next test ends.
   edit("test/servers/far.test.ts", 'it("exists"', `import { existsSync } from "node:fs";\n${waiting};\nit("exists"`);
-  const child = spawn(process.execPath, ["scripts/test.mjs", "--only=vitest"], { cwd, env });
+  const child = spawn(process.execPath, ["tools/test/main.mjs", "--only=vitest"], { cwd, env });
   createInterface(child.stdout).on("line", (line) => {
     if (line.includes("2 of 3 files done (1 tests passed, 0 failed); still running: test/servers/far.test.ts"))
       writeFileSync(join(cwd, "seen"), "");
@@ -141,13 +145,13 @@ describe("test:fast", () => {
     const { run, edit } = setup();
     edit("src/features/lane/lane.ts", '"lane"', "`lane`");
     edit("src/features/lane/types.ts", "string", "number");
-    expect(run("scripts/test-fast.mjs")).toMatchObject({ status: 0, lastLine: "1 passed, 0 failed" });
+    expect(run("tools/test/fast.mjs")).toMatchObject({ status: 0, lastLine: "1 passed, 0 failed" });
   });
 
   it("finds an off-by-one in a file that the nearest tests only load", () => {
     const { run, edit } = setup();
     edit("src/features/lane/count.ts", "n + 1", "n + 2");
-    const { status, stdout } = run("scripts/test-fast.mjs");
+    const { status, stdout } = run("tools/test/fast.mjs");
     expect(stdout).toContain("FAIL test/servers/far.test.ts > counts");
     expect(status).toBe(1);
   });
@@ -155,14 +159,14 @@ describe("test:fast", () => {
   it("finds an off-by-one in a constant that another folder uses", () => {
     const { run, edit } = setup();
     edit("src/features/lane/limits.ts", "1", "2");
-    expect(run("scripts/test-fast.mjs").stdout).toContain("FAIL test/unit/features/queue/queue.test.ts > has a limit");
+    expect(run("tools/test/fast.mjs").stdout).toContain("FAIL test/unit/features/queue/queue.test.ts > has a limit");
   });
 
   it("fails if no test runs an edited or a new file", () => {
     const { cwd, run, edit } = setup();
     edit("src/features/lane/unused.ts", "1", "2");
     cpSync(join(cwd, "src/features/lane/unused.ts"), join(cwd, "src/features/lane/new.ts"));
-    const { status, stdout } = run("scripts/test-fast.mjs");
+    const { status, stdout } = run("tools/test/fast.mjs");
     expect(stdout).toContain("FAIL src/features/lane/unused.ts: no quick test runs its code");
     expect(stdout).toContain("FAIL src/features/lane/new.ts: no quick test runs its code");
     expect(status).toBe(1);
@@ -171,6 +175,6 @@ describe("test:fast", () => {
   it("runs the tests that use a helper, also after it has been renamed", () => {
     const { cwd, env, run } = setup();
     execFileSync("git", ["mv", "test/servers/world.ts", "test/servers/other.ts"], { cwd, env });
-    expect(run("scripts/test-fast.mjs").stdout).toContain("FAIL test/servers/far.test.ts");
+    expect(run("tools/test/fast.mjs").stdout).toContain("FAIL test/servers/far.test.ts");
   });
 });

@@ -4,13 +4,13 @@ import { spawnSync } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { describeMissing } from "../../../scripts/test/prerequisites.mjs";
+import { describeMissing } from "../../../tools/test/prerequisites.mjs";
 import { root } from "../../project/tidy/repository.ts";
 import { tempFolder } from "../temp-folder.ts";
 
 const IMPORTS = `
   import { execFileSync } from "node:child_process";
-  import { findServer } from "./scripts/server/find-server.mjs";
+  import { findServer } from "./tools/server/find-server.mjs";
 `;
 
 const TESTS = `
@@ -29,12 +29,12 @@ const TESTS = `
 function runSuite(variables: Record<string, string>, moreTests = "") {
   const cwd = tempFolder();
   // A copy of the finder has an empty cache.
-  cpSync(join(root, "scripts/server"), join(cwd, "scripts/server"), { recursive: true });
+  cpSync(join(root, "tools/server"), join(cwd, "tools/server"), { recursive: true });
   const test = { globals: true, maxWorkers: 1, runner: join(import.meta.dirname, "skipping-runner.ts") };
   writeFileSync(join(cwd, "vitest.config.mjs"), `export default ${JSON.stringify({ test })};`);
   writeFileSync(join(cwd, "mixed.test.mjs"), IMPORTS + TESTS + moreTests);
   writeFileSync(join(cwd, "loading.test.mjs"), `${IMPORTS} findServer(); it("never loads", () => {});`);
-  const reporter = join(root, "scripts/test/reporter.mjs");
+  const reporter = join(root, "tools/test/reporter.mjs");
   const args = [join(root, "node_modules/vitest/vitest.mjs"), "run", `--reporter=${reporter}`];
   const env = { PATH: cwd, ECHOMQ_REPORT: join(cwd, "report.json"), ...variables };
   const { status } = spawnSync(process.execPath, args, { cwd, env });

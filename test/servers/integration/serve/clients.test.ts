@@ -5,11 +5,11 @@ import { promisify } from "node:util";
 import { Redis as IoRedis } from "ioredis";
 import { Redis as IoValkey } from "iovalkey";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { findServer } from "../../../../scripts/server/find-server.mjs";
 import { inspectQueue } from "../../../../src/features/doctor/doctor.ts";
 import { EventStream, FlowProducer, Queue, QueueEvents, StreamConsumer, Worker } from "../../../../src/index.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../../src/storage/valkey/valkey-engine.ts";
+import { findServer } from "../../../../tools/server/find-server.mjs";
 import { type Served, type ServedOptions, startServed } from "../../../support/server/start-served.ts";
 
 import { run, runJson } from "../../../unit/cli/run.ts";

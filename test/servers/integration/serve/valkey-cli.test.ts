@@ -3,8 +3,8 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { findServer } from "../../../../scripts/server/find-server.mjs";
 import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
+import { findServer } from "../../../../tools/server/find-server.mjs";
 import { startServed } from "../../../support/server/start-served.ts";
 
 const run = promisify(execFile);

@@ -1,4 +1,4 @@
-/** Turns the command line of `scripts/test.mjs` into the steps and the Vitest runs that it asks for. */
+/** Turns the command line of `tools/test/main.mjs` into the steps and the Vitest runs that it asks for. */
 
 import { isAbsolute, normalize, relative } from "node:path";
 import { parseArgs } from "node:util";

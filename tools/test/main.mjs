@@ -1,5 +1,5 @@
 /**
- * Runs `npm test`, or the suite that `--suite` names. `test/plan.mjs` lists the suites.
+ * Runs `npm test`, or the suite that `--suite` names. `plan.mjs` lists the suites.
  *
  * Every step runs even if an earlier one fails. Each step and each test counts once in the last line,
  * `N passed, N failed[, N skipped]`. A folder or `--shard=2/6` selects test files, and `--only=name,name` selects
@@ -10,13 +10,13 @@ import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { lackOfInstall } from "./test/install.mjs";
-import { runNativeSteps } from "./test/native.mjs";
-import { planOf } from "./test/plan.mjs";
-import { describeMissing, missingPrerequisite } from "./test/prerequisites.mjs";
-import { runVitest } from "./test/vitest.mjs";
+import { lackOfInstall } from "./install.mjs";
+import { runNativeSteps } from "./native.mjs";
+import { planOf } from "./plan.mjs";
+import { describeMissing, missingPrerequisite } from "./prerequisites.mjs";
+import { runVitest } from "./vitest.mjs";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..");
+const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
 /** The time limit for a step other than a test run. It only catches hangs: steps share the cores with cargo. */
 const STEP_MS = 900_000;
@@ -36,7 +36,7 @@ const SERVER_FLAGS = plan.isLong ? [] : ["--no-redis"];
 
 /** Each step's name, description, and Node.js program with arguments. */
 const STEPS = [
-  ["server", "a Valkey server is available", "scripts/server/find-server.mjs", ...SERVER_FLAGS],
+  ["server", "a Valkey server is available", "tools/server/find-server.mjs", ...SERVER_FLAGS],
   ["build", "the package compiles", bin("typescript/bin/tsc"), "-b"],
   ["build", "the dashboard bundles", "tools/package/build-ui.mjs"],
   ["build", "the package bundles", "tools/package/build.mjs"],
@@ -45,10 +45,10 @@ const STEPS = [
   ["unused", "no unused file, export or dependency", bin("knip/bin/knip.js"), "--no-progress"],
   ["generated", "generated files are up to date", "tools/generate.mjs", "--check"],
   ["api", "the API reference is up to date", "tools/api/build.mjs", "--check"],
-  ["package", "the package is well formed", "scripts/test/package.mjs"],
+  ["package", "the package is well formed", "tools/test/package.mjs"],
 ];
 
-const RELEASES = ["releases", "the earlier releases build", "scripts/test/releases.mjs"];
+const RELEASES = ["releases", "the earlier releases build", "tools/test/releases.mjs"];
 const RELEASES_LIMIT = { limitMs: 1_200_000 };
 
 /** The steps of a group run in order. A step that is not listed here runs in the group `other`. */

@@ -10,9 +10,9 @@
 import { execFileSync } from "node:child_process";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { runVitest } from "./test/vitest.mjs";
+import { runVitest } from "./vitest.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
+const root = fileURLToPath(new URL("../..", import.meta.url));
 
 const FILES = [
   "test/ecosystem/newest/",

@@ -19,9 +19,9 @@ import { cpSync, existsSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFi
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { plantSample } from "./mutation/sample.mjs";
+import { plantSample } from "./sample.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
+const root = fileURLToPath(new URL("../..", import.meta.url));
 
 const VERSION = "10.3.0";
 const PREFIX = join(root, `node_modules/.cache/echomq/stryker-${VERSION}`);
@@ -83,7 +83,7 @@ function runIn(folder, command) {
 
 function runStryker(folder, mutate, flags) {
   const stryker = {
-    plugins: [join(folder, "scripts/mutation/stryker-plugin.mjs")],
+    plugins: [join(folder, "tools/mutation/stryker-plugin.mjs")],
     testRunner: "resident-vitest",
     mutate: [...mutate, "!**/*.generated.ts"],
     mutator: { excludedMutations },
@@ -143,7 +143,7 @@ try {
   else {
     await plantSample(sources, { folder, prefix: PREFIX, size: Number(size), seed, excludedMutations });
     build(folder);
-    const program = join(folder, "scripts/mutation/run-sample.mjs");
+    const program = join(folder, "tools/mutation/run-sample.mjs");
     console.log(`If this run is interrupted, its folder stays. Continue with: node ${program}`);
     process.exitCode = runIn(folder, [program]);
     canContinue = process.exitCode !== 0;

@@ -11,12 +11,12 @@ import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { buildPackages } from "./release/packages.mjs";
-import { repositoryUrl } from "./release/published-page.mjs";
-import { tryPackages } from "./release/trials.mjs";
-import { checkVersions } from "./release/versions.mjs";
+import { buildPackages } from "./packages.mjs";
+import { repositoryUrl } from "./published-page.mjs";
+import { tryPackages } from "./trials.mjs";
+import { checkVersions } from "./versions.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
+const root = fileURLToPath(new URL("../..", import.meta.url));
 
 async function main(scratch) {
   const text = { type: "string" };

@@ -10,12 +10,12 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { isSource, nearestTests } from "./test/nearest-tests.mjs";
-import { describeMissing } from "./test/prerequisites.mjs";
-import { staleWarning } from "./test/stale-generated.mjs";
-import { runVitest } from "./test/vitest.mjs";
+import { isSource, nearestTests } from "./nearest-tests.mjs";
+import { describeMissing } from "./prerequisites.mjs";
+import { staleWarning } from "./stale-generated.mjs";
+import { runVitest } from "./vitest.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
+const root = fileURLToPath(new URL("../..", import.meta.url));
 
 const UNREACHED_ADVICE = "Add one, or if it runs in a child process, name its tests: npm run test:fast -- FOLDER";
 

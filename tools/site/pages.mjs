@@ -1,11 +1,11 @@
-/** Copies the repository's Markdown to `site/staged/`, once for VitePress and once as plain text for `llms.txt`. */
+/** Copies the Markdown pages to `tools/site/staged/`, once for VitePress and once as plain text for `llms.txt`. */
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
-import { publishedPage } from "../scripts/release/published-page.mjs";
+import { publishedPage } from "../release/published-page.mjs";
 import { contentsOf, root } from "./contents.mjs";
 
-const STAGED = join(root, "site/staged");
+const STAGED = join(root, "tools/site/staged");
 const CHEAT_SHEET = "docs/start/cheat-sheet.md";
 
 const { version, description } = JSON.parse(read("package.json"));
@@ -29,7 +29,7 @@ export function stagePages({ repository, base }) {
   }
   for (const path of images) write(path, read(path));
   // The prebuilt file, because bundling Mermaid takes longer than building all pages.
-  write("public/mermaid.min.js", read("site/node_modules/mermaid/dist/mermaid.min.js"));
+  write("public/mermaid.min.js", read("tools/site/node_modules/mermaid/dist/mermaid.min.js"));
   write("public/llms.txt", llmsText(contents, base));
 }
 
@@ -44,7 +44,7 @@ function llmsText(contents, base) {
 /** The cheat sheet as a section of `llms.txt`, whose links start at the site's root. */
 function cheatSheet(base) {
   const linkFromRoot = (_, link) => `](${base}${posix.join(CHEAT_SHEET, "..", link)})`;
-  return `#${read(`site/staged/public/${CHEAT_SHEET}`)}`.replaceAll(/\]\(([^)]+)\)/g, linkFromRoot);
+  return `#${read(`tools/site/staged/public/${CHEAT_SHEET}`)}`.replaceAll(/\]\(([^)]+)\)/g, linkFromRoot);
 }
 
 function pagesIn(entry) {

@@ -4,7 +4,7 @@
  * A paragraph is rewrapped only from its first overlong line, to keep diffs small. Tables, code fences and
  * examples are unchanged.
  *
- * Usage: `node scripts/wrap-comments.mjs [path…]`. The default is all tracked sources.
+ * Usage: `node tools/wrap-comments.mjs [path…]`. The default is all tracked sources.
  */
 
 import { execFileSync } from "node:child_process";
@@ -51,7 +51,7 @@ function wrapLine(lines, at, [, margin, mark = "", words]) {
 }
 
 function main(paths) {
-  const args = ["ls-files", "-z", "src", "conformance", "test", "scripts", "tools", "bench"];
+  const args = ["ls-files", "-z", "src", "conformance", "test", "tools", "bench"];
   const tracked = () => execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\0");
   const sources = (paths.length > 0 ? paths : tracked()).filter((path) => /\.(?:ts|mts|mjs)$/.test(path));
   for (const path of sources.filter((source) => !source.endsWith(".generated.ts"))) {

@@ -16,7 +16,7 @@ const rows = [...SCRIPT_COMMANDS]
 writeFileSync(
   new URL("../../src/integrations/server/released-scripts.generated.ts", import.meta.url),
   `/**
- * Generated from release ${release} by \`node scripts/release/record-digests.mjs\`. Do not edit: a test fails when this
+ * Generated from release ${release} by \`node tools/release/record-digests.mjs\`. Do not edit: a test fails when this
  * file is stale.
  */
 

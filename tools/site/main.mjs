@@ -1,5 +1,6 @@
 /**
- * Builds the documentation site into `site/dist/`: `npm run docs:build`. `npm run docs` also serves it on loopback.
+ * Builds the documentation site into `tools/site/dist/`: `npm run docs:build`. `npm run docs` also serves it on
+ * loopback.
  *
  * `--repository <url>` links to source files and shows the installation steps of a published release. `--base </path/>`
  * is for a site below the root of its host.
@@ -9,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { preview } from "vite";
 import { build } from "vitepress";
-import { repositoryUrl } from "../scripts/release/published-page.mjs";
+import { repositoryUrl } from "../release/published-page.mjs";
 import { stagePages } from "./pages.mjs";
 
 const site = fileURLToPath(new URL(".", import.meta.url));
