@@ -1,7 +1,7 @@
 /** Tells the errors that are worth reporting from those that only control a job. */
 
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { findError, isInterruption } from "../steps/journal/step-errors.ts";
+import { findError, isInterruption } from "../steps/defining.ts";
 
 /**
  * Whether a run that threw this has failed. It is `false` for a snooze, a rate limit, a requeue, a wait for children, a

@@ -6,7 +6,7 @@
  */
 
 import { EchoMQError } from "../../protocol/errors.ts";
-import type { Ending } from "../steps/state/step-call.ts";
+import type { Ending } from "../steps/defining.ts";
 import type { WorkerJob } from "../worker/attempt/worker-job.ts";
 import type { Context } from "../worker/handler/context.ts";
 import { DECIDE_ENDING, type DecidesEnding } from "../worker/settlement/decided-ending.ts";

@@ -6,8 +6,7 @@
  */
 
 import { ParkedError } from "../retry/control-error.ts";
-import { isInterruption } from "../steps/journal/step-errors.ts";
-import type { Ending } from "../steps/state/step-call.ts";
+import { type Ending, isInterruption } from "../steps/defining.ts";
 import type { START_WORKFLOW, StartsWorkflow } from "../worker/handler/context-steps.ts";
 import { type AnyMiddleware, runMiddleware, type WrappedRun } from "./middleware.ts";
 

@@ -3,11 +3,9 @@
  */
 
 import { EchoMQError } from "../../protocol/errors.ts";
-import { hasStale, isStale } from "../recovery/journal/reopen-state.ts";
-import { RunningStep } from "../steps/execution/running-step.ts";
-import { counterOf, type StepJournal } from "../steps/journal/journal.ts";
-import { FIELD } from "../steps/journal/journal-fields.ts";
-import type { StepRun } from "../steps/replay/step-run.ts";
+import { RunningStep } from "../steps/defining.ts";
+import type { StepRun } from "../steps/hosting.ts";
+import { counterOf, FIELD, hasStale, isStale, type StepJournal } from "../steps/reading.ts";
 import { handlerPart, stepPart } from "./output-entry.ts";
 import type { FinishedWork, OutputHost } from "./output-host.ts";
 

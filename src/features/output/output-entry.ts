@@ -7,7 +7,7 @@
 
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { OWRITE_KEEP_MS_MAX } from "../../transition/spec-names.generated.ts";
-import { publicName } from "../steps/journal/journal.ts";
+import { publicName } from "../steps/reading.ts";
 
 /** The maximum size of an encoded chunk. */
 export const CHUNK_BYTES_MAX: number = 256 * 1024;

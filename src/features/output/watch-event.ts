@@ -1,7 +1,7 @@
 /** The public types of `queue.watch`. */
 
 import type { BlockedState } from "../job/blocked-state.ts";
-import type { StepKind, StepState } from "../steps/journal/step-entry.ts";
+import type { StepKind, StepState } from "../steps/reading.ts";
 import type { TailSignal } from "../stream/stream-tail.ts";
 
 /** Options of `watch`. */

@@ -9,7 +9,7 @@ import { decodeOwatchReply } from "../command/reply/job/owatch.generated.ts";
 import { type Outcome, outcomeOf } from "../command/result-outcome.ts";
 import type { BlockedState } from "../job/blocked-state.ts";
 import { decodeProgress } from "../payload/json-codec.ts";
-import { byStart, parseEntry, publicName } from "../steps/journal/journal.ts";
+import { byStart, parseEntry, publicName } from "../steps/reading.ts";
 import { parseOutputEntry, RESULT_PART, stepOfPart } from "./output-entry.ts";
 import { checksumOf, formatCursor, type Position } from "./watch-cursor.ts";
 import type { JobChange, WatchEvent, WatchedState } from "./watch-event.ts";

@@ -8,10 +8,15 @@
 
 import type { RetryRequest } from "../job/job-arguments.ts";
 import { isEnding, type JobMarks } from "../job/job-marks.ts";
-import { isOver, mayNeedUndo, owesUndo, type StepJournal } from "../steps/journal/journal.ts";
-import { FIELD } from "../steps/journal/journal-fields.ts";
-import { hasFailedCleanUp, mayHaveRolledBack } from "./journal/retry-changes.ts";
-import { discarded, discardRolledBack, isForRollback, undoOf, wasUndoneAtDeath } from "./journal/retry-updates.ts";
+import {
+  discarded,
+  discardRolledBack,
+  hasFailedCleanUp,
+  isForRollback,
+  undoOf,
+  wasUndoneAtDeath,
+} from "../steps/editing.ts";
+import { FIELD, isOver, mayHaveRolledBack, mayNeedUndo, owesUndo, type StepJournal } from "../steps/reading.ts";
 
 /** What the decision depends on. */
 export interface RetriedJob {

@@ -15,7 +15,7 @@ import { readMarks } from "../job/job-marks.ts";
 import type { QueueCore } from "../queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../queue/queue-context.ts";
 import type { PayloadMap } from "../queue/queue-options.ts";
-import type { RunSlot } from "../steps/host/step-host.ts";
+import type { RunSlot } from "../steps/hosting.ts";
 import { HandlerTable } from "../worker/handler/handler-table.ts";
 import type { Handler, Handlers } from "../worker/handler/handler-types.ts";
 import { type WorkerOptions, workerSettings } from "../worker/worker-options.ts";

@@ -1,6 +1,6 @@
 /** Lets a replay check go on to its next jobs while others wait, for up to five seconds each, for a slow branch. */
 
-import type { RunSlot } from "../steps/host/step-host.ts";
+import type { RunSlot } from "../steps/hosting.ts";
 import { WaitingReplays } from "../worker/attempt/waiting-replays.ts";
 
 /** The replays of one check. */

@@ -9,16 +9,17 @@ import { TurnJob } from "../command/turn-call.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
 import { readOverrides } from "../job/stored-options.ts";
 import { validated } from "../payload/schema.ts";
-import { applyOperatorChanges } from "../recovery/journal/operator-changes.ts";
 import { unlessFailure } from "../retry/returned-failure.ts";
-import type { RunSlot } from "../steps/host/step-host.ts";
-import { counterOf, isUnreadableJournal } from "../steps/journal/journal.ts";
-import { FIELD } from "../steps/journal/journal-fields.ts";
-import { readJournal } from "../steps/journal/journal-reader.ts";
-import { StepCommands, type StoredJournal } from "../steps/journal/step-commands.ts";
-import { StepRun } from "../steps/replay/step-run.ts";
-import { lowestVersionOf } from "../steps/state/workflow-version.ts";
-import { errorMismatch, STARTED_AS_WORKFLOW } from "../steps/versions/mismatch.ts";
+import { applyOperatorChanges } from "../steps/editing.ts";
+import { errorMismatch, lowestVersionOf, type RunSlot, STARTED_AS_WORKFLOW, StepRun } from "../steps/hosting.ts";
+import {
+  counterOf,
+  FIELD,
+  isUnreadableJournal,
+  readJournal,
+  StepCommands,
+  type StoredJournal,
+} from "../steps/reading.ts";
 import { Attempt } from "../worker/attempt/attempt.ts";
 import { startUntracked } from "../worker/attempt/leased-attempts.ts";
 import { WorkerJob } from "../worker/attempt/worker-job.ts";

@@ -20,7 +20,7 @@ import { openErrors } from "../job/sealed-error.ts";
 import type { StopCause } from "../job/stop-cause.ts";
 import { isCalled } from "../job/stored-options.ts";
 import { textsOf } from "../payload/engine-texts.ts";
-import type { CurrentStep, RetryingStep } from "../steps/operator/current-steps.ts";
+import type { CurrentStep, RetryingStep } from "../steps/reading.ts";
 
 /**
  * What a scheduled job waits for. The first that applies counts:

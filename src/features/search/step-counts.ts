@@ -14,7 +14,7 @@ import { readEach } from "../command/job-place.ts";
 import { walkLanesLazily } from "../command/lane-walk.ts";
 import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
-import type { StepKind } from "../steps/journal/step-entry.ts";
+import type { StepKind } from "../steps/reading.ts";
 import { BYTES_PER_UNIT } from "./job-selector.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
 import { withCurrentSteps } from "./workflow-steps.ts";

@@ -11,7 +11,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { withCause } from "../job/error-line.ts";
 import type { TimeoutCause } from "../job/result-value.ts";
-import { readCalledJobs } from "../steps/operator/current-steps.ts";
+import { readCalledJobs } from "../steps/reading.ts";
 import { timeText } from "./activity-text.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
 import { withWait } from "./scheduled-waits.ts";

@@ -2,10 +2,14 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type JobPlace, readFields } from "../../features/command/job-place.ts";
-import { byStart } from "../../features/steps/journal/journal.ts";
-import { FIELD } from "../../features/steps/journal/journal-fields.ts";
-import { readOutline, withOutlineReader } from "../../features/steps/journal/journal-reader.ts";
-import { StepCommands, type StoredJournal } from "../../features/steps/journal/step-commands.ts";
+import {
+  byStart,
+  FIELD,
+  readOutline,
+  StepCommands,
+  type StoredJournal,
+  withOutlineReader,
+} from "../../features/steps/reading.ts";
 import { digest } from "./facts.ts";
 
 /** The cache keeps the steps of this many jobs, up to {@link BYTES_MAX} in total. */

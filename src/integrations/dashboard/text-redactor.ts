@@ -7,7 +7,7 @@
 import type { BlockedState } from "../../features/job/blocked-state.ts";
 import { withCause } from "../../features/job/error-line.ts";
 import { activityText, stepAttemptsOf } from "../../features/search/activity-text.ts";
-import type { StepError } from "../../features/steps/journal/step-entry.ts";
+import type { StepError } from "../../features/steps/reading.ts";
 import type { JobError, JobSummary } from "../../index.ts";
 import type { DashboardOptions } from "./options.ts";
 import type { QueueDirectory } from "./queue-directory.ts";

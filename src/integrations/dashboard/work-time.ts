@@ -3,12 +3,15 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { JobSummary } from "../../features/search/job-summary.ts";
 import { PAGE_JOURNAL_BYTES_MAX } from "../../features/search/workflow-steps.ts";
-import { counterOf, isUnreadableJournal } from "../../features/steps/journal/journal.ts";
-import { FIELD } from "../../features/steps/journal/journal-fields.ts";
-import { readOutline } from "../../features/steps/journal/journal-reader.ts";
-import { StepCommands } from "../../features/steps/journal/step-commands.ts";
-import type { StepEntry } from "../../features/steps/journal/step-entry.ts";
-import type { WorkTimes } from "../../features/steps/journal/step-times.ts";
+import {
+  counterOf,
+  FIELD,
+  isUnreadableJournal,
+  readOutline,
+  StepCommands,
+  type StepEntry,
+  type WorkTimes,
+} from "../../features/steps/reading.ts";
 
 type Span = readonly [from: number, to: number];
 

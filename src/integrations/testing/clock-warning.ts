@@ -1,7 +1,7 @@
 /** Warns a test whose workflow takes a date from the real clock, which the world's clock would reach only in years. */
 
 import type { Ports } from "../../core/engine/ports.ts";
-import type { DateWaitPort } from "../../features/steps/host/step-host.ts";
+import type { DateWaitPort } from "../../features/steps/hosting.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 
 /** Within this distance, the test has moved one clock to the other, with fake timers or `advanceTo`. */

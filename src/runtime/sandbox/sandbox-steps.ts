@@ -1,7 +1,7 @@
 /** Serves the step calls of one sandbox with the {@link StepHost} of each run. */
 
 import type { AttemptFailure } from "../../features/retry/attempt-failure.ts";
-import type { StepHost } from "../../features/steps/host/step-host.ts";
+import type { StepHost } from "../../features/steps/hosting.ts";
 import type { HostedRun } from "../../features/worker/handler/hosted-run.ts";
 import type { Call } from "./messages.ts";
 import { type PackedError, unpackError } from "./packed-error.ts";

@@ -2,7 +2,7 @@
 
 import { unlessThrown } from "../../core/support/unless-thrown.ts";
 import type { Telemetry } from "../../features/job/telemetry.ts";
-import type { BeginStep } from "../../features/steps/execution/step-trace.ts";
+import type { BeginStep } from "../../features/steps/hosting.ts";
 import { peerPackage } from "../platform/peer-package.ts";
 import { openTelemetry } from "../telemetry/opentelemetry.ts";
 import type { Run } from "./messages.ts";

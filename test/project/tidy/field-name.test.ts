@@ -43,6 +43,6 @@ it("only its two readers decode the marks of a cancellation", () => {
 it("only reopen-state.ts reads and writes the marks of a reopened failure", () => {
   const marks = /\bFIELD\.(?:escaped|escapedFirst|caught|reopen|stale)\b/;
   expect(trackedFiles().filter((path) => /^src\/.*\.ts$/.test(path) && marks.test(readText(path)))).toEqual([
-    "src/features/recovery/journal/reopen-state.ts",
+    "src/features/steps/repair/reopen-state.ts",
   ]);
 });

@@ -40,16 +40,30 @@ function parse(path: string) {
   return { text, result };
 }
 
+/** An import of the module `text`, or an export from it. */
+export interface Import extends Found {
+  /** The names that it takes, unless it is dynamic. */
+  readonly names: readonly string[];
+  /** The compiler drops it, so it loads nothing. */
+  readonly isTypeOnly: boolean;
+}
+
 /** The modules that a source imports or exports from, types included. This needs no syntax tree, which is slow. */
-export function readImports(path: string): Found[] {
+export function readImports(path: string): Import[] {
   const { text, result } = parse(path);
   const { staticImports, staticExports, dynamicImports } = result.module;
-  return [...staticImports, ...staticExports.flatMap(({ entries }) => entries), ...dynamicImports].flatMap(
-    ({ moduleRequest: at }) => {
-      const name = at && /^"(.*)"$/.exec(text.slice(at.start, at.end))?.[1];
-      return at && name ? [{ text: name, line: lineAt(text, at.start) }] : [];
-    },
-  );
+  const statements = [
+    ...staticImports,
+    ...staticExports.map(({ entries }) => ({ moduleRequest: entries[0]?.moduleRequest, entries })),
+    ...dynamicImports.map(({ moduleRequest }) => ({ moduleRequest, entries: [] })),
+  ];
+  return statements.flatMap(({ moduleRequest: at, entries }) => {
+    const module = at && /^"(.*)"$/.exec(text.slice(at.start, at.end))?.[1];
+    if (!at || !module) return [];
+    const names = entries.map(({ importName }) => importName.name ?? "*");
+    const isTypeOnly = entries.length > 0 && entries.every(({ isType }) => isType);
+    return [{ text: module, line: lineAt(text, at.start), names, isTypeOnly }];
+  });
 }
 
 export function readSource(path: string): Source {

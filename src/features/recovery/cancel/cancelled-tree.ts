@@ -14,9 +14,8 @@ import { QueueKeys } from "../../command/queue-keys.ts";
 import { childOf, isOwnChild, placeOf } from "../../flow/read/flow-children.ts";
 import { unrecordedCause } from "../../job/job-marks.ts";
 import type { Stop } from "../../job/stop-cause.ts";
-import type { Change } from "../../steps/journal/journal.ts";
-import { PREFIX } from "../../steps/journal/journal-fields.ts";
-import { StepCommands } from "../../steps/journal/step-commands.ts";
+import type { Change } from "../../steps/editing.ts";
+import { PREFIX, StepCommands } from "../../steps/reading.ts";
 
 /** What is recorded of one cancelled job. */
 export interface CancelledJob extends Stop {

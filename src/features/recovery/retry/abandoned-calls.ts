@@ -11,13 +11,16 @@ import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { batchesByQueue, editFlow } from "../../flow/commands/flow-steps.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
-import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import { hasUndos, type StepJournal } from "../../steps/journal/journal.ts";
-import { FIELD } from "../../steps/journal/journal-fields.ts";
-import { readOwnChildren } from "../../steps/journal/step-commands.ts";
-import type { StepEntry } from "../../steps/journal/step-entry.ts";
-import { childrenIn } from "../../steps/operator/current-steps.ts";
-import { applyRetry } from "../journal/retry-changes.ts";
+import { applyRetry } from "../../steps/editing.ts";
+import {
+  childrenIn,
+  FIELD,
+  hasUndos,
+  readIntactJournal,
+  readOwnChildren,
+  type StepEntry,
+  type StepJournal,
+} from "../../steps/reading.ts";
 import { isRequired } from "./retry-plan.ts";
 
 /**

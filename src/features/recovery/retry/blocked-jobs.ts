@@ -14,8 +14,8 @@ import { QueueKeys } from "../../command/queue-keys.ts";
 import { readParents } from "../../flow/read/flow-parents.ts";
 import { type BlockedState, blockedOf, openBlocked } from "../../job/blocked-state.ts";
 import { textsOf } from "../../payload/engine-texts.ts";
-import { OPERATOR_TRY } from "../../steps/journal/journal-fields.ts";
-import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { OPERATOR_TRY } from "../../steps/editing.ts";
+import { StepCommands } from "../../steps/reading.ts";
 
 const PAGE_JOBS = 200;
 

@@ -13,7 +13,7 @@ import { readParents } from "../../flow/read/flow-parents.ts";
 import type { ConsequenceKind } from "../../job/consequences.ts";
 import { type JobMarks, readMarks } from "../../job/job-marks.ts";
 import { isOfWorkflow } from "../../job/stored-options.ts";
-import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
+import { readIntactJournal } from "../../steps/reading.ts";
 import { readGivenUpChildren } from "./abandoned-calls.ts";
 import { childrenAfterRetry } from "./retry-skips.ts";
 

@@ -4,11 +4,8 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { isOwnChild, placeOf } from "../../flow/read/flow-children.ts";
 import { rowState } from "../../flow/read/flow-parents.ts";
-import { readIntactJournal } from "../../steps/journal/intact-journal.ts";
-import type { StepJournal } from "../../steps/journal/journal.ts";
-import { readOwnChildren } from "../../steps/journal/step-commands.ts";
-import type { StepChild } from "../../steps/journal/step-entry.ts";
-import { isUndone, type Named } from "../journal/retry-updates.ts";
+import { isUndone, type Named } from "../../steps/editing.ts";
+import { readIntactJournal, readOwnChildren, type StepChild, type StepJournal } from "../../steps/reading.ts";
 import { readPermitted } from "./superseded-children.ts";
 
 /** The functions and calls that have not been undone. The children of `context.children` keep their results. */

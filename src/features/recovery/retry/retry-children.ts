@@ -8,7 +8,7 @@ import { Flows } from "../../flow/commands/flow-commands.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
 import { type Child, placeOf, rereadChildren } from "../../flow/read/flow-children.ts";
 import { readMarks } from "../../job/job-marks.ts";
-import { StepCommands } from "../../steps/journal/step-commands.ts";
+import { StepCommands } from "../../steps/reading.ts";
 import { CancelledTree } from "../cancel/cancelled-tree.ts";
 import { FlowRetrier } from "./flow-retry.ts";
 import { RetrySkips } from "./retry-skips.ts";

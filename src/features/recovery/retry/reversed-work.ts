@@ -1,9 +1,7 @@
 /** Tells whether a retry would go on with work that the handler may have reversed, as with a refund in `catch`. */
 
-import type { StepJournal } from "../../steps/journal/journal.ts";
-import { FIELD } from "../../steps/journal/journal-fields.ts";
-import { cancelSetbacks, mayHaveRolledBack, repeatsCleanUp, type Setback } from "../journal/retry-changes.ts";
-import { latest, type Named, NEVER } from "../journal/retry-updates.ts";
+import { cancelSetbacks, latest, type Named, NEVER, repeatsCleanUp, type Setback } from "../../steps/editing.ts";
+import { FIELD, mayHaveRolledBack, type StepJournal } from "../../steps/reading.ts";
 
 /** The kinds of step that have an effect outside the job. */
 const WORK_KINDS = ["run", "call", "children"];

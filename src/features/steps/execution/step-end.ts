@@ -1,12 +1,12 @@
 /** Describes the end of a step's function for the channel `emq:step:end`, from what the journal already holds. */
 
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
-import { retryTimesOf } from "../../recovery/journal/operator-changes.ts";
 import { waitMs } from "../../retry/retry-after.ts";
 import type { RunRequest } from "../contract/step-request.ts";
 import type { StepJournal } from "../journal/journal.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
 import type { StepEnd } from "../journal/step-times.ts";
+import { retryTimesOf } from "../repair/operator-changes.ts";
 import type { FunctionEnding } from "../state/step-call.ts";
 import type { RunningStep } from "./running-step.ts";
 

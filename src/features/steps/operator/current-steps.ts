@@ -3,12 +3,12 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { JobPlace } from "../../command/job-place.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
-import { applyOperatorChanges } from "../../recovery/journal/operator-changes.ts";
 import { byStart, counterOf, isUnreadableJournal, publicName, type StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import { readOutline } from "../journal/journal-reader.ts";
 import { StepCommands } from "../journal/step-commands.ts";
 import { awaitsRetry, type StepEntry, type StepError, type StepKind, type StepState } from "../journal/step-entry.ts";
+import { applyOperatorChanges } from "../repair/operator-changes.ts";
 import { isSameStep, type RunningFunction, readActivity } from "./running-steps.ts";
 
 /** A step that a workflow is at. */

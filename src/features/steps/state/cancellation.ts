@@ -10,7 +10,7 @@ import { textOf } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { Stop, StopCause } from "../../job/stop-cause.ts";
 import { cancelledError } from "../../job/stop-cause.ts";
-import { cancelMarksOf } from "../../recovery/journal/cancel-marks.ts";
+import { cancelMarksOf } from "../journal/cancel-marks.ts";
 import type { StepJournal } from "../journal/journal.ts";
 import type { CancelPlace } from "../journal/step-commands.ts";
 import { RefusedSteps } from "./refused-steps.ts";

@@ -6,7 +6,6 @@
  */
 
 import { SetMap } from "../../../core/support/set-map.ts";
-import { isStale } from "../../recovery/journal/reopen-state.ts";
 import {
   byStart,
   CLEAN_UP_WAIT,
@@ -18,6 +17,7 @@ import {
 } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { StepEntry } from "../journal/step-entry.ts";
+import { isStale } from "../repair/reopen-state.ts";
 
 /** The position of one run. */
 export class ReplayPosition {

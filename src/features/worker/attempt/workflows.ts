@@ -7,7 +7,7 @@
 
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
-import type { StepHost } from "../../steps/host/step-host.ts";
+import type { StepHost } from "../../steps/hosting.ts";
 import type { Attempt } from "./attempt.ts";
 import type { Failure } from "./settlement.ts";
 

@@ -1,8 +1,7 @@
 /** The types of the handlers that a user writes. */
 
 import type { RequiredResult } from "../../job/result-types.ts";
-import type { WorkflowStep } from "../../steps/contract/workflow-step.ts";
-import type { IfWorkflow } from "../../steps/messages/workflow-types.ts";
+import type { IfWorkflow, WorkflowStep } from "../../steps/defining.ts";
 import type { JobOf, WorkerJob } from "../attempt/worker-job.ts";
 import type { Context } from "./context.ts";
 

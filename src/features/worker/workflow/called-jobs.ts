@@ -15,8 +15,7 @@ import { type Child, placeOf } from "../../flow/read/flow-children.ts";
 import { isCalled, readOverrides } from "../../job/stored-options.ts";
 import { tryBlockedJob } from "../../recovery/retry/blocked-jobs.ts";
 import { type Candidate, type JobSummary, readCandidate } from "../../search/job-summary.ts";
-import type { Failing } from "../../steps/blocking/exhausted-steps.ts";
-import type { Resumption } from "../../steps/blocking/operator-try.ts";
+import type { Failing, Resumption } from "../../steps/hosting.ts";
 
 /** How many of the oldest unfinished children and their descendants one look examines. */
 const EXAMINED_MAX = 50;

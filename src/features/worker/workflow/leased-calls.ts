@@ -3,7 +3,7 @@
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
 import { readStopCause } from "../../job/job-marks.ts";
 import { cancelledError, stopOf } from "../../job/stop-cause.ts";
-import type { Status } from "../../steps/journal/step-commands.ts";
+import type { Status } from "../../steps/hosting.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import { leaseLost } from "../calls/lease-end.ts";
 import type { WorkflowParts } from "./workflow-parts.ts";

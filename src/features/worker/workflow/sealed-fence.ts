@@ -6,10 +6,9 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { type Change, entryField, isEntryField, parseEntry, type StepJournal } from "../../steps/journal/journal.ts";
-import { FIELD } from "../../steps/journal/journal-fields.ts";
-import type { StepEntry } from "../../steps/journal/step-entry.ts";
-import { offsetVersion, withoutOffset } from "../../steps/state/workflow-version.ts";
+import type { Change } from "../../steps/editing.ts";
+import { isEntryField, offsetVersion, withoutOffset } from "../../steps/hosting.ts";
+import { entryField, FIELD, parseEntry, type StepEntry, type StepJournal } from "../../steps/reading.ts";
 
 /** The fence of one attempt's journal. Only the stored field has the offset, never the journal in memory. */
 export class SealedFence {

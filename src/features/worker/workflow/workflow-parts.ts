@@ -2,8 +2,7 @@
 
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Mismatch, TriesStopped } from "../../job/blocked-state.ts";
-import type { JournalCache } from "../../steps/journal/journal-cache.ts";
-import type { DeclinedJobs } from "../../steps/versions/declined-jobs.ts";
+import type { DeclinedJobs, JournalCache } from "../../steps/hosting.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { Workflows } from "../attempt/workflows.ts";
 import type { HandlerParts } from "../handler/hosted-run.ts";

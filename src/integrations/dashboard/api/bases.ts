@@ -3,7 +3,7 @@
 import { readEach, readFields } from "../../../features/command/job-place.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
-import { internalName } from "../../../features/steps/journal/journal.ts";
+import { internalName } from "../../../features/steps/reading.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import type { Facts } from "../facts.ts";
 import { whileUnchanged } from "../job-condition.ts";

@@ -6,8 +6,7 @@ import { readBlockersFirst } from "../../../features/flow/read/flow-blockers.ts"
 import { type ParentName, readParents } from "../../../features/flow/read/flow-parents.ts";
 import { isStepChild } from "../../../features/flow/read/step-child.ts";
 import { readCandidate } from "../../../features/search/job-summary.ts";
-import { readOutline } from "../../../features/steps/journal/journal-reader.ts";
-import { StepCommands } from "../../../features/steps/journal/step-commands.ts";
+import { readOutline, StepCommands } from "../../../features/steps/reading.ts";
 import { WorkTimeReader } from "../work-time.ts";
 import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 

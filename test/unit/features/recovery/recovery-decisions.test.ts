@@ -5,35 +5,18 @@ import { marksOf } from "../../../../src/features/job/job-marks.ts";
 import { CancelledTree } from "../../../../src/features/recovery/cancel/cancelled-tree.ts";
 import { mayComplete } from "../../../../src/features/recovery/complete-by-hand.ts";
 import { decideRetry, type RetryKind } from "../../../../src/features/recovery/decide-retry.ts";
-import { cancelMarksOf } from "../../../../src/features/recovery/journal/cancel-marks.ts";
-import {
-  applyOperatorChanges,
-  noteRetryTime,
-  retryTimesOf,
-} from "../../../../src/features/recovery/journal/operator-changes.ts";
-import { reopened } from "../../../../src/features/recovery/journal/retry-updates.ts";
 import { abandonChildren } from "../../../../src/features/recovery/retry/abandoned-calls.ts";
 import { countBlockedJobs, tryBlockedJobs } from "../../../../src/features/recovery/retry/blocked-jobs.ts";
 import { readParentWarnings } from "../../../../src/features/recovery/retry/flow-ancestors.ts";
 import { FlowRetrier } from "../../../../src/features/recovery/retry/flow-retry.ts";
-import { parseJournal } from "../../../../src/features/steps/journal/journal.ts";
-import type { StepEntry } from "../../../../src/features/steps/journal/step-entry.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { broken } from "../../../support/worlds/remote-engine.ts";
 import { FlowFixture } from "../flow/flow-fixture.ts";
+import { journalOf } from "../steps/journal-of.ts";
 
 const JOB = { id: "JOB0Nb1VTbfnu4", queueName: "p" };
 const DENIED = new EchoMQError("permission", "NOPERM");
-
-const step = (more: object = {}) =>
-  ({ kind: "run", state: "completed", index: 0, after: 0, startedAt: 0, ...more }) as StepEntry;
-
-function journalOf(fields: Record<string, string>, steps: Record<string, object> = {}) {
-  const journal = parseJournal(new Map(Object.entries(fields)));
-  for (const [name, entry] of Object.entries(steps)) journal.entries.set(name, step(entry));
-  return journal;
-}
 
 describe("a retry", () => {
   const DEAD = { state: "dead" } as const;
@@ -74,54 +57,6 @@ describe("a retry", () => {
     const job = { marks: marksOf(new Map(Object.entries(row))), isBlocked: false, journal: journalOf(...stored) };
     expect(Object.values(decideRetry(job, kind)).join(" ")).toBe(words);
   });
-
-  const ended = { state: "failed", order: 3, finishedAt: 9, failed: 2, dueAt: 7, failures: [] };
-  const child = { ...JOB, key: "k" };
-
-  it.each<[string, object, object | undefined]>([
-    ["a function with new attempts", { exhausted: true, triesUntil: 1, stopped: "expired" }, { failures: [] }],
-    ["an undo without its crashes", { kind: "undo", crashes: 3, lostTo: "race" }, { kind: "undo", failures: [] }],
-    [
-      "a call with its child",
-      { kind: "call", child, failures: undefined, stopBy: 1 },
-      { kind: "call", child, failures: [] },
-    ],
-    [
-      "a wait with its deadline",
-      { kind: "wait", message: "paid", messageNumber: 1, sentAt: 2 },
-      { kind: "wait", dueAt: 7 },
-    ],
-    ["no wait without a deadline", { kind: "wait", dueAt: undefined }, undefined],
-    ["no call without a child", { kind: "call", dueAt: undefined }, undefined],
-  ])("reopens %s", (_, entry, open) => {
-    expect(reopened(journalOf({}), "a", step({ ...ended, ...entry }))).toEqual(
-      open && step({ ...open, state: "waiting" }),
-    );
-  });
-
-  it("is listed among the latest five, once however often its run is repeated", () => {
-    const journal = journalOf({});
-    for (const at of [1, 2, 3, 4, 5, 6, 6]) noteRetryTime(journal, at);
-    expect(retryTimesOf(journal)).toEqual([2, 3, 4, 5, 6]);
-  });
-});
-
-it.each([
-  ["due", { sleep: 5, backoff: 5, undo: 5, delay: 5, wait: 9, done: 9 }],
-  ["w:backoff", { sleep: 9, backoff: 5, undo: 5, delay: 9, wait: 9, done: 9 }],
-])("a new time in %s moves the steps that it is meant for, and never a wait's timeout", (field, times) => {
-  const waiting = { state: "waiting", dueAt: 9 };
-  const steps = {
-    sleep: { ...waiting, kind: "sleep" },
-    backoff: { ...waiting, failed: 1 },
-    undo: { ...waiting, kind: "undo", failed: 1 },
-    delay: waiting,
-    wait: { ...waiting, kind: "wait" },
-    done: { kind: "sleep", dueAt: 9 },
-  };
-  const journal = journalOf({ [field]: "5" }, steps);
-  expect(applyOperatorChanges(journal).at(-1)).toEqual([[field, ""]]);
-  expect(Object.fromEntries([...journal.entries].map(([name, { dueAt }]) => [name, dueAt]))).toEqual(times);
 });
 
 it.each<[string, Record<string, string>, object, boolean]>([
@@ -139,20 +74,6 @@ it.each<[string, Record<string, string>, object, boolean]>([
     expect(mayComplete(journal, journal.entries.get("own"))).toBe(expected);
   },
 );
-
-it.each<[Record<string, string>, object]>([
-  [{}, { overridesChildren: Infinity }],
-  [
-    { cancel_at: "5", overrides: "0" },
-    { place: { at: 5, sent: 0 }, overridesChildren: "none" },
-  ],
-  [
-    { cancel_at: "5 2", cancel_seen: "1", overrides: "7" },
-    { place: { at: 5, sent: 2 }, isSeen: true, overridesChildren: 7 },
-  ],
-])("the cancellation in the journal %j is read as %j", (fields, marks) => {
-  expect(cancelMarksOf(journalOf(fields))).toEqual({ isSeen: false, overridesUser: false, ...marks });
-});
 
 describe("on a server", () => {
   function setup() {

@@ -1,10 +1,10 @@
 /** The rerun of a completed workflow does not undo the steps that it has kept. */
 
 import { describe, expect, it } from "vitest";
-import { type Step, UnrecoverableError } from "../../../../src/index.ts";
-import { modelFailure } from "../../../../src/integrations/ai/answer-errors.ts";
-import { errorOf } from "../../../support/errors.ts";
-import { type Code, loggedShop } from "../steps/logged-shop.ts";
+import { type Step, UnrecoverableError } from "../../../../../src/index.ts";
+import { modelFailure } from "../../../../../src/integrations/ai/answer-errors.ts";
+import { errorOf } from "../../../../support/errors.ts";
+import { type Code, loggedShop } from "../logged-shop.ts";
 
 type Work = Parameters<Code>[1];
 

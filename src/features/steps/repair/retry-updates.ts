@@ -1,7 +1,7 @@
 /** The two things that a retry can do to a step, reopen it or discard it, and what follows for the steps around it. */
 
-import { internalName, publicName, type StepJournal } from "../../steps/journal/journal.ts";
-import type { StepEntry } from "../../steps/journal/step-entry.ts";
+import { internalName, publicName, type StepJournal } from "../journal/journal.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
 
 /** The `order` of a step that has not ended. */
 export const NEVER: number = Number.POSITIVE_INFINITY;

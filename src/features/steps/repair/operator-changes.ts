@@ -4,10 +4,10 @@
  * The server only marks the request. The job's next run stores the result, and readers compute the same view.
  */
 
-import { applyToBlock, isBlocked } from "../../steps/blocking/block-state.ts";
-import { type Change, counterOf, type StepJournal, setFields, updateWaiting } from "../../steps/journal/journal.ts";
-import { FIELD, type JournalField, OPERATOR_TRY } from "../../steps/journal/journal-fields.ts";
-import { awaitsRetry, type StepEntry } from "../../steps/journal/step-entry.ts";
+import { applyToBlock, isBlocked } from "../blocking/block-state.ts";
+import { type Change, counterOf, type StepJournal, setFields, updateWaiting } from "../journal/journal.ts";
+import { FIELD, type JournalField, OPERATOR_TRY } from "../journal/journal-fields.ts";
+import { awaitsRetry, type StepEntry } from "../journal/step-entry.ts";
 import { applyOverride, applyRetry } from "./retry-changes.ts";
 
 const RETRY_TIMES_KEPT = 5;

@@ -13,10 +13,10 @@
  */
 
 import { bytesOf, textOf } from "../../../protocol/bytes.ts";
-import { type Change, counterOf, lastOrderOf, type StepJournal } from "../../steps/journal/journal.ts";
-import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts";
-import type { StepEntry, StepState } from "../../steps/journal/step-entry.ts";
-import { wasJustDiscarded } from "../../steps/journal/step-epochs.ts";
+import { type Change, counterOf, lastOrderOf, type StepJournal } from "../journal/journal.ts";
+import { FIELD, type JournalField } from "../journal/journal-fields.ts";
+import type { StepEntry, StepState } from "../journal/step-entry.ts";
+import { wasJustDiscarded } from "../journal/step-epochs.ts";
 import { isFailure, latest, type Named } from "./retry-updates.ts";
 
 /** The fields that every retry deletes, once it has read them. Stale steps stay stale. */

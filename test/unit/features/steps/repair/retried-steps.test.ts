@@ -1,9 +1,9 @@
 /** Which steps a retry runs again, and with which attempts, keys and deadlines. */
 
 import { expect, it } from "vitest";
-import type { Step, StepContext } from "../../../../src/index.ts";
-import { type Code, child, loggedShop } from "../steps/logged-shop.ts";
-import { failing } from "../steps/step-functions.ts";
+import type { Step, StepContext } from "../../../../../src/index.ts";
+import { type Code, child, loggedShop } from "../logged-shop.ts";
+import { failing } from "../step-functions.ts";
 
 it.each([
   [{}, [], 1],

@@ -1,7 +1,7 @@
 /** The one reader of the fields in which a journal records a cancellation, and the retry that overrides it. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { FIELD } from "../../steps/journal/journal-fields.ts";
+import { FIELD } from "./journal-fields.ts";
 
 /** How far a workflow's cancellation has come. */
 export interface CancelMarks {

@@ -7,7 +7,8 @@
 
 import { textOf } from "../../../protocol/bytes.ts";
 import { CLEAN_UP_DECLARED, FROM_CLEAN_UP } from "../../../protocol/shared-values.ts";
-import { BLOCK_MARKS, readBlock } from "../../steps/blocking/block-state.ts";
+import { BLOCK_MARKS, readBlock } from "../blocking/block-state.ts";
+import { cancelMarksOf } from "../journal/cancel-marks.ts";
 import {
   type Change,
   cancelOrderOf,
@@ -20,13 +21,12 @@ import {
   publicName,
   type StepJournal,
   setFields,
-} from "../../steps/journal/journal.ts";
-import { FIELD, type JournalField } from "../../steps/journal/journal-fields.ts";
-import { keptMark, NONE_KEPT } from "../../steps/journal/kept-steps.ts";
-import { returnedMessage } from "../../steps/journal/returned-messages.ts";
-import type { StepEntry } from "../../steps/journal/step-entry.ts";
-import { newKey, raisedEpoch } from "../../steps/journal/step-epochs.ts";
-import { cancelMarksOf } from "./cancel-marks.ts";
+} from "../journal/journal.ts";
+import { FIELD, type JournalField } from "../journal/journal-fields.ts";
+import { keptMark, NONE_KEPT } from "../journal/kept-steps.ts";
+import { returnedMessage } from "../journal/returned-messages.ts";
+import type { StepEntry } from "../journal/step-entry.ts";
+import { newKey, raisedEpoch } from "../journal/step-epochs.ts";
 import { caughtFailures, REOPEN_MARKS, readReopening, reopenMarks } from "./reopen-state.ts";
 import {
   discarded,
