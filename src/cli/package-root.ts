@@ -1,10 +1,10 @@
 /**
- * Locates the package, for its native module and the demo's files.
+ * Locates the package, for its native module.
  *
  * The root is the nearest ancestor with this package's `package.json`, which works from `dist/` and `src/`.
  */
 
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -16,14 +16,5 @@ export function packageRoot(): string {
     if (name === "echomq") return folder;
     if (folder === dirname(folder))
       throw new Error("cannot find the echomq package that contains this CLI: reinstall echomq");
-  }
-}
-
-/** The `node_modules` containing the package's dependencies: its own, the enclosing one, or `undefined`. */
-export function ownNodeModules(): string | undefined {
-  for (let folder = packageRoot(); ; folder = dirname(folder)) {
-    const candidate = join(folder, "node_modules");
-    if (statSync(candidate, { throwIfNoEntry: false })?.isDirectory() === true) return candidate;
-    if (folder === dirname(folder)) return undefined;
   }
 }

@@ -7,27 +7,15 @@ import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
 
 /** Timeout for the first reply, in ms. */
-export const FIRST_REPLY_MS_MAX = 10_000;
+const FIRST_REPLY_MS_MAX = 10_000;
 
-/** Options for the connection wait. */
-export interface FirstReplyOptions {
-  readonly host: Host;
-  /** The address, for the message. */
-  readonly url: string;
-  /** Cancels the wait without an error. */
-  readonly signal?: AbortSignal;
-  /** Default {@link FIRST_REPLY_MS_MAX}. */
-  readonly timeoutMs?: number;
-}
-
-/** Resolves when `ready` does or the signal fires; rejects when `ready` does or takes too long. */
-export async function firstReply(ready: Promise<void>, options: FirstReplyOptions): Promise<void> {
-  const { host, url, signal, timeoutMs = FIRST_REPLY_MS_MAX } = options;
+/** Resolves when `ready` does, and rejects when `ready` does or takes too long. `url` is for the message. */
+export async function firstReply(ready: Promise<void>, host: Host, url: string): Promise<void> {
   const given = new AbortController();
-  const giveUp = signal === undefined ? given.signal : AbortSignal.any([given.signal, signal]);
-  const late = host.wait(timeoutMs, giveUp).then(() => {
-    if (giveUp.aborted) return;
-    throw new CliError("failed", `no server responded at ${safeUrl(url)} within ${timeoutMs / 1000} s: is it running?`);
+  const late = host.wait(FIRST_REPLY_MS_MAX, given.signal).then(() => {
+    if (given.signal.aborted) return;
+    const seconds = FIRST_REPLY_MS_MAX / 1000;
+    throw new CliError("failed", `no server responded at ${safeUrl(url)} within ${seconds} s: is it running?`);
   });
   try {
     await Promise.race([ready, late]);

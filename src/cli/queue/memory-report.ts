@@ -18,9 +18,9 @@ import {
   type ServerMemory,
   usageText,
 } from "../../features/memory/server-memory.ts";
-import { sizeText } from "../demo/summary.ts";
 import { type Output, paint } from "../host.ts";
 import { jobCount, printable, shellWord } from "../terminal/printable.ts";
+import { sizeText } from "../terminal/size-text.ts";
 
 /** What takes a smaller share of `maxmemory` is not worth any advice. */
 const NEGLIGIBLE_SHARE = 0.01;

@@ -47,7 +47,7 @@ async function conformance(options: ConformanceCommandOptions, host: Host): Prom
   const lease = connect(connectionOf(url, options));
   const lines: string[] = [];
   try {
-    await firstReply(lease.engine.ready(), { host, url });
+    await firstReply(lease.engine.ready(), host, url);
     const isServer = lease.engine.kind === "valkey";
     const { EnginePort } = await import("#conformance/engine-port");
     const { runConformance } = await import("#conformance/runner");

@@ -1,8 +1,4 @@
-/**
- * Shows progress as a redrawn line on a terminal, otherwise as at most one plain line per second.
- *
- * Events such as retries print immediately on their own line, above the bar.
- */
+/** Shows progress as a redrawn line on a terminal, otherwise as at most one plain line per second. */
 
 import { type Host, paint } from "../host.ts";
 
@@ -33,13 +29,6 @@ export class ProgressDisplay {
     this.#host = host;
     this.#progress = progress;
     this.#stop = host.every(host.out.isTerminal ? BAR_REDRAW_MS : LINE_MS, () => this.#draw());
-  }
-
-  /** Prints a message on its own line. */
-  note(text: string): void {
-    const { out } = this.#host;
-    out.write(out.isTerminal ? `${CLEAR_LINE}${text}\n` : `${text}\n`);
-    if (out.isTerminal) this.#draw();
   }
 
   /** Draws the final state and stops. Idempotent. */

@@ -6,7 +6,7 @@ import { commandPaths } from "./reference-page.ts";
 import { run, runJson } from "./run.ts";
 
 const COMMANDS =
-  "add work queues counts jobs dead job explain workers logs lanes repeat result retry promote delay priority cancel remove pause resume limit weight order drain clean obliterate doctor ping fence conformance demo key id completion".split(
+  "add work queues counts jobs dead job explain workers logs lanes repeat result retry promote delay priority cancel remove pause resume limit weight order drain clean obliterate doctor ping fence conformance key id completion".split(
     " ",
   );
 const ESCAPE = "\u001b[";
@@ -54,7 +54,7 @@ describe("help and version", () => {
 describe("an invalid command line", () => {
   it.each([
     [[], ""],
-    [["demos"], "unknown command 'demos'"],
+    [["pings"], "unknown command 'pings'"],
     [["key", "--colour"], "unknown option '--colour'"],
     [["key"], "specify a queue and a type"],
     [["key", "orders"], "specify a queue and a type"],
@@ -66,9 +66,6 @@ describe("an invalid command line", () => {
     [["id", "mint", "JOB", "--count", "0"], "integer from 1 to"],
     [["id", "mint", "JOB", "--count", "1e3"], "integer from 1 to"],
     [["id", "mint", "JOB", "--node", "1024"], "integer from 0 to 1023"],
-    [["demo", "--concurrency", "0"], "integer from 1 to 1000"],
-    [["demo", "--concurrency", "many"], "integer from 1 to 1000"],
-    [["demo", "--url", "http://localhost"], "http"],
     [["conformance", "--url", "nowhere"], "Invalid connection URL"],
   ])("%j exits with 2 and says why", async (args, words) => {
     const { code, out, err } = await run(args);
@@ -81,7 +78,7 @@ describe("an invalid command line", () => {
   it.each([
     [["add"], "echomq add"],
     [["id", "mint", "--colour"], "echomq id mint"],
-    [["demos"], "echomq"],
+    [["pings"], "echomq"],
     [["key", "--colour"], "echomq key"],
   ])("%j points to the help", async (args, command) => {
     const { err } = await run(args);

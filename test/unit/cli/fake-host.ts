@@ -1,6 +1,4 @@
-/**
- * A host whose every line can be read back. Time is real, because the work of the demo is.
- */
+/** A host whose every line can be read back. Time is real. */
 
 import { type Host, type InterruptSignal, type Output, PROCESS_TIME } from "../../../src/cli/host.ts";
 

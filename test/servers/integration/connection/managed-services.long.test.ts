@@ -2,7 +2,6 @@
 
 import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
-import { dirname } from "node:path";
 import { Cluster } from "iovalkey";
 import { expect, it, onTestFinished } from "vitest";
 import { FlowProducer, Queue, Worker } from "../../../../src/index.ts";
@@ -174,6 +173,4 @@ it("connects the CLI to a server with a private certificate", async () => {
   };
   expect((await migrate([])).json).toMatchObject({ error: { message: expect.stringContaining("--from-tls-ca") } });
   expect((await migrate(source)).json).toMatchObject({ error: { code: "queue_absent" } });
-  const demo = ["demo", "--url", url, "--folder", dirname(caPath), "--tls-ca", caPath, ...login];
-  expect((await new ToolProcess(demo, {}).ended).code).toBe(0);
 });

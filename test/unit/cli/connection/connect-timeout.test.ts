@@ -9,22 +9,17 @@ const url = "valkey://:secret@127.0.0.1:1";
 
 describe("firstReply", () => {
   it("resolves with the reply", async () => {
-    await expect(firstReply(Promise.resolve(), { host: fakeHost(), url })).resolves.toBeUndefined();
+    await expect(firstReply(Promise.resolve(), fakeHost(), url)).resolves.toBeUndefined();
   });
 
   it("passes on the server's error", async () => {
     const rejected = Promise.reject(new Error("WRONGPASS"));
-    await expect(firstReply(rejected, { host: fakeHost(), url })).rejects.toThrow("WRONGPASS");
+    await expect(firstReply(rejected, fakeHost(), url)).rejects.toThrow("WRONGPASS");
   });
 
   it("times out and names the address, without the password", async () => {
-    const waiting = firstReply(never, { host: fakeHost(), url, timeoutMs: 1 });
+    const waiting = firstReply(never, { ...fakeHost(), wait: () => Promise.resolve() }, url);
     await expect(waiting).rejects.toThrow("no server responded at valkey://***@127.0.0.1:1");
-  });
-
-  it("ends without an error when interrupted", async () => {
-    const waiting = firstReply(never, { host: fakeHost(), url, signal: AbortSignal.abort() });
-    await expect(waiting).resolves.toBeUndefined();
   });
 });
 

@@ -1,7 +1,6 @@
 /** The display of progress: a line drawn over again on a terminal, plain lines elsewhere. */
 
 import { describe, expect, it } from "vitest";
-import { shownProgress } from "../../../../src/cli/demo/summary.ts";
 import { ProgressDisplay } from "../../../../src/cli/terminal/progress-display.ts";
 import { fakeHost } from "../fake-host.ts";
 
@@ -15,10 +14,11 @@ function setup(columns?: number) {
     ticks.push(action);
     return () => stopped++;
   };
-  const state = { files: 200, isCounted: false, done: 50, retries: 2, dead: 1 };
-  const display = new ProgressDisplay({ ...host, every }, () =>
-    shownProgress(state, state, (state.done * 1000) / 123.4),
-  );
+  const state = { done: 50 };
+  const display = new ProgressDisplay({ ...host, every }, () => ({
+    share: state.done / 200,
+    text: `${state.done} of 200 jobs have been added`,
+  }));
   const tick = () => ticks.forEach((action) => action());
   return { host, display, tick, state, stopCount: () => stopped };
 }
@@ -29,23 +29,14 @@ describe("without a terminal", () => {
     tick();
     tick();
     state.done = 200;
-    state.isCounted = true;
     tick();
-    expect(host.stdout()).toBe(
-      "50 of 200 or more files, 123/s, retries 2, dead 1\n200 of 200 files, 123/s, retries 2, dead 1\n",
-    );
-  });
-
-  it("writes a note as a line of its own", () => {
-    const { host, display } = setup();
-    display.note("retry  /a");
-    expect(host.stdout()).toBe("retry  /a\n");
+    expect(host.stdout()).toBe("50 of 200 jobs have been added\n200 of 200 jobs have been added\n");
   });
 
   it("ends with the final state", () => {
     const { host, display, stopCount } = setup();
     display.end();
-    expect(host.stdout()).toMatch(/^50 of 200 or more files.*\n$/);
+    expect(host.stdout()).toBe("50 of 200 jobs have been added\n");
     expect(stopCount()).toBe(1);
   });
 });
@@ -62,15 +53,6 @@ describe("on a terminal", () => {
     expect(plain).toContain("█".repeat(6) + "░".repeat(18));
     expect(plain.length).toBeLessThanOrEqual(40);
     expect(host.stdout()).not.toContain("\n");
-  });
-
-  it("prints a note above the bar", () => {
-    const { host, display } = setup(80);
-    display.note("retry  /a");
-    const [note, bar] = host.stdout().split("\n");
-    expect(note).toBe(`${CLEAR_LINE}retry  /a`);
-    expect(bar?.startsWith(CLEAR_LINE)).toBe(true);
-    expect(bar).toContain("█");
   });
 
   it("clears the bar at the end", () => {
