@@ -37,7 +37,7 @@ async function openLibrary(isBullmq, url) {
     const connection = new Redis(url.replace("valkey:", "redis:"), { maxRetriesPerRequest: null });
     return { library, options: { connection } };
   }
-  const library = await import("../../dist/entry/index.js");
+  const library = await import("../../dist/esm/index.js");
   await new library.Queue("keeps-the-connection", { connection: url }).waitUntilReady();
   return { library, options: { connection: url, logger: SILENT } };
 }

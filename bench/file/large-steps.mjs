@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { defineQueue, Queue, typed, Worker } from "../../dist/entry/index.js";
+import { defineQueue, Queue, typed, Worker } from "../../dist/esm/index.js";
 
 const { phase, folder, jobs, concurrency } = JSON.parse(process.argv[2]);
 

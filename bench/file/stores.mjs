@@ -12,7 +12,7 @@ const CONCURRENCY = 10;
 const STEPS = ["a", "b", "c", "d", "e"];
 
 async function openEchoMQ(folder, kinds, runSteps) {
-  const { defineQueue, Queue, Worker } = await import("../../dist/entry/index.js");
+  const { defineQueue, Queue, Worker } = await import("../../dist/esm/index.js");
   const connection = `file:${folder}`;
   const definition = defineQueue("bench", kinds);
   const queue = new Queue(definition, { connection });

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { Queue, Worker } from "../../dist/index.js";
-import { bundleProducer } from "../../tools/package/producer-bundle.mjs";
+import { bundleProducer } from "../../tools/package/producer-bundle.ts";
 import { startBenchServer } from "../bench-server.mjs";
 import { infoOf } from "../wire.mjs";
 import { featureCosts } from "./feature-costs.mjs";

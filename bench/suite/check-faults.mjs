@@ -9,8 +9,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { defineQueue, typed } from "../../dist/entry/index.js";
-import { checkFaults } from "../../dist/entry/testing.js";
+import { defineQueue, typed } from "../../dist/esm/index.js";
+import { checkFaults } from "../../dist/esm/integrations/testing/index.js";
 import { EXIT_MISSED_TARGET } from "../runner/exit-codes.mjs";
 
 const ROUNDS = 5;

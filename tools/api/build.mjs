@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { Application, Converter, LiteralType, ReflectionKind, TSConfigReader, UnionType } from "typedoc";
 import { load as markdown } from "typedoc-plugin-markdown";
+import { ENTRY_POINTS } from "../package/entry-points.ts";
 import { INTRODUCTIONS, indexPage } from "./index-page.mjs";
 import { arrange } from "./sections.mjs";
 
@@ -18,22 +19,10 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 const LOW_LEVEL = "echomq/low-level";
 const target = join(root, "docs/reference/api");
 
-/** The import name of each entry point, by the path of its declarations. */
-function entryPoints() {
-  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  const esmFile = (entry) => (typeof entry === "string" ? entry : esmFile(entry.import ?? entry.default));
-  return new Map(
-    Object.entries(exports)
-      .filter(([, entry]) => esmFile(entry).endsWith(".js"))
-      .map(([name, entry]) => [
-        join(root, esmFile(entry).replace(/esm\/(.+)\.js$/, "$1.d.ts")),
-        name.replace(".", "echomq"),
-      ]),
-  );
-}
+const declarationsOf = (module) => join(root, "dist", module.replace(/js$/, "d.ts"));
 
 async function generate(out) {
-  const names = entryPoints();
+  const names = new Map([...ENTRY_POINTS].map(([name, module]) => [declarationsOf(module), name]));
   const options = {
     plugin: [markdown],
     name: "API reference",

@@ -50,9 +50,8 @@ export function nearestTests(root, paths) {
       : [[...ofFolder(path), ...importing(path)]];
 }
 
-/** The files in `src/entry/` only re-export, and only the tests of the package load them. */
 export function isSource(path) {
-  return path.startsWith("src/") && !path.startsWith("src/entry/");
+  return path.startsWith("src/");
 }
 
 /** Returns a function that lists the files which import a file directly. */

@@ -17,11 +17,9 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
 /** What the tarball may contain besides package.json. Source maps are excluded because the sources are not shipped. */
 const ALLOWED = [
-  /^dist\/(?:cjs|entry|esm)\/.+\.js$/,
+  /^dist\/esm\/.+\.(?:js|d\.ts)$/,
   /^dist\/(?:cli\/main\.js|.+\.cjs)$/,
-  /^dist\/(?:cjs|entry)\/.+\.d\.ts$/,
-  /^dist\/cjs\/package\.json$/,
-  /^dist\/(?:cjs|integrations\/dashboard)\/LICENSES\.txt$/,
+  /^dist\/integrations\/dashboard\/LICENSES\.txt$/,
   /^(?:acl|lua|prometheus|spec)\/.+/,
   /^docs\/.+\.(?:md|png)$/,
   /^examples\/(?!.*node_modules\/).+\.(?:md|mjs|jsx|ts|py|json|html|yaml)$/,
@@ -82,8 +80,8 @@ function problemsOf(paths, manifest) {
   const targets = targetsOf([manifest.exports, manifest.imports["#embedded-engines"], manifest.browser]);
   const promised = [...targets, ...Object.values(manifest.bin)].map((path) => path.slice(2));
   const missing = promised.filter((path) => !paths.includes(path));
-  const entries = Object.entries(manifest.exports).filter(([subpath]) => subpath !== "./package.json");
-  const untyped = entries.filter(([, target]) => target.types === undefined).map(([subpath]) => subpath);
+  const declarationsOf = (path) => path.slice(2).replace(/\.js$/, ".d.ts");
+  const untyped = Object.values(manifest.exports).filter((path) => !paths.includes(declarationsOf(path)));
   return [
     ...strange.map((path) => `${path} should not be in the package`),
     ...missing.map((path) => `${path} is listed in package.json but missing from the package`),

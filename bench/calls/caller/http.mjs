@@ -6,7 +6,7 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { createHttpApi } from "../../../dist/entry/http.js";
+import { createHttpApi } from "../../../dist/esm/integrations/http/index.js";
 import { startRemote } from "../../steps/remote.mjs";
 import { QUEUE, range } from "../scene.mjs";
 

@@ -5,7 +5,10 @@ import { dataOf, JOB, QUEUE } from "../scene.mjs";
 
 /** Creates new tables with `size` rows. */
 async function filled(scene) {
-  const [{ default: pg }, outbox] = await Promise.all([import("pg"), import("../../../dist/entry/outbox.js")]);
+  const [{ default: pg }, outbox] = await Promise.all([
+    import("pg"),
+    import("../../../dist/esm/integrations/outbox/index.js"),
+  ]);
   const pool = new pg.Pool({ connectionString: scene.postgresUrl, idleTimeoutMillis: 0 });
   scene.keep(pool, () => pool.end());
   const client = await pool.connect();

@@ -52,13 +52,14 @@ it.each([
 ])("no class closes, changes or blocks the application's client on BullMQ %s", async (version, name) => {
   // EchoMQ is copied, because through a link it would load this repository's BullMQ instead of the application's.
   const project = join(folder, version);
-  for (const part of ["package.json", "dist/cjs", "dist/storage/valkey", "dist/runtime/platform", "lua"])
+  for (const part of ["package.json", "dist/esm", "dist/storage/valkey", "dist/runtime/platform"])
     await cp(join(root, part), join(project, "node_modules/echomq", part), { recursive: true });
   await symlink(join(folder, "node_modules", name), join(project, "node_modules/bullmq"));
+  for (const shared of ["croner", "denque", "ioredis", "iovalkey"])
+    await symlink(join(root, "node_modules", shared), join(project, "node_modules", shared));
   await cp(join(folder, "shared-client.cjs"), join(project, "main.cjs"));
   await server().command("FLUSHALL");
-  const env = { NODE_PATH: join(root, "node_modules") };
-  const output = await run(process.execPath, [join(project, "main.cjs"), server().url], env);
+  const output = await run(process.execPath, [join(project, "main.cjs"), server().url]);
   expect(output).toBe(`BullMQ ${version} left the client ready\n`);
 });
 

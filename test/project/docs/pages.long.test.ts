@@ -6,17 +6,18 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { ENTRY_POINTS } from "../../../tools/package/entry-points.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder, uniqueFolder } from "../../support/temp-folder.ts";
 import { readText, root } from "../tidy/repository.ts";
 import { type Block, blocksOf } from "./page.ts";
-import { BLOCK_MS_MAX, blocks, CACHE, entries, expectOutput, fileOf, pages } from "./samples.ts";
+import { BLOCK_MS_MAX, blocks, CACHE, expectOutput, fileOf, pages } from "./samples.ts";
 
 const folder = suiteFolder(CACHE);
 
 /** The compiler's settings: those of the tests, with the package's names leading to what was built. */
 function config(): object {
-  const declarations = (path: string) => join(root, path.replace(/esm\/(.+)\.js$/, "$1.d.ts"));
+  const declarations = (module: string) => join(root, "dist", module.replace(/js$/, "d.ts"));
   return {
     extends: join(root, "test", "tsconfig.json"),
     compilerOptions: {
@@ -25,7 +26,7 @@ function config(): object {
       noUnusedLocals: false,
       noUnusedParameters: false,
       typeRoots: [join(root, "node_modules", "@types")],
-      paths: Object.fromEntries(entries.map(([name, path]) => [name.replace(".", "echomq"), [declarations(path)]])),
+      paths: Object.fromEntries([...ENTRY_POINTS].map(([name, module]) => [name, [declarations(module)]])),
     },
     include: ["*.mts"],
     references: [],

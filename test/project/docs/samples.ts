@@ -7,7 +7,8 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { transformWithOxc } from "vite";
 import { expect } from "vitest";
-import { readJson, root, trackedFiles } from "../tidy/repository.ts";
+import { ENTRY_POINTS } from "../../../tools/package/entry-points.ts";
+import { root, trackedFiles } from "../tidy/repository.ts";
 import { type Block, blocksOf } from "./page.ts";
 
 /** The API reference shows signatures, which are not programs. */
@@ -18,10 +19,10 @@ const run = promisify(execFile);
 /** It is below the installed packages, and git ignores it. */
 export const CACHE = join(root, "node_modules", ".cache", "echomq-pages");
 
-const { exports } = readJson("package.json") as { exports: Record<string, { default?: string }> };
-export const entries = Object.entries(exports).flatMap(([name, { default: path }]) =>
-  path ? [[name, path] as const] : [],
-);
+/** The built file of an entry point, as a URL. */
+export function builtUrl(name: string): string {
+  return pathToFileURL(join(root, "dist/esm", ENTRY_POINTS.get(name)!)).href;
+}
 
 /** Longest time of one block; a database in process takes seconds to begin, and more where all cores are taken. */
 export const BLOCK_MS_MAX = 120_000;
@@ -53,9 +54,7 @@ export async function expectOutput(block: Block, { url, folder }: { url: string;
 /** The block as plain JavaScript whose imports of the package lead to the built files. */
 async function program(block: Block): Promise<string> {
   const { code } = await transformWithOxc(block.module, "block.ts", { sourcemap: false });
-  const built = new Map(entries.map(([name, path]) => [name.replace(".", "echomq"), join(root, path)]));
-  return code.replaceAll(/ from "(echomq[^"]*)"/g, (whole, name: string) => {
-    const path = built.get(name);
-    return path === undefined ? whole : ` from "${pathToFileURL(path).href}"`;
-  });
+  return code.replaceAll(/ from "(echomq[^"]*)"/g, (whole, name: string) =>
+    ENTRY_POINTS.has(name) ? ` from "${builtUrl(name)}"` : whole,
+  );
 }

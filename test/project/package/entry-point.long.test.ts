@@ -14,7 +14,7 @@ import { describe, expect, it } from "vitest";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
-  exports: Record<string, { default: string }>;
+  exports: Record<string, string>;
   imports: Record<string, { default: string }>;
   bin: Record<string, string>;
 };
@@ -33,7 +33,7 @@ function namesBy(kind: "import" | "require", specifier: string): string[] {
   const load = kind === "import" ? `await import("${specifier}")` : `require("${specifier}")`;
   const program = `process.stdout.write(JSON.stringify(Object.keys(${load})))`;
   const type = kind === "import" ? "module" : "commonjs";
-  const args = [`--input-type=${type}`, "--no-experimental-require-module", "--eval", program];
+  const args = [`--input-type=${type}`, "--eval", program];
   return JSON.parse(execFileSync(process.execPath, args, { cwd: root, encoding: "utf8" })) as string[];
 }
 
@@ -72,8 +72,8 @@ describe.each(ENTRY_POINTS)("%s", (specifier, wanted) => {
   });
 
   it("has a declaration file", () => {
-    const path = manifest.exports[specifier.replace("echomq", ".")]!.default;
-    expect(existsSync(join(root, path.replace(/esm\/(.+)\.js$/, "cjs/types/$1.d.ts")))).toBe(true);
+    const path = manifest.exports[specifier.replace("echomq", ".")]!;
+    expect(existsSync(join(root, path.replace(/js$/, "d.ts")))).toBe(true);
   });
 });
 
@@ -88,26 +88,26 @@ it("echomq exports no value of echomq/low-level", () => {
 
 describe("the built files", () => {
   it("import no Node.js module or package from echomq/protocol", () => {
-    expect(graphOf(manifest.exports["./protocol"]!.default).outside).toEqual([]);
+    expect(graphOf(manifest.exports["./protocol"]!).outside).toEqual([]);
   });
 
   it("load no server client until one is needed", () => {
-    const { outside } = graphOf(manifest.exports["."]!.default);
+    const { outside } = graphOf(manifest.exports["."]!);
     expect(outside.filter((name) => /valkey|redis/.test(name))).toEqual([]);
   });
 
   it("import zlib from echomq/codec, and not from echomq until it needs a server", () => {
-    expect(graphOf(manifest.exports["./codec"]!.default).outside).toEqual(["node:crypto", "node:zlib"]);
-    expect(graphOf(manifest.exports["."]!.default).outside).not.toContain("node:zlib");
+    expect(graphOf(manifest.exports["./codec"]!).outside).toEqual(["node:crypto", "node:zlib"]);
+    expect(graphOf(manifest.exports["."]!).outside).not.toContain("node:zlib");
   });
 
   it("import no Node.js module from echomq/testing, and only the packages that queues need", () => {
     // A parser of cron patterns and a ring buffer, which are both pure.
-    expect(graphOf(manifest.exports["./testing"]!.default).outside).toEqual(["croner", "denque"]);
+    expect(graphOf(manifest.exports["./testing"]!).outside).toEqual(["croner", "denque"]);
   });
 
   it("have no top-level await, so that require works", () => {
-    const entries = Object.values(manifest.exports).flatMap((target) => target.default ?? []);
+    const entries = Object.values(manifest.exports).filter((target) => target.endsWith(".js"));
     const files = new Set(entries.flatMap((entry) => graphOf(entry).files));
     const waiting = [...files].filter((path) => hasTopLevelAwait(readFileSync(path, "utf8"), path));
     expect(waiting).toEqual([]);

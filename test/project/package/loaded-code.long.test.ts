@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { bundleProducer } from "../../../tools/package/producer-bundle.mjs";
+import { bundleProducer } from "../../../tools/package/producer-bundle.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 import { root } from "../tidy/repository.ts";
@@ -16,7 +16,12 @@ const url = () => `redis://127.0.0.1:${server().port}`;
 /** The bundler marks where each module begins. */
 const EMBEDDED_CODE = /^\/\/ (?:storage\/embedded\/(?:embedded-engine|store\/keyspace)|transition\/job\/turn)\.js$/m;
 
-const REPORT = 'process.on("exit", () => console.log(JSON.stringify(Object.keys(require.cache))));';
+/** `require.cache` would miss ES modules. */
+const REPORT = `
+  const urls = [];
+  require("node:module").registerHooks({ load: (url, context, next) => (urls.push(url), next(url, context)) });
+  process.on("exit", () => console.log(JSON.stringify(urls.filter((url) => url.startsWith("file:")))));
+`;
 
 const ONE_JOB = `
   import { Queue, Worker } from "echomq";
@@ -30,7 +35,7 @@ async function loadsEmbedded(connection: string, args: readonly string[]): Promi
   const options = { cwd: root, env: { ECHOMQ_URL: connection } };
   const { stdout } = await promisify(execFile)(process.execPath, ["--require", report, ...args], options);
   const files = JSON.parse(stdout.trim().split("\n").at(-1)!) as string[];
-  return files.some((file) => EMBEDDED_CODE.test(readFileSync(file, "utf8")));
+  return files.some((file) => EMBEDDED_CODE.test(readFileSync(new URL(file), "utf8")));
 }
 
 it("a queue and a worker load the embedded engine only if they use it", async () => {
@@ -53,17 +58,13 @@ it("the bundled CLI imports a user's module that has top-level await", async () 
   );
 });
 
-it.each([
-  ["cjs", ["@hono/node-server", "hono"]],
-  ["esm", []],
-])("dist/%s has few files, with one byte per character and no code of a dependency but %j", (format, inlined) => {
-  const folder = join(root, "dist", format);
+it("the bundle has few files, with one byte per character and no code of a dependency", () => {
+  const folder = join(root, "dist/esm");
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".js"));
-  expect(files.length).toBeLessThan(300);
+  expect(files.length).toBeLessThan(150);
   const read = (file: string) => readFileSync(join(folder, file), "utf8");
   expect(files.filter((file) => /[\u0100-\uffff]/.test(read(file)))).toEqual([]);
-  const sources = files.flatMap((file) => [...read(file).matchAll(/^\/\/ \S*node_modules\/((?:@[^/]+\/)?[^/]+)/gm)]);
-  expect(new Set(sources.map(([, name]) => name))).toEqual(new Set(inlined));
+  expect(files.filter((file) => /^\/\/\S* \S*node_modules\//m.test(read(file)))).toEqual([]);
 });
 
 it("a bundle that imports only defineQueue leaves out the queue, the worker and the engines", async () => {

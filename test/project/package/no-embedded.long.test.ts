@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
-import { bundleProducer } from "../../../tools/package/producer-bundle.mjs";
+import { bundleProducer } from "../../../tools/package/producer-bundle.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 

@@ -10,14 +10,14 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseSync } from "vite";
 import { expect, it } from "vitest";
-import { readJson, root } from "../tidy/repository.ts";
+import { ENTRY_POINTS } from "../../../tools/package/entry-points.ts";
+import { root } from "../tidy/repository.ts";
 
-const { exports } = readJson("package.json") as { exports: Record<string, { default?: string }> };
-const entries = Object.entries(exports).flatMap(([name, { default: path }]) => (path ? [[name, path] as const] : []));
+const entries = [...ENTRY_POINTS].map(([name, module]) => [name, `dist/esm/${module}`] as const);
 
 /** Every name that the declarations export, types included. */
 function declaredNames(path: string): string[] {
-  const declarations = join(root, path.replace(/esm\/(.+)\.js$/, "cjs/types/$1.d.ts"));
+  const declarations = join(root, path.replace(/js$/, "d.ts"));
   const { module } = parseSync(declarations, readFileSync(declarations, "utf8"));
   return module.staticExports.flatMap(({ entries: all }) => all.map(({ exportName }) => exportName.name ?? "*"));
 }
@@ -29,10 +29,9 @@ function kindOf(value: unknown): string {
 
 it("the public exports match public-surface.txt", { timeout: 120_000 }, async () => {
   const lines: string[] = [];
-  for (const [subpath, path] of entries) {
+  for (const [entry, path] of entries) {
     const values = (await import(pathToFileURL(join(root, path)).href)) as Record<string, unknown>;
     const names = [...new Set([...declaredNames(path), ...Object.keys(values)])].sort();
-    const entry = subpath.replace(".", "echomq");
     for (const name of names) lines.push(`${entry} ${name}: ${name in values ? kindOf(values[name]) : "type"}`);
   }
   await expect(`${lines.join("\n")}\n`).toMatchFileSnapshot("public-surface.txt");

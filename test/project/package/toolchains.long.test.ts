@@ -63,7 +63,7 @@ async function expectFolderToWork(runtime: string, ...flags: string[]): Promise<
 
 describe("npm", () => {
   it.for(["app.mjs", "app.cjs"])("runs %s", async (file) => {
-    expect(await bare.json(node, "--no-experimental-require-module", file)).toEqual(RESULTS);
+    expect(await bare.json(node, file)).toEqual(RESULTS);
   });
 
   it("loads the optional peers only if they are installed", async () => {

@@ -44,7 +44,6 @@ it("only checkedLogger can use a logger option", { tags: "slow", timeout: 180_00
   const config = {
     compilerOptions: { ...compilerOptions, ...overrides },
     include: ["src"],
-    exclude: ["src/entry"],
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
 

@@ -100,7 +100,7 @@ describe("file:", () => {
 });
 
 function ownerProgram(folder: string): string {
-  const index = new URL("../../../dist/entry/index.js", import.meta.url).href;
+  const index = new URL("../../../dist/esm/index.js", import.meta.url).href;
   return `
     import { Queue } from ${JSON.stringify(index)};
     const queue = new Queue("mail", { connection: ${JSON.stringify(`file:${folder}?fsync=always`)} });

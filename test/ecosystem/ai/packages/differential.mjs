@@ -206,7 +206,7 @@ async function checkLargeFile() {
 
 /** With a release on one side, a page shows what it shows with that release on both, also after a retry. */
 async function checkMixedReleases(root) {
-  const old = await import(pathToFileURL(`${root}/dist/entry/ai.js`));
+  const old = await import(pathToFileURL(`${root}/dist/esm/integrations/ai/index.js`));
   const partsOf = async (scenario, writer, read) => {
     const attempt = async ({ output, signal, number }) => {
       await writer(output, await callModel(scenario, signal));

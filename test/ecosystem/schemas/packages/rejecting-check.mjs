@@ -2,7 +2,7 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { z } from "zod";
-import { defineQueue, Queue } from "../../../../dist/entry/index.js";
+import { defineQueue, Queue } from "../../../../dist/esm/index.js";
 
 const [form, kind] = process.argv.slice(2);
 const plain = () => Promise.reject(new Error("The database is down"));

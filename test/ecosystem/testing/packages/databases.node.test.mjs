@@ -7,8 +7,8 @@ import { drizzle as drizzlePg } from "drizzle-orm/node-postgres";
 import { pgTable, text } from "drizzle-orm/pg-core";
 import { drizzle } from "drizzle-orm/pglite";
 import { Client, Pool } from "pg";
-import { defineQueue } from "../../../../dist/entry/index.js";
-import { checkFaults } from "../../../../dist/entry/testing.js";
+import { defineQueue } from "../../../../dist/esm/index.js";
+import { checkFaults } from "../../../../dist/esm/integrations/testing/index.js";
 
 const bank = defineQueue("bank", { jobs: { credit: {} } });
 const seen = pgTable("seen", { id: text().primaryKey() });

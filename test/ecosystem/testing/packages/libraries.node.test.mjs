@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { defineQueue } from "../../../../dist/entry/index.js";
-import { checkFaults } from "../../../../dist/entry/testing.js";
+import { defineQueue } from "../../../../dist/esm/index.js";
+import { checkFaults } from "../../../../dist/esm/integrations/testing/index.js";
 import { LIBRARIES, openStore } from "./libraries.mjs";
 
 const { open, has, add, addAll, addUser, tour } = LIBRARIES[process.env.LIBRARY];

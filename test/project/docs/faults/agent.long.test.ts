@@ -3,18 +3,15 @@
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
 import { tempFolder } from "../../../support/temp-folder.ts";
-import { readJson, readText, root } from "../../tidy/repository.ts";
+import { readText } from "../../tidy/repository.ts";
+import { builtUrl } from "../samples.ts";
 
 const FILES = [...readText("docs/recipes/agent.md").matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms)].map(
   ([, name = "", code = ""]) => ({ name, code }),
 );
-
-const { exports } = readJson("package.json") as { exports: Record<string, { default: string }> };
-const builtUrl = (name: string) => pathToFileURL(join(root, exports[name.replace("echomq", ".")]!.default)).href;
 
 /** Saves the recipe's files, each after `edit`, and returns what one of them prints. */
 async function outputOf(main: string, edit = (code: string) => code) {

@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { startServer, type TestServer } from "../../../support/server/start-server.ts";
 
-const entry = new URL("../../../../dist/entry/index.js", import.meta.url).href;
+const entry = new URL("../../../../dist/esm/index.js", import.meta.url).href;
 
 let server: TestServer;
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 /** Bundles a minimal producer from the built package, as a user's bundler would. */
 
 import { fileURLToPath } from "node:url";
-import { build } from "rolldown";
+import { build, type Plugin } from "rolldown";
 
 /** No such file exists. Its place inside the package lets it import `echomq` by name. */
 const ENTRY = fileURLToPath(new URL("producer.js", import.meta.url));
@@ -13,8 +13,8 @@ const PROGRAM = `
 `;
 
 /** Returns the minified CommonJS bundle. `conditions` are the export conditions to add. */
-export async function bundleProducer(conditions, program = PROGRAM) {
-  const entry = {
+export async function bundleProducer(conditions: readonly string[], program = PROGRAM): Promise<string> {
+  const entry: Plugin = {
     name: "entry",
     resolveId: { filter: { id: /producer\.js$/ }, handler: (id) => (id === ENTRY ? id : undefined) },
     load: { filter: { id: /producer\.js$/ }, handler: (id) => (id === ENTRY ? program : undefined) },

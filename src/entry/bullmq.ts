@@ -1,3 +1,0 @@
-/** The `echomq/bullmq` entry point for Node.js. */
-
-export * from "../integrations/bullmq/index.ts";

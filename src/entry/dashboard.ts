@@ -1,3 +1,0 @@
-/** The `echomq/dashboard` entry point for Node.js. */
-
-export * from "../integrations/dashboard/index.ts";

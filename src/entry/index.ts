@@ -1,3 +1,0 @@
-/** The `echomq` entry point for Node.js. */
-
-export * from "../index.ts";

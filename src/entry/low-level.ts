@@ -1,3 +1,0 @@
-/** The `echomq/low-level` entry point for Node.js. */
-
-export * from "../low-level.ts";

@@ -1,3 +1,0 @@
-/** The `echomq/opentelemetry` entry point for Node.js. */
-
-export * from "../runtime/telemetry/opentelemetry.ts";

@@ -1,3 +1,0 @@
-/** The `echomq/outbox` entry point for Node.js. */
-
-export * from "../integrations/outbox/index.ts";

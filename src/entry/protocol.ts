@@ -1,3 +1,0 @@
-/** The `echomq/protocol` entry point for Node.js. */
-
-export * from "../protocol/index.ts";

@@ -1,3 +1,0 @@
-/** The `echomq/server` entry point for Node.js. */
-
-export * from "../integrations/server/index.ts";

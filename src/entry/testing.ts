@@ -1,3 +1,0 @@
-/** The `echomq/testing` entry point for Node.js. */
-
-export * from "../integrations/testing/index.ts";
